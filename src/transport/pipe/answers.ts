@@ -22,7 +22,7 @@ import type { FrozenNames } from '../../chat/views/chat-views.ts';
 import type { Answer, Answering, Asker } from '../../chat/views/question.ts';
 import type { ReadId } from '../../ordered-log/index.ts';
 import { publicKeyOf } from '../push-notices.ts';
-import type { Connection, PendingRequest } from './connection.ts';
+import { wait, type Connection, type PendingRequest, type Steps } from './connection.ts';
 import { readable } from './files.ts';
 import type { PipeContext } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
@@ -403,6 +403,11 @@ export class SafeReads {
         this.#service.flow.advance(connection);
       },
     });
+  }
+
+  /** Waits until the replica may be read. */
+  *safe(item: PendingRequest): Steps<void> {
+    yield* wait<void>((done) => this.start(item.connection, item, done));
   }
 
   /** The same for a request of no connection: calls back once the replica may be read, unless the caller has stopped waiting by then. */

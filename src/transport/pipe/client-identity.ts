@@ -3,10 +3,9 @@ import type { CommandBody } from '../../chat/commands/index.ts';
 import type { LoginProof } from '../../chat/decide/logins.ts';
 import { clientKey, type AccountIndex, type ClientKey, type MessageId } from '../../chat/ids.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
-import { replyTo, type ShortResult, type Reply } from '../../chat/pipe/replies.ts';
+import { replyTo, type ShortResult } from '../../chat/pipe/replies.ts';
 import type { ParsedLine, Request } from '../../chat/pipe/requests.ts';
-import type { ChatResult } from '../../chat/state/result.ts';
-import type { Connection, PendingRequest } from './connection.ts';
+import type { Connection, PendingRequest, Steps } from './connection.ts';
 import type { PipeService } from './pipe-service.ts';
 
 const HEX_DIGITS = 32;
@@ -76,12 +75,6 @@ interface Device {
   readonly after: number;
 }
 
-/** A login with a device that is on its way to the cluster. */
-interface Attempt {
-  readonly device: Device;
-  readonly proof: LoginProof | AppProof;
-}
-
 /** `key`: what is stored of an app password. */
 interface AppProof {
   readonly kind: 'app';
@@ -94,7 +87,6 @@ interface AppProof {
  */
 export class Attachments {
   readonly #service: PipeService;
-  readonly #attempts = new WeakMap<PendingRequest, Attempt>();
   /** Places that are being given to clients, until these are answered. */
   readonly #beingGiven = new Map<PendingRequest, ClientKey>();
   /** This node's own places come first: another one may give a place to the same person before either hears of it. */
@@ -110,51 +102,37 @@ export class Attachments {
     ];
   }
 
-  begin(connection: Connection, item: PendingRequest, request: Attach): void {
-    const { views } = this.#service.context;
-    const { id, device, password } = request;
-    this.#service.passwords.notRecognized(connection, id);
-    const goOn = (proof: Attempt['proof']): void => {
-      const account = views.credentialById(id)?.account;
-      if (account === undefined || (proof.kind === 'checked' && !proof.passwordMatches)) {
-        item.answer(replyTo(request, { kind: 'not-recognized', id }));
-        return;
-      }
-      const found = device === '' ? this.#freePlace(account, id) : this.#deviceOf(account, device);
-      this.#attempts.set(item, { device: found, proof });
-      this.#beingGiven.set(item, found.key);
-      const body = { kind: 'hello-device', client: found.key, floor: found.next } as const;
-      this.#service.runner.submitAs(connection, item, body, null);
-    };
-    const key = this.#service.passwords.appKeyFor(id, password);
-    if (key === null) this.#service.passwords.prove(connection, item, { id, password }, goOn);
-    else goOn({ kind: 'app', key });
-  }
-
-  /** Gives the answer, or null if there is none yet. */
-  applied(connection: Connection, item: PendingRequest, request: Attach, result: ChatResult): Reply | null {
-    const attempt = this.#attempts.get(item);
-    if (attempt === undefined) return null;
-    const { device, proof } = attempt;
-    if (result.kind === 'hello') {
-      connection.role = { kind: 'client', clientId: device.clientId, as: 'device' };
-      const login = this.#loginWith(request.id, proof, device.after as MessageId | 0);
-      this.#service.runner.submitAs(connection, item, login, {
-        number: device.next,
-        fingerprint: FINGERPRINT,
-      });
-      return null;
-    }
+  *attach(item: PendingRequest, request: Attach): Steps {
+    const { context, passwords, reads, runner } = this.#service;
+    const { views } = context;
+    const { connection } = item;
+    const { id, password } = request;
+    yield* reads.safe(item);
+    passwords.notRecognized(connection, id);
+    const key = passwords.appKeyFor(id, password);
+    const proof = key === null ? yield* passwords.prove(item, id, password) : ({ kind: 'app', key } as const);
+    const account = views.credentialById(id)?.account;
+    if (account === undefined || (proof.kind === 'checked' && !proof.passwordMatches))
+      return replyTo(request, { kind: 'not-recognized', id });
+    const device =
+      request.device === '' ? this.#freePlace(account, id) : this.#deviceOf(account, request.device);
+    this.#beingGiven.set(item, device.key);
+    const hello = { kind: 'hello-device', client: device.key, floor: device.next } as const;
+    const greeted = yield* runner.submitted(item, hello, null);
+    if (greeted.kind !== 'hello') return replyTo(request, greeted as ShortResult);
+    connection.role = { kind: 'client', clientId: device.clientId, as: 'device' };
+    const login = this.#loginWith(id, proof, device.after as MessageId | 0);
+    const number = { number: device.next, fingerprint: FINGERPRINT };
+    const result = yield* runner.submitted(item, login, number);
     const reply = replyTo(request, result as ShortResult);
     if (result.kind !== 'logged-in') return reply;
     // A new device begins with new messages. The client fetches older ones itself.
-    const from = this.#service.context.views.client(device.key)?.receivedUpTo ?? 0;
+    const from = views.client(device.key)?.receivedUpTo ?? 0;
     const after = device.after === 0 ? from : device.after;
-    const facts = `next=${device.next + 1};name=${result.name};after=${after};from=${from}`;
-    return { ...reply, before: [facts] };
+    return { ...reply, before: [`next=${device.next + 1};name=${result.name};after=${after};from=${from}`] };
   }
 
-  #loginWith(id: string, proof: Attempt['proof'], after: MessageId | 0): CommandBody {
+  #loginWith(id: string, proof: LoginProof | AppProof, after: MessageId | 0): CommandBody {
     if (proof.kind === 'app') return { kind: 'log-in-app', id, key: proof.key, after };
     // Before version 4 of the rules a new device begins with new messages.
     return this.#service.context.views.rulesVersion < 4

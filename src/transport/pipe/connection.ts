@@ -3,6 +3,7 @@ import { LineFramer, type FramerOptions } from '../../chat/pipe/line-framer.ts';
 import type { Pieces, Reply } from '../../chat/pipe/replies.ts';
 import type { ParsedLine, Request } from '../../chat/pipe/requests.ts';
 import type { LoggedOutBecause } from '../../chat/state/records.ts';
+import type { ChatResult } from '../../chat/state/result.ts';
 import { asciiOnly } from '../../chat/text/visible-text.ts';
 import type { ReadId, SubmissionId } from '../../ordered-log/index.ts';
 import type { PasswordJobId, PipeListener, SocketId } from './pipe-context.ts';
@@ -191,6 +192,17 @@ type Progress =
 
 const WAITING: Progress = { kind: 'waiting' };
 
+/** Begins something that takes time, and calls back once with its outcome. */
+type Wait = (done: (outcome: never) => void) => void;
+
+/** What a request does, from its line to its reply: the reply, or the result that makes it. */
+export type Steps<Outcome = Reply | ChatResult> = Generator<Wait, Outcome, never>;
+
+/** The outcome of something that takes time. A request that is answered meanwhile is not continued. */
+export function* wait<Outcome>(begin: (done: (outcome: Outcome) => void) => void): Steps<Outcome> {
+  return yield begin as Wait;
+}
+
 /** One request of a connection, from its line to its reply. */
 export class PendingRequest {
   readonly kind = 'request';
@@ -204,6 +216,8 @@ export class PendingRequest {
   progress: Progress = WAITING;
   /** What a submitted collect took, for its reply to carry: nothing as long as it is not known. Null for all other requests. */
   carries: readonly MessageId[] | null = null;
+  /** Goes on with the result of the command that it submitted; null: the result is its reply. */
+  onResult: ((result: ChatResult) => void) | null = null;
 
   constructor(connection: Connection, line: ParsedLine, dueAtMs: number) {
     this.connection = connection;

@@ -4,8 +4,8 @@ import { NOT_LOGGED_IN, conversationReply, nothingDone } from '../../chat/pipe/r
 import { refused } from '../../chat/state/result.ts';
 import { fromDevice } from '../../chat/text/visible-text.ts';
 import { completeFileText, plainFileText, textWithFile } from '../../chat/text/file-address.ts';
-import type { NamedFile, Upload } from '../../file-store/upload.ts';
-import type { Connection, PendingRequest } from './connection.ts';
+import type { Upload } from '../../file-store/upload.ts';
+import { wait, type PendingRequest, type Steps } from './connection.ts';
 import type { PipeService } from './pipe-service.ts';
 
 export type TicketAnswer =
@@ -40,50 +40,45 @@ export function readable<Message extends { readonly text: string }>(
 type SendFile = Extract<TypedCommand, { readonly kind: 'file' | 'answer' }>;
 
 const NO_FILES = nothingDone('this node keeps no files');
+const NO_SIZE = { width: null, height: null };
 
-/** Sends files: makes sure that a majority has the bytes, and then submits the message. */
-export class FileRequests {
-  readonly #service: PipeService;
-
-  constructor(service: PipeService) {
-    this.#service = service;
-  }
-
-  start(connection: Connection, item: PendingRequest, request: SendFile): void {
-    const { context } = this.#service;
-    const account = context.views.connection(context.node, connection.number)?.account ?? null;
-    if (account === null) return item.answer(NOT_LOGGED_IN);
-    // A message already has this file. The cluster knows whether this is a repetition of the same command.
-    const sent = context.views.files()?.find(request.id) ?? null;
-    if (sent !== null) return this.#submit(connection, item, request, { ...sent, width: null, height: null });
-    if (context.files === undefined) return item.answer(NO_FILES);
-    item.progress = { kind: 'preparing' };
-    context.files.secure(request.id, account.index, (upload) => {
-      if (item.isSettled || item.progress.kind !== 'preparing') return;
-      if (upload === null) item.answer(conversationReply(refused('no-upload', request.id)));
-      else this.#submit(connection, item, request, upload);
-      this.#service.flow.advance(connection);
-      this.#service.writes.wake();
-    });
-  }
-
-  #submit(
-    connection: Connection,
-    item: PendingRequest,
-    request: SendFile,
-    known: NamedFile & { readonly width: number | null; readonly height: number | null },
-  ): void {
-    const { id, name, type, bytes, checksum } = known;
-    const said = connection.isDevice ? fromDevice(request.caption) : request.caption;
-    const text = textWithFile(said, { ...known, isGone: false });
-    const where =
-      request.kind === 'file'
-        ? ({ kind: 'file', to: request.to } as const)
-        : ({ kind: 'answer', message: request.message } as const);
-    this.#service.runner.submit(connection, item, {
-      ...where,
-      text,
-      file: { id, name, type, bytes, checksum },
-    });
-  }
+/** Sends a file: makes sure that a majority has the bytes, and then submits the message. */
+export function* sendFile(service: PipeService, item: PendingRequest, request: SendFile): Steps {
+  const { views, files, node } = service.context;
+  const { connection } = item;
+  const account = views.connection(node, connection.number)?.account ?? null;
+  if (account === null) return NOT_LOGGED_IN;
+  // A message may already have this file. The cluster knows whether this is a repetition of the same command.
+  const sent = views.files()?.find(request.id) ?? null;
+  if (sent === null && files === undefined) return NO_FILES;
+  const known =
+    sent === null ? yield* secured(service, item, request.id, account.index) : { ...sent, ...NO_SIZE };
+  if (known === null) return conversationReply(refused('no-upload', request.id));
+  const { id, name, type, bytes, checksum } = known;
+  const said = connection.isDevice ? fromDevice(request.caption) : request.caption;
+  const where =
+    request.kind === 'file'
+      ? ({ kind: 'file', to: request.to } as const)
+      : ({ kind: 'answer', message: request.message } as const);
+  return yield* service.runner.submitted(item, {
+    ...where,
+    text: textWithFile(said, { ...known, isGone: false }),
+    file: { id, name, type, bytes, checksum },
+  });
 }
+
+const secured = (
+  { context, flow, writes }: PipeService,
+  item: PendingRequest,
+  id: string,
+  account: AccountIndex,
+): Steps<Upload | null> =>
+  wait((done) => {
+    item.progress = { kind: 'preparing' };
+    context.files?.secure(id, account, (upload) => {
+      if (item.isSettled || item.progress.kind !== 'preparing') return;
+      done(upload);
+      flow.advance(item.connection);
+      writes.wake();
+    });
+  });

@@ -14,7 +14,6 @@ const SHARE_OF_LAST = 1 / 8;
 
 /** The purpose for which a password is hashed or checked. */
 export interface PasswordQuestion {
-  readonly connection: Connection;
   readonly item: PendingRequest;
   readonly password: string;
   /** What it is checked against; null for a new password. */
@@ -53,10 +52,11 @@ export class PasswordJobs {
       this.#start(job, question);
       return;
     }
-    this.#turns.add(question.connection, job);
+    this.#turns.add(question.item.connection, job);
     this.#startNext();
-    question.connection.toldPlace = Infinity;
-    if (!this.#running.has(job)) this.#tellPlace(question.connection, this.#open.size - this.#running.size);
+    question.item.connection.toldPlace = Infinity;
+    if (!this.#running.has(job))
+      this.#tellPlace(question.item.connection, this.#open.size - this.#running.size);
   }
 
   /** From time to time, those who asked for it are told how many are before them. */
@@ -67,7 +67,7 @@ export class PasswordJobs {
     for (const job of this.#turns.inOrder()) {
       place += 1;
       const question = this.#open.get(job);
-      if (question !== undefined) this.#tellPlace(question.connection, place);
+      if (question !== undefined) this.#tellPlace(question.item.connection, place);
     }
   }
 
@@ -100,15 +100,15 @@ export class PasswordJobs {
   /** The result is no longer needed. A job that has begun is finished anyway. */
   drop(job: PasswordJobId): void {
     const question = this.#open.get(job);
-    if (question !== undefined && this.#turns.remove(question.connection, job) === 'removed')
+    if (question !== undefined && this.#turns.remove(question.item.connection, job) === 'removed')
       this.#open.delete(job);
   }
 
   /** The connection's record has changed, which may change its turn. */
   placeAnew(job: PasswordJobId): void {
     const question = this.#open.get(job);
-    if (question !== undefined && this.#turns.remove(question.connection, job) === 'removed')
-      this.#turns.add(question.connection, job);
+    if (question !== undefined && this.#turns.remove(question.item.connection, job) === 'removed')
+      this.#turns.add(question.item.connection, job);
   }
 
   #startNext(): void {

@@ -6,19 +6,20 @@ import {
   tooMuch,
   nothingDone,
   replyTo,
+  type Reply,
   type ShortResult,
 } from '../../chat/pipe/replies.ts';
 import { passwordFault } from '../../chat/pipe/names-and-passwords.ts';
 import { refused, type Refusal } from '../../chat/state/result.ts';
 import type { CredentialView } from '../../chat/views/chat-views.ts';
 import { appKeyOf, clientKeyOf, invitationKeyOf } from './client-identity.ts';
-import type { Connection, PendingRequest } from './connection.ts';
+import { wait, type Connection, type PendingRequest, type Steps } from './connection.ts';
 import { PasswordJobs, type PasswordQuestion } from './password-queue.ts';
 import type { PasswordAnswer, PasswordJobId } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
 import { LoginThrottle } from './rate-limits.ts';
 import { guessedTooOften, tooManyAccounts, isForStrangers } from './request-rules.ts';
-import type { TypedCommand } from '../../chat/commands/index.ts';
+import type { CommandBody, TypedCommand } from '../../chat/commands/index.ts';
 
 /** How many bars to try as the border between the old password and the new one. Most passwords have none. */
 const MAX_CUTS = 4;
@@ -38,23 +39,32 @@ export class PasswordRequests {
   }
 
   /** Creates an account, with or without an invitation. Obvious refusals are answered before the password is hashed. */
-  create(connection: Connection, item: PendingRequest, account: NewAccount): void {
-    const { reads, runner } = this.#service;
-    if (this.#whyClosed(account) === null) {
-      this.#create(connection, item, account);
-      return;
+  *create(item: PendingRequest, { name, password, code }: NewAccount): Steps {
+    const { context, reads, runner } = this.#service;
+    const { quota } = item.connection;
+    if (this.#whyClosed(code) !== null) {
+      // This replica may not know the invitation yet.
+      yield* reads.safe(item);
+      const why = this.#whyClosed(code);
+      if (why !== null && runner.recalled(item.connection, item) === undefined)
+        return conversationReply(refused(why, ''));
     }
-    // This replica may not know the invitation yet.
-    reads.start(connection, item, () => {
-      const why = this.#whyClosed(account);
-      if (why === null || runner.recalled(connection, item) !== undefined)
-        this.#create(connection, item, account);
-      else item.answer(conversationReply(refused(why, '')));
-    });
+    const weakness = password === null ? null : this.#weakness(item, name, password);
+    if (weakness !== null) return weakness;
+    if (quota?.accounts.isEmpty(context.clock.nowMs()) === true)
+      return oneLine('full', tooManyAccounts(context.options.strangers.accountsPerHour));
+    quota?.accounts.take();
+    const passwordHash = password === null ? null : yield* this.#hash(item, password);
+    return yield* runner.submitted(
+      item,
+      code === null
+        ? { kind: 'create', name, passwordHash }
+        : { kind: 'register', invitation: invitationKeyOf(code), name, passwordHash },
+    );
   }
 
-  /** Why this account cannot be created; null if the cluster decides. */
-  #whyClosed({ code }: NewAccount): Refusal | null {
+  /** Why an account cannot be created with this invitation; null if the cluster decides. */
+  #whyClosed(code: string | null): Refusal | null {
     const people = this.#service.context.views.people();
     if (people === null) return null;
     if (people.registration === 'closed') return 'registration-closed';
@@ -63,33 +73,14 @@ export class PasswordRequests {
     return people.invitations.some((it) => it.key === key) ? null : 'no-invitation';
   }
 
-  #create(connection: Connection, item: PendingRequest, { name, password, code }: NewAccount): void {
-    if (password !== null && this.#isWeak(connection, item, name, password)) return;
-    const { accountsPerHour } = this.#service.context.options.strangers;
-    if (connection.quota?.accounts.isEmpty(this.#service.context.clock.nowMs()) === true) {
-      item.answer(oneLine('full', tooManyAccounts(accountsPerHour)));
-      return;
-    }
-    connection.quota?.accounts.take();
-    const submit = (passwordHash: string | null): void =>
-      this.#service.runner.submit(
-        connection,
-        item,
-        code === null
-          ? { kind: 'create', name, passwordHash }
-          : { kind: 'register', invitation: invitationKeyOf(code), name, passwordHash },
-      );
-    if (password === null) submit(null);
-    else this.#hash(connection, item, password, submit);
-  }
-
   /** Refuses a new password that is easy to guess, where strangers can connect. Existing passwords stay valid. */
-  #isWeak(connection: Connection, item: PendingRequest, name: string, password: string): boolean {
-    if (!isForStrangers(connection, this.#service.context.options)) return false;
+  #weakness(item: PendingRequest, name: string, password: string): Reply | null {
+    const { connection } = item;
+    if (!isForStrangers(connection, this.#service.context.options)) return null;
     const why = passwordFault(password, name);
-    if (why === null || this.#service.runner.recalled(connection, item) !== undefined) return false;
-    item.answer(invalidReply(why));
-    return true;
+    return why === null || this.#service.runner.recalled(connection, item) !== undefined
+      ? null
+      : invalidReply(why);
   }
 
   /** No account has this ID, as the cluster says: this replica may have known none yet when the login was sent. */
@@ -99,51 +90,50 @@ export class PasswordRequests {
       reports.loginFailed(connection, null, 1, context.clock.nowMs());
   }
 
-  /**
-   * Checks the password against this replica. Should the account have changed by the time the login is applied, it is checked again. After a one-time
-   * password from an operator, the line has the new password.
-   */
-  login(connection: Connection, item: PendingRequest, id: string, password: string | null): void {
-    const { context, runner } = this.#service;
-    const key = this.appKeyFor(id, password);
-    if (key !== null) {
-      runner.submit(connection, item, { kind: 'log-in-app', id, key, after: 0 });
-      return;
+  /** Checks the password against this replica, and again if the account has changed by the time the login is applied. */
+  *login(item: PendingRequest, id: string, typed: string | null): Steps {
+    for (;;) {
+      const outcome = yield* this.#tryLogin(item, id, typed);
+      if ('code' in outcome || outcome.kind !== 'check-again') return outcome;
     }
-    if (this.#renews(connection, item, id, password ?? '')) return;
-    const isForOnce = context.views.credentialById(id)?.serves === 'once';
-    const bar = isForOnce ? (password ?? '').indexOf('|') : -1;
-    const [given, chosen] =
-      password === null || bar === -1 ? [password, ''] : [password.slice(0, bar), password.slice(bar + 1)];
-    this.prove(connection, item, { id, password: given }, (proof) => {
-      if (chosen === '' || proof.kind === 'none' || !proof.passwordMatches)
-        runner.submit(connection, item, { kind: 'login', id, proof });
-      else if (!this.#isWeak(connection, item, nameOfId(id), chosen))
-        this.#hash(connection, item, chosen, (passwordHash) =>
-          runner.submit(connection, item, { kind: 'choose-password', id, proof, passwordHash }),
-        );
+  }
+
+  *#tryLogin(item: PendingRequest, id: string, typed: string | null): Steps {
+    const { context, runner } = this.#service;
+    const key = this.appKeyFor(id, typed);
+    if (key !== null) return yield* runner.submitted(item, { kind: 'log-in-app', id, key, after: 0 });
+    const credential = context.views.credentialById(id);
+    // `0|id|ticket|new`, with a link that was mailed to whoever has forgotten the password.
+    const [ticket, renewed] = cutAt(typed ?? '', '|');
+    const link = context.accountMail?.forgotten(ticket) ?? null;
+    if (link !== null && credential?.account === link.account) {
+      const { account } = credential;
+      const { credentialVersion } = link;
+      if (renewed === '') return conversationReply(refused('choose-password', nameOfId(id)));
+      return yield* this.#choose(item, nameOfId(id), renewed, (passwordHash) => {
+        return { kind: 'renew-password', account, credentialVersion, passwordHash };
+      });
+    }
+    // After a one-time password from an operator, the line has the new password.
+    const [given, chosen] = typed !== null && credential?.serves === 'once' ? cutAt(typed, '|') : [typed, ''];
+    const proof = yield* this.prove(item, id, given);
+    if (chosen === '' || proof.kind === 'none' || !proof.passwordMatches)
+      return yield* runner.submitted(item, { kind: 'login', id, proof });
+    return yield* this.#choose(item, nameOfId(id), chosen, (passwordHash) => {
+      return { kind: 'choose-password', id, proof, passwordHash };
     });
   }
 
-  /** `0|id|ticket|new`, with a link that was mailed to whoever has forgotten the password. Says whether it is that. */
-  #renews(connection: Connection, item: PendingRequest, id: string, typed: string): boolean {
-    const { context, runner } = this.#service;
-    const [ticket = ''] = typed.split('|', 1);
-    const found = context.accountMail?.forgotten(ticket) ?? null;
-    const credential = found === null ? undefined : context.views.credentialById(id);
-    if (found === null || credential?.account !== found.account) return false;
-    const chosen = typed.slice(ticket.length + 1);
-    if (chosen === '') item.answer(conversationReply(refused('choose-password', nameOfId(id))));
-    else if (!this.#isWeak(connection, item, nameOfId(id), chosen))
-      this.#hash(connection, item, chosen, (passwordHash) =>
-        runner.submit(connection, item, {
-          kind: 'renew-password',
-          account: credential.account,
-          credentialVersion: found.credentialVersion,
-          passwordHash,
-        }),
-      );
-    return true;
+  /** Submits a new password, unless it is easy to guess. */
+  *#choose(
+    item: PendingRequest,
+    name: string,
+    password: string,
+    command: (passwordHash: string) => CommandBody,
+  ): Steps {
+    const weakness = this.#weakness(item, name, password);
+    if (weakness !== null) return weakness;
+    return yield* this.#service.runner.submitted(item, command(yield* this.#hash(item, password)));
   }
 
   /** What is stored of this password if it is an app password of the account; else null. Such a login waits for no other: it takes no slow hash. */
@@ -156,56 +146,45 @@ export class PasswordRequests {
     return apps.some((it) => it.key === key) ? key : null;
   }
 
-  /** Checks whether this is the account's password, and submits the proof. */
-  prove(
-    connection: Connection,
-    item: PendingRequest,
-    { id, password }: { readonly id: string; readonly password: string | null },
-    then: (proof: LoginProof) => void,
-  ): void {
+  /** Checks whether this is the account's password. */
+  *prove(item: PendingRequest, id: string, password: string | null): Steps<LoginProof> {
     const credential = this.#service.context.views.credentialById(id);
-    if (credential === undefined || credential.passwordHash === null) then({ kind: 'none' });
-    else if (password === null) then(proofOf(credential, 'wrong'));
-    else
-      this.#check(connection, item, { id, password, credential }, (found) =>
-        then(proofOf(credential, found)),
-      );
+    if (credential === undefined || credential.passwordHash === null) return { kind: 'none' };
+    const found = password === null ? 'wrong' : yield* this.#check(item, { id, password, credential });
+    return proofOf(credential, found);
   }
 
   /** `typed`: the present password, a bar, and the new one. Either may contain bars, so the present password decides where it ends. */
-  change(connection: Connection, item: PendingRequest, typed: string): void {
-    const { context, runner } = this.#service;
-    const account = context.views.connection(context.node, connection.number)?.account ?? null;
-    const id = account === null ? null : `${account.name}123`;
-    const credential = id === null ? undefined : context.views.credentialById(id);
-    const cuts = cutsOf(typed);
-    const [first = 0] = cuts;
-    const setTo = (password: string, proof: LoginProof): void => {
-      if (this.#isWeak(connection, item, account?.name ?? '', password)) return;
-      this.#hash(connection, item, password, (passwordHash) =>
-        runner.submit(connection, item, { kind: 'change-password', proof, passwordHash }),
-      );
-    };
-    if (id === null || credential === undefined || credential.passwordHash === null) {
-      setTo(typed.slice(first + 1), { kind: 'none' });
-      return;
+  *change(item: PendingRequest, typed: string): Steps {
+    for (;;) {
+      const outcome = yield* this.#tryChange(item, typed);
+      if ('code' in outcome || outcome.kind !== 'check-again') return outcome;
     }
-    const tryFrom = (place: number): void => {
-      const cut = cuts[place] ?? first;
-      const isLast = place + 1 >= cuts.length;
-      const guess = { id, password: typed.slice(0, cut), credential };
-      this.#check(connection, item, isLast ? guess : { ...guess, series: 'begins' }, (found) => {
-        if (found === 'right') setTo(typed.slice(cut + 1), proofOf(credential, found));
-        else if (!isLast) tryFrom(place + 1);
-        else
-          runner.submit(connection, item, {
-            kind: 'change-password',
-            proof: proofOf(credential, found),
-            passwordHash: '',
-          });
-      });
-    };
-    tryFrom(0);
+  }
+
+  *#tryChange(item: PendingRequest, typed: string): Steps {
+    const { context, runner } = this.#service;
+    const account = context.views.connection(context.node, item.connection.number)?.account ?? null;
+    const id = `${account?.name ?? ''}123`;
+    const credential = account === null ? undefined : context.views.credentialById(id);
+    const cuts = cutsOf(typed);
+    let [cut = 0] = cuts;
+    let proof: LoginProof = { kind: 'none' };
+    if (credential !== undefined && credential.passwordHash !== null) {
+      let found: 'right' | 'wrong' = 'wrong';
+      for (let place = 0; found === 'wrong' && place < Math.max(1, cuts.length); place += 1) {
+        cut = cuts[place] ?? 0;
+        const guess = { id, password: typed.slice(0, cut), credential };
+        const isLast = place + 1 >= cuts.length;
+        found = yield* this.#check(item, isLast ? guess : { ...guess, series: 'begins' });
+      }
+      proof = proofOf(credential, found);
+      if (found === 'wrong')
+        return yield* runner.submitted(item, { kind: 'change-password', proof, passwordHash: '' });
+    }
+    return yield* this.#choose(item, account?.name ?? '', typed.slice(cut + 1), (passwordHash) => {
+      return { kind: 'change-password', proof, passwordHash };
+    });
   }
 
   /** Some time has passed. */
@@ -217,7 +196,8 @@ export class PasswordRequests {
   answered(job: PasswordJobId, answer: PasswordAnswer): Connection | null {
     const question = this.#jobs.take(job);
     if (question === undefined) return null;
-    const { connection, item } = question;
+    const { item } = question;
+    const { connection } = item;
     connection.lastPassword = answer.kind === 'checked' && !answer.matches ? 'wrong' : 'right';
     if (connection.lastPassword === 'wrong')
       this.#service.problems.note('wrong-password', this.#service.context.clock.nowMs());
@@ -251,57 +231,47 @@ export class PasswordRequests {
     if (!outbox.isAbandoned) queue.allowUntil(clock.nowMs() + options.commandTimeoutMs, item);
   }
 
-  #hash(
-    connection: Connection,
-    item: PendingRequest,
-    password: string,
-    then: (passwordHash: string) => void,
-  ): void {
-    this.#ask({
-      connection,
-      item,
-      password,
-      credential: null,
-      onAnswer: (answer) => {
-        if (answer.kind === 'hashed') then(answer.passwordHash);
-      },
-    });
+  #hash(item: PendingRequest, password: string): Steps<string> {
+    return wait((done) =>
+      this.#ask({
+        item,
+        password,
+        credential: null,
+        onAnswer: (answer) => {
+          if (answer.kind === 'hashed') done(answer.passwordHash);
+        },
+      }),
+    );
   }
 
-  #check(
-    connection: Connection,
-    item: PendingRequest,
-    { id, password, credential, series }: Guess,
-    then: (found: 'right' | 'wrong') => void,
-  ): void {
+  #check(item: PendingRequest, { id, password, credential, series }: Guess): Steps<'right' | 'wrong'> {
     const { context, reports, runner } = this.#service;
+    const { connection } = item;
     const { account } = credential;
-    const place = this.#placeOf(connection, credential);
-    const waitMs = this.#throttle.waitMs(place, account, context.clock.nowMs());
-    if (waitMs > 0) {
-      runner.putOff(connection, item, guessedTooOften(waitMs));
-      return;
-    }
-    this.#ask({
-      connection,
-      item,
-      password,
-      credential,
-      onAnswer: (answer) => {
-        if (answer.kind !== 'checked') return;
-        if (answer.matches) this.#throttle.right(place, account);
-        else if (series !== 'begins') {
-          const nowMs = context.clock.nowMs();
-          reports.loginFailed(connection, id, this.#throttle.wrong(place, account, nowMs), nowMs);
-        }
-        then(answer.matches ? 'right' : 'wrong');
-      },
+    return wait((done) => {
+      const place = this.#placeOf(connection, credential);
+      const waitMs = this.#throttle.waitMs(place, account, context.clock.nowMs());
+      if (waitMs > 0) return runner.putOff(connection, item, guessedTooOften(waitMs));
+      this.#ask({
+        item,
+        password,
+        credential,
+        onAnswer: (answer) => {
+          if (answer.kind !== 'checked') return;
+          if (answer.matches) this.#throttle.right(place, account);
+          else if (series !== 'begins') {
+            const nowMs = context.clock.nowMs();
+            reports.loginFailed(connection, id, this.#throttle.wrong(place, account, nowMs), nowMs);
+          }
+          done(answer.matches ? 'right' : 'wrong');
+        },
+      });
     });
   }
 
   /** Whose clients are patient is not refused, to ask again, while others have their turns: what was begun for it would be thrown away. */
   #ask(question: PasswordQuestion): void {
-    const { outbox, queue, listener, wantsPlace } = question.connection;
+    const { outbox, queue, listener, wantsPlace } = question.item.connection;
     const withinMs = wantsPlace ? QUEUE_MS : listener.passwordWithinMs;
     if (withinMs !== undefined && !outbox.isAbandoned)
       queue.allowUntil(this.#service.context.clock.nowMs() + withinMs, question.item);
@@ -332,6 +302,12 @@ function cutsOf(typed: string): readonly number[] {
   return cuts;
 }
 
+/** What stands before the first of these signs, and behind it. */
+const cutAt = (text: string, sign: string): readonly [string, string] => {
+  const at = text.indexOf(sign);
+  return at === -1 ? [text, ''] : [text.slice(0, at), text.slice(at + 1)];
+};
+
 /** An ID is the name and these digits. */
 const nameOfId = (id: string): string => id.replace(/123$/, '');
 
@@ -354,53 +330,30 @@ const proofOf = ({ account, credentialVersion }: CredentialView, found: 'right' 
 type Vouch = Extract<TypedCommand, { readonly kind: 'vouch' }>;
 type MailRequest = Extract<TypedCommand, { readonly kind: 'mail' }>;
 
-/** Requests that a node can judge only with what came from outside: a company's provider, or a link in a mail. */
-export class OutsideLogins {
-  readonly #service: PipeService;
+/** A login at a company, which only this node can judge: by the ticket that came back from the provider. */
+export function* vouch({ context, runner }: PipeService, item: PendingRequest, request: Vouch): Steps {
+  const seen = context.companyLogins?.vouched(request.ticket, request.code) ?? null;
+  if (seen !== null) return yield* runner.submitted(item, { kind: 'vouch', ...seen });
+  // It may be the repetition of one that was in time.
+  const before = runner.recalled(item.connection, item);
+  return before === undefined
+    ? conversationReply(refused('no-ticket', ''))
+    : replyTo(request, before as ShortResult);
+}
 
-  constructor(service: PipeService) {
-    this.#service = service;
-  }
-
-  start(connection: Connection, item: PendingRequest, request: Vouch | MailRequest): void {
-    if (request.kind === 'vouch') this.#vouch(connection, item, request);
-    else this.#mail(connection, item, request);
-  }
-
-  #vouch(connection: Connection, item: PendingRequest, { ticket, code }: Vouch): void {
-    const { context, runner } = this.#service;
-    const seen = context.companyLogins?.vouched(ticket, code) ?? null;
-    if (seen !== null) {
-      runner.submit(connection, item, { kind: 'vouch', ...seen });
-      return;
-    }
-    // It may be the repetition of one that was in time.
-    const before = runner.recalled(connection, item);
-    item.answer(
-      before === undefined
-        ? conversationReply(refused('no-ticket', ''))
-        : replyTo(item.request, before as ShortResult),
-    );
-  }
-
-  #mail(connection: Connection, item: PendingRequest, { typed }: MailRequest): void {
-    const { context, runner } = this.#service;
-    if (typed === '') {
-      runner.submit(connection, item, { kind: 'mail' });
-      return;
-    }
-    const { account = null, app = '' } = context.views.connection(context.node, connection.number) ?? {};
-    // An address leads to a new password.
-    if (app !== '') {
-      item.answer(conversationReply(refused('only-logs-in', app)));
-      return;
-    }
-    const sent =
-      account === null
-        ? context.accountMail?.wayBack(typed, connection.place, connection.listener.languages)
-        : context.accountMail?.confirm(account, typed, connection.listener.languages);
-    item.answer(REPLIES[sent ?? 'off'](typed, account === null ? 'stranger' : 'person'));
-  }
+/** An address for mail, or a way back to an account whose password was forgotten. */
+export function* mail({ context, runner }: PipeService, item: PendingRequest, request: MailRequest): Steps {
+  const { typed } = request;
+  if (typed === '') return yield* runner.submitted(item, { kind: 'mail' });
+  const { number, place, listener } = item.connection;
+  const { account = null, app = '' } = context.views.connection(context.node, number) ?? {};
+  // An address leads to a new password.
+  if (app !== '') return conversationReply(refused('only-logs-in', app));
+  const sent =
+    account === null
+      ? context.accountMail?.wayBack(typed, place, listener.languages)
+      : context.accountMail?.confirm(account, typed, listener.languages);
+  return REPLIES[sent ?? 'off'](typed, account === null ? 'stranger' : 'person');
 }
 
 const REPLIES = {

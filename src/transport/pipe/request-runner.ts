@@ -24,9 +24,9 @@ import {
   hookKeyOf,
   passKeyOf,
 } from './client-identity.ts';
-import type { Connection, PendingRequest, Role } from './connection.ts';
-import { FileRequests, readable } from './files.ts';
-import { OutsideLogins } from './passwords.ts';
+import { wait, type Connection, type PendingRequest, type Role, type Steps } from './connection.ts';
+import { readable, sendFile } from './files.ts';
+import { mail, vouch } from './passwords.ts';
 import type { PipeService } from './pipe-service.ts';
 import {
   BEHIND_ANOTHER,
@@ -70,8 +70,6 @@ export class RequestRunner {
   readonly #service: PipeService;
   readonly #attachments: Attachments;
   readonly #lookAlikes: LookAlikes;
-  readonly #files: FileRequests;
-  readonly #outside: OutsideLogins;
   readonly #inDoubt = new InDoubt();
   /** Requests with new names, on a node that has not looked through all names yet. */
   #untilNamesKnown: PendingRequest[] = [];
@@ -79,8 +77,6 @@ export class RequestRunner {
   constructor(service: PipeService) {
     this.#service = service;
     this.#lookAlikes = new LookAlikes(service.context.views);
-    this.#files = new FileRequests(service);
-    this.#outside = new OutsideLogins(service);
     this.#attachments = new Attachments(service);
   }
 
@@ -130,19 +126,19 @@ export class RequestRunner {
     connection.gate = item;
     switch (request.kind) {
       case 'create':
-        this.#service.passwords.create(connection, item, { ...request, code: null });
+        this.#carryOut(item, this.#service.passwords.create(item, { ...request, code: null }));
         return;
       case 'register':
-        this.#service.passwords.create(connection, item, request);
+        this.#carryOut(item, this.#service.passwords.create(item, request));
         return;
       case 'login':
-        this.#service.passwords.login(connection, item, request.id, request.password);
+        this.#carryOut(item, this.#service.passwords.login(item, request.id, request.password));
         return;
       case 'attach':
-        this.#service.reads.start(connection, item, () => this.#attachments.begin(connection, item, request));
+        this.#carryOut(item, this.#attachments.attach(item, request));
         return;
       case 'change-password':
-        this.#service.passwords.change(connection, item, request.typed);
+        this.#carryOut(item, this.#service.passwords.change(item, request.typed));
         return;
       case 'make-pass':
         this.submit(connection, item, { kind: 'make-pass', key: passKeyOf(request.code) });
@@ -156,8 +152,10 @@ export class RequestRunner {
         return;
       }
       case 'vouch':
+        this.#carryOut(item, vouch(this.#service, item, request));
+        return;
       case 'mail':
-        this.#outside.start(connection, item, request);
+        this.#carryOut(item, mail(this.#service, item, request));
         return;
       case 'enter':
         this.submit(connection, item, { kind: 'enter', id: request.id, key: passKeyOf(request.code) });
@@ -176,7 +174,7 @@ export class RequestRunner {
       case 'file':
       case 'answer':
         if (request.kind === 'answer' || request.to.startsWith('#')) this.#readsRooms(connection);
-        this.#files.start(connection, item, request);
+        this.#carryOut(item, sendFile(this.#service, item, request));
         return;
       case 'question':
         this.#readsRooms(connection);
@@ -212,6 +210,18 @@ export class RequestRunner {
         if (isAboutConversations(request)) this.#readsRooms(connection);
         this.submit(connection, item, asKnown(rules, connection.isDevice ? withPlainText(request) : request));
     }
+  }
+
+  /** Takes the steps of the request, one after the other, until it is answered. */
+  #carryOut(item: PendingRequest, steps: Steps): void {
+    const goOn = (...outcome: [] | [never]): void => {
+      if (item.isSettled) return;
+      const { done, value } = steps.next(...outcome);
+      if (done !== true) value(goOn);
+      else if ('code' in value) item.answer(value);
+      else this.#answerWith(item, value);
+    };
+    goOn();
   }
 
   /** Everything before it is answered. */
@@ -284,23 +294,30 @@ export class RequestRunner {
     }
   }
 
+  /** The result of a command that is submitted for the request. */
+  *submitted(
+    item: PendingRequest,
+    body: CommandBody,
+    request = numberOf(item.connection, item),
+  ): Steps<ChatResult> {
+    return yield* wait<ChatResult>((done) => {
+      item.onResult = done;
+      this.submitAs(item.connection, item, body, request);
+    });
+  }
+
   applied(connection: Connection, item: PendingRequest, result: ChatResult): void {
     this.#inDoubt.end(item);
     if (makesKnown(item.request)) this.#bindingApplied(connection, result);
     if (item.isSettled) return;
-    if (item.request.kind === 'attach') {
-      const reply = this.#attachments.applied(connection, item, item.request, result);
-      if (reply !== null) item.answer(reply);
-      return;
-    }
-    if (result.kind === 'check-again' && item.request.kind === 'login') {
-      this.#service.passwords.login(connection, item, item.request.id, item.request.password);
-      return;
-    }
-    if (result.kind === 'check-again' && item.request.kind === 'change-password') {
-      this.#service.passwords.change(connection, item, item.request.typed);
-      return;
-    }
+    const { onResult } = item;
+    item.onResult = null;
+    if (onResult === null) this.#answerWith(item, result);
+    else onResult(result);
+  }
+
+  #answerWith(item: PendingRequest, result: ChatResult): void {
+    const { connection } = item;
     if (result.kind === 'not-recognized') this.#service.passwords.notRecognized(connection, result.id);
     if (result.kind === 'collected') {
       const { id, messages } = result;

@@ -141,8 +141,8 @@ export const loginBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Whoever finds the password of a bot has a link to a new password mailed to themselves.',
     file: 'src/transport/pipe/passwords.ts',
-    find: "    if (app !== '') {\n",
-    replace: "    if (app === '|') {\n",
+    find: "  if (app !== '') return conversationReply(",
+    replace: "  if (app === '|') return conversationReply(",
     heldBy: 'test/transport/logins/account-mail.test.ts',
   },
 ];
