@@ -1,6 +1,7 @@
 import { changeNothing, done, internalCommand, refuse, type Decision } from '../decide/command.ts';
 import { TALKS_FOR_A_ROOM, noSpaceForLine, trimming } from '../decide/limits.ts';
-import { roomCalled, roomLine, roomWords } from '../decide/rooms.ts';
+import { roomCalled, roomLine } from '../decide/rooms.ts';
+import { roomEventText } from '../text/room-events.ts';
 import {
   account,
   accountOrNone,
@@ -181,7 +182,7 @@ function beginTalk(
 function sayRenamed(state: ChatState, beginning: Beginning): readonly Change[] {
   const there = beginning.kind === 'room' ? roomCalled(state, beginning.name) : null;
   if (there === null || beginning.kind !== 'room') return [];
-  const words = roomWords({ kind: 'renamed', from: there.name, to: beginning.aside });
+  const words = roomEventText({ kind: 'renamed', from: there.name, to: beginning.aside });
   return [roomLine(there.index, { index: accountIndex(0), name: OPERATOR }, 'room', words)];
 }
 

@@ -8,12 +8,11 @@ import {
   puttingOut,
   roomLine,
   roomOfMember,
-  roomWords,
-  type RoomDeed,
 } from '../decide/rooms.ts';
 import { text, word } from '../declare/field.ts';
 import { fault, isFault, lineReader } from '../declare/line.ts';
 import type { Change } from '../state/change.ts';
+import { roomEventText } from '../text/room-events.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { isOperatorOf, memberOf, type Member, type Room } from '../state/conversation.ts';
 import { accountCalled } from '../state/people.ts';
@@ -154,14 +153,13 @@ function setRank(
   // An operator may write anyway.
   const speaks = wanted === 'speaker' && place.rank !== 'operator';
   const rank = wanted === 'speaker' ? place.rank : wanted;
-  const deed: RoomDeed =
-    rank === place.rank ? { kind: 'voiced', name, speaks } : { kind: 'ranked', name, rank };
+  const kind = rank !== place.rank ? (`made-${rank}` as const) : speaks ? 'voiced' : 'silenced';
   const changes: readonly Change[] =
     rank === place.rank && speaks === place.speaks
       ? []
       : [
           { kind: 'set-place', room: room.index, account: person.index, place: { ...place, rank, speaks } },
-          roomLine(room.index, by, 'room', roomWords(deed)),
+          roomLine(room.index, by, 'room', roomEventText({ kind, name })),
         ];
   return doneInRoom(state, latestIn(state, room), `made-${wanted}`, room.name, name, changes);
 }

@@ -1,5 +1,6 @@
 import { command, refuse, type Decision } from '../decide/command.ts';
-import { doneInRoom, latestIn, roomLine, roomOfOperator, roomWords } from '../decide/rooms.ts';
+import { doneInRoom, latestIn, roomLine, roomOfOperator } from '../decide/rooms.ts';
+import { roomEventText } from '../text/room-events.ts';
 import { text, word } from '../declare/field.ts';
 import { fault, isFault, lineReader, type Fault } from '../declare/line.ts';
 import type { Change } from '../state/change.ts';
@@ -46,12 +47,12 @@ export const room = command('room', {
         return setShows(state, by, found, to === 'all' ? 'all' : 'joining');
       case 'writes': {
         const who = WRITERS.find((it) => it === to) ?? 'all';
-        const words = found.writes === who ? '' : roomWords({ kind: 'writes', who });
+        const words = found.writes === who ? '' : roomEventText({ kind: `writes-${who}` });
         return changed(state, by, found, `writes-${who}`, { writes: who }, words);
       }
       case 'topics': {
         const who = TOPIC_SETTERS.find((it) => it === to) ?? 'all';
-        const words = found.topics === who ? '' : roomWords({ kind: 'topics', who });
+        const words = found.topics === who ? '' : roomEventText({ kind: `topics-${who}` });
         return changed(state, by, found, `topics-${who}`, { topics: who }, words);
       }
       default:
@@ -186,7 +187,7 @@ function rename(state: ChatState, by: By, room: Readonly<Room>, name: string): D
   const other = state.conversations.roomCalled(name);
   if (other !== undefined && other !== room.index) return refuse('room-taken', name);
   const formerName = nameKey(name) === nameKey(room.name) ? room.formerName : room.name;
-  const words = name === room.name ? '' : roomWords({ kind: 'renamed', from: room.name, to: name });
+  const words = name === room.name ? '' : roomEventText({ kind: 'renamed', from: room.name, to: name });
   return changed(state, by, room, 'renamed', { name, formerName }, words);
 }
 
@@ -194,8 +195,8 @@ function rename(state: ChatState, by: By, room: Readonly<Room>, name: string): D
 function setEntry(state: ChatState, by: By, room: Readonly<Room>, entry: Room['entry']): Decision<Deed> {
   const isSo = room.entry === entry;
   if (entry === 'invited')
-    return changed(state, by, room, 'closed', { entry }, isSo ? '' : roomWords({ kind: 'closed' }));
-  const words = isSo ? '' : roomWords({ kind: 'opened' });
+    return changed(state, by, room, 'closed', { entry }, isSo ? '' : roomEventText({ kind: 'closed' }));
+  const words = isSo ? '' : roomEventText({ kind: 'opened' });
   return room.shows === 'joining'
     ? changed(state, by, room, 'opened', { entry }, words)
     : changed(state, by, room, 'opened', { entry, opensFrom: state.nextMessage }, words, [

@@ -2,17 +2,7 @@ import { messageId, type AccountIndex, type MessageId } from '../ids.ts';
 import { timeOfLine } from '../state/change-lines.ts';
 import type { Change } from '../state/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import {
-  TOPIC_SETTERS,
-  WRITERS,
-  isOperatorOf,
-  memberOf,
-  type Member,
-  type Rank,
-  type Room,
-  type RoomWriters,
-  type TopicSetters,
-} from '../state/conversation.ts';
+import { isOperatorOf, memberOf, type Member, type Rank, type Room } from '../state/conversation.ts';
 import type { LineKind } from '../state/message-codec.ts';
 import { Person, accountCalled, isTaken } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
@@ -384,67 +374,4 @@ function hookCalled(
   const bot = accountCalled(state, botOf(name));
   const hook = bot === undefined ? undefined : state.hooks.get(bot.index);
   return bot === undefined || hook?.room !== index ? null : { hook, bot };
-}
-
-/**
- * What was done to a room, in the words of its line of the kind `room`. They follow the name of the person who did it. People read them as they are. The IRC
- * service parses them again, because IRC has its own commands for most.
- */
-export type RoomDeed =
-  | { readonly kind: 'renamed'; readonly from: string; readonly to: string }
-  | { readonly kind: 'ranked'; readonly name: string; readonly rank: 'operator' | 'member' }
-  | { readonly kind: 'opened' }
-  | { readonly kind: 'closed' }
-  /** Where only operators write: somebody may now, too, or no longer. */
-  | { readonly kind: 'voiced'; readonly name: string; readonly speaks: boolean }
-  | { readonly kind: 'writes'; readonly who: RoomWriters }
-  | { readonly kind: 'topics'; readonly who: TopicSetters };
-
-const OPENED = 'opened the room to everybody';
-const CLOSED = 'closed the room: people need an invitation';
-const WRITES = {
-  all: 'lets everybody write',
-  operators: 'lets only operators write',
-  nobody: 'archived the room: nobody writes there any more',
-} as const satisfies Readonly<Record<RoomWriters, string>>;
-const TOPICS = {
-  all: 'lets everybody set the topic',
-  operators: 'lets only operators set the topic',
-} as const satisfies Readonly<Record<TopicSetters, string>>;
-const RANKS = { operator: 'an operator', member: 'a member like others' } as const;
-
-export function roomWords(deed: RoomDeed): string {
-  switch (deed.kind) {
-    case 'renamed':
-      return `renamed ${deed.from} to ${deed.to}`;
-    case 'ranked':
-      return `made ${deed.name} ${RANKS[deed.rank]}`;
-    case 'opened':
-      return OPENED;
-    case 'closed':
-      return CLOSED;
-    case 'voiced':
-      return `${deed.speaks ? 'lets' : 'no longer lets'} ${deed.name} speak`;
-    case 'writes':
-      return WRITES[deed.who];
-    case 'topics':
-      return TOPICS[deed.who];
-    default:
-      return deed satisfies never;
-  }
-}
-
-/** Null for a text that no program needs to understand. */
-export function roomDeedIn(words: string): RoomDeed | null {
-  if (words === OPENED) return { kind: 'opened' };
-  if (words === CLOSED) return { kind: 'closed' };
-  for (const who of WRITERS) if (words === WRITES[who]) return { kind: 'writes', who };
-  for (const who of TOPIC_SETTERS) if (words === TOPICS[who]) return { kind: 'topics', who };
-  const [, still, speaker] = /^(lets|no longer lets) (\S+) speak$/.exec(words) ?? [];
-  if (speaker !== undefined) return { kind: 'voiced', name: speaker, speaks: still === 'lets' };
-  const [, from, to] = /^renamed (#\S+) to (#\S+)$/.exec(words) ?? [];
-  if (from !== undefined && to !== undefined) return { kind: 'renamed', from, to };
-  const [, name, rank] = /^made (\S+) (an operator|a member like others)$/.exec(words) ?? [];
-  if (name === undefined) return null;
-  return { kind: 'ranked', name, rank: rank === RANKS.operator ? 'operator' : 'member' };
 }

@@ -1,6 +1,6 @@
 import { RecentMap } from '../../memory/memory.ts';
 import { completeFileText, plainFileText } from '../../chat/text/file-address.ts';
-import { roomDeedIn } from '../../chat/decide/rooms.ts';
+import { roomEventIn, type RoomEvent } from '../../chat/text/room-events.ts';
 import type { Line } from '../../chat/views/conversation-views.ts';
 import { actions, isSameName, timeTag } from './irc-context.ts';
 import { firstCharacters, roomForText, toIrc, toMultiline, type ServerLine } from './irc-line.ts';
@@ -12,6 +12,20 @@ import type { PersonCard } from '../../chat/views/people-views.ts';
 export const NO_REASON = 'no reason given';
 /** Older lines get their time as text, for clients without `server-time`. */
 const OLD_AFTER_MS = 60_000;
+
+/** What IRC says of an event in a room. */
+const MODES: Readonly<Partial<Record<RoomEvent['kind'], string>>> = {
+  'made-operator': '+o',
+  'made-member': '-o',
+  closed: '+i',
+  opened: '-i',
+  voiced: '+v',
+  silenced: '-v',
+  'topics-all': '-t',
+  'topics-operators': '+t',
+  'writes-all': '-m',
+  'writes-operators': '+m',
+};
 
 /** A line of a conversation as IRC messages; none if IRC has no equivalent. */
 export function conversationLines(session: IrcSession, line: Line): readonly ServerLine[] {
@@ -58,18 +72,13 @@ export function conversationLines(session: IrcSession, line: Line): readonly Ser
     case 'owner':
       return event('MODE', conversation, '+o', text);
     case 'room': {
-      const deed = roomDeedIn(text);
-      if (deed?.kind === 'ranked')
-        return event('MODE', conversation, deed.rank === 'operator' ? '+o' : '-o', deed.name);
-      if (deed?.kind === 'closed' || deed?.kind === 'opened')
-        return event('MODE', conversation, deed.kind === 'closed' ? '+i' : '-i');
-      if (deed?.kind === 'voiced') return event('MODE', conversation, deed.speaks ? '+v' : '-v', deed.name);
-      if (deed?.kind === 'topics') return event('MODE', conversation, deed.who === 'all' ? '-t' : '+t');
-      if (deed?.kind === 'writes' && deed.who !== 'nobody')
-        return event('MODE', conversation, deed.who === 'all' ? '-m' : '+m');
+      const done = roomEventIn(text);
+      const mode = done === null ? undefined : MODES[done.kind];
+      if (done !== null && mode !== undefined)
+        return event('MODE', conversation, mode, ...('name' in done ? [done.name] : []));
       return [
         // An archived room.
-        ...(deed?.kind === 'writes' ? event('MODE', conversation, '+m') : []),
+        ...(done?.kind === 'writes-nobody' ? event('MODE', conversation, '+m') : []),
         ...said(session, line, 'NOTICE', text),
       ];
     }

@@ -1,5 +1,5 @@
 import { fromDevice } from '../../chat/text/visible-text.ts';
-import { roomDeedIn } from '../../chat/decide/rooms.ts';
+import { roomEventIn } from '../../chat/text/room-events.ts';
 import type { MessageId } from '../../chat/ids.ts';
 import type { Line } from '../../chat/views/conversation-views.ts';
 import { awayText, cardOf, conversationLines } from './conversation-lines.ts';
@@ -196,7 +196,7 @@ export class Feed {
         rooms.newOwner(conversation);
         return lines;
       case 'room': {
-        const deed = roomDeedIn(text);
+        const deed = roomEventIn(text);
         if (deed?.kind !== 'renamed') return lines;
         rooms.renamed(deed.from, from);
         return [];

@@ -5,6 +5,7 @@ import type { Chat, NotifyLevel, Room } from '../../../client/rooms.ts';
 import type { Trouble } from '../session/notices.ts';
 import { callsMe, isRoom, isText, keyOf, linesOf, newTalk, sentence, type Talk } from './talk.ts';
 import { callsIn, changed, unreadIn, withGap, withLine } from './history.ts';
+import { roomEventIn } from '../../../chat/text/room-events.ts';
 import { escapeText, fromDevice } from '../../../chat/text/visible-text.ts';
 import type { ClientReply } from '../../../client/client-types.ts';
 import type { SavedState } from '../../../client/saved-state.ts';
@@ -349,14 +350,11 @@ export function withRename(state: ChatState, from: string, to: string): ChatStat
   return { ...state, talks, rooms, refused, renamed: new Map(state.renamed).set(keyOf(from), to) };
 }
 
-/** The words for it are part of the protocol, and only a hint: the list of rooms is asked for, too. */
-const RENAMED = /^renamed (#\S+) to (#\S+)$/;
-
 /** What a line of a room says about the room itself. */
 function withRoomChange(state: ChatState, line: ConversationLine): ChatState {
   const { conversation, kind, from, text } = line;
-  const [, before = '', now = ''] = kind === 'room' ? (RENAMED.exec(text) ?? []) : [];
-  if (now !== '') return withRename(state, before, now);
+  const event = kind === 'room' ? roomEventIn(text) : null;
+  if (event?.kind === 'renamed') return withRename(state, event.from, event.to);
   const room = state.rooms.get(keyOf(conversation));
   if (room === undefined) return state;
   const members = room.members + (kind === 'joined' ? 1 : kind === 'left' ? -1 : 0);

@@ -1,0 +1,41 @@
+/**
+ * What may be done to a room, in the words of its line of the kind `room`. They follow the name of the person who did it, and never change: people read them as
+ * they are, and programs read the event back.
+ */
+const SENTENCES = {
+  renamed: 'renamed {from} to {to}',
+  'made-operator': 'made {name} an operator',
+  'made-member': 'made {name} a member like others',
+  opened: 'opened the room to everybody',
+  closed: 'closed the room: people need an invitation',
+  voiced: 'lets {name} speak',
+  silenced: 'no longer lets {name} speak',
+  'writes-all': 'lets everybody write',
+  'writes-operators': 'lets only operators write',
+  'writes-nobody': 'archived the room: nobody writes there any more',
+  'topics-all': 'lets everybody set the topic',
+  'topics-operators': 'lets only operators set the topic',
+} as const;
+
+type Sentences = typeof SENTENCES;
+type PlacesIn<Text> = Text extends `${string}{${infer Place}}${infer Rest}` ? Place | PlacesIn<Rest> : never;
+
+export type RoomEvent = {
+  [Kind in keyof Sentences]: { readonly kind: Kind } & Readonly<Record<PlacesIn<Sentences[Kind]>, string>>;
+}[keyof Sentences];
+
+export const roomEventText = (event: RoomEvent): string =>
+  SENTENCES[event.kind].replaceAll(/\{(\w+)\}/g, (_, place: string) => event[place as 'kind']);
+
+const PATTERNS = Object.entries(SENTENCES).map(
+  ([kind, sentence]) => [kind, new RegExp(`^${sentence.replaceAll(/\{(\w+)\}/g, '(?<$1>\\S+)')}$`)] as const,
+);
+
+/** Null for a text that no program needs to understand. */
+export function roomEventIn(text: string): RoomEvent | null {
+  for (const [kind, pattern] of PATTERNS) {
+    const found = pattern.exec(text);
+    if (found !== null) return { kind, ...found.groups } as RoomEvent;
+  }
+  return null;
+}
