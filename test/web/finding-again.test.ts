@@ -33,7 +33,7 @@ describe.skipIf(file === null || !IS_DEEP)(
       await Promise.all([ann.turnTo('#general'), ben.turnTo('#general')]);
       const answer = async (to: string, text: string): Promise<void> => {
         await ann.page.locator('.message', { hasText: to }).first().hover();
-        await ann.page.getByRole('button', { name: 'Reply' }).click();
+        await ann.page.getByRole('button', { name: 'Reply', exact: true }).click();
         await ann.say(text);
         await ann.page.locator('.message .text', { hasText: text }).waitFor();
       };
@@ -43,12 +43,12 @@ describe.skipIf(file === null || !IS_DEEP)(
       await answer('Not me', 'Then Carla');
       await ben.say(`The way up is ${'so long, '.repeat(20)}that I begin at six.`);
 
-      const link = ben.page.getByRole('button', { name: /^2 answers, the last at/ });
+      const link = ben.page.getByRole('button', { name: /^2 replies, the last at/ });
       await link.tap();
-      const beside = ben.page.getByRole('region', { name: 'Answers to ann' });
+      const beside = ben.page.getByRole('region', { name: 'Replies to ann' });
       await beside.getByText('Then Carla').first().waitFor();
       expect(await beside.getByText('The weather').count()).toBe(0);
-      await beside.getByRole('textbox', { name: 'Your answer' }).fill('I do');
+      await beside.getByRole('textbox', { name: 'Your reply' }).fill('I do');
       await beside.getByRole('button', { name: 'Send', exact: true }).tap();
       await beside.locator('.message', { hasText: 'I do' }).locator('.state.saved').waitFor();
       // The back button of the phone leads to the conversation.
@@ -56,10 +56,10 @@ describe.skipIf(file === null || !IS_DEEP)(
       await beside.waitFor({ state: 'detached' });
       await ben.page.getByRole('region', { name: 'Conversation with #general' }).waitFor();
 
-      const list = ann.page.getByRole('button', { name: /^3 answers/ });
+      const list = ann.page.getByRole('button', { name: /^3 replies/ });
       await list.focus();
       await ann.page.keyboard.press('Enter');
-      const field = ann.page.getByRole('textbox', { name: 'Your answer' });
+      const field = ann.page.getByRole('textbox', { name: 'Your reply' });
       await until('the field has the focus', () => field.evaluate((it) => it === document.activeElement));
       await ann.page.keyboard.type('@b');
       await ann.page.getByRole('option', { name: /ben/ }).waitFor();

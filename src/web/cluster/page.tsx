@@ -55,13 +55,19 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
             </p>
           )}
         </section>
-        <Failovers
-          failovers={failoversIn(view.events)}
-          playing={playing?.failover.term ?? null}
-          outage={outageMs > LONG_MS ? <OutageCard verdict={verdict} forMs={outageMs} /> : null}
-          hasButtons={hasButtons}
-          onReplay={(failover) => setReplay(failover === null ? null : { failover, startedAtMs: nowMs })}
-        />
+        <div class="beside">
+          <Failovers
+            failovers={failoversIn(view.events)}
+            playing={playing?.failover.term ?? null}
+            outage={outageMs > LONG_MS ? <OutageCard verdict={verdict} forMs={outageMs} /> : null}
+            hasButtons={hasButtons}
+            onReplay={(failover) => setReplay(failover === null ? null : { failover, startedAtMs: nowMs })}
+          />
+          <section class="card">
+            <h2>Who led</h2>
+            <Timeline view={view} endedAtMs={verdict.kind === 'led' ? null : ledAtMs} nowMs={nowMs} />
+          </section>
+        </div>
       </div>
       <section class="nodes" aria-label="Each node">
         {view.nodes.map((node, place) => {
@@ -82,10 +88,6 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
         <h2>The end of each log</h2>
         <p class="soft">A column is an index, a colour a term. A dashed entry is not committed yet.</p>
         <LogEnds view={view} />
-      </section>
-      <section class="card">
-        <h2>Who led</h2>
-        <Timeline view={view} endedAtMs={verdict.kind === 'led' ? null : ledAtMs} nowMs={nowMs} />
       </section>
       <section class="card" aria-label="Charts">
         <Charts history={store.history} />

@@ -20,6 +20,7 @@ import type { Room } from '../../../client/rooms.ts';
 import { Button } from '../../shared/controls.tsx';
 import { RefusedMessages, type Refusals } from '../view/message-menu.tsx';
 import { say } from '../words/all.ts';
+import { sayWith } from '../words/say.ts';
 
 const ASK_AFTER_MS = 200;
 const MAX_SHOWN = 200;
@@ -175,9 +176,14 @@ export function SearchResults({ sought, state, session, onOpen }: SearchResultsP
               <span class="about">
                 <span class="name">{talkName(state, conversation)}</span>
                 <span class="preview" dir="auto">
-                  {say('someoneSaid', {
+                  {sayWith('someoneSaid', {
                     name: shownName(state.people, from),
-                    text: spokenText(text, (name) => shownName(state.people, name)),
+                    text: (
+                      <Found
+                        text={spokenText(text, (name) => shownName(state.people, name))}
+                        sought={sought}
+                      />
+                    ),
                   })}
                 </span>
               </span>
@@ -192,6 +198,39 @@ export function SearchResults({ sought, state, session, onOpen }: SearchResultsP
         <Button onClick={() => void search(session, sought, state.foundDownTo)}>{say('searchOn')}</Button>
       )}
     </div>
+  );
+}
+
+/** What narrows a search down stands in no text. */
+const NO_WORD = /^(?:from|in|after|before|has):/;
+const SPECIAL = /[\\^$.*+?()[\]{}|]/g;
+/** From here on, a text begins shortly before the first word that was found: only some lines of it are shown. */
+const FAR = 60;
+
+/** A text with the words marked that were looked for. */
+function Found({ text, sought }: { readonly text: string; readonly sought: string }): JSX.Element {
+  const words = folded(sought)
+    .split(/\s+/)
+    .filter((word) => word !== '' && !NO_WORD.test(word));
+  const plain = folded(text);
+  // Where a letter has become two, nobody knows which is which.
+  if (words.length === 0 || plain.length !== text.length) return <>{text}</>;
+  const pattern = new RegExp(`(${words.map((word) => word.replaceAll(SPECIAL, '\\$&')).join('|')})`);
+  const first = plain.search(pattern);
+  const from = first > FAR ? text.lastIndexOf(' ', first - FAR / 2) + 1 : 0;
+  let at = from;
+  return (
+    <>
+      {from > 0 && '… '}
+      {plain
+        .slice(from)
+        .split(pattern)
+        .map((part, place) => {
+          const shown = text.slice(at, at + part.length);
+          at += part.length;
+          return place % 2 === 1 ? <mark key={place}>{shown}</mark> : shown;
+        })}
+    </>
   );
 }
 
@@ -230,9 +269,6 @@ export function Suggestions({
           </li>
         ))}
       </ul>
-      {people.length === 0 && state.people.size < 2 && (
-        <p class="soft hint">{say('nobodyElse', { address: location.origin })}</p>
-      )}
     </div>
   );
 }

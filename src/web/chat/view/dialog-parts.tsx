@@ -67,6 +67,8 @@ interface AskProps {
   readonly empty?: 'allowed' | 'not-sent';
   readonly maxLength?: number;
   readonly onAnswer: (text: string) => Promise<Outcome>;
+  /** What else there is to choose: then the button below is what the dialog is for. */
+  readonly children?: ComponentChildren;
 }
 
 /** A field with its button and the outcome. */
@@ -78,6 +80,7 @@ export function Ask({
   empty = 'not-sent',
   maxLength,
   onAnswer,
+  children,
 }: AskProps): JSX.Element {
   const [text, setText, forget] = useKept(`${about} ${label}`, value);
   const [outcome, setOutcome] = useState<Outcome | null>(null);
@@ -102,7 +105,10 @@ export function Ask({
           onInput={({ currentTarget }) => setText(currentTarget.value)}
         />
       </label>
-      <Button type="submit">{button}</Button>
+      {children}
+      <Button look={children === undefined ? 'plain' : 'primary'} type="submit">
+        {button}
+      </Button>
       <p class={outcome?.kind === 'refused' ? 'problem' : 'soft'} role="status">
         {outcome === null ? '' : outcome.kind === 'done' ? say('done') : outcome.why}
       </p>
@@ -159,8 +165,14 @@ export interface Section {
 }
 
 /** Parts of a dialog, one at a time. The arrows lead from one to the next. */
-export function Sections({ sections }: { readonly sections: readonly Section[] }): JSX.Element {
-  const [chosen, setChosen] = useState(sections[0]?.title);
+export function Sections({
+  sections,
+  first = 0,
+}: {
+  readonly sections: readonly Section[];
+  readonly first?: number;
+}): JSX.Element {
+  const [chosen, setChosen] = useState(sections[first]?.title);
   const id = useId();
   const open = sections.find(({ title }) => title === chosen) ?? sections[0];
   const panel = useRef<HTMLDivElement>(null);

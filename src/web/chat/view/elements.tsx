@@ -107,8 +107,9 @@ export function Dialog({ title, onClose, children }: DialogProps): JSX.Element {
       <div class="dialog">
         <header>
           <h2 dir="auto">{title}</h2>
-          <button type="button" onClick={() => element.current?.close()}>
-            {say('close')}
+          <button class="round" type="button" title={say('close')} onClick={() => element.current?.close()}>
+            <Icon name="close" />
+            <span class="for-readers">{say('close')}</span>
           </button>
         </header>
         {children}

@@ -249,7 +249,8 @@ export function RefusedMessages({ refusals }: { readonly refusals: Refusals }): 
     <>
       {all.map((message, place) => (
         <li key={`${place} ${message.text}`} class="message me first refused">
-          <div class="bubble">
+          <span class="gutter" />
+          <div class="body">
             <Text text={message.text} />
             <p class="problem">
               {say(message.changes === undefined ? 'notSent' : 'notChanged', { why: message.why })}

@@ -9,12 +9,12 @@ import {
   AsTyped,
   ErrorBoundary,
   NamesContext,
-  TOGETHER_MS,
   Text,
   arrivals,
   clock,
   dayName,
   isSameDay,
+  isTogether,
   runsOf,
   shortDay,
   spokenText,
@@ -117,12 +117,7 @@ interface RowProps {
 function Row({ run, before, isFirstUnread, arrived, known }: RowProps): JSX.Element {
   const [first] = run;
   const isNewDay = before === undefined || !isSameDay(before.time, first.time);
-  const follows =
-    !isNewDay &&
-    !isFirstUnread &&
-    isText(before) &&
-    keyOf(before.from) === keyOf(first.from) &&
-    Date.parse(first.time) - Date.parse(before.time) < TOGETHER_MS;
+  const follows = !isNewDay && !isFirstUnread && isTogether(before, first.from, Date.parse(first.time));
   const by = keyOf(first.from) === keyOf(known.me) ? 'me' : 'other';
   const place = follows ? 'follows' : 'first';
   const messages = run.map((line) => {
@@ -152,12 +147,10 @@ function Row({ run, before, isFirstUnread, arrived, known }: RowProps): JSX.Elem
         </li>
       )}
       {run.length > 1 ? (
-        <li class={`tiles ${by} ${place}`}>
-          <Writer line={first} by={by} place={place} />
+        <li class={`tiles ${place}`}>
+          <Writer line={first} place={place} />
           <div>
-            {by === 'other' && place === 'first' && isRoom(first.conversation) && (
-              <Author line={first} isShown />
-            )}
+            {place === 'first' && <Head line={first} isShown />}
             {first.about > 0 && <Quote line={known.quoted.get(first.about)} />}
             <ol>{messages}</ol>
             {first.file !== undefined && first.file.caption !== '' && <Text text={first.file.caption} />}
@@ -192,7 +185,8 @@ const Message = (props: MessageProps): JSX.Element => (
     of={props.line}
     fallback={
       <li class="message other first" data-id={props.line.id}>
-        <div class="bubble">
+        <span class="gutter" />
+        <div class="body">
           <span class="author">{props.line.from}</span>
           <AsTyped text={props.line.text} />
         </div>
@@ -221,9 +215,9 @@ function Line({ line, by, place, state, quoted, reactions }: MessageProps): JSX.
       onMouseEnter={() => setIsOver(CAN_HOVER)}
       onMouseLeave={() => setIsOver(false)}
     >
-      {place !== 'tile' && <Writer line={line} by={by} place={place} />}
-      <div class="bubble">
-        {by === 'other' && <Author line={line} isShown={inRoom && place === 'first'} />}
+      {place !== 'tile' && <Writer line={line} place={place} />}
+      <div class="body">
+        <Head line={line} isShown={place === 'first'} />
         {line.about > 0 && line.kind !== 'deleted' && place !== 'tile' && <Quote line={quoted} />}
         {line.kind === 'deleted' ? (
           <p class="text deleted">
@@ -232,52 +226,58 @@ function Line({ line, by, place, state, quoted, reactions }: MessageProps): JSX.
         ) : (
           <Text text={line.text} />
         )}
-        <span class="meta">
-          {reactions.length > 0 && line.kind !== 'deleted' && <Reactions line={line} reactions={reactions} />}
-          {line.kind === 'edited' && <span>{say('edited')}</span>}
-          <time dateTime={line.time}>{clock(line.time)}</time>
-          {by === 'me' && line.kind !== 'deleted' && (
-            // Rooms do not report when all members have received a message.
-            <MessageState name={inRoom && state === 'delivered' ? 'saved' : state} />
-          )}
-        </span>
+        {reactions.length > 0 && line.kind !== 'deleted' && <Reactions line={line} reactions={reactions} />}
         <Answered id={line.id} />
-        {line.kind !== 'deleted' && (isOver || !CAN_HOVER) && (
-          <MessageTools line={line} has={CAN_HOVER ? 'everything' : 'menu'} />
-        )}
       </div>
+      <span class="meta">
+        {line.kind === 'edited' && <span>{say('edited')}</span>}
+        {by === 'me' && line.kind !== 'deleted' && (
+          // Rooms do not report when all members have received a message.
+          <MessageState name={inRoom && state === 'delivered' ? 'saved' : state} />
+        )}
+      </span>
+      {line.kind !== 'deleted' && (isOver || !CAN_HOVER) && (
+        <MessageTools line={line} has={CAN_HOVER ? 'everything' : 'menu'} />
+      )}
     </li>
   );
 }
 
-interface WriterProps extends Pick<MessageProps, 'line' | 'by'> {
+interface WriterProps extends Pick<MessageProps, 'line'> {
   readonly place: 'first' | 'follows';
 }
 
-/** Beside what others say in rooms: their avatar, or room for it. */
-function Writer({ line: { from, conversation }, by, place }: WriterProps): JSX.Element | null {
+/** Beside a message: the avatar of who wrote it, or room for it, with the time for whoever points there. */
+function Writer({ line: { from, time }, place }: WriterProps): JSX.Element {
   const { shown } = useContext(NamesContext);
-  if (by === 'me' || !isRoom(conversation)) return null;
-  return place === 'first' ? <Avatar name={from} shown={shown(from)} /> : <span class="gutter" />;
+  if (place === 'first') return <Avatar name={from} shown={shown(from)} />;
+  return (
+    <span class="gutter" aria-hidden="true">
+      {clock(time)}
+    </span>
+  );
 }
 
-/** The name of who wrote a message. */
-function Author({
-  line: { from },
+/** Who wrote a message, and when. */
+function Head({
+  line: { from, time },
   isShown,
 }: Pick<MessageProps, 'line'> & { readonly isShown: boolean }): JSX.Element {
   const { shown, isBot } = useContext(NamesContext);
   return (
-    <a
-      class={`author tint-${tintOf(from)} ${isShown ? '' : 'for-readers'}`}
-      href={talkAddress(from)}
-      title={from}
-      // The list of members has the same links, with fewer stops.
-      tabIndex={-1}
-    >
-      {shown(from)}
-      {isBot(from) && <span class="bot">{say('bot')}</span>}
-    </a>
+    <p class={isShown ? 'head' : 'for-readers'}>
+      <a
+        class="author"
+        href={talkAddress(from)}
+        title={from}
+        // The list of members has the same links, with fewer stops.
+        tabIndex={-1}
+      >
+        {shown(from)}
+        {isBot(from) && <span class="bot">{say('bot')}</span>}
+      </a>{' '}
+      <time dateTime={time}>{clock(time)}</time>
+    </p>
   );
 }
 
@@ -472,19 +472,28 @@ function MessageState({ name }: { readonly name: keyof typeof ICONS }): JSX.Elem
 interface WaitingMessageProps extends Pick<Outgoing, 'text'> {
   /** What it answers, as far as that is known, so that nothing moves when it is saved. */
   readonly quoted: ConversationLine | null | undefined;
+  /** The user wrote the message above it, too. */
+  readonly follows: boolean;
 }
 
 /** A message that the cluster has not confirmed yet. */
-export function WaitingMessage({ text, quoted }: WaitingMessageProps): JSX.Element {
+export function WaitingMessage({ text, quoted, follows }: WaitingMessageProps): JSX.Element {
+  const { me, shown } = useContext(NamesContext);
   return (
-    <li class="message me first waiting">
-      <div class="bubble">
+    <li class={`message me waiting ${follows ? 'follows' : 'first'}`}>
+      {follows ? <span class="gutter" /> : <Avatar name={me} shown={shown(me)} />}
+      <div class="body">
+        {!follows && (
+          <p class="head">
+            <span class="author">{shown(me)}</span>
+          </p>
+        )}
         {quoted && <Quote line={quoted} />}
         {text === '' ? <p class="text soft">{say('aFile')}</p> : <Text text={text} />}
-        <span class="meta">
-          <MessageState name="sending" />
-        </span>
       </div>
+      <span class="meta">
+        <MessageState name="sending" />
+      </span>
     </li>
   );
 }

@@ -9,7 +9,7 @@ import { isText, keyOf, lineAddress, linesOf, type Place, type Talk } from '../m
 import { Icon, hasKeyboard } from './elements.tsx';
 import { MessagePage, WaitingMessage, type Watch } from './message.tsx';
 import type { Refusals } from './message-menu.tsx';
-import { NamesContext, spokenText } from './text.tsx';
+import { NamesContext, isTogether, spokenText } from './text.tsx';
 import type { HistoryLoader } from '../session/loaders.ts';
 import { say } from '../words/say.ts';
 
@@ -38,7 +38,7 @@ interface MessagesProps {
   readonly changes: ReadonlyMap<number, string>;
   readonly refusals: Refusals;
   /** What stands above the first message. */
-  readonly beginning: string;
+  readonly beginning: JSX.Element;
   /** Whether a certain line is to be shown, and marked for a moment. */
   readonly sought: Place;
   readonly onOlder: () => void;
@@ -157,7 +157,7 @@ export function Messages(props: MessagesProps): JSX.Element {
 
   const openMenu = (row: HTMLElement): void => {
     const line = pages.flatMap(({ lines }) => lines).find(({ id }) => id === Number(row.dataset['id']));
-    if (line !== undefined && line.kind !== 'deleted') onMenu(line, row.querySelector('.bubble') ?? row);
+    if (line !== undefined && line.kind !== 'deleted') onMenu(line, row.querySelector('.body') ?? row);
   };
 
   return (
@@ -210,7 +210,12 @@ export function Messages(props: MessagesProps): JSX.Element {
           {!isExcerpt && (
             <ol class="lines">
               {waiting.map(({ text, about }, place) => (
-                <WaitingMessage key={place} text={text} quoted={quoted.get(about)} />
+                <WaitingMessage
+                  key={place}
+                  text={text}
+                  quoted={quoted.get(about)}
+                  follows={place > 0 || isTogether(pages.at(-1)?.lines.at(-1), me, Date.now())}
+                />
               ))}
               {refusals.all.length > 0 && <RefusedMessages refusals={refusals} />}
             </ol>

@@ -332,7 +332,7 @@ const PersonLink = memo(
     const time = saidAt(talk);
     return (
       <a
-        class={`entry ${stateOf(talk)}`}
+        class={`entry person ${stateOf(talk)}`}
         href={`./${talkAddress(name)}`}
         aria-current={isOpen ? 'page' : undefined}
       >

@@ -20,10 +20,12 @@ interface RoomDialogProps {
   readonly state: ChatState;
   readonly session: ChatSession;
   readonly onClose: () => void;
+  /** Which section is shown first. */
+  readonly begins: 'about' | 'people';
 }
 
 /** The dialog about a room, in sections. */
-export function RoomDialog({ room, talk, state, session, onClose }: RoomDialogProps): JSX.Element {
+export function RoomDialog({ room, talk, state, session, begins, onClose }: RoomDialogProps): JSX.Element {
   const me = state.account?.name ?? '';
   const has = state.features === 'all' ? 'everything' : 'basics';
   const isOperator = isOperatorIn(room);
@@ -65,7 +67,7 @@ export function RoomDialog({ room, talk, state, session, onClose }: RoomDialogPr
     );
   return (
     <Dialog title={talkName(state, room.name)} onClose={onClose}>
-      <Sections sections={sections} />
+      <Sections sections={sections} first={begins === 'people' ? 1 : 0} />
     </Dialog>
   );
 }
@@ -354,16 +356,17 @@ export function NewRoomDialog({ session, onClose }: NewRoomDialogProps): JSX.Ele
   };
   return (
     <Dialog title={say('newRoom')} onClose={onClose}>
-      <Options
-        legend={say('whoMayJoin')}
-        chosen={entry}
-        options={[
-          ['open', say('everybodyReads')],
-          ['invited', say('onlyInvited')],
-        ]}
-        onChoose={setEntry}
-      />
-      <Ask label={say('name')} button={say('create')} maxLength={33} onAnswer={create} />
+      <Ask label={say('name')} button={say('create')} maxLength={33} onAnswer={create}>
+        <Options
+          legend={say('whoMayJoin')}
+          chosen={entry}
+          options={[
+            ['open', say('everybodyReads')],
+            ['invited', say('onlyInvited')],
+          ]}
+          onChoose={setEntry}
+        />
+      </Ask>
     </Dialog>
   );
 }

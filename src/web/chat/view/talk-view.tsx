@@ -28,7 +28,7 @@ import { Gallery, useMessageSheets } from './message-sheets.tsx';
 import { Messages, useWhereStopped } from './messages.tsx';
 import type { Refusals } from './message-menu.tsx';
 import { Avatar, Icon } from './elements.tsx';
-import { say } from '../words/say.ts';
+import { say, sayWith } from '../words/say.ts';
 
 const JoinRoom = laterInPlace((all) => all.JoinRoom);
 const PersonDialog = later((all) => all.PersonDialog);
@@ -59,7 +59,7 @@ export function TalkView(props: TalkViewProps): JSX.Element {
   const subject = useSubject(talk, session, drafts);
   const { answering, editing } = subject;
   const [problem, setProblem] = useState('');
-  const [isAsking, setIsAsking] = useState(false);
+  const [asks, setAsks] = useState<'about' | 'people' | null>(null);
   const isOther = !isRoom(name) && keyOf(name) !== keyOf(me);
   const isOutside = isRoom(name) && state.isLoaded && !isInside(room?.role);
   const changes = useMemo(() => changesIn(state), [state.outgoing]);
@@ -145,7 +145,7 @@ export function TalkView(props: TalkViewProps): JSX.Element {
         talk={talk}
         state={state}
         session={session}
-        onMore={isInside(room?.role) || isOther ? () => setIsAsking(true) : null}
+        onMore={isInside(room?.role) || isOther ? setAsks : null}
       />
       {isOutside ? (
         <JoinRoom
@@ -167,7 +167,7 @@ export function TalkView(props: TalkViewProps): JSX.Element {
                 waiting={waitingFor(state, talk)}
                 changes={changes}
                 refusals={refusals}
-                beginning={beginningOf(name, room)}
+                beginning={<Beginning name={name} state={state} />}
                 sought={place}
                 quoted={state.quoted}
                 onMenu={actions.onMenu}
@@ -199,16 +199,17 @@ export function TalkView(props: TalkViewProps): JSX.Element {
           {sheet}
         </MessageActionsContext.Provider>
       )}
-      {isAsking && isOther && (
-        <PersonDialog talk={talk} state={state} session={session} onClose={() => setIsAsking(false)} />
+      {asks !== null && isOther && (
+        <PersonDialog talk={talk} state={state} session={session} onClose={() => setAsks(null)} />
       )}
-      {isAsking && room !== undefined && (
+      {asks !== null && room !== undefined && (
         <RoomDialog
           room={room}
           talk={talk}
           state={state}
           session={session}
-          onClose={() => setIsAsking(false)}
+          begins={asks}
+          onClose={() => setAsks(null)}
         />
       )}
     </section>
@@ -261,9 +262,29 @@ function useOpenThread(): OpenThread {
   return { first, isAbove, open, close: () => history.back() };
 }
 
-/** Older lines may be hidden from later members, and expire. */
-const beginningOf = (name: string, room: Room | undefined): string =>
-  say(isRoom(name) && room?.past !== 'shown' ? 'fromJoining' : 'noEarlier');
+/** Pages from here are for nobody else. */
+const isOnlyHere = /^(localhost|127\.|\[::1\])/.test(location.hostname);
+
+/** Above the first message: where one is and, as long as nobody else is there, what to do next. */
+function Beginning({ name, state }: Pick<TalkViewProps, 'name' | 'state'>): JSX.Element {
+  const isAlone = state.people.size < 2 && state.online.size < 2;
+  // Older lines may be hidden from later members, and expire.
+  const hasHidden = isRoom(name) && state.rooms.get(keyOf(name))?.past !== 'shown';
+  return (
+    <>
+      <strong dir="auto" aria-hidden="true">
+        {talkName(state, name)}
+      </strong>
+      <p>
+        {!isAlone
+          ? say(hasHidden ? 'fromJoining' : 'noEarlier')
+          : isOnlyHere
+            ? say('tryAlone')
+            : sayWith('nobodyElse', { address: <b>{location.origin}</b> })}
+      </p>
+    </>
+  );
+}
 
 const isInside = (role: string | undefined): boolean => role === 'owner' || role === 'member';
 
@@ -272,7 +293,7 @@ interface TalkHeaderProps {
   readonly state: ChatState;
   readonly session: ChatSession;
   /** null: there are no details. */
-  readonly onMore: (() => void) | null;
+  readonly onMore: ((of: 'about' | 'people') => void) | null;
 }
 
 /** The name and status of the other person, or the room. */
@@ -286,7 +307,8 @@ function TalkHeader({ talk, state, session, onMore }: TalkHeaderProps): JSX.Elem
     ? say(others === null ? 'aboutRoom' : 'aboutTalk')
     : say('aboutPerson', { name: shown });
   const isNobody = useIsNobody(talk, session);
-  const bots = useWebhooks(state.rooms.get(keyOf(name)), session);
+  const room = state.rooms.get(keyOf(name));
+  const bots = useWebhooks(room, session);
   return (
     <header>
       <a class="back" href="#" aria-label={say('allTalks')}>
@@ -304,11 +326,16 @@ function TalkHeader({ talk, state, session, onMore }: TalkHeaderProps): JSX.Elem
           {title !== name && others === null && <span class="soft"> {name}</span>}
         </h2>
         <p class="soft" dir="auto">
-          {isNobody ? say('nobodyCalled') : aboutTalk(name, state, bots)}
+          {room !== undefined && (
+            <button type="button" disabled={onMore === null} onClick={() => onMore?.('people')}>
+              {say('members', { n: room.members - bots })}
+            </button>
+          )}
+          {isNobody ? say('nobodyCalled') : aboutTalk(name, state)}
         </p>
       </div>
       {onMore !== null && (
-        <button class="round" type="button" title={more} onClick={onMore}>
+        <button class="round" type="button" title={more} onClick={() => onMore('about')}>
           <Icon name="more" />
           <span class="for-readers">{more}</span>
         </button>
@@ -317,18 +344,10 @@ function TalkHeader({ talk, state, session, onMore }: TalkHeaderProps): JSX.Elem
   );
 }
 
-function aboutTalk(
-  name: string,
-  { account, rooms, people, online, blocked }: ChatState,
-  bots: number,
-): string {
+function aboutTalk(name: string, { account, rooms, people, online, blocked }: ChatState): string {
   const key = keyOf(name);
-  const room = rooms.get(key);
-  if (room !== undefined) {
-    const members = say('members', { n: room.members - bots });
-    return room.topic === '' ? members : `${members} · ${room.topic}`;
-  }
-  if (isRoom(name)) return '';
+  const topic = rooms.get(key)?.topic ?? '';
+  if (isRoom(name)) return topic === '' ? '' : ` · ${topic}`;
   if (key === keyOf(account?.name ?? '')) return say('notes');
   if (blocked.has(key)) return say('youBlocked');
   const { away = '', status = '' } = people.get(key) ?? {};

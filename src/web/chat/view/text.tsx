@@ -273,7 +273,14 @@ export function shortTime(time: string): string {
 export type Run = readonly [ConversationLine, ...ConversationLine[]];
 
 /** Messages of one person within this time stand together. */
-export const TOGETHER_MS = 5 * 60_000;
+const TOGETHER_MS = 5 * 60_000;
+
+/** Whether somebody wrote something just before. Then their name is not repeated. */
+export const isTogether = (before: ConversationLine | undefined, from: string, atMs: number): boolean =>
+  before !== undefined &&
+  isText(before) &&
+  keyOf(before.from) === keyOf(from) &&
+  atMs - Date.parse(before.time) < TOGETHER_MS;
 
 /** Lines that stand together: one, or pictures that one person sent together. The words of the first one are for all of them. */
 export function runsOf(lines: readonly ConversationLine[], firstUnread: number): readonly Run[] {

@@ -13,7 +13,7 @@ import { AnswersContext, MessageActionsContext, MessagePage, WaitingMessage } fr
 import { RefusedMessages, moveAmongMessages, rowOf, type Refusals } from './message-menu.tsx';
 import { ReadOnlyNotice } from '../finding/directory.tsx';
 import { Gallery, useMessageSheets } from './message-sheets.tsx';
-import { NamesContext } from './text.tsx';
+import { NamesContext, isTogether } from './text.tsx';
 import { say } from '../words/all.ts';
 
 interface ThreadViewProps {
@@ -72,8 +72,6 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
     onThread: null,
     onOutcome: tell,
   });
-  // There is room for the button of the menu alone.
-  const tools = useMemo(() => ({ ...actions, has: 'basics' as const }), [actions]);
   useEffect(() => {
     session.annotations.loadPages(talk.name, [page]);
     void session.people.need(lines.map(({ from }) => from));
@@ -90,7 +88,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   const openMenu = (row: HTMLElement): void => {
     const line = lines.find(({ id }) => id === Number(row.dataset['id']));
     if (line !== undefined && line.kind !== 'deleted')
-      actions.onMenu(line, row.querySelector('.bubble') ?? row);
+      actions.onMenu(line, row.querySelector('.body') ?? row);
   };
   const author = lines[0] === undefined ? '' : shown(lines[0].from);
   return (
@@ -114,7 +112,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
           <span class="for-readers">{say('closeAnswers')}</span>
         </button>
       </header>
-      <MessageActionsContext.Provider value={tools}>
+      <MessageActionsContext.Provider value={actions}>
         <AnswersContext.Provider value={NO_ANSWERS}>
           <Gallery lines={lines}>
             <div class="messages">
@@ -157,6 +155,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
                           key={at}
                           text={text}
                           quoted={about === first ? null : state.quoted.get(about)}
+                          follows={at > 0 || isTogether(lines.at(-1), me, Date.now())}
                         />
                       ))}
                     <RefusedMessages refusals={{ ...refusals, all: refusals.all.filter(isHere) }} />

@@ -119,6 +119,7 @@ export const de: Language = {
     newSome: { one: '{n} neue', other: '{n} neue' },
     noEarlier: 'Frühere Nachrichten gibt es nicht.',
     nobodyCalled: 'Niemand heißt so.',
+    nobodyElse: 'Sonst ist noch niemand hier. Schick anderen die Adresse dieser Seite: {address}',
     notChangedWhy: 'Die Nachricht wurde nicht geändert. {why}',
     notes: 'Notizen an dich selbst',
     offlineKept: 'Offline. Nachrichten werden aufgehoben.',
@@ -126,6 +127,7 @@ export const de: Language = {
     pinnedLast: { one: 'Angeheftet:', other: '{n} angeheftete Nachrichten, die letzte:' },
     pinnedOf: '1 von {n}',
     talkWith: 'Gespräch mit {name}',
+    tryAlone: 'Du bist hier der erste Mensch. Zum Ausprobieren öffne diese Seite auch in einem privaten Fenster und komm dort als jemand anderes herein.',
     youBlocked: 'Du hast diese Person blockiert.',
     // A message
     aFile: 'Eine Datei',
@@ -262,7 +264,6 @@ export const de: Language = {
     writtenBy: 'Geschrieben von',
     // People and rooms in lists
     isBot: 'Bot',
-    nobodyElse: 'Sonst ist noch niemand hier. Schick anderen die Adresse dieser Seite: {address}',
     offlineNow: 'Offline',
     onlineNow: 'Gerade online',
     openRooms: 'Offene Räume',

@@ -119,6 +119,7 @@ export const es: Language = {
     newSome: { one: '{n} nuevo', other: '{n} nuevos' },
     noEarlier: 'No hay mensajes anteriores.',
     nobodyCalled: 'Nadie se llama así.',
+    nobodyElse: 'Todavía no hay nadie más. Envía a otros la dirección de esta página: {address}',
     notChangedWhy: 'El mensaje no se ha cambiado. {why}',
     notes: 'Notas para ti',
     offlineKept: 'Sin conexión. Los mensajes se guardan.',
@@ -126,6 +127,7 @@ export const es: Language = {
     pinnedLast: { one: 'Fijado:', other: '{n} mensajes fijados, el último:' },
     pinnedOf: '1 de {n}',
     talkWith: 'Conversación con {name}',
+    tryAlone: 'No hay nadie más todavía. Para probarlo, abre esta página también en una ventana privada y entra allí como otra persona.',
     youBlocked: 'Has bloqueado a esta persona.',
     // A message
     aFile: 'Un archivo',
@@ -262,7 +264,6 @@ export const es: Language = {
     writtenBy: 'Escrito por',
     // People and rooms in lists
     isBot: 'Bot',
-    nobodyElse: 'Todavía no hay nadie más. Envía a otros la dirección de esta página: {address}',
     offlineNow: 'Sin conexión',
     onlineNow: 'En línea ahora',
     openRooms: 'Salas abiertas',

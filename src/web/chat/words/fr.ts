@@ -119,6 +119,7 @@ export const fr: Language = {
     newSome: { one: '{n} nouveau', other: '{n} nouveaux' },
     noEarlier: 'Il n’y a pas de messages antérieurs.',
     nobodyCalled: 'Personne ne porte ce nom.',
+    nobodyElse: 'Il n’y a encore personne d’autre ici. Envoyez-leur l’adresse de cette page : {address}',
     notChangedWhy: 'Le message n’a pas été modifié. {why}',
     notes: 'Notes pour vous-même',
     offlineKept: 'Hors ligne. Les messages sont gardés.',
@@ -126,6 +127,7 @@ export const fr: Language = {
     pinnedLast: { one: 'Épinglé :', other: '{n} messages épinglés, le dernier :' },
     pinnedOf: '1 sur {n}',
     talkWith: 'Conversation avec {name}',
+    tryAlone: 'Il n’y a encore personne d’autre ici. Pour essayer, ouvrez aussi cette page dans une fenêtre privée et entrez-y en tant que quelqu’un d’autre.',
     youBlocked: 'Vous avez bloqué cette personne.',
     // A message
     aFile: 'Un fichier',
@@ -262,7 +264,6 @@ export const fr: Language = {
     writtenBy: 'Écrit par',
     // People and rooms in lists
     isBot: 'Robot',
-    nobodyElse: 'Il n’y a encore personne d’autre ici. Envoyez-leur l’adresse de cette page : {address}',
     offlineNow: 'Hors ligne',
     onlineNow: 'En ligne maintenant',
     openRooms: 'Salons ouverts',

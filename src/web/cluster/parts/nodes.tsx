@@ -90,7 +90,7 @@ function NodeButtons({ node, controlled, buttons }: NodeButtonsProps): JSX.Eleme
         <button
           key={action}
           type="button"
-          class={action === 'bring-back' ? 'button primary' : 'button danger'}
+          class={`button ${action === 'bring-back' ? 'primary' : action === 'kill' ? 'danger' : ''}`}
           title={title}
           aria-label={`${word}: ${node.id}`}
           onClick={() => press(action)}
