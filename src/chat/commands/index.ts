@@ -2,6 +2,7 @@ import type { ClientRequest, Command, SpokenCommand } from '../decide/command.ts
 import type { Question } from '../views/question.ts';
 import type { ConnectionNumber } from '../ids.ts';
 import { acknowledge } from './acknowledge.ts';
+import { activity } from './activity.ts';
 import { app, apps, logInApp, unapp } from './app.ts';
 import { answer, file } from './file.ts';
 import { attach } from './attach.ts';
@@ -115,6 +116,7 @@ export const SPOKEN = [
   history,
   search,
   chats,
+  activity,
   edit,
   erase,
   reply,

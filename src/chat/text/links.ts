@@ -329,6 +329,18 @@ export function splitSaid(text: string): readonly string[] {
 /** What may be a name behind an `@`. */
 const CALLED = /(?:^|[^\w.-])@([\w.-]+)/g;
 
+const LONGEST_NAME = 32;
+
+/** Every name that a text may call by `@`, in small letters. Points and dashes at the end may belong to it. */
+export function* namesIn(text: string): Iterable<string> {
+  if (!text.includes('@')) return;
+  for (const [, typed = ''] of text.matchAll(CALLED)) {
+    let name = typed.slice(0, LONGEST_NAME).toLowerCase();
+    yield name;
+    for (; name.endsWith('.') || name.endsWith('-'); yield name) name = name.slice(0, -1);
+  }
+}
+
 /**
  * Tells whether texts call this account: by `@name`, or by `@all` unless it is a bot. Names go on in letters, digits, `_`, and in `.` and `-` between those.
  * Nothing in code or in a web address calls anybody.

@@ -16,6 +16,7 @@ import type { AppPassword } from '../state/people.ts';
 import { unreceivedBy, type News } from '../state/presence.ts';
 import type { Refusal } from '../state/result.ts';
 import { needsTrimming } from '../state/retention.ts';
+import { activityOf, type Activity } from './activity.ts';
 import { findPeople, ownFacts, type FoundPeople, type OwnFacts, type PeopleQuery } from './people-views.ts';
 import {
   Remembered,
@@ -381,6 +382,11 @@ export class ConversationViews {
   /** The message and what answers it; null if the account does not see it. Yields about every millisecond. */
   thread(account: AccountIndex, query: ThreadQuery): Generator<undefined, Thread | null> {
     return threadOf(this.#state, this.#remembered.edits, account, query);
+  }
+
+  /** What concerns the account in all its rooms, below this message. Yields about every millisecond. */
+  activity(account: AccountIndex, below: number): Generator<undefined, Activity> {
+    return activityOf(this.#state, this.#remembered, account, below);
   }
 
   /** What to look for, for the terms that somebody typed. Yields about every millisecond. */

@@ -10,6 +10,7 @@ import { folded, soughtIn, type SearchTerms } from '../text/search-terms.ts';
 import { accountCalled } from '../state/people.ts';
 import { LastEdits, isText, seen, seesText, viewerIn, viewerOf, type Viewer } from './who-sees.ts';
 import { conversationFor, talkersIn } from './room-views.ts';
+import { ActivityIndex } from './activity-index.ts';
 import { UnreadTexts } from './unread-texts.ts';
 import type { IdList } from '../state/containers/message-lists.ts';
 import { unreceivedBy } from '../state/presence.ts';
@@ -19,6 +20,7 @@ import type { LineHead } from '../state/message-codec.ts';
 export class Remembered {
   readonly edits = new LastEdits();
   readonly unread = new UnreadTexts();
+  readonly activity = new ActivityIndex();
 }
 
 /** A page of a conversation, next to a message. */
@@ -235,15 +237,24 @@ export function* merged(
   direction: 'after' | 'before',
   spans?: Spans,
 ): Generator<MessageId> {
-  const sign = direction === 'after' ? 1 : -1;
-  const sources: Source[] = [];
-  for (const index of indexes) {
+  const lists = indexes.map((index) => {
     const span = spans?.get(index);
     const lines = state.conversations.lines.of(index);
-    const rest =
-      span === undefined
-        ? idsFrom(lines, from, direction)
-        : idsWithin(lines, span, Math.min(from, span.below));
+    return span === undefined
+      ? idsFrom(lines, from, direction)
+      : idsWithin(lines, span, Math.min(from, span.below));
+  });
+  yield* inOrder(lists, direction);
+}
+
+/** Several lists of IDs as one: each ascending, or each descending. */
+export function* inOrder(
+  lists: Iterable<Iterator<MessageId, undefined>>,
+  direction: 'after' | 'before',
+): Generator<MessageId> {
+  const sign = direction === 'after' ? 1 : -1;
+  const sources: Source[] = [];
+  for (const rest of lists) {
     const first = rest.next();
     if (first.done === false) sources.push({ next: sign * first.value, rest });
   }
@@ -301,7 +312,7 @@ function sink(heap: Source[], source: Source): void {
 }
 
 /** Some at a time: of a long conversation, few are wanted mostly. */
-function* idsFrom(
+export function* idsFrom(
   lines: IdList,
   from: number,
   direction: 'after' | 'before',

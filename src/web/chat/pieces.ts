@@ -20,6 +20,7 @@ export {
   rowOf,
 } from './view/message-menu.tsx';
 export { Directory, JoinRoom, SearchResults, ReadOnlyNotice, Suggestions } from './finding/directory.tsx';
+export { ActivityEntry, ActivityView } from './finding/activity.tsx';
 export { EmojiPicker } from './view/emoji.tsx';
 export { NewRoomDialog, PersonDialog, RoomDialog } from './view/talk-dialogs.tsx';
 export { NewMessageDialog } from './finding/new-message.tsx';

@@ -3,6 +3,7 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import type { Person } from '../../../client/people.ts';
 import type { Chat, NotifyLevel, Room } from '../../../client/rooms.ts';
 import type { Trouble } from '../session/notices.ts';
+import { withCalls, type Activity } from './activity.ts';
 import { callsMe, isRoom, isText, keyOf, linesOf, newTalk, sentence, type Talk } from './talk.ts';
 import { callsIn, changed, unreadIn, withGap, withLine } from './history.ts';
 import { roomEventIn } from '../../../chat/text/room-events.ts';
@@ -62,6 +63,8 @@ export interface ChatState {
   readonly found: readonly ConversationLine[] | null;
   /** Behind this message there may be more of them; 0: there are none. */
   readonly foundDownTo: number;
+  /** null: not loaded yet, or the cluster does not know the question. */
+  readonly activity: Activity | null;
   /** The list of conversations has been loaded. */
   readonly isLoaded: boolean;
   readonly outgoing: readonly Outgoing[];
@@ -101,6 +104,7 @@ export const emptyState: ChatState = {
   own: { mail: '', company: '', lapses: '', password: 'own' },
   found: null,
   foundDownTo: 0,
+  activity: null,
   isLoaded: false,
   outgoing: [],
   refused: [],
@@ -163,7 +167,7 @@ export function withChats(state: ChatState, chats: readonly Chat[], asked: ChatS
     if (!talks.has(key) && talk.last > (asked.talks.get(key)?.last ?? 0)) talks.set(key, talk);
   for (const { to } of [...state.outgoing, ...state.refused])
     if (!talks.has(keyOf(to))) talks.set(keyOf(to), newTalk(to));
-  return { ...state, talks, isLoaded: true };
+  return withCalls({ ...state, talks, isLoaded: true });
 }
 
 /** So many unread messages the cluster counts. */

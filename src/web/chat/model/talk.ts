@@ -85,11 +85,11 @@ export function listedTalks({ talks, rooms }: ChatState): readonly Talk[] {
   return [...all.values()].sort((a, b) => b.last - a.last || (keyOf(a.name) < keyOf(b.name) ? -1 : 1));
 }
 
-/** Whether a message mentions the account by its name or `@all`, or answers one of its messages. The cluster counts in the same way. */
+/** Whether a message mentions the account by its name or `@all`, answers one of its messages, or is known to be in one of its threads. */
 export function callsMe(state: ChatState, line: ConversationLine): boolean {
   const me = state.account?.name ?? '';
   if (!isText(line) || keyOf(line.from) === keyOf(me)) return false;
-  if (mentions(line.text, me)) return true;
+  if (mentions(line.text, me) || state.activity?.lines.some(({ id }) => id === line.id)) return true;
   if (line.about === 0) return false;
   const talk = state.talks.get(keyOf(line.conversation));
   const answered =
@@ -112,6 +112,10 @@ const ADDRESS = /^#(.*?)(?:\/(\d{1,15}))?$/;
 /** A room, a person, or a deleted account (`ann~17`). */
 const TALK = /^#?[A-Za-z0-9_.-]{1,32}(?:~\d{1,15})?$/;
 const NOWHERE: Place = { talk: null, line: null };
+/** Where the list of what concerns the user is shown, and no conversation. */
+export const ACTIVITY: Place = { talk: null, line: null };
+/** No name has a slash. */
+export const ACTIVITY_ADDRESS = '#/activity';
 
 /** `#ann`, `#%23lobby` */
 export const talkAddress = (name: string): string => `#${encodeURIComponent(name)}`;
@@ -124,6 +128,7 @@ export const messageAddress = (id: number): string => `/#/${id}`;
 
 /** Parses such an address. Anyone can have written it, so an invalid name leads to the list, and never into a command. */
 export function readPlace(hash: string): Place {
+  if (hash === ACTIVITY_ADDRESS) return ACTIVITY;
   const [, address = '', id] = ADDRESS.exec(hash) ?? [];
   if (address === '' && id !== undefined) return { talk: null, line: Number(id) };
   try {

@@ -35,6 +35,7 @@ import { readMember, readOutsider, type Member, type Outsider } from '../../../c
 import { isRoom, isText, keyOf, sentence, type Talk } from '../model/talk.ts';
 import { unreadIn, withGap, withRead } from '../model/history.ts';
 import type { Device, DeviceStorage, Drafts } from './device-storage.ts';
+import { ActivityLoader } from './activity-loader.ts';
 import { HistoryLoader, AnnotationLoader, ProfileLoader, ListLoader } from './loaders.ts';
 import { ReadMarks, linkAfter, readNotice, withPresence } from './notices.ts';
 import { Store } from './store.ts';
@@ -101,6 +102,8 @@ export class ChatSession {
   });
   /** What sends files that are still above the field. */
   readonly #fileLines = new Set<string>();
+  /** What concerns the user in all rooms. */
+  readonly activity: ActivityLoader;
   /** Conversations, rooms, and who is online. */
   readonly lists: ListLoader;
   /** Where the messages were said that are being answered or changed. */
@@ -135,6 +138,7 @@ export class ChatSession {
     this.history = new HistoryLoader(this.state, this.ask);
     this.annotations = new AnnotationLoader(this.state, this.ask);
     this.people = new ProfileLoader(this.state, this.ask);
+    this.activity = new ActivityLoader(this.state, this.ask);
     this.lists = new ListLoader(this.state, this.ask, this.history, this.people);
     this.#shell = new ClientShell(
       { ...webClientOptions(), acknowledge: 'when-shown' },
@@ -260,7 +264,7 @@ export class ChatSession {
   read(name: string): void {
     const talk = this.state.value.talks.get(keyOf(name));
     if (talk === undefined || (talk.unread === 0 && talk.readUpTo >= talk.last) || talk.last === 0) return;
-    this.#change(name, { unread: 0, readUpTo: talk.last });
+    this.#change(name, { unread: 0, mentions: 0, readUpTo: talk.last });
     this.#readMarks.move(name, talk.last);
   }
 
@@ -356,6 +360,7 @@ export class ChatSession {
     const where = this.#events.said(line);
     this.state.change((state) => withNewLine(state, line, where));
     if (where === 'seen') this.read(line.conversation);
+    this.activity.heard(line, where);
     // Others may have put the user into a talk.
     const isUnknown = isRoom(line.conversation) && !this.state.value.rooms.has(keyOf(line.conversation));
     if (isUnknown || ['invitation', 'removal', 'room'].includes(line.kind)) void this.lists.load();
@@ -486,7 +491,7 @@ export class ChatSession {
     this.state.change((state) => ({ ...state, ...change }));
   }
 
-  #change(name: string, change: { readonly [key in 'unread' | 'readUpTo' | 'receivedUpTo']?: number }): void {
+  #change(name: string, change: Partial<Talk>): void {
     this.state.change((state) => withTalk(state, name, (talk) => ({ ...talk, ...change })));
   }
 }

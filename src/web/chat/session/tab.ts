@@ -246,8 +246,15 @@ export class Tab {
       if (!isMine && isText(line)) this.heard.change(() => line);
       return 'seen';
     }
-    if (!isMine) void this.#loadAlarms().then((alarms) => alarms?.notifier.heard(line));
+    if (!isMine) void this.#tell(line);
     return 'elsewhere';
+  }
+
+  async #tell(line: ConversationLine): Promise<void> {
+    const alarms = await this.#loadAlarms();
+    // It may be in one of the user's threads.
+    await this.session.activity.isLoaded;
+    await alarms?.notifier.heard(line);
   }
 
   async #adopt(): Promise<void> {

@@ -1,16 +1,25 @@
 import type { JSX } from 'preact';
 import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { waitingIn, type ChatState, type Waiting } from '../model/chat-state.ts';
-import { keyOf, lineAddress, listedTalks, readPlace, talkAddress, type Place } from '../model/talk.ts';
+import {
+  ACTIVITY,
+  keyOf,
+  lineAddress,
+  listedTalks,
+  readPlace,
+  talkAddress,
+  type Place,
+} from '../model/talk.ts';
 import { NamesContext, namesOf, spokenText } from './text.tsx';
 import type { ChatSession, Seen } from '../session/chat-session.ts';
 import type { Tab } from '../session/tab.ts';
 import { useStore } from '../session/store.ts';
-import { LinkLine, later } from '../later.tsx';
+import { LinkLine, later, laterInPlace } from '../later.tsx';
 import { Sidebar } from './sidebar.tsx';
 import { TalkView } from './talk-view.tsx';
 import { say } from '../words/say.ts';
 
+const ActivityView = laterInPlace((all) => all.ActivityView);
 const SettingsDialog = later((all) => all.SettingsDialog);
 
 export interface InsideProps {
@@ -26,6 +35,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
   const hasStopped = useStore(tab.hasPushStopped);
   const place = usePlace();
   const open = place.talk;
+  const showsActivity = place === ACTIVITY;
   const [showsAccount, setShowsAccount] = useState(false);
   const name = state.account?.name ?? '';
   const drafts = useMemo(() => tab.draftsOf(name), [tab, name]);
@@ -48,7 +58,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
     const hasRoom = matchMedia('(min-width: 46.01rem)').matches;
     // As it is now: the user may have followed a link just before.
     const now = readPlace(location.hash);
-    if (now.talk === null && now.line === null && last !== undefined && hasRoom)
+    if (now !== ACTIVITY && now.talk === null && now.line === null && last !== undefined && hasRoom)
       location.replace(talkAddress(last.name));
   }, [state.isLoaded]);
   // An open conversation reports the details itself.
@@ -59,18 +69,21 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
   );
 
   return (
-    <div class={`app ${open === null && link === null ? 'shows-list' : 'shows-talk'}`}>
+    <div class={`app ${open === null && link === null && !showsActivity ? 'shows-list' : 'shows-talk'}`}>
       <LinkLine link={state.link} waiting={state.outgoing.length} />
       <Sidebar
         state={state}
         session={session}
         open={open}
+        showsActivity={showsActivity}
         drafts={drafts}
         hasStopped={hasStopped}
         onAccount={() => setShowsAccount(true)}
       />
       <main>
-        {open === null ? (
+        {showsActivity ? (
+          <ActivityView state={state} session={session} />
+        ) : open === null ? (
           <div class="nobody">
             <p role="status">{link ?? say('chooseTalk')}</p>
             {link !== null && <a href="#">{say('allTalks')}</a>}

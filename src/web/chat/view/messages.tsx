@@ -98,9 +98,13 @@ export function Messages(props: MessagesProps): JSX.Element {
   const move = (): void => {
     hasMoved.current = true;
   };
+  const [found, setFound] = useState<{ readonly place: Place; readonly id: number } | null>(null);
+  const isOnItsWay = sought.line !== null && found?.place !== sought;
   const tell = useCallback(() => {
-    if (isPlaced) onSeen(isAtNewest ? 'its end' : hasMoved.current ? seenIn(scroller.current) : NOTHING);
-  }, [isPlaced, isAtNewest, onSeen]);
+    // The view stands at the end until the line is there that the reader wants to see.
+    if (!isPlaced || (isOnItsWay && !hasMoved.current)) return;
+    onSeen(isAtNewest ? 'its end' : hasMoved.current ? seenIn(scroller.current) : NOTHING);
+  }, [isPlaced, isOnItsWay, isAtNewest, onSeen]);
   const timer = useRef<ReturnType<typeof setTimeout> | undefined>(undefined);
   useEffect(() => {
     tell();
@@ -136,7 +140,6 @@ export function Messages(props: MessagesProps): JSX.Element {
     if (waiting.length > 0 && !isBeside) scroller.current?.scrollTo({ top: 0 });
   }, [waiting.length]);
 
-  const [found, setFound] = useState<{ readonly place: Place; readonly id: number } | null>(null);
   const onFound = (row: Element, line: ConversationLine): void => {
     if (seeksUnread) {
       showUnread(scroller.current);

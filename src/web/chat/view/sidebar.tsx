@@ -17,6 +17,7 @@ import { previewOf, saidAt, shortTime, withNames } from './text.tsx';
 import { browserStorage, type Drafts } from '../session/device-storage.ts';
 import { say } from '../words/say.ts';
 
+const ActivityEntry = laterInPlace((all) => all.ActivityEntry, 'silently');
 const CompanyReminder = laterInPlace((all) => all.CompanyReminder, 'silently');
 const Directory = later((all) => all.Directory);
 const NewMessageDialog = later((all) => all.NewMessageDialog);
@@ -29,6 +30,7 @@ interface SidebarProps {
   readonly state: ChatState;
   readonly session: ChatSession;
   readonly open: string | null;
+  readonly showsActivity: boolean;
   readonly drafts: Drafts;
   /** The browser gives no more notices while the page is closed. */
   readonly hasStopped: boolean;
@@ -36,7 +38,8 @@ interface SidebarProps {
 }
 
 /** The list of conversations, with the search. Rooms keep their places, whatever is said in them. */
-export function Sidebar({ state, session, open, drafts, hasStopped, onAccount }: SidebarProps): JSX.Element {
+export function Sidebar(props: SidebarProps): JSX.Element {
+  const { state, session, open, showsActivity, drafts, hasStopped, onAccount } = props;
   const [sought, setSought] = useState('');
   const [dialog, setDialog] = useState<'new-room' | 'new-message' | 'rooms' | 'people' | 'search' | null>(
     null,
@@ -83,7 +86,7 @@ export function Sidebar({ state, session, open, drafts, hasStopped, onAccount }:
   );
   // At once: later, it would take the focus from where somebody types.
   useLayoutEffect(() => {
-    if (open === null && hasKeyboard()) search.current?.focus();
+    if (open === null && !showsActivity && hasKeyboard()) search.current?.focus();
   }, []);
   const me = state.account?.name ?? '';
   const close = (): void => setDialog(null);
@@ -118,6 +121,11 @@ export function Sidebar({ state, session, open, drafts, hasStopped, onAccount }:
           </label>
           <ListButton icon="filter" says={say('findMessages')} onUse={() => setDialog('search')} />
         </div>
+        {sought.trim() === '' && (
+          <div class="above">
+            <ActivityEntry state={state} isOpen={showsActivity} />
+          </div>
+        )}
         {sought.trim() === '' ? (
           <div class="list" ref={list}>
             {hasStopped && (

@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact';
 import { rest, type first } from './en.ts';
 import type { Say, Unnamed } from './say.ts';
 import * as page from './say.ts';
@@ -8,3 +9,4 @@ type All = typeof first & typeof rest;
 
 /** For what is loaded later: all texts, also those that only stand where they are said. */
 export const say = page.say as Say<All, string | number, string, Unnamed>;
+export const sayWith = page.sayWith as Say<All, ComponentChildren, ComponentChildren[], Unnamed>;

@@ -1,0 +1,139 @@
+import { messageId, type AccountIndex, type MessageId } from '../ids.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import { IdList } from '../state/containers/message-lists.ts';
+import type { LineHead } from '../state/message-codec.ts';
+import { nameKey } from '../state/people.ts';
+import { namesIn } from '../text/links.ts';
+import { isText } from './who-sees.ts';
+
+/** A longer text counts as several lines. */
+const CHARACTERS_OF_LOOK = 200;
+export const looksFor = (text: string): number => 1 + Math.floor(text.length / CHARACTERS_OF_LOOK);
+
+/** Whoever has written in more threads is looked up among all answers: it would take too long to begin with each thread. */
+const MANY_THREADS = 500;
+/** Fewer lines are remembered in any case, however many of them are gone. */
+const FEW_LINES = 10_000;
+/** Messages in a block. One table of all would be copied whenever it outgrows its space. */
+const BLOCK = 1_024;
+
+interface Thread {
+  readonly answers: IdList;
+  /** The first message that each account wrote there. */
+  readonly writers: Map<AccountIndex, MessageId>;
+}
+
+/**
+ * Which texts in rooms name whom, and which are answers in one thread, for all accounts. No part of the state: a node reads the lines when it is first asked,
+ * and from then on the new ones. Texts may have changed since, and not everybody sees them: whoever uses it looks at them.
+ */
+export class ActivityIndex {
+  /** Everything up to this line has been read. */
+  #upTo = 0;
+  /** So many lines of rooms were read. Some may be gone. */
+  #taken = 0;
+  readonly #naming = new Map<AccountIndex | 'all', IdList>();
+  /** Of all threads. */
+  #answers = new IdList();
+  /** By the messages in them, block by block. */
+  readonly #threads = new Map<number, Thread[]>();
+  /** By those who have written there. */
+  readonly #threadsBy = new Map<AccountIndex, Thread[]>();
+
+  /** Reads at most so many further lines. */
+  readOn(state: ChatState, looks: number): 'more' | 'done' {
+    if (this.#taken > 2 * state.messages.live + FEW_LINES) this.#beginAnew();
+    for (let looked = 0; looked < looks;) {
+      if (this.#upTo >= state.messages.length) return 'done';
+      this.#upTo += 1;
+      const id = messageId(this.#upTo);
+      const head = state.messages.lineHead(id);
+      const isInRoom =
+        head !== undefined && state.conversations.table.get(head.conversation)?.kind === 'room';
+      looked += isInRoom ? this.#take(state, id, head) : 1;
+    }
+    return 'more';
+  }
+
+  /** All that may concern an account, and more. */
+  listsFor(account: AccountIndex): readonly IdList[] {
+    const threads = this.#threadsBy.get(account) ?? [];
+    const answers = threads.length > MANY_THREADS ? [this.#answers] : threads.map((it) => it.answers);
+    return [this.#naming.get(account), this.#naming.get('all'), ...answers].filter((it) => it !== undefined);
+  }
+
+  /** `answer`: the account had written in its thread before. */
+  concerns(account: AccountIndex, id: MessageId): 'answer' | 'naming' | 'no' {
+    const own = this.#threadOf(id)?.writers.get(account);
+    if (own !== undefined && own < id) return 'answer';
+    const isNamed = this.#naming.get(account)?.has(id) === true || this.#naming.get('all')?.has(id) === true;
+    return isNamed ? 'naming' : 'no';
+  }
+
+  #beginAnew(): void {
+    this.#upTo = 0;
+    this.#taken = 0;
+    this.#answers = new IdList();
+    for (const known of [this.#naming, this.#threads, this.#threadsBy]) known.clear();
+  }
+
+  /** @returns how many looks that took. */
+  #take(state: ChatState, id: MessageId, { kind, about, sender }: LineHead): number {
+    this.#taken += 1;
+    // A changed text may name others than before.
+    if (kind === 'edit') return about === 0 ? 1 : this.#readNames(state, about);
+    // A deleted answer still is one, for others may have answered it.
+    if (about !== 0 && (isText(kind) || kind === 'deleted')) {
+      const thread = this.#threadOf(about) ?? this.#begin(state, about);
+      this.#put(id, thread);
+      thread.answers.add(id);
+      this.#answers.add(id);
+      this.#takesPart(sender, thread, id);
+    }
+    return isText(kind) ? this.#readNames(state, id) : 1;
+  }
+
+  #threadOf(id: MessageId): Thread | undefined {
+    return this.#threads.get(Math.floor(id / BLOCK))?.[id % BLOCK];
+  }
+
+  #put(id: MessageId, thread: Thread): void {
+    const block = this.#threads.get(Math.floor(id / BLOCK)) ?? [];
+    this.#threads.set(Math.floor(id / BLOCK), block);
+    block[id % BLOCK] = thread;
+  }
+
+  #begin(state: ChatState, first: MessageId): Thread {
+    const thread = { answers: new IdList(), writers: new Map<AccountIndex, MessageId>() };
+    this.#put(first, thread);
+    const author = state.messages.lineHead(first)?.sender;
+    if (author !== undefined) this.#takesPart(author, thread, first);
+    return thread;
+  }
+
+  #takesPart(account: AccountIndex, thread: Thread, by: MessageId): void {
+    if (thread.writers.has(account)) return;
+    thread.writers.set(account, by);
+    const threads = this.#threadsBy.get(account) ?? [];
+    this.#threadsBy.set(account, threads);
+    threads.push(thread);
+  }
+
+  #readNames(state: ChatState, id: MessageId): number {
+    const text = state.messages.line(id)?.text ?? '';
+    for (const name of namesIn(text)) {
+      const named = name === 'all' ? name : state.accountByNameKey.get(nameKey(name));
+      if (named === undefined) continue;
+      const list = listIn(this.#naming, named);
+      if ((list.last ?? 0) < id) list.add(id);
+      else if (!list.has(id)) list.putBack([id]);
+    }
+    return looksFor(text);
+  }
+}
+
+function listIn<Key>(lists: Map<Key, IdList>, key: Key): IdList {
+  const list = lists.get(key) ?? new IdList();
+  lists.set(key, list);
+  return list;
+}
