@@ -3,6 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import type { ChatResult } from '../../src/chat/state/result.ts';
 import { THIS_RELEASE } from '../../src/node/release.ts';
+import { isStored, type Entry } from '../../src/raft/core/entry.ts';
 import { Applier } from '../../src/raft/driver/applier.ts';
 import { hashOfAll } from '../../src/raft/driver/node-status.ts';
 import { SnapshotLoader } from '../../src/raft/driver/snapshot-state.ts';
@@ -46,7 +47,7 @@ export async function openState(
     const snapshotIndex = applier.appliedIndex;
     for (const entry of folder.recovered.entries) {
       if (entry.index <= snapshotIndex) continue;
-      applier.apply(entry, NOBODY);
+      applier.apply(isStored(entry) ? await readAgain(folder, entry) : entry, NOBODY);
       note();
     }
     return { machine, lastIndex: applier.appliedIndex, hashes, folder, snapshotIndex };
@@ -54,6 +55,15 @@ export async function openState(
     await folder.close();
   }
 }
+
+/** A start keeps only the last commands in memory, and reads the others again to apply them. */
+const readAgain = ({ store }: RaftFolder, entry: Entry): Promise<Entry> =>
+  new Promise((resolve, reject) => {
+    store.readEntries?.([entry], (read) => {
+      if (read?.[0] === undefined) reject(new Error(`entry ${entry.index} cannot be read again`));
+      else resolve(read[0]);
+    });
+  });
 
 const NOBODY = {
   command: () => undefined,

@@ -1,4 +1,4 @@
-import { stored, type Entry } from './entry.ts';
+import { sizeOf, stored, type Entry } from './entry.ts';
 import { broken } from './errors.ts';
 
 /** Entries in one chunk: what a call may have to clear one by one when the front is dropped. */
@@ -48,7 +48,7 @@ export class EntryChunks {
   }
 
   push(entry: Entry): void {
-    const bytesUpTo = this.#bytesUpTo(this.#last) + entry.bytes.byteLength;
+    const bytesUpTo = this.#bytesUpTo(this.#last) + sizeOf(entry);
     const place = entry.index - 1;
     let chunk = this.#chunks.at(-1);
     if (chunk === undefined || chunk.number !== Math.floor(place / CHUNK)) {

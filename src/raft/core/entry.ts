@@ -27,19 +27,26 @@ export interface Entry {
   readonly payload: Uint8Array;
   /** The one encoding: what is written to every disk and sent to every peer, checksum included. */
   readonly bytes: Uint8Array;
+  /** How many bytes these were, if they have left memory. */
+  readonly storedBytes?: number;
 }
 
 const NO_BYTES = new Uint8Array(0);
 
 /** The entry without what takes up memory. */
-export const stored = ({ term, index, kind, clusterTimeMs }: Entry): Entry => ({
-  term,
-  index,
-  kind,
-  clusterTimeMs,
+export const stored = (entry: Entry): Entry => ({
+  term: entry.term,
+  index: entry.index,
+  kind: entry.kind,
+  clusterTimeMs: entry.clusterTimeMs,
   payload: NO_BYTES,
   bytes: NO_BYTES,
+  storedBytes: sizeOf(entry),
 });
+
+/** The bytes of an entry, in memory or not. */
+export const sizeOf = ({ bytes, storedBytes = 0 }: Entry): number =>
+  bytes.byteLength === 0 ? storedBytes : bytes.byteLength;
 
 /** Whether the entry's bytes have left memory. */
 export const isStored = ({ bytes }: Entry): boolean => bytes.byteLength === 0;

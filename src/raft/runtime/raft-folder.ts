@@ -52,7 +52,7 @@ export interface RaftFolder extends OpenedFolder {
   close(): Promise<void>;
 }
 
-export interface RaftFolderOptions extends Omit<FolderOptions, 'disk' | 'randomBytes'> {
+export interface RaftFolderOptions extends Omit<FolderOptions, 'disk' | 'randomBytes' | 'keptCommands'> {
   readonly path: string;
   /** The folder was removed, moved or replaced, or is there again. */
   readonly onFolder?: (alarm: DiskAlarm) => void;
@@ -75,7 +75,13 @@ export async function openRaftFolder(options: RaftFolderOptions): Promise<RaftFo
     if (error.code !== 'closed') options.onFailure(error);
   };
   try {
-    const folder = openFolder({ ...options, onFailure, disk, randomBytes });
+    const folder = openFolder({
+      ...options,
+      onFailure,
+      disk,
+      randomBytes,
+      keptCommands: 'of-last-segment',
+    });
     const members = membersOf(folder);
     // The process died between the log's first entry and this note.
     if (members !== null && folder.clusterId === null) folder.rememberCluster(members.clusterId);

@@ -3,7 +3,7 @@ import { NO_INDEX, NO_TERM, logIndex, type LogIndex, type Term } from '../core/i
 import { RaftInvariantError } from '../core/errors.ts';
 import type { LogPosition } from '../core/snapshot-meta.ts';
 import type { HardState } from '../core/effect.ts';
-import type { Entry } from '../core/entry.ts';
+import { stored, type Entry } from '../core/entry.ts';
 import {
   NO_HARD_STATE,
   RECORD_HEADER_BYTES,
@@ -19,7 +19,7 @@ import {
 import { CodecError, getU64, viewOf } from '../codec/bytes.ts';
 import { decodeEntry } from '../codec/entries-and-messages.ts';
 import { RECORDS_START, readHeader } from './segments.ts';
-import { lackOf, type Disk, type DiskError } from '../../files/disk.ts';
+import { lackOf, type Disk, type DiskError, type DiskReader } from '../../files/disk.ts';
 
 /** The base of a log that is whole: the place before entry 1. */
 export const BEGINNING: LogPosition = { index: NO_INDEX, term: NO_TERM };
@@ -92,6 +92,8 @@ export class TermRuns {
 export class LogReplay {
   readonly entries: Entry[] = [];
   readonly terms: TermRuns;
+  /** Whether commands stay in memory. They are on the disk, too. */
+  keepsCommands = true;
   #hardState: HardState | null = null;
   /** Records before the first that is replayed were dropped: what is cut may reach into them. */
   #beginsInTheMiddle: boolean;
@@ -116,7 +118,7 @@ export class LogReplay {
     switch (record.kind) {
       case 'entry':
         this.terms.append(record.entry.index, record.entry.term);
-        this.entries.push(withoutItsFile(record.entry));
+        this.entries.push(this.keepsCommands ? withoutItsFile(record.entry) : withoutCommands(record.entry));
         return;
       case 'truncate':
         this.#truncate(record.from, record.previousTerm);
@@ -147,6 +149,9 @@ export class LogReplay {
 const withoutItsFile = (entry: Entry): Entry =>
   entry.kind === 'commands' ? entry : decodeEntry(entry.bytes.slice(), 0);
 
+const withoutCommands = (entry: Entry): Entry =>
+  entry.kind === 'commands' ? stored(entry) : withoutItsFile(entry);
+
 /** Terms never fall, and a vote is never changed within its term (§5.2). */
 function successor(before: HardState, after: HardState): HardState {
   if (after.term < before.term)
@@ -158,6 +163,20 @@ function successor(before: HardState, after: HardState): HardState {
     );
   }
   return after;
+}
+
+/** Reads whole files into the same memory, one after the other: each is gone when the next one is read. */
+export class FileAfterFile {
+  /** Room for a byte more than the first file has: what fills it may be longer. */
+  #memory = new Uint8Array(0);
+
+  read(disk: Pick<DiskReader, 'readFile' | 'readRange'>, name: string): Uint8Array {
+    const read = disk.readRange(name, 0, this.#memory);
+    if (read.byteLength < this.#memory.byteLength) return read;
+    const whole = disk.readFile(name);
+    this.#memory = new Uint8Array(whole.byteLength + 1);
+    return whole;
+  }
 }
 
 /** One complete batch, as found in a segment. */

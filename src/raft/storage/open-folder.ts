@@ -162,7 +162,12 @@ type Finding =
 function examine(options: FolderOptions, identity: Identity, snapshots: FoundSnapshots): Finding {
   const { disk, nodeId } = options;
   const { newest } = snapshots;
-  const recovery = tryRecoverLog({ disk, folderIds: folderIdsOf(identity), snapshot: newest?.meta ?? null });
+  const recovery = tryRecoverLog({
+    disk,
+    folderIds: folderIdsOf(identity),
+    snapshot: newest?.meta ?? null,
+    ...(options.keptCommands !== undefined && { keptCommands: options.keptCommands }),
+  });
   const hasOthers = areMajorityWithout(nodeId, votersOf(identity, options));
   if (recovery.kind === 'broken') {
     const { problem, kept } = recovery;
@@ -302,6 +307,8 @@ export interface FolderOptions {
   readonly onAlarm: (alarm: LogStoreAlarm, message?: string) => void;
   /** The disk failed: the node must stop. Called once. */
   readonly onFailure: (error: DiskError) => void;
+  /** Which of the log's commands stay in memory: all unless given. */
+  readonly keptCommands?: 'all' | 'of-last-segment';
 }
 
 const ZEROS_BYTES = 1024 * 1024;

@@ -31,6 +31,7 @@ import { RaftInvariantError } from '../core/errors.ts';
 import { logIndex } from '../core/ids.ts';
 import {
   BEGINNING,
+  FileAfterFile,
   LogReplay,
   readSegment,
   type FoundBatch,
@@ -59,6 +60,8 @@ interface RecoverOptions {
   readonly folderIds: readonly string[];
   /** Where the newest snapshot ends, if there is one: what it covers need not be in the log. */
   readonly snapshot: LogPosition | null;
+  /** Which commands stay in memory: all unless given. The others are read again to be applied. The last file may be a spare, so the one before it counts, too. */
+  readonly keptCommands?: 'all' | 'of-last-segment';
 }
 
 /**
@@ -99,10 +102,8 @@ export function tryRecoverLog(options: RecoverOptions): Recovery {
   };
 }
 
-function entriesOf(recovery: Recovery | null): readonly Entry[] {
-  if (recovery === null) return [];
-  return recovery.kind === 'sound' ? recovery.found.log.entries : recovery.entries;
-}
+const entriesOf = (recovery: Recovery | null): readonly Entry[] =>
+  (recovery?.kind === 'sound' ? recovery.found.log.entries : recovery?.entries) ?? [];
 
 /** Sequence numbers of segments in unbroken runs, in order. */
 function runsOf(names: readonly string[]): readonly (readonly number[])[] {
@@ -154,7 +155,7 @@ function recoverRun(
 }
 
 function walk(
-  { disk, folderIds, snapshot }: RecoverOptions,
+  { disk, folderIds, snapshot, keptCommands = 'all' }: RecoverOptions,
   run: readonly number[],
   start: number,
   leftovers: readonly number[],
@@ -162,8 +163,10 @@ function walk(
   const snapshotIndex = snapshot?.index ?? 0;
   const logWalk = new LogWalk(disk, folderIds);
   const last = run.at(-1);
+  const keptFrom = keptCommands === 'all' ? 0 : (last ?? 0) - 1;
   try {
-    for (const sequence of run.slice(start)) logWalk.visit(sequence, sequence === last ? 'last' : 'inner');
+    for (const sequence of run.slice(start))
+      logWalk.visit(sequence, sequence === last ? 'last' : 'inner', sequence >= keptFrom);
     const found = logWalk.finish();
     const { base } = found.log;
     const sequence = run[start] ?? 0;
@@ -203,11 +206,8 @@ function missingSegment(disk: DiskReader, sequence: number, what: string): LogDa
   return new LogDamagedError({ file, offset: 0 }, `the file is missing, though ${what}`);
 }
 
-function isLogProblem(error: unknown): error is LogProblem {
-  return (
-    error instanceof LogDamagedError || error instanceof LogSuspectError || error instanceof LogForeignError
-  );
-}
+const isLogProblem = (error: unknown): error is LogProblem =>
+  error instanceof LogDamagedError || error instanceof LogSuspectError || error instanceof LogForeignError;
 
 /** A log as it was found, and where to go on writing it. */
 export interface FoundLog {
@@ -255,6 +255,7 @@ interface Visited {
 class LogWalk {
   readonly #disk: DiskReader;
   readonly #folderIds: readonly string[];
+  readonly #files = new FileAfterFile();
   readonly #older = new OlderSegments();
   #replay = new LogReplay(BEGINNING);
   #prefix: SoundPrefix | null = null;
@@ -282,10 +283,10 @@ class LogWalk {
   }
 
   /** Reads a segment. The first to be visited may be any whose predecessors were dropped. */
-  visit(sequence: number, place: 'inner' | 'last'): void {
+  visit(sequence: number, place: 'inner' | 'last', keepsCommands: boolean): void {
     const name = segmentFileName(sequence);
     const file = this.#disk.pathOf(name);
-    const bytes = this.#disk.readFile(name);
+    const bytes = keepsCommands ? this.#disk.readFile(name) : this.#files.read(this.#disk, name);
     if (bytes.byteLength < RECORDS_START) {
       throw new LogDamagedError({ file, offset: 0 }, `the file was cut to ${bytes.byteLength} bytes`);
     }
@@ -300,6 +301,7 @@ class LogWalk {
         this.#checkHeader(sequence, found.header);
         if (this.#current !== null) this.#older.add(this.#current.segment, found.header);
         this.#previous = this.#current;
+        this.#replay.keepsCommands = keepsCommands;
         this.#current = this.#read(name, bytes, found.header);
         return;
       default:

@@ -6,6 +6,7 @@ import {
   LogSuspectError,
 } from '../../../src/raft/storage/stores.ts';
 import { newestMark, readHeader } from '../../../src/raft/storage/segments.ts';
+import { isStored, sizeOf } from '../../../src/raft/core/entry.ts';
 import { recoverLog } from '../../../src/raft/storage/recover-log.ts';
 import { segmentOfVersion } from './later-version.ts';
 import { batchOf, contentsOf, entryOf, FOLDER_ID, LogLab, votes } from './log-lab.ts';
@@ -62,6 +63,20 @@ const long = (): LogLab => {
   }
   return lab;
 };
+
+describe('the memory of a start', () => {
+  it('holds the commands of the last segments if asked to, and of all others how long they are', () => {
+    const { disk } = long();
+    const options = { disk, folderIds: [FOLDER_ID], snapshot: null };
+    const all = recoverLog(options).log.entries;
+    const { entries } = recoverLog({ ...options, keptCommands: 'of-last-segment' }).log;
+    const kept = entries.filter((entry) => !isStored(entry));
+    expect(entries.map(sizeOf)).toEqual(all.map(sizeOf));
+    expect(kept).toEqual(all.slice(-kept.length));
+    expect(kept.length).toBeGreaterThan(0);
+    expect(kept.length).toBeLessThan(all.length);
+  });
+});
 
 describe('a torn tail', () => {
   /** Kills the process while the records of a fourth batch are on their way. */
