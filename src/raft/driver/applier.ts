@@ -290,5 +290,26 @@ export class ApplyTurn<Result> {
 }
 
 /** A state machine may hold on to parts of a command, and its memory is used again. */
-const lasting = (entry: Entry): Entry =>
-  entry.kind === 'commands' ? { ...entry, payload: entry.payload.slice() } : entry;
+const lasting = (entry: Entry): Entry => {
+  if (entry.kind !== 'commands') return entry;
+  const { term, index, kind, clusterTimeMs, payload, bytes } = entry;
+  return { term, index, kind, clusterTimeMs, payload: copied(payload), bytes };
+};
+
+const COPIES_BYTES = 64 * 1024;
+let copies = new Uint8Array(0);
+let copiedBytes = 0;
+
+/** Short ones lie in the same memory, one behind the other: a buffer for each would cost more than to apply it. */
+function copied(bytes: Uint8Array): Uint8Array {
+  const { length } = bytes;
+  if (length > COPIES_BYTES / 16) return bytes.slice();
+  if (copiedBytes + length > copies.length) {
+    copies = new Uint8Array(COPIES_BYTES);
+    copiedBytes = 0;
+  }
+  const from = copiedBytes;
+  copiedBytes += length;
+  copies.set(bytes, from);
+  return copies.subarray(from, copiedBytes);
+}
