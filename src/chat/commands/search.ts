@@ -4,8 +4,8 @@ import { searchTerms } from '../text/search-terms.ts';
 import type { Line } from '../views/conversation-views.ts';
 
 const WHOLE = /^[1-9][0-9]{0,15}$/;
-/** Lines that are looked at before others have their turn. */
-const LOOKS = 250;
+/** Lines that are looked at before others have their turn: about a millisecond. Fewer would be merged anew too often, which takes its time with hundreds of conversations. */
+const LOOKS = 1_000;
 /** After this many lines it says where it stopped, so that the caller can go on. */
 const MAX_LOOKS = 100_000;
 const MAX_FOUND = 50;

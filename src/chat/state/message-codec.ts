@@ -150,6 +150,14 @@ export function decodeMessage(id: MessageId, bytes: BytesInPlace): Message {
   return { id, from, wallTimeMs, text };
 }
 
+/** Only its text. */
+export function decodeText(bytes: BytesInPlace): string {
+  openMessage(bytes);
+  reader.skipText();
+  reader.whole();
+  return reader.storedText();
+}
+
 /** Stored messages, each decoded when it is read. Together they may exceed the longest possible string, and most replicas never read them. */
 export class StoredMail implements Mail {
   readonly ids: readonly MessageId[];

@@ -8,13 +8,13 @@ import type { ChatState } from '../state/chat-state.ts';
 import { fileIn } from '../text/file-address.ts';
 import { folded, soughtIn, type SearchTerms } from '../text/search-terms.ts';
 import { accountCalled } from '../state/people.ts';
-import { LastEdits, isText, seen, seesText, viewerIn, viewerOf, type Viewer } from './who-sees.ts';
+import { LastEdits, isText, seen, seesText, viewerIn, viewerOf, withFate, type Viewer } from './who-sees.ts';
 import { conversationFor, talkersIn } from './room-views.ts';
 import { ActivityIndex } from './activity-index.ts';
 import { UnreadTexts } from './unread-texts.ts';
 import type { IdList } from '../state/containers/message-lists.ts';
 import { unreceivedBy } from '../state/presence.ts';
-import type { LineHead } from '../state/message-codec.ts';
+import { decodeLineHead, decodeText, type LineHead } from '../state/message-codec.ts';
 
 /** A node's caches of lookups. No decision depends on them. */
 export class Remembered {
@@ -169,16 +169,18 @@ export function searchStep(
   const found: Line[] = [];
   let looked = 0;
   for (const id of merged(state, where, below, 'before', spans)) {
-    const head = state.messages.lineHead(id);
-    const viewer = head === undefined ? null : viewerAt(head.conversation);
-    if (head !== undefined && viewer !== null && seesText(viewer, id, head)) {
-      const line = seen(viewer, id);
-      const text = line === null ? '' : soughtIn(line.text);
+    const bytes = state.messages.bytesOf(id);
+    const head = bytes === undefined ? null : decodeLineHead(bytes);
+    const viewer = head === null ? null : viewerAt(head.conversation);
+    if (bytes !== undefined && head !== null && viewer !== null && seesText(viewer, id, head)) {
+      const text = soughtIn(withFate(state, decodeText(bytes)));
       // Of a text that lacks one of the first words, little more than these was looked for.
       const missing = words.findIndex((word) => !text.includes(word));
+      // Most lines lack a word: of these, nothing but the text is read.
+      const line = missing === -1 ? seen(viewer, id) : null;
       const isWanted =
         line !== null && (!hasFile || fileIn(line.text) !== null) && (!from || isFrom(from, line, text));
-      if (isWanted && missing === -1) found.push(line);
+      if (isWanted) found.push(line);
       // Each text is read at least once, and once more for each name that may stand in it.
       const tried = Math.max(1, missing === -1 ? words.length : missing + 1) + (from?.size ?? 0);
       looked += Math.floor((text.length * tried) / CHARACTERS_OF_LOOK);
@@ -203,7 +205,8 @@ export function readOldMail(state: ChatState, id: MessageId): Line | null {
 
 /** Up to here, going through all messages is quicker than asking each conversation. */
 const FEW = 2;
-/** IDs that are asked of a conversation at a time. */
+/** IDs that are asked of a conversation at first, and at a time at the most. */
+const FIRST = 4;
 const SOME = 32;
 
 /** The next IDs above this one that belong to conversations of the account, in order: not yet whether it may read them. */
@@ -318,10 +321,10 @@ export function* idsFrom(
   direction: 'after' | 'before',
 ): Generator<MessageId, undefined> {
   let last = from;
-  for (;;) {
-    const some = lines[direction](last, SOME);
+  for (let asked = FIRST; ; asked = Math.min(2 * asked, SOME)) {
+    const some = lines[direction](last, asked);
     yield* some;
-    if (some.length < SOME) return;
+    if (some.length < asked) return;
     last = some.at(-1) ?? last;
   }
 }

@@ -158,7 +158,7 @@ export function seen(viewer: Viewer, id: MessageId): Line | null {
 }
 
 /** A text whose file had to make room for newer ones says so. */
-function withFate(state: ChatState, text: string): string {
+export function withFate(state: ChatState, text: string): string {
   // Few texts have a file.
   if (!text.includes('/files/')) return text;
   const found = fileIn(text);

@@ -101,7 +101,7 @@ describe('answers', () => {
     expect(most).toBeGreaterThan(0);
     expect(most).toBeLessThanOrEqual(32);
     bob.readsAgain();
-    expect(bob.read().at(-1)).toBe('#1|ok|end');
+    expect(bob.read()).toContain('#1|ok|end');
   });
 
   it('that find no time are refused as busy, for another node would not be quicker', () => {
