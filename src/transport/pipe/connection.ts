@@ -21,8 +21,8 @@ export type Role =
 /** Where a connection is in its life. */
 type Phase =
   | { readonly kind: 'open' }
-  /** No more input. Commands that arrived are executed and answered; then it signs off. */
-  | { readonly kind: 'finishing' }
+  /** No more input, because the client has ended it or the node takes none. Commands that arrived are executed and answered; then it signs off. */
+  | { readonly kind: 'finishing'; readonly by: 'client' | 'node' }
   /** Everything is answered. Waits until its socket has taken the replies, at most until `dueAtMs`. */
   | { readonly kind: 'draining'; readonly farewell: string; readonly dueAtMs: number }
   /** Waits until the cluster knows that it is gone, and at most until `dueAtMs`. */
@@ -151,7 +151,13 @@ export class Connection {
   get isQuiet(): boolean {
     const { phase, queue, outbox, framer } = this;
     const isRead = !framer.hasBacklog && framer.pauseEndsAtMs() === null;
-    return phase.kind === 'open' && queue.length === 0 && outbox.bufferedBytes === 0 && isRead;
+    const isTaken = outbox.bufferedBytes === 0 && !this.hasOpenMail;
+    return phase.kind === 'open' && queue.length === 0 && isTaken && isRead;
+  }
+
+  /** Whether mail was written to it that may not have arrived yet. Clients say themselves what they have received. */
+  get hasOpenMail(): boolean {
+    return this.role.kind !== 'client' && this.outbox.holdsOpenMail;
   }
 
   /** Whether it belongs to a known account or client. */
@@ -327,11 +333,12 @@ interface Mark {
   /** Bytes written to the socket, in all, when everything up to the ordinal was among them. */
   readonly atByte: number;
   readonly ordinal: number;
+  readonly atMs: number;
 }
 
 /**
- * The output of one socket: collects the text of a turn into one write, counts what the socket has not taken yet, and knows up to which in-flight message it
- * has taken everything.
+ * The output of one socket: collects the text of a turn into one write, counts what the socket has not taken yet, and knows up to which in-flight message
+ * everything has arrived at the other end.
  */
 class Outbox {
   #gathered = '';
@@ -340,7 +347,7 @@ class Outbox {
   #lastProgressAtMs = 0;
   #gatheredOrdinal = 0;
   #markedOrdinal = 0;
-  #takenOrdinal = 0;
+  #arrivedOrdinal = 0;
   #marks: Mark[] = [];
   #abandoned = false;
 
@@ -349,9 +356,14 @@ class Outbox {
     return this.#writtenBytes - this.#takenBytes + this.#gathered.length;
   }
 
-  /** Everything in flight to the connection up to this ordinal has been taken by its socket. */
-  get takenOrdinal(): number {
-    return this.#takenOrdinal;
+  /** Everything in flight to the connection up to this ordinal has arrived. */
+  get arrivedOrdinal(): number {
+    return this.#arrivedOrdinal;
+  }
+
+  /** Something was written, or will be, of which that is not known. */
+  get holdsOpenMail(): boolean {
+    return this.#gatheredOrdinal > this.#arrivedOrdinal;
   }
 
   /** The socket is closed: further output is dropped. */
@@ -382,38 +394,43 @@ class Outbox {
     this.#writtenBytes += bytes;
     if (this.#gatheredOrdinal <= this.#markedOrdinal) return;
     this.#markedOrdinal = this.#gatheredOrdinal;
-    this.#marks.push({ atByte: this.#writtenBytes, ordinal: this.#gatheredOrdinal });
-    this.#passMarks();
+    this.#marks.push({ atByte: this.#writtenBytes, ordinal: this.#gatheredOrdinal, atMs: nowMs });
   }
 
   /** The socket has taken that many more bytes. */
   taken(bytes: number, nowMs: number): void {
     this.#takenBytes += bytes;
     this.#lastProgressAtMs = nowMs;
-    this.#passMarks();
+  }
+
+  /** So many bytes have arrived, in all. */
+  arrived(bytes: number): void {
+    let passed = 0;
+    for (const mark of this.#marks) {
+      if (mark.atByte > bytes) break;
+      this.#arrivedOrdinal = mark.ordinal;
+      passed += 1;
+    }
+    if (passed > 0) this.#marks.splice(0, passed);
+  }
+
+  /** Mail that was written after this time does not count as delivered, even if it arrives. */
+  disownMailSince(ms: number): void {
+    this.#marks = this.#marks.filter(({ atMs }) => atMs <= ms);
+    this.#markedOrdinal = this.#marks.at(-1)?.ordinal ?? this.#arrivedOrdinal;
+    this.#gatheredOrdinal = this.#markedOrdinal;
   }
 
   abandon(): void {
     this.#abandoned = true;
     this.#gathered = '';
-    this.#marks = [];
+    this.disownMailSince(Number.NEGATIVE_INFINITY);
     this.#takenBytes = this.#writtenBytes;
   }
 
   /** How long bytes have waited without the socket taking any; 0 if none wait. */
   silentMs(nowMs: number): number {
     return this.#writtenBytes > this.#takenBytes ? nowMs - this.#lastProgressAtMs : 0;
-  }
-
-  #passMarks(): void {
-    if (this.#marks.length === 0) return;
-    let passed = 0;
-    for (const mark of this.#marks) {
-      if (mark.atByte > this.#takenBytes) break;
-      this.#takenOrdinal = mark.ordinal;
-      passed += 1;
-    }
-    if (passed > 0) this.#marks.splice(0, passed);
   }
 }
 
@@ -462,7 +479,11 @@ export class Writes {
   /** The socket has taken that many more bytes. */
   taken(connection: Connection, bytes: number): void {
     connection.outbox.taken(bytes, this.#service.context.clock.nowMs());
-    this.#service.deliveries.gather(connection);
+  }
+
+  /** Asks whether its mail has arrived. A connection that is about to end waits for the answer. */
+  follow({ socket, phase }: Connection): void {
+    this.#service.context.output.follow(socket, phase.kind === 'open' ? 'soon' : 'at-once');
   }
 
   #note(connection: Connection): void {
@@ -478,6 +499,6 @@ export class Writes {
     const bytes = text === '' ? 0 : Buffer.byteLength(text);
     outbox.written(bytes, nowMs);
     if (bytes > 0) this.#service.context.output.write(connection.socket, text, bytes);
-    this.#service.deliveries.gather(connection);
+    if (connection.hasOpenMail) this.follow(connection);
   }
 }

@@ -81,6 +81,11 @@ export interface PipeOutput {
    * taken them.
    */
   write(socket: SocketId, text: string, bytes: number): void;
+  /**
+   * Finds out how much of what the socket has taken has arrived at the other end: soon, or at once if somebody waits for that. Answered by `arrived`, unless the
+   * socket closes first.
+   */
+  follow(socket: SocketId, when: 'soon' | 'at-once'): void;
   /** Closes the socket once it has taken what was written. The service has forgotten it. */
   end(socket: SocketId): void;
   /** Closes the socket at once. The service has forgotten it. */

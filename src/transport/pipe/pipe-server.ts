@@ -1,4 +1,4 @@
-import { createReadStream } from 'node:fs';
+import { createReadStream, readFileSync } from 'node:fs';
 import { SocketAddress, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import type { Duplex, Writable } from 'node:stream';
 import { formatAddress } from '../../config/address.ts';
@@ -20,6 +20,11 @@ const QUIET_TICK_EVERY_MS = 1_000;
 /** After this much silence the system sends keep-alives, and ends a connection that does not answer within some seconds. */
 const KEEP_ALIVE_AFTER_MS = 10_000;
 const LOOK_FOR_VANISHED_EVERY_MS = 10_000;
+/** A look for what has arrived may take a millisecond or more. It is followed by a pause of so many times its length. */
+const PAUSE_AFTER_LOOK = { soon: 49, 'at-once': 1 };
+const SHORTEST_LOOK_MS = 0.5;
+/** Where the system does not say what has arrived: a connection whose other end is gone has broken after this time. */
+const BREAKS_WITHIN_MS = 100;
 /** How long an ended socket may go on sending before it is destroyed. */
 const LINGER_MS = 2_000;
 /** How many refused connections may be open at a time while they read the reason. */
@@ -65,6 +70,10 @@ export class PipeServer implements PipeOutput {
   #timer: NodeJS.Timeout | null = null;
   #pace: 'usual' | 'quiet' = 'quiet';
   #lookedForVanishedAtMs = 0;
+  /** Those of which the service wants to know what has arrived. */
+  readonly #followed = new Set<SocketId>();
+  #nextLook: { readonly atMs: number; readonly timer: NodeJS.Timeout | undefined } | null = null;
+  #lastLook = { endedMs: 0, tookMs: 0 };
   #state: 'open' | 'closed' = 'open';
   #onIdle: (() => void) | null = null;
   #onEmpty: (() => void) | null = null;
@@ -143,6 +152,20 @@ export class PipeServer implements PipeOutput {
   write(id: SocketId, text: string, bytes: number): void {
     this.#stir();
     this.#sockets.get(id)?.pipeSocket.write(text, bytes);
+  }
+
+  follow(id: SocketId, when: 'soon' | 'at-once'): void {
+    this.#followed.add(id);
+    const { endedMs, tookMs } = this.#lastLook;
+    const atMs = endedMs + PAUSE_AFTER_LOOK[when] * tookMs;
+    if (this.#nextLook !== null && this.#nextLook.atMs <= atMs) return;
+    clearTimeout(this.#nextLook?.timer);
+    const inMs = atMs - performance.now();
+    const isNow = when === 'at-once' && inMs <= 0;
+    // Whoever says goodbye may log in elsewhere within milliseconds.
+    if (isNow) queueMicrotask(() => this.#lookForArrivals());
+    const timer = isNow ? undefined : setTimeout(() => this.#lookForArrivals(), Math.max(0, inMs));
+    this.#nextLook = { atMs, timer };
   }
 
   end(id: SocketId): void {
@@ -241,6 +264,37 @@ export class PipeServer implements PipeOutput {
     if (this.#service?.isIdle === true) this.#stopTimer();
   }
 
+  #lookForArrivals(): void {
+    const before = process.cpuUsage();
+    const followed = [...this.#followed].flatMap((id) => {
+      const served = this.#sockets.get(id);
+      return served === undefined ? [] : [{ id, ...served }];
+    });
+    this.#followed.clear();
+    const listed = unacknowledgedBy(followed.map(({ tcp }) => tcp));
+    const { user, system } = process.cpuUsage(before);
+    const tookMs = Math.max(SHORTEST_LOOK_MS, (user + system) / 1_000);
+    this.#lastLook = { endedMs: performance.now(), tookMs };
+    this.#nextLook = null;
+    for (const { id, tcp, pipeSocket } of followed) {
+      const { takenBytes, socket } = pipeSocket;
+      const found = listed?.get(endOf(tcp.localPort, tcp.remoteAddress, tcp.remotePort));
+      if (listed === null) setTimeout(() => this.#tryToWrite(id, tcp, takenBytes), BREAKS_WITHIN_MS);
+      else if (found === undefined) this.#tryToWrite(id, tcp, takenBytes);
+      // The service must hear of the end first.
+      else if (found.hasEnded && !socket.readableEnded) this.follow(id, 'soon');
+      else this.#service?.arrived(id, takenBytes - found.bytes, found.hasEnded ? 'ended' : 'open');
+    }
+  }
+
+  /** The system does not list the connection, so it is probably broken. Once the input has ended, only a write shows that. */
+  #tryToWrite(id: SocketId, tcp: Socket, takenBytes: number): void {
+    if (!tcp.writable) return;
+    tcp.write('', (error) => {
+      if (!error) this.#service?.arrived(id, takenBytes, 'ended');
+    });
+  }
+
   #stopTimer(): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
@@ -282,6 +336,8 @@ const GATHERED_CHARACTERS = 8 * 1_024;
 export class PipeSocket<Socket extends Writable> {
   readonly socket: Socket;
   readonly #onTaken: (bytes: number) => void;
+  /** Bytes that the socket has taken, in all. */
+  takenBytes = 0;
   /** Bytes that were written and not taken yet. */
   #givenBytes = 0;
   #waiting: Buffer[] = [];
@@ -338,13 +394,14 @@ export class PipeSocket<Socket extends Writable> {
     const bytes = this.#givenBytes;
     this.#givenBytes = 0;
     if (error) return;
+    this.takenBytes += bytes;
     this.#giveNext();
     this.#onTaken(bytes);
   };
 }
 
-/** Here Linux lists the retransmissions without an answer of every connection. */
-const TABLES = ['/proc/net/tcp', '/proc/net/tcp6'];
+/** Here Linux lists, of every connection, the bytes that the other end has not acknowledged, and the retransmissions without an answer. */
+const TABLES = { IPv4: '/proc/net/tcp', IPv6: '/proc/net/tcp6' };
 /** The interval doubles each time: this is half a minute on a near network, and a minute on a far one. */
 const GIVEN_UP_AFTER = 7;
 
@@ -358,7 +415,7 @@ const LINE =
  */
 async function closeDeadConnections(sockets: Iterable<Socket>): Promise<void> {
   const vanished = new Set<string>();
-  for (const table of TABLES) {
+  for (const table of Object.values(TABLES)) {
     try {
       for await (const end of unansweredIn(table)) vanished.add(end);
     } catch {
@@ -389,6 +446,41 @@ export function unanswered(lines: string): readonly string[] {
     .map(([, localPort = '', address = '', port = '']) =>
       endOf(Number.parseInt(localPort, 16), addressOf(address), Number.parseInt(port, 16)),
     );
+}
+
+/** What the other end of a connection has not acknowledged, and whether it has ended its output. */
+interface Unacknowledged {
+  readonly bytes: number;
+  readonly hasEnded: boolean;
+}
+
+/** By `endOf`, of those of the sockets that the system lists. Null: it has no such tables. */
+function unacknowledgedBy(sockets: readonly Socket[]): ReadonlyMap<string, Unacknowledged> | null {
+  const ports = new Set(sockets.map(({ remotePort }) => remotePort));
+  const families = new Set(sockets.map(({ remoteFamily }) => remoteFamily));
+  const tables = Object.entries(TABLES).filter(([family]) => families.has(family));
+  try {
+    // Linux gives four kilobytes at a time: to read them asynchronously would cost this thread more.
+    return new Map(tables.flatMap(([, table]) => unacknowledged(readFileSync(table, 'latin1'), ports)));
+  } catch {
+    return null;
+  }
+}
+
+/** A connection that is open, or whose other end has ended its output: addresses, state, and bytes that were not acknowledged. */
+const OPEN_LINE = /^ *\d+: \w+:(\w{4}) (\w+):(\w{4}) 0([18]) (\w{8}):/gm;
+
+/** What such a table says about connections whose other end has one of these ports. */
+export function unacknowledged(
+  table: string,
+  ports: ReadonlySet<number | undefined>,
+): readonly (readonly [end: string, Unacknowledged])[] {
+  return [...table.matchAll(OPEN_LINE)]
+    .filter(([, , , port = '']) => ports.has(Number.parseInt(port, 16)))
+    .map(([, localPort = '', address = '', port = '', state, bytes = '']) => [
+      endOf(Number.parseInt(localPort, 16), addressOf(address), Number.parseInt(port, 16)),
+      { bytes: Number.parseInt(bytes, 16), hasEnded: state === '8' },
+    ]);
 }
 
 const endOf = (localPort = 0, address = '', port = 0): string => `${localPort} ${address} ${port}`;

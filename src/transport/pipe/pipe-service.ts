@@ -141,7 +141,11 @@ export class PipeService implements LogListener<ChatResult> {
     const connection = this.#bySocket.get(socket);
     if (connection === undefined || connection.phase.kind !== 'open') return;
     connection.framer.end();
-    connection.phase = { kind: 'finishing' };
+    connection.phase = { kind: 'finishing', by: 'client' };
+    // Whoever closes a connection in order has read what had arrived. But what was written last may have come after the end.
+    connection.outbox.disownMailSince(this.flow.readUpToMs);
+    this.deliveries.submitNow(connection);
+    if (connection.hasOpenMail) this.writes.follow(connection);
     this.flow.finish(connection);
   }
 
@@ -155,7 +159,7 @@ export class PipeService implements LogListener<ChatResult> {
     connection.readsUntilMs = clock.nowMs() + options.commandTimeoutMs;
     this.passwords.closed(connection);
     this.#bySocket.delete(socket);
-    if (connection.phase.kind === 'open') connection.phase = { kind: 'finishing' };
+    if (connection.phase.kind === 'open') connection.phase = { kind: 'finishing', by: 'client' };
     for (const item of connection.queue.unsettled()) {
       if (item.request.kind === 'list' || item.progress.kind === 'streaming')
         item.progress = { kind: 'written' };
@@ -172,6 +176,21 @@ export class PipeService implements LogListener<ChatResult> {
     this.pushes.roomAgain(connection);
     this.notices.roomAgain(connection);
     this.answers.roomAgain(connection);
+    if (connection.waitsForRoom) this.flow.advance(connection);
+    this.signOff.proceed(connection);
+  }
+
+  /** So many bytes of all that was written to the socket have arrived at the other end, whose own output is open or has ended. */
+  arrived(socket: SocketId, bytes: number, input: 'open' | 'ended'): void {
+    const connection = this.#bySocket.get(socket);
+    if (connection === undefined) return;
+    const { phase } = connection;
+    // Whoever says goodbye reads on until the connection is closed, and may log in elsewhere before the last bytes are acknowledged.
+    const readsOn = phase.kind === 'draining' && phase.farewell !== '' && input === 'open';
+    connection.outbox.arrived(readsOn ? Number.POSITIVE_INFINITY : bytes);
+    if (phase.kind === 'open') this.deliveries.gather(connection);
+    else this.deliveries.submitNow(connection);
+    if (connection.hasOpenMail) this.context.output.follow(socket, 'soon');
     if (connection.waitsForRoom) this.flow.advance(connection);
     this.signOff.proceed(connection);
   }
@@ -363,7 +382,7 @@ export class PipeService implements LogListener<ChatResult> {
   // ---- the ends of connections ----
 
   #takeNoMore(connection: Connection): void {
-    if (connection.phase.kind === 'open') connection.phase = { kind: 'finishing' };
+    if (connection.phase.kind === 'open') connection.phase = { kind: 'finishing', by: 'node' };
     connection.framer.discard();
   }
 

@@ -139,7 +139,7 @@ export class Pushes {
     const before = connection.pushedOrdinal;
     let outcome: 'more' | 'wait' | 'done' = 'more';
     while (outcome === 'more') outcome = this.#pushBatch(connection, view, format);
-    if (connection.pushedOrdinal > before)
+    if (connection.pushedOrdinal > before && view.client !== 'current')
       this.#service.writes.holdsUpTo(connection, connection.pushedOrdinal);
   }
 
@@ -154,6 +154,8 @@ export class Pushes {
         connection.pushedOrdinal = item.ordinal;
         continue;
       }
+      // Whoever has ended the input may be gone. They are only sent what they have asked for, and what stands before it.
+      if (mayBeGone(connection) && connection.carriedByReply.size === 0) return 'done';
       // A pending reply will carry it. It is only pushed if that reply fails.
       if (item.by === 'collect' && connection.openCollects > 0) return 'wait';
       if (connection.outbox.bufferedBytes >= this.#service.context.options.maxBufferedBytes) {
@@ -169,6 +171,9 @@ export class Pushes {
     return 'done';
   }
 }
+
+const mayBeGone = ({ phase, role }: Connection): boolean =>
+  phase.kind === 'finishing' && phase.by === 'client' && role.kind !== 'client';
 
 /** Whether a reply has carried it already. True only once. */
 const isCarried = (connection: Connection, item: InFlight): boolean =>

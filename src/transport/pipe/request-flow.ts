@@ -28,6 +28,11 @@ export class RequestFlow {
     this.#service = service;
   }
 
+  /** Everything that arrived before this time has been read. */
+  get readUpToMs(): number {
+    return this.#readUpToMs;
+  }
+
   /** Some time has passed. Between two ticks all sockets are read that are not paused. */
   tick(nowMs: number): void {
     this.#readUpToMs = this.#lastTickMs;

@@ -88,7 +88,11 @@ export class RequestRunner {
       connection.gate = null;
       if (!item.isSettled) {
         if (standsAlone(connection, item.request) && queue.front !== item) return;
-        if (endsLogin(item.request) && hasUntakenMail(connection)) return;
+        // It would come again if the login ended now.
+        if (endsLogin(item.request) && connection.hasOpenMail) {
+          this.#service.context.output.follow(connection.socket, 'at-once');
+          return;
+        }
       }
       queue.started();
       if (!item.isSettled) this.#start(connection, item);
@@ -448,10 +452,6 @@ const roleAfterHello = (
   if (before.kind === 'client' && before.clientId === clientId) return before;
   return { kind: 'refused-client', reply: SAY_HELLO_AGAIN };
 };
-
-/** Whether mail is on its way to the socket that would be sent twice if the login ended now. */
-const hasUntakenMail = ({ role, outbox, pushedOrdinal }: Connection): boolean =>
-  role.kind !== 'client' && !outbox.isAbandoned && pushedOrdinal > outbox.takenOrdinal;
 
 const numberOf = (connection: Connection, item: PendingRequest): ClientRequest | null => {
   if (connection.role.kind !== 'client' || item.tag === null) return null;

@@ -2,9 +2,9 @@ import type { Connection } from './connection.ts';
 import type { PipeService } from './pipe-service.ts';
 
 /**
- * The end of a connection, in order: its socket takes the replies, the cluster is told what was delivered by that and that the connection is over, and only
- * then is it closed. So once it has closed, the account is offline, and no message that was read comes again. Without a quorum it closes anyway when the time
- * is up.
+ * The end of a connection, in order: its socket takes the replies, its mail arrives, the cluster is told what was delivered by that and that the connection is
+ * over, and only then is it closed. So once it has closed, the account is offline, and no message that was read comes again. Without a quorum it closes anyway
+ * when the time is up.
  */
 export class SignOff {
   readonly #service: PipeService;
@@ -18,6 +18,7 @@ export class SignOff {
     if (connection.phase.kind !== 'open' && connection.phase.kind !== 'finishing') return;
     connection.phase = { kind: 'draining', farewell, dueAtMs: this.#dueAtMs() };
     connection.framer.discard();
+    if (connection.hasOpenMail) this.#service.writes.follow(connection);
     this.proceed(connection);
   }
 
@@ -25,7 +26,7 @@ export class SignOff {
   proceed(connection: Connection): void {
     const { phase, outbox, needsLogout } = connection;
     if (phase.kind === 'draining') {
-      const isTaken = outbox.isAbandoned || outbox.bufferedBytes === 0;
+      const isTaken = outbox.isAbandoned || (outbox.bufferedBytes === 0 && !connection.hasOpenMail);
       if (needsLogout && !isTaken && !this.#isDue(phase.dueAtMs)) return;
       if (!needsLogout) {
         this.#finish(connection, phase.farewell);

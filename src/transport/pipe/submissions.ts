@@ -89,13 +89,13 @@ export class Submissions {
 }
 
 /**
- * Reports to the cluster what the sockets of plain connections have taken: a watermark for each connection, collected for a short while. So a busy connection
- * costs a command from time to time, not one for each message.
+ * Reports to the cluster what has arrived at plain connections: a watermark for each, after a short while. So a busy connection costs a command from time to
+ * time, not one for each message. A client that is gone by then has left something unread, because its system breaks the connection in that case.
  */
 export class Deliveries {
   readonly #service: PipeService;
-  readonly #gathered = new Set<Connection>();
-  #dueAtMs = 0;
+  /** In the order of their times. */
+  readonly #gathered = new Map<Connection, { readonly upTo: number; readonly dueAtMs: number }>();
 
   constructor(service: PipeService) {
     this.#service = service;
@@ -106,25 +106,33 @@ export class Deliveries {
     return this.#gathered.size > 0;
   }
 
-  /** Checks whether the connection's socket has taken mail that was not reported yet. */
+  /** Checks whether mail has arrived there that was not reported yet. */
   gather(connection: Connection): void {
-    if (connection.outbox.takenOrdinal <= connection.deliveredOrdinal || connection.role.kind === 'client')
-      return;
-    if (this.#gathered.size === 0) {
-      this.#dueAtMs = this.#service.context.clock.nowMs() + this.#service.context.options.deliveredAfterMs;
-    }
-    this.#gathered.add(connection);
+    const upTo = connection.outbox.arrivedOrdinal;
+    if (!isNews(connection, upTo)) return;
+    const { clock, options } = this.#service.context;
+    const nowMs = clock.nowMs();
+    const dueAtMs = this.#gathered.get(connection)?.dueAtMs ?? nowMs + options.deliveredAfterMs;
+    // What arrives later has too little time left, and is reported the next time.
+    if (dueAtMs - nowMs >= options.deliveredAfterMs / 2) this.#gathered.set(connection, { upTo, dueAtMs });
   }
 
   tick(): void {
-    if (this.#gathered.size === 0 || this.#service.context.clock.nowMs() < this.#dueAtMs) return;
-    for (const connection of this.#gathered) this.submitNow(connection);
+    if (this.#gathered.size === 0) return;
+    const nowMs = this.#service.context.clock.nowMs();
+    for (const [connection, { upTo, dueAtMs }] of this.#gathered) {
+      if (dueAtMs > nowMs) return;
+      this.#submit(connection, upTo);
+    }
   }
 
   /** Before a command that ends the connection's login: what is not delivered by then goes back to the mailbox. */
   submitNow(connection: Connection): void {
-    const upTo = connection.outbox.takenOrdinal;
-    if (upTo <= connection.deliveredOrdinal || connection.role.kind === 'client') {
+    this.#submit(connection, connection.outbox.arrivedOrdinal);
+  }
+
+  #submit(connection: Connection, upTo: number): void {
+    if (!isNews(connection, upTo)) {
       this.#gathered.delete(connection);
       return;
     }
@@ -135,6 +143,7 @@ export class Deliveries {
     if (answer.kind === 'refused') return;
     this.#gathered.delete(connection);
     connection.deliveredOrdinal = upTo;
+    this.gather(connection);
   }
 
   /** The command was not executed, so report it again. */
@@ -148,6 +157,10 @@ export class Deliveries {
     this.#gathered.delete(connection);
   }
 }
+
+/** Of a broken connection, nobody knows whether what had just arrived was read. */
+const isNews = ({ deliveredOrdinal, outbox, role }: Connection, upTo: number): boolean =>
+  upTo > deliveredOrdinal && !outbox.isAbandoned && role.kind !== 'client';
 
 /**
  * Reports ended connections to the cluster, and repeats that until it succeeds: no other node does it while this one is up. When the node's incarnation ends,

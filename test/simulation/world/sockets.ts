@@ -45,6 +45,8 @@ interface Socket {
   number: number;
   clientEnd: 'open' | 'gone';
   serverEnd: 'waiting' | 'open' | 'ended' | 'gone';
+  /** Of what the node has written. */
+  arrivedBytes: number;
   readonly toServer: Lane;
   readonly toClient: Lane;
   reading: 'on' | 'paused';
@@ -87,6 +89,7 @@ export class Sockets {
       number: 0,
       clientEnd: 'open',
       serverEnd: 'waiting',
+      arrivedBytes: 0,
       toServer: { lastArrivalUs: 0, acts: [] },
       toClient: { lastArrivalUs: 0, acts: [] },
       reading: 'on',
@@ -102,6 +105,7 @@ export class Sockets {
     const of = (id: SocketId): Socket | undefined => this.#sockets.get(id);
     return {
       write: (id, text) => this.#written(of(id), Buffer.from(text)),
+      follow: (id) => this.#follow(of(id)),
       end: (id) => this.#endByServer(of(id), 'the node closed the connection'),
       destroy: (id) => this.#endByServer(of(id), 'the node cut the connection'),
       pauseReading: (id) => {
@@ -204,7 +208,9 @@ export class Sockets {
   #written(socket: Socket | undefined, bytes: Uint8Array): void {
     if (socket === undefined || socket.serverEnd !== 'open') return;
     this.#toClient(socket, () => {
-      if (socket.clientEnd === 'open') socket.events.bytes(bytes);
+      if (socket.clientEnd !== 'open') return;
+      socket.arrivedBytes += bytes.length;
+      socket.events.bytes(bytes);
     });
     this.#take(socket, bytes.length, 20 + socket.fate.below(400));
   }
@@ -216,6 +222,13 @@ export class Sockets {
       const stalledUs = (this.#stalledUntilUs.get(socket.client) ?? 0) - this.#world.nowUs;
       if (stalledUs > 0) this.#take(socket, bytes, stalledUs);
       else now.service.taken(socket.id, bytes);
+    });
+  }
+
+  #follow(socket: Socket | undefined): void {
+    socket?.host.later(1_000 + socket.fate.below(2_000), (now) => {
+      if (now === socket.process && socket.serverEnd === 'open')
+        now.service.arrived(socket.id, socket.arrivedBytes, 'ended');
     });
   }
 

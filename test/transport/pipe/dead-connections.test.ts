@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { unanswered } from '../../../src/transport/pipe/pipe-server.ts';
+import { unacknowledged, unanswered } from '../../../src/transport/pipe/pipe-server.ts';
 
 const HEAD =
   '  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n';
@@ -23,4 +23,21 @@ it('and from the one for IPv6, where addresses of IPv4 stand too', () => {
   expect(
     unanswered(line('B80D0120000000000000000001000000') + line('0000000000000000FFFF00000300000A')),
   ).toEqual(['6666 2001:db8::1 57480', '6666 ::ffff:10.0.0.3 57480']);
+});
+
+it('so is what the other ends have not acknowledged, and whether they have ended their output', () => {
+  const table = `${HEAD}${[
+    // Listens; is well; has bytes on the way; has ended its output; is closed by both; has a port that nobody asks for.
+    '   0: 0100007F:1A0A 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0        0 1 1 0',
+    '   1: 0100007F:1A0A 0100007F:E086 01 00000000:00000000 02:000000B5 00000000     0        0 2 3 0',
+    '   2: 0100007F:1A0A 0200000A:E087 01 00000010:00000000 01:000000B5 00000003     0        0 3 3 0',
+    '   3: 0100007F:1A0A 0300000A:E088 08 000001FF:00000000 01:000000B5 00000000  1000        0 4 3 0',
+    '   4: 0100007F:1A0A 0400000A:E088 04 00000010:00000000 01:000000B5 00000009     0        0 0 3 0',
+    '   5: 0100007F:1A0A 0500000A:E08A 01 00000010:00000000 01:000000B5 00000000     0        0 0 3 0',
+  ].join('\n')}\n`;
+  expect(unacknowledged(table, new Set([57478, 57479, 57480]))).toEqual([
+    ['6666 127.0.0.1 57478', { bytes: 0, hasEnded: false }],
+    ['6666 10.0.0.2 57479', { bytes: 16, hasEnded: false }],
+    ['6666 10.0.0.3 57480', { bytes: 511, hasEnded: true }],
+  ]);
 });

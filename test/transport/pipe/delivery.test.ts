@@ -38,6 +38,54 @@ describe('delivery', () => {
     ]);
   });
 
+  it('what the socket has taken goes back to the mailbox, too, if it did not arrive', () => {
+    const chat = new PipeHarness();
+    const wayne = chat.person('wayne');
+    chat.unreachable.add(wayne.socket);
+    chat.person('mason').says('3|wayne|hello');
+    chat.pass(100);
+    wayne.vanishes();
+    expect(chat.connect().says('4|wayne123')).toEqual([
+      'undelivered message for user ID wayne123: ',
+      'mason sends: hello',
+    ]);
+  });
+
+  it('whoever breaks the connection as soon as something has arrived may not have read it', () => {
+    const chat = new PipeHarness();
+    const wayne = chat.person('wayne');
+    chat.person('mason').says('3|wayne|hello');
+    wayne.vanishes();
+    expect(chat.connect().says('4|wayne123')).toHaveLength(2);
+  });
+
+  it('whoever has ended the input is only sent answers, and finds messages in the mailbox', () => {
+    const chat = new PipeHarness();
+    const wayne = chat.person('wayne', chat.n2);
+    const mason = chat.person('mason');
+    wayne.sends('3|mason|are you there?\n');
+    chat.n2.service.ended(wayne.socket);
+    mason.says('3|wayne|yes');
+    expect(wayne.read()).toEqual(['Sender wayne sends a new message are you there? to mason']);
+    expect(chat.connect().says('4|wayne123')).toEqual([
+      'undelivered message for user ID wayne123: ',
+      'mason sends: yes',
+    ]);
+  });
+
+  it('a script that reads its mailbox and ends the input has read it', () => {
+    const chat = new PipeHarness();
+    chat.person('wayne').says('bye');
+    chat.person('mason').says('3|wayne|hi');
+    for (const expected of ['mason sends: hi', 'No new messages']) {
+      const script = chat.connect();
+      script.sends('0|wayne123\n4|wayne123\n');
+      script.endsInput();
+      expect(script.read().at(-1)).toBe(expected);
+      expect(script.isClosed).toBe(true);
+    }
+  });
+
   it('what 4 returns is in flight until the socket has taken it', () => {
     const chat = new PipeHarness();
     chat.person('wayne').says('bye');

@@ -39,6 +39,8 @@ interface FakeSocket {
   destroyed: boolean;
   paused: boolean;
   untakenBytes: number;
+  takenBytes: number;
+  isFollowed: boolean;
 }
 
 interface PasswordJob {
@@ -66,6 +68,10 @@ class FakeOutput implements PipeOutput {
     socket.received += text;
     socket.writes.push(text);
     socket.untakenBytes += bytes;
+  }
+
+  follow(id: SocketId): void {
+    this.socket(id).isFollowed = true;
   }
 
   end(id: SocketId): void {
@@ -148,6 +154,8 @@ export class HarnessNode {
       destroyed: false,
       paused: false,
       untakenBytes: 0,
+      takenBytes: 0,
+      isFollowed: false,
     });
     this.service.opened(id, { reach: 'loopback', framing: 'guess', ...listener }, remoteAddress);
     const person = new Person(this.#harness, this, id);
@@ -177,7 +185,14 @@ export class HarnessNode {
       if (socket.untakenBytes === 0 || this.#harness.stuck.has(id)) continue;
       const bytes = socket.untakenBytes;
       socket.untakenBytes = 0;
+      socket.takenBytes += bytes;
       this.service.taken(id, bytes);
+      happened = true;
+    }
+    for (const [id, socket] of this.output.sockets) {
+      if (!socket.isFollowed || this.#harness.stuck.has(id) || this.#harness.unreachable.has(id)) continue;
+      socket.isFollowed = false;
+      this.service.arrived(id, socket.takenBytes, 'open');
       happened = true;
     }
     this.service.flush();
@@ -269,6 +284,8 @@ export class PipeHarness {
   readonly cluster: LocalCluster;
   readonly nodes: HarnessNode[];
   readonly stuck = new Set<SocketId>();
+  /** Their systems take bytes that do not arrive. */
+  readonly unreachable = new Set<SocketId>();
   /** Is told what strangers do. */
   readonly report: (report: Report) => void;
   readonly configured: readonly ReachableNode[];
