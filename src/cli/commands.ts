@@ -91,6 +91,15 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
     .option(...ASK_OPTION)
     .option('--mail-to <address>', 'have each node send a letter there')
     .action(async (options: DoctorOptions) => ends((await import('./doctor.ts')).doctorCommand(options)));
+  program
+    .command('replay')
+    .description('write a page that shows the last election step by step')
+    .argument('[file]', 'the page', 'replay.html')
+    .option(...CONFIG_OPTION)
+    .option(...ASK_OPTION)
+    .action(async (file: string, options: ClusterOptions) =>
+      ends((await import('./replay.ts')).replayCommand(file, options)),
+    );
   addMembers(program, ends);
   program
     .command('transfer')

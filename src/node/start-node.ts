@@ -376,6 +376,7 @@ function adminSource(parts: NodeParts, openBackup: NonNullable<AdminSource['open
   const { node, service } = replication;
   return {
     administer: (wish, done) => node.administer(wish, done),
+    recording: () => node.recording,
     httpOf: (id) => httpOf(id, node.snapshot().members, config),
     conversationLimits: () => replication.machine.conversations()?.limits ?? null,
     limitConversations: (limits, done) => service.nodeCommands.limitConversations(limits, done),

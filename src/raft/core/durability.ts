@@ -45,6 +45,31 @@ export class Durability {
     this.#durableIndex = lastIndex;
   }
 
+  /** All of it: nothing is staged between two steps. */
+  toJSON() {
+    return {
+      issued: this.#issued,
+      confirmed: this.#confirmed,
+      open: this.#open,
+      durableIndex: this.#durableIndex,
+      hardState: this.#hardState,
+      termTicket: this.#termTicket,
+      voteTicket: this.#voteTicket,
+      ticks: this.#ticks,
+    };
+  }
+
+  recall(copy: ReturnType<Durability['toJSON']>): void {
+    this.#issued = copy.issued;
+    this.#confirmed = copy.confirmed;
+    this.#open = copy.open;
+    this.#durableIndex = copy.durableIndex;
+    this.#hardState = copy.hardState;
+    this.#termTicket = copy.termTicket;
+    this.#voteTicket = copy.voteTicket;
+    this.#ticks = copy.ticks;
+  }
+
   /** Every entry up to here is on this disk. */
   get durableIndex(): LogIndex {
     return this.#durableIndex;

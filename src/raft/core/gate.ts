@@ -1,3 +1,4 @@
+import { messageWithoutContent } from './copy.ts';
 import type { Durability } from './durability.ts';
 import type { NodeId, Ticket } from './ids.ts';
 import type { Message } from './messages.ts';
@@ -29,6 +30,14 @@ export class Gate {
     // One answer of a kind is enough for one ticket: a hanging disk must not gather an answer for every heartbeat.
     if (rival === -1) this.#withheld.push({ ticket, to, message });
     else this.#withheld[rival] = { ticket, to, message: theLater(this.#withheld[rival]?.message, message) };
+  }
+
+  toJSON(): readonly Withheld[] {
+    return this.#withheld.map((held) => ({ ...held, message: messageWithoutContent(held.message) }));
+  }
+
+  recall(withheld: readonly Withheld[]): void {
+    this.#withheld = [...withheld];
   }
 
   clear(): void {

@@ -1,9 +1,13 @@
 import type { Entry } from './entry.ts';
+import type { LogOutline } from './copy.ts';
 import { EntryChunks } from './entry-chunks.ts';
 import { broken } from './errors.ts';
 import { logIndex, NO_INDEX, NO_TERM, term, type LogIndex, type Term } from './ids.ts';
 import type { LogView } from './log-view.ts';
 import type { LogPosition } from './snapshot-meta.ts';
+
+/** How many of the last entries an outline has with the size of each. */
+const SIZES_IN_OUTLINE = 256;
 
 /** The base of a log that is whole. */
 export const ORIGIN: LogPosition = { index: NO_INDEX, term: NO_TERM };
@@ -23,6 +27,26 @@ export class Log implements LogView {
     this.#baseTimeMs = baseTimeMs;
     this.#entries = new EntryChunks(base.index);
     this.append(entries);
+  }
+
+  /** `places`: between which the core may ask for bytes, however long ago that was. */
+  outline(places: readonly LogIndex[]): LogOutline {
+    const terms: [Term, LogIndex][] = [];
+    for (let upTo = this.lastIndex; upTo > this.#base.index;) {
+      const { term } = this.entryAt(upTo);
+      terms.unshift([term, upTo]);
+      upTo = logIndex(this.firstIndexFromTerm(term) - 1);
+    }
+    const recent = Math.max(this.#base.index, this.lastIndex - SIZES_IN_OUTLINE);
+    const ends = new Set([...places.toSorted((a, b) => a - b).filter((place) => place < recent), recent]);
+    for (let index = recent + 1; index <= this.lastIndex; index += 1) ends.add(index);
+    let from: number = this.#base.index;
+    const sizes = [...ends].map((upTo) => {
+      const bytes = this.#entries.bytesBetween(from, upTo);
+      from = Math.max(from, upTo);
+      return [upTo, bytes] as const;
+    });
+    return { base: this.#base, terms, sizes };
   }
 
   get base(): LogPosition {

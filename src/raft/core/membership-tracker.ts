@@ -33,6 +33,14 @@ export class MembershipTracker {
     }
   }
 
+  toJSON(): readonly Configuration[] {
+    return this.#configurations;
+  }
+
+  recall(configurations: readonly Configuration[]): void {
+    this.#keep([...configurations]);
+  }
+
   /** The latest in the log; without members until an entry names some. */
   get inForce(): Configuration {
     return this.#configurations.at(-1) ?? NO_MEMBERS;

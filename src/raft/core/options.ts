@@ -4,6 +4,8 @@ import type { NodeId } from './ids.ts';
 import type { ReadMembership } from './membership.ts';
 import type { Random } from './random.ts';
 import type { LogPosition, SnapshotMeta } from './snapshot-meta.ts';
+import type { Input } from './input.ts';
+import type { StateCopy } from './state.ts';
 
 /** What a core is made of. Times are in ticks. */
 export interface RaftOptions {
@@ -30,6 +32,10 @@ export interface RaftOptions {
   readonly base: LogPosition;
   /** The entries after `base`, as found on disk. */
   readonly log: readonly Entry[];
+  /** Goes on from this state, as `Raft.copy` gave it. `log`, `base`, `snapshot` and `hardState` are to be its own. */
+  readonly copy?: StateCopy;
+  /** Told of each input before it is taken. */
+  readonly hears?: (input: Input) => void;
   /** Uncommitted bytes above which a leader refuses proposals. */
   readonly maxUncommittedBytes: number;
   /** Entries' bytes in one AppendEntries; at least one entry is sent however large. */

@@ -1,5 +1,6 @@
 import { advanceCommitIndex } from './commit.ts';
 import { onSnapshotTaken } from './compaction.ts';
+import { plain } from './copy.ts';
 import type { Effect, RoleName } from './effect.ts';
 import { countOwnVote, giveUpIfRemoved } from './election.ts';
 import { passCommitOn } from './heartbeat.ts';
@@ -51,12 +52,18 @@ export class Raft {
     this.#state = new RaftState(options);
   }
 
+  /** All that its next steps depend on, as text; of the log only terms and sizes. Equal cores give equal texts. */
+  copy(): string {
+    return JSON.stringify(this.#state, plain);
+  }
+
   /**
    * Takes one input. The effects are to be carried out in their order; at most one of them is a `persist`.
    * Throws `RaftInvariantError` if Raft's promises are broken; the node must then stop.
    */
   step(input: Input): readonly Effect[] {
     const state = this.#state;
+    state.options.hears?.(input);
     const before = observe(state);
     this.#dispatch(input);
     if (state.role.kind === 'leader') passCommitOn(state, state.role);

@@ -27,6 +27,19 @@ export class ReadRounds {
   #confirmedSeq = 0;
   #pending: PendingRead[] = [];
 
+  static from(copy: object): ReadRounds {
+    const rounds = new ReadRounds();
+    const { newestSeq, confirmedSeq, pending } = copy as ReturnType<ReadRounds['toJSON']>;
+    rounds.#newestSeq = newestSeq;
+    rounds.#confirmedSeq = confirmedSeq;
+    rounds.#pending = pending;
+    return rounds;
+  }
+
+  toJSON() {
+    return { newestSeq: this.#newestSeq, confirmedSeq: this.#confirmedSeq, pending: this.#pending };
+  }
+
   /** The newest round: what every heartbeat carries. 0 before the first. */
   get newestSeq(): number {
     return this.#newestSeq;

@@ -1,10 +1,11 @@
+import type { LogOutline } from './copy.ts';
 import { Durability } from './durability.ts';
 import type { Effect, RoleChangeReason } from './effect.ts';
 import { drawElectionTimer } from './election-timer.ts';
 import type { Entry } from './entry.ts';
 import { broken } from './errors.ts';
 import { Gate, ticketBefore } from './gate.ts';
-import { NO_INDEX, type LogIndex, type NodeId, type Term } from './ids.ts';
+import { logIndex, NO_INDEX, type LogIndex, type NodeId, type Term } from './ids.ts';
 import { Log } from './log.ts';
 import { MembershipTracker, type Configuration } from './membership-tracker.ts';
 import type { Message } from './messages.ts';
@@ -21,6 +22,28 @@ interface SuspectedLeader {
   /** How many rounds of pre-votes were begun since. */
   rounds: number;
 }
+
+/** A state as it is read from its text. */
+export type StateCopy = Omit<
+  ReturnType<RaftState['toJSON']>,
+  'log' | 'membership' | 'durability' | 'gate'
+> & {
+  readonly log: LogOutline;
+  readonly membership: ReturnType<MembershipTracker['toJSON']>;
+  readonly durability: ReturnType<Durability['toJSON']>;
+  readonly gate: ReturnType<Gate['toJSON']>;
+};
+
+/** Between these a leader counts what is on its way, and whether the next entry has room. */
+const placesOfPeers = (role: Role): readonly LogIndex[] =>
+  role.kind !== 'leader'
+    ? []
+    : [...role.peers.values()].flatMap(({ matchIndex, nextIndex, progress }) => [
+        matchIndex,
+        logIndex(nextIndex - 1),
+        nextIndex,
+        ...(progress.kind === 'optimistic' ? [progress.from] : []),
+      ]);
 
 /** The state of one server (Figure 2), and the effects that the current step has gathered so far. */
 export class RaftState {
@@ -62,6 +85,30 @@ export class RaftState {
     this.#nextReadRequest = options.random.below(2 ** 31) * 2 ** 21;
     // A leader's snapshot may have become durable before the term in which it came.
     if (snapshot !== null && snapshot.term > this.#term) this.enterTerm(snapshot.term, null);
+    if (options.copy !== undefined) this.#recall(options.copy);
+  }
+
+  toJSON() {
+    const { commitIndex, snapshot, suspectedLeader, log, membership, durability, gate, role } = this;
+    const { id, electionTicks, heartbeatTicks, putOffBytes = 0 } = this.options;
+    const { maxUncommittedBytes, maxAppendBytes, maxInflightBytes } = this.options;
+    const sizes = { putOffBytes, maxUncommittedBytes, maxAppendBytes, maxInflightBytes };
+    return {
+      settings: { id, electionTicks, heartbeatTicks, ...sizes },
+      term: this.#term,
+      votedFor: this.#votedFor,
+      announced: this.#announced,
+      committedTold: this.#told.committed,
+      nextReadRequest: this.#nextReadRequest,
+      commitIndex,
+      snapshot,
+      suspectedLeader,
+      log: log.outline([commitIndex, ...placesOfPeers(role)]),
+      membership,
+      durability,
+      gate,
+      role,
+    };
   }
 
   get term(): Term {
@@ -191,6 +238,20 @@ export class RaftState {
     if (message.kind !== 'pre-vote-response' || !holdsOnToLeader(this, to)) return message;
     // It was promised before the leader was heard: said now, it would help to unseat it (dissertation §4.2.3).
     return { ...message, granted: false };
+  }
+
+  #recall(copy: StateCopy): void {
+    this.#term = copy.term;
+    this.#votedFor = copy.votedFor;
+    this.commitIndex = copy.commitIndex;
+    this.suspectedLeader = copy.suspectedLeader;
+    this.role = copy.role;
+    this.membership.recall(copy.membership);
+    this.durability.recall(copy.durability);
+    this.gate.recall(copy.gate);
+    this.#announced = copy.announced;
+    this.#told = { inForce: this.membership.inForce, committed: copy.committedTold };
+    this.#nextReadRequest = copy.nextReadRequest;
   }
 
   #stageHardState(): void {

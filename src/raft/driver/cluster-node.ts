@@ -139,6 +139,12 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     return this.#replica?.core ?? null;
   }
 
+  /** The last inputs of the core, as text; null before this node has joined a cluster. */
+  get recording(): string | null {
+    const core = this.#replica?.core;
+    return core?.recorder.toText(core) ?? null;
+  }
+
   // The peer network's inputs.
 
   greetingFor(peer: NodeId): Greeting {

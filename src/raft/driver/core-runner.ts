@@ -344,10 +344,11 @@ export class TurnTime {
     this.#nowMs = nowMs;
   }
 
-  /** The turn begins, with what has come in. */
-  begin(): void {
+  /** The turn begins, with what has come in. Returns when. */
+  begin(): number {
     this.#beganMs = this.#nowMs();
     this.#untilMs = this.#beganMs + TAKING_MS;
+    return this.#beganMs;
   }
 
   /** Another part of it begins. */

@@ -5,6 +5,7 @@ import type { Member, Membership, Standing } from '../core/membership.ts';
 import type { RaftOptions } from '../core/options.ts';
 import { Raft, type PeerProgress } from '../core/raft.ts';
 import type { Entry, SealEntry } from '../core/entry.ts';
+import { FlightRecorder } from './flight-recorder.ts';
 import { DifferentHistoryError, DiskForgotError, differentHistory } from '../core/errors.ts';
 import { logIndex, type Term } from '../core/ids.ts';
 import type { LogView } from '../core/log-view.ts';
@@ -34,24 +35,24 @@ interface NodeCoreOptions extends RaftOptions {
 export class NodeCore extends Raft {
   readonly #folders: PeerFolders;
   readonly #leaders: TermLeaders;
+  readonly recorder: FlightRecorder;
   #members: readonly Member[] = [];
   #named: Membership = { members: [] };
 
   constructor({ folders, ...options }: NodeCoreOptions) {
     const leaders = new TermLeaders();
+    const recorder = new FlightRecorder();
     const self = serverOf(options.id, options.folderId);
     super({
       ...options,
       id: self,
-      seal: leaders.sealing(self, options.seal),
-      readMembership: (payload) => ({
-        members: options.readMembership(payload).members.map(({ id, folderId, role }) => ({
-          id: serverOf(id, folderId),
-          folderId,
-          role,
-        })),
-      }),
+      random: recorder.drawing(options.random),
+      seal: leaders.sealing(self, recorder.sealing(options.seal)),
+      readMembership: (payload) => serversIn(options.readMembership(payload)),
+      hears: recorder.hears,
     });
+    this.recorder = recorder;
+    recorder.begin(this);
     this.#folders = folders;
     this.#leaders = leaders;
     leaders.observe(this.#office);
@@ -206,6 +207,10 @@ export class NodeCore extends Raft {
     return super.membership.members.find(({ id }) => nodeOf(id) === node)?.id ?? node;
   }
 }
+
+export const serversIn = ({ members }: Membership): Membership => ({
+  members: members.map(({ id, folderId, role }) => ({ id: serverOf(id, folderId), folderId, role })),
+});
 
 /** `n1@0c1f…`: what votes are given to, on disk too. Earlier releases wrote the name alone, which matches no server today. */
 const serverOf = (node: NodeId, folderId: string): NodeId => nodeId(`${node}@${folderId}`);

@@ -99,7 +99,7 @@ export class Replica<Result> {
 
   /** Throws `RaftInvariantError` if a promise of Raft is broken: the node must stop then. */
   turn(): void {
-    this.time.begin();
+    this.#core.recorder.turnBegins(this.time.begin());
     this.#takeInbox();
     this.#advanceStop();
     if (!this.snapshots.isLoading) this.own.speak(this.#stopping === null ? 'staying' : 'leaving');

@@ -20,6 +20,8 @@ import { nodeId } from '../../ordered-log/index.ts';
 export interface AdminSource {
   /** Does it, or says why not; calls back once. */
   administer(wish: AdminWish, done: AdminDone): void;
+  /** What its Raft core was told last, as JSON; null before it belongs to a cluster. */
+  recording(): string | null;
   /** `host:port` of a member's HTTP server; null if it is unknown. */
   httpOf(node: string): string | null;
   /** The limits of conversations; null before version 2 of the rules. */

@@ -36,6 +36,9 @@ import type { ChatLimitChanges, TaskDone } from '../pipe/submissions.ts';
 export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void {
   const requests = new AdminRequests(source);
   app.get('/settings', admits('anyone'), () => source.settings());
+  app.get('/recording', admits('operators'), (_request, reply) =>
+    reply.type('application/json').send(source.recording() ?? 'null'),
+  );
   app.post('/members', admits('own-machine'), (request, reply) =>
     requests.take(request, reply, NewMemberBody, (member) => ({ kind: 'add-member', member })),
   );

@@ -87,6 +87,7 @@ export class TraceModel {
 
   #begins(node: NodeModel, line: TraceLine): void {
     if (node.isRunning) reject(line, 'it runs already');
+    if (line.resumes !== undefined) return this.#resumes(node, line, line.resumes);
     const { term, vote, commit } = line.state;
     const terms = line.terms ?? [];
     const hadLog = node.terms.length > 0;
@@ -100,6 +101,22 @@ export class TraceModel {
       reject(line, `its log has ${terms.length} entries, all of them from its disk`);
     node.begins(line);
     Object.assign(node, { term, vote, commit, role: line.role, durable: line.durable });
+    this.#logMatches(node, line, 1);
+  }
+
+  /** What was before the trace is taken for true. */
+  #resumes(node: NodeModel, line: TraceLine, { verified, match }: NonNullable<TraceLine['resumes']>): void {
+    const { term, vote, commit } = line.state;
+    const { role, durable, leader } = line;
+    node.begins(line);
+    Object.assign(node, { term, vote, commit, role, durable });
+    if (leader !== undefined && leader !== null) {
+      this.#leaders.set(term, leader);
+      node.verified.set(`${leader}@${term}`, verified);
+    }
+    for (const [peer, index] of Object.entries(match)) node.match.set(peer, index);
+    for (let index = this.#committed.length + 1; index <= commit; index += 1)
+      this.#committed.push({ term: node.termAt(index) ?? 0, inTerm: term });
     this.#logMatches(node, line, 1);
   }
 

@@ -30,6 +30,9 @@ export interface TraceLine {
   readonly conf: readonly [readonly string[], readonly string[]];
   readonly msg?: TraceMessage;
   readonly terms?: readonly number[];
+  /** Of an `InitState` that is no start: the trace begins while the node runs, and its disk has everything. */
+  readonly resumes?: { readonly verified: number; readonly match: Readonly<Record<string, number>> };
+  readonly leader?: string | null;
   readonly keep?: number;
   readonly entries?: readonly TraceEntry[];
   readonly ticket?: number;

@@ -1,0 +1,157 @@
+import type { Message } from '../../raft/core/messages.ts';
+import { nodeOf } from '../../raft/driver/node-core.ts';
+import type { NodeId } from '../../ordered-log/index.ts';
+import type { Step, Stretch } from './run-again.ts';
+
+/** A message whose sending or arrival is recorded, or both. */
+export interface Delivery {
+  readonly from: NodeId;
+  readonly to: NodeId;
+  readonly message: Message;
+  readonly sent: Step | null;
+  readonly arrived: Step;
+}
+
+/** By how much the clock of a node is ahead of the first one's, and how wrong that may be: half of the quickest way there and back. */
+export interface Offset {
+  readonly ms: number;
+  readonly errorMs: number;
+}
+
+export interface TimeLine {
+  /** In an order in which nothing arrives before it was sent, with their times by the first node's clock. */
+  readonly steps: ReadonlyMap<Step, number>;
+  readonly deliveries: readonly Delivery[];
+  readonly offsets: ReadonlyMap<NodeId, Offset>;
+}
+
+/** Puts what several nodes did in one order, though each has a clock of its own. */
+export function timeLineOf(stretches: readonly Stretch[]): TimeLine {
+  const messages = messagesOf(stretches);
+  const offsets = offsetsOf([...new Set(stretches.map(({ node }) => node))], messages);
+  const deliveries = messages.flatMap((message) => deliveriesOf(message, offsets));
+  return { steps: inOrder(stretches, deliveries, offsets), deliveries, offsets };
+}
+
+/** All that say the same, such as the heartbeats of a quiet minute. */
+interface EqualMessages {
+  readonly from: NodeId;
+  readonly to: NodeId;
+  readonly sent: Step[];
+  readonly arrived: { readonly step: Step; readonly message: Message }[];
+}
+
+function messagesOf(stretches: readonly Stretch[]): readonly EqualMessages[] {
+  const all = new Map<string, EqualMessages>();
+  const equalTo = (from: NodeId, to: NodeId, message: Message): EqualMessages => {
+    const said = JSON.stringify(message, (key, value: unknown) =>
+      key === 'entries' ? (value as readonly unknown[]).length : value,
+    );
+    const key = `${from} ${to} ${said}`;
+    const known = all.get(key) ?? { from, to, sent: [], arrived: [] };
+    all.set(key, known);
+    return known;
+  };
+  for (const { node, steps } of stretches)
+    for (const step of steps) {
+      const { input, effects } = step;
+      for (const effect of effects)
+        if (effect.kind === 'send') equalTo(node, nodeOf(effect.to), effect.message).sent.push(step);
+      if (input.kind === 'receive')
+        equalTo(nodeOf(input.from), node, input.message).arrived.push({ step, message: input.message });
+    }
+  return [...all.values()];
+}
+
+/** Connections keep the order of what is sent. What arrived before all that is recorded was sent by an earlier process, or before the recording. */
+function deliveriesOf(
+  { from, to, sent, arrived }: EqualMessages,
+  offsets: ReadonlyMap<NodeId, Offset>,
+): readonly Delivery[] {
+  const [there, here] = [offsets.get(from), offsets.get(to)];
+  const errorMs = (there?.errorMs ?? 0) + (here?.errorMs ?? 0);
+  const aheadMs = (here?.ms ?? 0) - (there?.ms ?? 0);
+  let next = 0;
+  return arrived.map(({ step, message }) => {
+    const first = sent[next];
+    const isIt = first !== undefined && first.atMs + aheadMs <= step.atMs + errorMs;
+    if (isIt) next += 1;
+    return { from, to, message, sent: isIt ? first : null, arrived: step };
+  });
+}
+
+/** A message and one of an earlier process may say the same: they would be further apart than any two clocks that are compared. */
+const MOST_APART_MS = 1_000;
+
+/**
+ * A message takes some time. So each one bounds the difference of two clocks on one side, and one that goes back on the other. Only those that were said once are taken: of others
+ * nobody knows which one arrived.
+ */
+function offsetsOf(
+  nodes: readonly NodeId[],
+  messages: readonly EqualMessages[],
+): ReadonlyMap<NodeId, Offset> {
+  const took = new Map<string, number[]>();
+  for (const { from, to, sent, arrived } of messages) {
+    const [there, here] = [sent[0], arrived[0]];
+    if (there === undefined || here === undefined || sent.length + arrived.length > 2) continue;
+    const way = `${from} ${to}`;
+    const others = took.get(way) ?? [];
+    others.push(here.step.atMs - there.atMs);
+    took.set(way, others);
+  }
+  const quickest = (from: NodeId, to: NodeId): number => {
+    const sorted = (took.get(`${from} ${to}`) ?? []).toSorted((a, b) => a - b);
+    const usual = sorted[sorted.length >> 1] ?? Infinity;
+    return sorted.find((ms) => ms > usual - MOST_APART_MS) ?? Infinity;
+  };
+  const [first] = nodes;
+  const offsets = new Map<NodeId, Offset>(first === undefined ? [] : [[first, { ms: 0, errorMs: 0 }]]);
+  // Not every two nodes talk with each other: the next one is compared with whom it knows best.
+  while (offsets.size < nodes.length) {
+    const candidates = nodes.flatMap((node) =>
+      offsets.has(node)
+        ? []
+        : [...offsets].map(([known, { ms, errorMs }]) => {
+            const there = quickest(known, node);
+            const back = quickest(node, known);
+            return { node, ms: ms + (there - back) / 2, errorMs: errorMs + (there + back) / 2 };
+          }),
+    );
+    const best = candidates.toSorted((a, b) => a.errorMs - b.errorMs)[0];
+    if (best === undefined) break;
+    const { node, ms, errorMs } = best;
+    offsets.set(node, Number.isFinite(errorMs) ? { ms, errorMs } : { ms: 0, errorMs: Infinity });
+  }
+  return offsets;
+}
+
+/** By time, but no message arrives before it was sent, whatever the clocks say. */
+function inOrder(
+  stretches: readonly Stretch[],
+  deliveries: readonly Delivery[],
+  offsets: ReadonlyMap<NodeId, Offset>,
+): ReadonlyMap<Step, number> {
+  const sentBy = new Map(deliveries.map(({ sent, arrived }) => [arrived, sent]));
+  const queues = [...offsets].map(([id, { ms }]) => ({
+    steps: stretches.flatMap(({ node, steps }) => (node === id ? steps : [])),
+    offsetMs: ms,
+    next: 0,
+  }));
+  const ordered = new Map<Step, number>();
+  let lastMs = -Infinity;
+  for (;;) {
+    const ready = queues.flatMap((queue) => {
+      const step = queue.steps[queue.next];
+      const cause = step === undefined ? null : (sentBy.get(step) ?? null);
+      return step === undefined || (cause !== null && !ordered.has(cause))
+        ? []
+        : [{ queue, step, atMs: step.atMs - queue.offsetMs }];
+    });
+    const first = ready.toSorted((a, b) => a.atMs - b.atMs)[0];
+    if (first === undefined) return ordered;
+    first.queue.next += 1;
+    lastMs = Math.max(lastMs, first.atMs);
+    ordered.set(first.step, lastMs);
+  }
+}
