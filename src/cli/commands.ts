@@ -315,6 +315,7 @@ function addKeysCommands(program: Command, ends: Ends): void {
     )
     .option('--key <file>', 'its private key')
     .option('--data <folder>', 'where the nodes store data, on every machine (default: ./data)')
+    .option('--start', 'copy both files to the other machines with ssh, and start all nodes')
     .action(async (hosts: string[], options: InitOptions) =>
       ends((await import('./init.ts')).initCommand(hosts, options)),
     );

@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
@@ -9,6 +10,8 @@ import { SECRET_FILE_NAME, writeSecretFile } from '../keys/secret-file.ts';
 import { newSecret } from '../keys/cluster-keys.ts';
 import { CliError, EXIT, say, shellQuote, unitOfNodes } from './output.ts';
 import { copyCommands, steps } from './keys.ts';
+import { isThisMachine } from './preflight.ts';
+import type { NodeConfig } from '../config/cluster-config.ts';
 import { clusterJsonSchema } from '../config/cluster-schema.ts';
 
 export interface InitOptions {
@@ -17,12 +20,17 @@ export interface InitOptions {
   /** Paths of a certificate and its private key, the same on every machine: then people may connect with TLS. */
   readonly cert?: string;
   readonly key?: string;
+  /** Types the commands itself that it would print. */
+  readonly start?: boolean;
 }
 
 const CONFIG_FILE = 'cluster.config.json';
 
 /** `conclave init HOST…`: writes one configuration and one secret for the machines of a new cluster, and says what to type next. */
 export async function initCommand(hosts: readonly string[], options: InitOptions): Promise<number> {
+  const unit = unitOfNodes();
+  if (options.start === true && unit === null)
+    throw new CliError('--start needs the systemd unit of Conclave on every machine.');
   const [configFile, secretFile] = [resolve(CONFIG_FILE), resolve(SECRET_FILE_NAME)];
   for (const file of [configFile, secretFile])
     if (existsSync(file))
@@ -36,7 +44,7 @@ export async function initCommand(hosts: readonly string[], options: InitOptions
   writeSecretFile(secretFile, { secrets: [newSecret()], plainPeers: 'refused', operators: [] });
   writeFileSync(configFile, text, { flag: 'wx' });
   adoptPath(configFile);
-  const unit = unitOfNodes();
+  if (options.start === true) return startAll(config.nodes, [configFile, secretFile]);
   const starts = config.nodes.map(
     ({ id, peer }) =>
       (unit === null ? `npx conclave node ${id}` : `systemctl enable --now ${unit}${id}`).padEnd(36) +
@@ -62,6 +70,21 @@ export async function initCommand(hosts: readonly string[], options: InitOptions
     `People connect to port ${first?.client.port ?? 0} of any machine${first?.clientTls === undefined ? '' : `, or with TLS to port ${first.clientTls.port}`}: npx conclave chat --nodes ${config.nodes.map(({ client, clientTls }) => (clientTls === undefined ? formatAddress(client) : `tls://${formatAddress(clientTls)}`)).join(' ')}`,
   ];
   say(...lines);
+  return EXIT.ok;
+}
+
+/** With the keys and questions of `ssh`: nothing is decided here that the person would not be asked by hand. */
+function startAll(nodes: readonly NodeConfig[], files: readonly string[]): number {
+  const starts = nodes.map(
+    ({ id, peer: { host } }) =>
+      `${isThisMachine(host) ? '' : `ssh ${host} `}systemctl enable --now ${unitOfNodes()}${id}`,
+  );
+  for (const command of [...copyCommands(nodes, files), ...starts]) {
+    say(command);
+    if (spawnSync('sh', ['-c', command], { stdio: 'inherit' }).status !== 0)
+      throw new CliError('that failed. Both files are made: type this command, and what is left, by hand.');
+  }
+  say('', 'See how they are: npx conclave status');
   return EXIT.ok;
 }
 

@@ -4,6 +4,7 @@ import pino from 'pino';
 import type { ClusterConfig } from '../config/cluster-config.ts';
 import type { NodeId } from '../ordered-log/index.ts';
 import { asTypedHere, coloursFor, visibleJson, type Colours, type Style } from './output.ts';
+import { journalPrefix } from './systemd.ts';
 
 /** Bytes of log that may wait for a slow reader; what is more is dropped rather than kept in memory. */
 const MAX_WAITING_BYTES = 1_048_576;
@@ -23,7 +24,8 @@ export function openNodeLog(config: ClusterConfig, node: NodeId, form: 'lines' |
 }
 
 /** A person reads them, too: `journalctl` leaves out lines with control characters. */
-const forPrograms = (line: string): string => visibleJson(asTypedHere(line));
+const forPrograms = (line: string): string =>
+  journalPrefix(Number(/^\{"level":(\d+)/.exec(line)?.[1]), 1) + visibleJson(asTypedHere(line));
 
 /** The stream itself is the buffer: it takes everything at once, and writes when the reader reads. */
 export function writeIfRoom(stream: Writable, text: string): void {

@@ -14,6 +14,7 @@ import { operatorWays } from './ask-cluster.ts';
 import { joinCluster, type AddressOptions } from './join-cluster.ts';
 import { checkedNodeId, configToStart, preflight, withConfigKey } from './preflight.ts';
 import { openNodeLog } from './node-log.ts';
+import { journalPrefix, tellSystemd } from './systemd.ts';
 import { DiskError } from '../files/disk.ts';
 import { ListenError } from '../transport/listen-error.ts';
 import type { Address } from '../config/address.ts';
@@ -122,6 +123,7 @@ async function runNode(run: Run, parent: ParentChannel | null): Promise<number> 
     const { http } = running.addresses;
     parent?.onParentMessage(({ state }) => (state === 'off' ? cable?.pullOut(http.port) : cable?.putBack()));
     await parent?.tell({ kind: 'started', addresses: running.addresses });
+    void tellSystemd(running);
     const failure = await running.failed;
     logger.fatal({ err: failure }, 'the node had to stop');
     await tellFailure(failure.message, EXIT.failed, parent);
@@ -154,7 +156,7 @@ async function report(error: unknown, parent: ParentChannel | null): Promise<num
 
 /** To the parent if there is one, which then tells the person; else to the person. */
 async function tellFailure(sentence: string, exitCode: number, parent: ParentChannel | null): Promise<void> {
-  if (parent === null) complain(`conclave: ${sentence}`);
+  if (parent === null) complain(`${journalPrefix(50, 2)}conclave: ${sentence}`);
   else await parent.tell({ kind: 'failed', sentence, exitCode });
 }
 
