@@ -1,0 +1,178 @@
+import { asciiOnly } from '../../chat/text/visible-text.ts';
+import type { Connection } from './connection.ts';
+import type { PipeService } from './pipe-service.ts';
+
+/** A place in the output of a connection, up to which messages in flight were written. */
+interface Mark {
+  /** Bytes written to the socket, in all, when everything up to the ordinal was among them. */
+  readonly atByte: number;
+  readonly ordinal: number;
+  readonly atMs: number;
+}
+
+/**
+ * The output of one socket: collects the text of a turn into one write, counts what the socket has not taken yet, and knows up to which in-flight message
+ * everything has arrived at the other end.
+ */
+export class Outbox {
+  #gathered = '';
+  #writtenBytes = 0;
+  #takenBytes = 0;
+  #lastProgressAtMs = 0;
+  #gatheredOrdinal = 0;
+  #markedOrdinal = 0;
+  #arrivedOrdinal = 0;
+  #marks: Mark[] = [];
+  #abandoned = false;
+
+  /** Bytes that were written, or will be, and that the socket has not taken. Of text not yet written, its characters. */
+  get bufferedBytes(): number {
+    return this.#writtenBytes - this.#takenBytes + this.#gathered.length;
+  }
+
+  /** Everything in flight to the connection up to this ordinal has arrived. */
+  get arrivedOrdinal(): number {
+    return this.#arrivedOrdinal;
+  }
+
+  /** Something was written, or will be, of which that is not known. */
+  get holdsOpenMail(): boolean {
+    return this.#gatheredOrdinal > this.#arrivedOrdinal;
+  }
+
+  /** The socket is closed: further output is dropped. */
+  get isAbandoned(): boolean {
+    return this.#abandoned;
+  }
+
+  add(text: string): void {
+    if (!this.#abandoned) this.#gathered += text;
+  }
+
+  /** What was added so far holds everything in flight up to this ordinal. */
+  holdsUpTo(ordinal: number): void {
+    this.#gatheredOrdinal = ordinal;
+  }
+
+  /** Takes everything that was collected. Write it now, and then call `written`. */
+  takeText(characters: 'all' | 'ascii-only'): string {
+    const text = this.#gathered;
+    this.#gathered = '';
+    return characters === 'all' ? text : asciiOnly(text);
+  }
+
+  /** The text from `takeText` was written, and took this many bytes. */
+  written(bytes: number, nowMs: number): void {
+    if (this.#abandoned) return;
+    if (bytes > 0 && this.#writtenBytes === this.#takenBytes) this.#lastProgressAtMs = nowMs;
+    this.#writtenBytes += bytes;
+    if (this.#gatheredOrdinal <= this.#markedOrdinal) return;
+    this.#markedOrdinal = this.#gatheredOrdinal;
+    this.#marks.push({ atByte: this.#writtenBytes, ordinal: this.#gatheredOrdinal, atMs: nowMs });
+  }
+
+  /** The socket has taken that many more bytes. */
+  taken(bytes: number, nowMs: number): void {
+    this.#takenBytes += bytes;
+    this.#lastProgressAtMs = nowMs;
+  }
+
+  /** So many bytes have arrived, in all. */
+  arrived(bytes: number): void {
+    let passed = 0;
+    for (const mark of this.#marks) {
+      if (mark.atByte > bytes) break;
+      this.#arrivedOrdinal = mark.ordinal;
+      passed += 1;
+    }
+    if (passed > 0) this.#marks.splice(0, passed);
+  }
+
+  /** Mail that was written after this time does not count as delivered, even if it arrives. */
+  disownMailSince(ms: number): void {
+    this.#marks = this.#marks.filter(({ atMs }) => atMs <= ms);
+    this.#markedOrdinal = this.#marks.at(-1)?.ordinal ?? this.#arrivedOrdinal;
+    this.#gatheredOrdinal = this.#markedOrdinal;
+  }
+
+  abandon(): void {
+    this.#abandoned = true;
+    this.#gathered = '';
+    this.disownMailSince(Number.NEGATIVE_INFINITY);
+    this.#takenBytes = this.#writtenBytes;
+  }
+
+  /** How long bytes have waited without the socket taking any; 0 if none wait. */
+  silentMs(nowMs: number): number {
+    return this.#writtenBytes > this.#takenBytes ? nowMs - this.#lastProgressAtMs : 0;
+  }
+}
+
+/** Collects the output of a turn: one write to each socket, when the turn is over. */
+export class Writes {
+  readonly #service: PipeService;
+  /** Those with `waitsForFlush`, and some that were flushed since. */
+  #changed: Connection[] = [];
+  #awake: 'yes' | 'no' = 'no';
+
+  constructor(service: PipeService) {
+    this.#service = service;
+  }
+
+  write(connection: Connection, text: string): void {
+    connection.outbox.add(text);
+    if (!connection.waitsForFlush) this.#note(connection);
+  }
+
+  /** All that is in flight to the connection up to this ordinal is among what was written. */
+  holdsUpTo(connection: Connection, ordinal: number): void {
+    connection.outbox.holdsUpTo(ordinal);
+    if (!connection.waitsForFlush) this.#note(connection);
+  }
+
+  /** Asks for a flush, once. */
+  wake(): void {
+    if (this.#awake === 'yes') return;
+    this.#awake = 'yes';
+    this.#service.context.output.wake();
+  }
+
+  flush(): void {
+    this.#awake = 'no';
+    if (this.#changed.length === 0) return;
+    const changed = this.#changed;
+    this.#changed = [];
+    const nowMs = this.#service.context.clock.nowMs();
+    for (const connection of changed) if (connection.waitsForFlush) this.#flush(connection, nowMs);
+  }
+
+  flushOne(connection: Connection): void {
+    this.#flush(connection, this.#service.context.clock.nowMs());
+  }
+
+  /** The socket has taken that many more bytes. */
+  taken(connection: Connection, bytes: number): void {
+    connection.outbox.taken(bytes, this.#service.context.clock.nowMs());
+  }
+
+  /** Asks whether its mail has arrived. A connection that is about to end waits for the answer. */
+  follow({ socket, phase }: Connection): void {
+    this.#service.context.output.follow(socket, phase.kind === 'open' ? 'soon' : 'at-once');
+  }
+
+  #note(connection: Connection): void {
+    connection.waitsForFlush = true;
+    this.#changed.push(connection);
+    this.wake();
+  }
+
+  #flush(connection: Connection, nowMs: number): void {
+    connection.waitsForFlush = false;
+    const { outbox } = connection;
+    const text = outbox.takeText(connection.framer.framing === 'unframed' ? 'ascii-only' : 'all');
+    const bytes = text === '' ? 0 : Buffer.byteLength(text);
+    outbox.written(bytes, nowMs);
+    if (bytes > 0) this.#service.context.output.write(connection.socket, text, bytes);
+    if (connection.hasOpenMail) this.follow(connection);
+  }
+}
