@@ -106,8 +106,11 @@ interface HttpRequest {
   readonly timeoutMs: number;
   /** An answer that is longer is broken off. */
   readonly mostBytes?: number;
-  /** Takes the body of an answer with status 200, however long it takes: only a silence of `timeoutMs` ends it. */
-  readonly into?: Writable;
+  /**
+   * Opens the stream that receives the body of a reply with status 200. Only a silence of `timeoutMs` ends that transfer.
+   * It is called when the reply arrives, because `pipeline` throws from Node 24 on if its destination has already failed.
+   */
+  readonly into?: () => Writable;
   /** How to connect, in the order in which it is tried; plainly unless given. The next is tried only if the node has not proved itself by this one. */
   readonly ways?: readonly Way[];
   /** Keeps its connections for further requests; each has one of its own unless given. */
@@ -205,7 +208,7 @@ function ask(at: string, path: string, asked: HttpRequest, way: Way): Promise<Ht
       if (asked.into !== undefined && reply.statusCode === 200) {
         clearInterval(timer);
         reply.setTimeout(timeoutMs, () => reply.destroy(new Error('timed out')));
-        pipeline(reply, asked.into, (error) => (error ? fail(error) : resolve(replyOf(200, ''))));
+        pipeline(reply, asked.into(), (error) => (error ? fail(error) : resolve(replyOf(200, ''))));
         return;
       }
       const parts: Buffer[] = [];

@@ -2,6 +2,7 @@ import { createReadStream, createWriteStream, existsSync, rmSync } from 'node:fs
 import { basename, dirname, join, resolve } from 'node:path';
 import { createHash } from 'node:crypto';
 import { mkdir, readdir, rm } from 'node:fs/promises';
+import type { Writable } from 'node:stream';
 import { publishFile } from '../files/durable-files.ts';
 import { linkOrCopy, readBackup, sizeOf, verifyFile, type BroughtFiles } from '../node/backups.ts';
 import type { Way } from '../keys/cluster-keys.ts';
@@ -63,7 +64,8 @@ async function saveFrom(at: string, file: string, ways: readonly Way[]): Promise
   const problems: NodeJS.ErrnoException[] = [];
   try {
     // Only its owner may read it: it holds everything that people wrote.
-    const into = createWriteStream(part, { mode: 0o600 }).on('error', (error) => problems.push(error));
+    const into = (): Writable =>
+      createWriteStream(part, { mode: 0o600 }).on('error', (error) => problems.push(error));
     const reply = await askHttp(at, '/backup', { timeoutMs: TIMEOUT_MS, ways, into });
     if (reply.status !== 200) return `${at} gave no backup: ${messageIn(reply.json())}`;
     const stored = await verifyFile(part);
@@ -71,7 +73,8 @@ async function saveFrom(at: string, file: string, ways: readonly Way[]): Promise
     publishFile(part, file);
     return stored;
   } catch (error) {
-    const [problem] = problems;
+    // A broken connection also destroys the stream, but only a failed write names a system call on the file.
+    const problem = problems.find(({ syscall }) => /^(open|writev?|close)$/.test(syscall ?? ''));
     if (problem !== undefined) throw new CliError(whyNotWritten(file, problem), { cause: problem });
     if (error instanceof RequestError) return `${at} ${error.message}.`;
     throw error;
@@ -210,7 +213,7 @@ async function takeFrom(others: readonly string[], { id, bytes }: NamedFile, to:
 async function fetchFile(at: string, file: NamedFile, to: string, ways: readonly Way[]): Promise<boolean> {
   const part = `${to}.part`;
   try {
-    const into = createWriteStream(part, { mode: 0o600 });
+    const into = (): Writable => createWriteStream(part, { mode: 0o600 });
     const { status } = await askHttp(at, pathOf(file), { timeoutMs: FILE_TIMEOUT_MS, ways, into });
     if (status !== 200 || (await checksumOf(part)) !== file.checksum) return false;
     publishFile(part, to);
@@ -218,7 +221,7 @@ async function fetchFile(at: string, file: NamedFile, to: string, ways: readonly
   } catch {
     return false;
   } finally {
-    await rm(part, { force: true });
+    discard(part);
   }
 }
 

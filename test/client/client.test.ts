@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
+import { text as readAll } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { ClientReply } from '../../src/client/client-types.ts';
 import { ClientError } from '../../src/client/requests.ts';
@@ -101,10 +102,10 @@ describe('a chat for a script', () => {
     input.end('/create ann\n\n3|zoe|raw\r\n/to zoe\nplain\n');
     expect(await pipedChat({ nodes: nodes() }, { input, output, errors })).toBe(true);
     expect(cluster.sends).toEqual(['ann123: raw', 'ann123: plain']);
-    expect(String(output.read())).toBe(
+    expect(await readAll(output.end())).toBe(
       'logged in\nmessage has been delivered\nzoe is away: kept in the mailbox\n',
     );
-    expect(String(errors.read())).toContain('connected to');
+    expect(await readAll(errors.end())).toContain('connected to');
   });
 
   it('is not complete when a line made no sense', async () => {
@@ -112,6 +113,6 @@ describe('a chat for a script', () => {
     input.end('hello\n');
     const errors = new PassThrough();
     expect(await pipedChat({ nodes: nodes() }, { input, output: new PassThrough(), errors })).toBe(false);
-    expect(String(errors.read())).toContain('To whom?');
+    expect(await readAll(errors.end())).toContain('To whom?');
   });
 });

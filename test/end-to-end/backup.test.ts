@@ -85,6 +85,7 @@ describe('when a node cannot give a backup', () => {
   /** n1 and n2 follow, n3 leads. All but the named one refuse. */
   async function saveFromCluster(
     giver: string,
+    dying?: string,
   ): Promise<CommandResult & { readonly asked: readonly string[] }> {
     const bytes = readFileSync(join(raised.folder, BACKUP));
     const asked: string[] = [];
@@ -98,6 +99,7 @@ describe('when a node cannot give a backup', () => {
         if (request.url === '/files') return reply.writeHead(404).end();
         asked.push(node);
         if (node === giver) return reply.end(bytes);
+        if (node === dying) return reply.write(bytes.subarray(0, 10), () => reply.destroy());
         return reply.writeHead(409).end(JSON.stringify({ message: 'Nothing was saved: the disk is full.' }));
       });
       return { node, server };
@@ -133,6 +135,12 @@ describe('when a node cannot give a backup', () => {
     const saved = await saveFromCluster('n3');
     expect(saved).toMatchObject({ code: 0, asked: ['n2', 'n3'] });
     expect(saved.stderr).toMatch(/^warning: 127\.0\.0\.1:\d+ gave no backup: the disk is full\.\n$/);
+  });
+
+  it('a node that dies during the transfer is blamed, not the file, and the next one is asked', async () => {
+    const saved = await saveFromCluster('n3', 'n2');
+    expect(saved).toMatchObject({ code: 0, asked: ['n2', 'n3'] });
+    expect(saved.stderr).toMatch(/^warning: 127\.0\.0\.1:\d+ /);
   });
 
   it('and if none can, each is named with its reason', async () => {

@@ -98,7 +98,8 @@ export class PeerFilesServer {
         if (file === null) return end(response, 404);
         response.setHeader(UPLOAD_HEADER, encodeURIComponent(JSON.stringify(file.upload)));
         response.setHeader('content-length', file.upload.bytes);
-        await pipeline(file.body, response);
+        // From Node 24 on, `pipeline` leaves its source open if the peer has already disconnected.
+        await pipeline(file.body, response).finally(() => file.body.destroy());
       }
     }
   }

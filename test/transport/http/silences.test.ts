@@ -152,7 +152,7 @@ describe('a connection is not silent for longer than it may be', () => {
         const saved = join(folder, 'saved');
         const [backup, picture, checks] = await Promise.all([
           // Less patient than the node is slow: it hears that the node is at work.
-          askHttp(at, '/backup', { timeoutMs: 8_000, into: createWriteStream(saved) }),
+          askHttp(at, '/backup', { timeoutMs: 8_000, into: () => createWriteStream(saved) }),
           fetch(`http://${at}/files/${file.id}/a.txt`),
           askHttp(at, '/checks', { timeoutMs: 30_000 }),
         ]);
