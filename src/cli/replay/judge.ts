@@ -1,13 +1,7 @@
-import { TraceModel } from '../../../test/simulation/trace/figure-two.ts';
-import { TraceRejected } from '../../../test/simulation/trace/rejected.ts';
-import {
-  readTrace,
-  type TraceEntry,
-  type TraceLine,
-  type TraceStep,
-} from '../../../test/simulation/trace/trace-file.ts';
-import { ndjsonTrace } from '../../../test/simulation/report/ndjson-trace.ts';
-import type { Told } from '../../../test/simulation/report/story.ts';
+import { TraceModel } from '../../raft/checker/figure-two.ts';
+import { TraceRejected } from '../../raft/checker/rejected.ts';
+import { readTrace, type TraceEntry, type TraceLine, type TraceStep } from '../../raft/checker/trace-file.ts';
+import { ndjsonTrace, type Told } from '../../raft/checker/ndjson-trace.ts';
 import type { Step, Stretch } from './run-again.ts';
 import type { TimeLine } from './time-line.ts';
 

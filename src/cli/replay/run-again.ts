@@ -7,7 +7,7 @@ import { TapeReader } from '../../raft/driver/tape.ts';
 import { nodeOf, serversIn } from '../../raft/driver/node-core.ts';
 import { decodeMembers } from '../../raft/driver/payloads.ts';
 import type { NodeId } from '../../ordered-log/index.ts';
-import { factsOf, termsOf, type CoreFacts } from '../../../test/simulation/world/core-tap.ts';
+import { factsOf, termsOf, type CoreFacts } from '../../raft/checker/core-facts.ts';
 
 export interface Step {
   readonly node: NodeId;

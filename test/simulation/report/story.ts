@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import type { NodeId } from '../../../src/ordered-log/index.ts';
-import type { CoreFacts, CoreStep } from '../world/core-tap.ts';
+import type { CoreFacts, CoreStep } from '../../../src/raft/checker/core-facts.ts';
 import type { RoleChangeReason, RoleName } from '../../../src/raft/core/effect.ts';
 
 /** Something that happened in a run, to be told, traced and counted. */

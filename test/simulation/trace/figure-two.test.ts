@@ -7,9 +7,9 @@ import { drawPlan } from '../faults/draw-plan.ts';
 import { ndjsonTrace } from '../report/ndjson-trace.ts';
 import type { Told } from '../report/story.ts';
 import { run } from '../run.ts';
-import { checkTrace } from './figure-two.ts';
-import { TraceRejected } from './rejected.ts';
-import { readTrace, type TraceLine } from './trace-file.ts';
+import { checkTrace } from '../../../src/raft/checker/figure-two.ts';
+import { TraceRejected } from '../../../src/raft/checker/rejected.ts';
+import { readTrace, type TraceLine } from '../../../src/raft/checker/trace-file.ts';
 import { IS_DEEP, randomRuns } from '../../support/random-runs.ts';
 
 /** As `npm run simulate -- --seed N --trace F.ndjson` writes it. */
