@@ -5,6 +5,7 @@ import type { Input } from './input.ts';
 import { votersOf } from './membership.ts';
 import { newPeer } from './progress.ts';
 import { majorityOf } from './quorum.ts';
+import { confirmReads } from './reads.ts';
 import { appendToOwnLog, lacksDropped, replicateTo, replicateToAll } from './replication-leader.ts';
 import { becomeFollower } from './role-change.ts';
 import type { Leader } from './role.ts';
@@ -28,6 +29,8 @@ export function changeMembers(
   appendToOwnLog(state, role, [{ kind: 'members', clusterTimeMs, payload }]);
   followMembership(state, role);
   replicateToAll(state, role);
+  // The round under way may wait only for the voter that was just removed.
+  confirmReads(state, role);
 }
 
 /**

@@ -234,7 +234,9 @@ export function snapshotOf<Result>(sources: SnapshotSources<Result>): NodeSnapsh
     damagedSnapshotAt: replica.snapshots.damagedAt,
     unreadableLogAt: replica.snapshots.unreadableLogAt,
     versions: { ...applier.versions, highestReadable: sources.highestReadable },
-    shortOfRoom: [...peers.short],
+    shortOfRoom: [...peers.short].filter(
+      (id) => id === self.id || members.some((member) => member.id === id),
+    ),
     lagging: replica.leadership.lagging,
     peers: members
       .filter(({ id }) => id !== self.id)

@@ -131,9 +131,13 @@ export class Replica<Result> {
    * This leader's disk has answered, and no follower yet. Nothing can be committed before one does, and its answer begins a turn. So none is needed now.
    */
   get #waitsForFollowers(): boolean {
-    const { role, peers, commitIndex, membership, id } = this.#core;
-    const othersVote = membership.members.some((member) => member.role === 'voter' && member.id !== id);
-    return role === 'leader' && othersVote && peers.every(({ matchIndex }) => matchIndex <= commitIndex);
+    const { peers, commitIndex } = this.#core;
+    return this.#leadsOtherVoters && peers.every(({ matchIndex }) => matchIndex <= commitIndex);
+  }
+
+  get #leadsOtherVoters(): boolean {
+    const { role, membership, id } = this.#core;
+    return role === 'leader' && membership.members.some((one) => one.role === 'voter' && one.id !== id);
   }
 
   /** Something is under way that goes on with the next tick. */
@@ -368,7 +372,7 @@ export class Replica<Result> {
 
   #advanceStop(): void {
     const wish = this.#stopping?.advance({
-      leadsOthers: this.#core.role === 'leader' && this.#core.membership.members.length > 1,
+      leadsOthers: this.#leadsOtherVoters,
       settled: this.own.settled,
       ended: this.own.incarnation === null,
     });
@@ -383,7 +387,7 @@ type StopPhase = 'handing-over' | 'settling' | 'ending' | 'stopped';
 
 /** How far a leaving node has come. */
 interface StopFacts {
-  /** It leads others, who would miss their leader. */
+  /** It leads other voters, one of which could take over. */
   readonly leadsOthers: boolean;
   /** Nothing of its own waits or is on its way. */
   readonly settled: boolean;

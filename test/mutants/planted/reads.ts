@@ -11,6 +11,15 @@ export const readBugs: readonly Mutant[] = [
     replace: '  state.commitIndex > role.noopIndex ? role.noopIndex : state.commitIndex;',
   },
   {
+    name: 'read-waits-for-removed-voter',
+    origin: shippedBy('raft-rs', '#345; etcd #4246'),
+    breaks: 'After the last other voter is removed, the read round under way never ends.',
+    file: 'src/raft/core/membership-leader.ts',
+    find: '  confirmReads(state, role);\n',
+    replace: '',
+    heldBy: 'test/raft/driver/member-gone.test.ts',
+  },
+  {
     name: 'read-without-quorum',
     origin: shippedBy('d-engine', '#381'),
     breaks: 'A leader answers a read without asking whether it still leads.',

@@ -170,8 +170,8 @@ export const replicationBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A node that votes alone answers only with the next tick.',
     file: 'src/raft/driver/replica.ts',
-    find: "return role === 'leader' && othersVote && peers",
-    replace: "return role === 'leader' && peers",
+    find: 'return this.#leadsOtherVoters && peers',
+    replace: "return this.#core.role === 'leader' && peers",
     heldBy: 'test/raft/driver/hearing-at-once.test.ts',
   },
   {
