@@ -11,7 +11,7 @@ import { soundFile } from '../../config/config-files.ts';
 import { SimDisk } from '../../simulation/sim-disk.ts';
 import { LoneNode, Memory } from './support/lone-node.ts';
 
-/** As docs/running.md has it, under "Disk space". */
+/** The settings that bound the log on disk. While a node catches up, the first term of `logRoom` counts twice. */
 interface Storage {
   readonly snapshotBytes: number;
   readonly trailingBytes: number;
