@@ -42,7 +42,7 @@ it('conclave init makes a cluster that starts, and takes commands from whoever h
 
   expect(await Command.run(['snapshot'], folder)).toMatchObject({
     code: 0,
-    stdout: expect.stringMatching(/^n1: a snapshot of \d+ bytes was taken/),
+    stdout: expect.stringMatching(/^n1: took a snapshot of \d+ bytes/),
   });
   expect((await Command.run(['snapshot', 'n7'], folder)).stderr).toContain('there is no node n7');
   const plain = await fetch(`http://127.0.0.1:${http}/snapshot`, { method: 'POST' });

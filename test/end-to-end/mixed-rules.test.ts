@@ -120,7 +120,7 @@ describe.runIf(IS_DEEP)('nodes of which one knows later rules', () => {
     cluster.start('n1', old);
     await cluster.untilEnded('n1');
     expect(cluster.process('n1').failure?.sentence).toMatch(
-      /^The cluster writes version 5 .* Nothing was changed\. Start this node with a program that reads version 5/,
+      /^The cluster writes version 5 .* Nothing was changed\. Upgrade this node to a release that reads version 5/,
     );
     cluster.start('n1');
     await cluster.untilHealed('n1');

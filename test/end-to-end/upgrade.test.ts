@@ -17,7 +17,7 @@ const NOW = THIS_RELEASE.program.reads.highest;
 const NEXT = NEXT_RELEASE.program.reads.highest;
 const TOO_OLD =
   `The cluster writes version ${NEXT} (rules ${NEXT}); this program reads versions 1 to ${NOW} (rules up to ${NOW}). Nothing was changed. ` +
-  `Start this node with a program that reads version ${NEXT}, as the other nodes do.`;
+  `Upgrade this node to a release that reads version ${NEXT}, as the other nodes do.`;
 const THIS_CONCLAVE = undefined;
 
 let crowd: Crowd;
@@ -156,7 +156,7 @@ describe.runIf(IS_DEEP)('a rolling upgrade under load', () => {
     await expectAnswer(
       ['upgrade'],
       1,
-      `n1 runs a newer program, which reads version ${NEXT}; n3, which leads, reads no more than version ${NOW}: upgrade n3 first`,
+      `n1 runs a newer program, which reads version ${NEXT}; the leader, n3, reads only up to version ${NOW}: upgrade n3 first`,
     );
     await makeLeader('n1');
     await expectAnswer(
@@ -171,11 +171,7 @@ describe.runIf(IS_DEEP)('a rolling upgrade under load', () => {
     await install('n2', nextConclave);
     await raised.kill('n3', 'SIGTERM');
     await raised.leader();
-    await expectAnswer(
-      ['upgrade'],
-      1,
-      'n3 cannot be reached, so nobody knows which versions its program reads',
-    );
+    await expectAnswer(['upgrade'], 1, 'n3 cannot be reached, so the versions supported there are unknown');
     await comeBack('n3');
     const versions = { writes: NOW, behaviour: NOW, highestReadable: NEXT };
     expect(await allVersions()).toEqual([versions, versions, versions]);

@@ -147,7 +147,7 @@ export class ByteReader {
   /** One byte that is 0 or 1. */
   boolean(): boolean {
     const value = this.u8();
-    if (value > 1) throw new CodecError(`a yes or no must be 0 or 1, not ${value}`);
+    if (value > 1) throw new CodecError(`a boolean must be 0 or 1, not ${value}`);
     return value === 1;
   }
 
@@ -160,7 +160,7 @@ export class ByteReader {
   /** A length (u32), then so many bytes, at most `maxBytes`. A view. */
   bytes(maxBytes: number): Uint8Array {
     const count = this.u32();
-    if (count > maxBytes) throw new CodecError(`${count} bytes where at most ${maxBytes} may be`);
+    if (count > maxBytes) throw new CodecError(`${count} bytes exceed the limit of ${maxBytes}`);
     return this.raw(count);
   }
 

@@ -12,7 +12,7 @@ export function assertOptions(options: RaftOptions): void {
     broken(`electionTicks must be at least 3 * heartbeatTicks = ${3 * heartbeatTicks}, not ${electionTicks}`);
   }
   if (hardState.standing === 'recovering')
-    broken('this server may have forgotten something: it must come back under another name');
+    broken('this server may have lost data, and must rejoin under a new identity');
   const lastTerm = log.at(-1)?.term ?? 0;
   if (lastTerm > hardState.term) {
     broken(`the log on disk ends in term ${lastTerm}, but the saved term is ${hardState.term}`);

@@ -109,7 +109,7 @@ function rejectionOf(state: RaftState, { prevLogIndex }: AppendEntries): AppendE
 function lacksCommitted({ term, log, membership, id }: RaftState, index: LogIndex): never {
   const what = `the leader of term ${term} lacks the committed entry ${index} of term ${log.termAt(index)}`;
   if (membership.isVoter(id)) broken(`${what} (§5.4)`);
-  differentHistory(`${what}, which this learner has: the disks of those who vote have lost it`);
+  differentHistory(`${what}, which this learner has: the voters' disks have lost it`);
 }
 
 function assertWellFormed({ term, prevLogIndex, prevLogTerm, entries }: AppendEntries): void {

@@ -81,7 +81,7 @@ export class Backlog {
       throw new DiskError(
         'io',
         '',
-        `the disk does not give back what the log holds behind entry ${appliedIndex}, which was not applied yet. Nothing that a majority has is lost. Check the disk, then start this node again`,
+        `the unapplied entries after ${appliedIndex} cannot be read from the disk. No committed entry is lost. Check the disk, then restart this node`,
       );
     this.#readAhead();
     const whole = entries.map((entry) => (isStored(entry) ? (this.#read.get(entry.index) ?? entry) : entry));

@@ -57,7 +57,7 @@ export function foundingStanding(
   if (living.length > 0) {
     return {
       kind: 'wait',
-      for: `${living.join(' and ')}, part of a cluster, to have a leader that takes this node in`,
+      for: `${living.join(' and ')}, part of a cluster, to elect a leader that admits this node`,
     };
   }
   const missing = others.filter((node) => !greetings.has(node));
@@ -79,7 +79,7 @@ export function foundingStanding(
 }
 
 const whyNoFounder = ({ id }: NodeSelf): string =>
-  `what lay in the data folder of ${id} was a cluster's and was set aside, so no new cluster is started with it`;
+  `the data folder of ${id} held data of a cluster, which was set aside, so it does not start a new cluster`;
 
 /** Whether this very node, with this very folder, is among the founders. */
 export function isFounder(self: NodeSelf, members: MembersPayload): boolean {
@@ -92,7 +92,7 @@ function whyNotFounder(self: NodeSelf, { members }: MembersPayload): string | nu
   const configured = self.nodes.map(({ id }) => id).toSorted();
   if (founded.join() === configured.join()) return null;
   return (
-    `a configuration that fits: this node's lists ${configured.join(', ')}, ` +
+    `a matching configuration: this node's lists ${configured.join(', ')}, ` +
     `but the cluster was founded with ${founded.join(', ')}`
   );
 }
@@ -123,15 +123,15 @@ export function admitToCluster(
     return {
       kind: 'refused',
       why:
-        `${greeting.from} belongs to another cluster. If this one was started anew from a backup or from what one node had, move the data folder of ${greeting.from} ` +
-        'away and start it again: it copies everything from here. Otherwise start it with its own configuration',
+        `${greeting.from} belongs to another cluster. If this cluster was restored from a backup or recovered from one node, move the data folder of ${greeting.from} ` +
+        'away and restart it, so that it copies everything from here. Otherwise start it with its own configuration',
     };
   }
   if (members === null || members.some(({ id }) => id === greeting.from)) return { kind: 'admitted' };
   const names = members.map(({ id }) => id).join(', ');
   return {
     kind: 'refused',
-    why: `${greeting.from} is not a member of this cluster (${names}); it is let in once it has been added`,
+    why: `${greeting.from} is not a member of this cluster (${names}); add it first`,
   };
 }
 
@@ -263,9 +263,9 @@ export class DuplicateNodes {
   turnedAway(node: NodeId, memberFolder: string, otherFolder: string): string | null {
     const words =
       memberFolder === otherFolder
-        ? `two processes run as ${node}, on copies of one data folder (${brief(memberFolder)}). Stop the one that should not be there`
+        ? `two processes run as ${node}, on copies of one data folder (${brief(memberFolder)}). Stop the duplicate`
         : `two processes run as ${node}: the member, with the data folder ${brief(memberFolder)}, and one with the folder ${brief(otherFolder)}. ` +
-          'Stop the one that should not be there, or give it a name of its own and add it';
+          'Stop the duplicate, or rename it and add it to the cluster';
     const isNews = this.#seen.get(node)?.words !== words;
     this.#seen.set(node, { words, ticksLeft: this.#patienceTicks });
     return isNews ? words : null;
@@ -275,10 +275,10 @@ export class DuplicateNodes {
 /** For the process that is turned away. */
 export function whyTurnedAway(node: NodeId, memberFolder: string, otherFolder: string): string {
   if (memberFolder === otherFolder)
-    return `another process runs as ${node}, on a copy of the same data folder (${brief(memberFolder)}); stop the one that should not be there`;
+    return `another process runs as ${node}, on a copy of the same data folder (${brief(memberFolder)}); stop the duplicate`;
   return (
     `another process runs as ${node}, with the data folder that the cluster knows ` +
-    `(${brief(memberFolder)}, not ${brief(otherFolder)}); stop the one that should not be there`
+    `(${brief(memberFolder)}, not ${brief(otherFolder)}); stop the duplicate`
   );
 }
 

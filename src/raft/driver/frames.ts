@@ -130,7 +130,7 @@ function decodeNews(body: Uint8Array): ClusterLog {
 
 function decodeRoom(body: Uint8Array): Room {
   const room = body.length === 1 ? ROOMS[body[0] ?? -1] : undefined;
-  if (room === undefined) throw new CodecError('a word about room says neither enough nor short');
+  if (room === undefined) throw new CodecError('a disk space frame has an unknown value');
   return room;
 }
 
@@ -178,7 +178,7 @@ export function decodeFrameOf(
   const frame = decodeFrame(bytes, batches, memory);
   if (frame.kind === 'commands') checkCommandBatch(frame.batch);
   const speaker = speakerOf(frame) ?? from;
-  if (speaker !== from) throw new CodecError(`a frame of ${from} speaks for ${speaker}`);
+  if (speaker !== from) throw new CodecError(`a frame from ${from} claims to be from ${speaker}`);
   return frame;
 }
 
@@ -235,8 +235,7 @@ export function decodeSnapshotProgress(body: Uint8Array): SnapshotProgress {
   const reader = new ByteReader(body);
   const progress = { term: term(reader.u64()), file: getFile(reader), received: reader.u64() };
   reader.end();
-  if (progress.received > progress.file.bytes)
-    throw new CodecError('a snapshot cannot have arrived further than its end');
+  if (progress.received > progress.file.bytes) throw new CodecError("a snapshot's progress exceeds its size");
   return progress;
 }
 

@@ -84,7 +84,7 @@ export class LeaderDuties<Result> {
   roleChanged(reason: RoleChangeReason): void {
     if (reason === 'removed') this.#policy?.committed();
     this.#policy?.end(this.#parts.core.leader);
-    this.#giveUpRaising('leadership changed meanwhile: look at the status, and ask again');
+    this.#giveUpRaising('the leader changed; check the status and try again');
     this.#policy = null;
     this.#lagging = [];
     this.#leading = null;
@@ -166,7 +166,7 @@ export class LeaderDuties<Result> {
       return;
     }
     this.#leading?.forget();
-    this.#giveUpRaising(`the log did not take it (${refusal}); ask again`);
+    this.#giveUpRaising(`the entry was not appended (${refusal}); try again`);
     const reason = refusal === 'too-much-uncommitted' ? refusal : 'not-leader';
     for (const node of from)
       this.#replica.refuse(node, reason, this.#parts.applier.sessions.get(node).incarnation, 0);
@@ -339,15 +339,18 @@ export class LeaderDuties<Result> {
     const { core } = this.#parts;
     this.#runner.step({ kind: 'transfer', to });
     if (core.transferTarget !== null)
-      done({ kind: 'done', what: `leadership is being handed to ${to ?? 'the first that has everything'}` });
-    else if (to === core.id) done({ kind: 'done', what: `${to} leads already` });
+      done({
+        kind: 'done',
+        what: `transferring leadership to ${to ?? 'the first voter that is up to date'}`,
+      });
+    else if (to === core.id) done({ kind: 'done', what: `${to} is already the leader` });
     else
       done({
         kind: 'refused',
         why:
           to === null
-            ? 'leadership cannot be handed over: no other voter follows closely enough'
-            : `leadership cannot go to ${to}: no voter of that name follows closely enough`,
+            ? 'cannot transfer leadership: no other voter is reachable'
+            : `cannot transfer leadership to ${to}: it is not a voter`,
       });
   }
 
@@ -367,7 +370,7 @@ export class LeaderDuties<Result> {
     else if (leading === null || this.#raising !== null)
       done({
         kind: 'refused',
-        why: 'this node has just begun to lead, or raises the version already; ask again',
+        why: 'this node was just elected, or is already raising the version; try again',
       });
     else {
       leading.version(id, target);

@@ -61,12 +61,9 @@ const MAX_WAITING = 64;
 
 /** Why a change that was asked for is not tried again, in words. The other reasons pass by themselves. */
 const FINAL_REFUSALS: ReadonlyMap<ChangeRefusal, string> = new Map([
-  ['too-many-at-once', 'more than one voter would come or go at once; ask for one change after the other'],
-  ['nobody-left', 'no node that votes would be left'],
-  [
-    'too-few-would-count',
-    'of the nodes that would vote then, fewer than a majority are there; bring one of them back first',
-  ],
+  ['too-many-at-once', 'only one voter can be added or removed at a time'],
+  ['nobody-left', 'no voter would be left'],
+  ['too-few-would-count', 'a majority of the remaining voters must be reachable; start one of them first'],
 ]);
 
 /**
@@ -99,7 +96,7 @@ export class MembershipPolicy {
 
   request(wish: MembersWish, done: AdminDone): void {
     if (this.#waiting.length < MAX_WAITING) this.#waiting.push({ wish, done });
-    else done({ kind: 'refused', why: 'too many changes wait already; ask again later' });
+    else done({ kind: 'refused', why: 'too many membership changes are pending; try again later' });
   }
 
   /** No change is waiting, under way or held back. */
@@ -144,7 +141,7 @@ export class MembershipPolicy {
   end(leader: NodeId | null): void {
     this.#underWay?.done({
       kind: 'refused',
-      why: 'leadership changed before the change was committed: it may have been made or not; look at the status, and ask again',
+      why: 'the leader changed before the change was committed, so its outcome is unknown; check the status and try again',
     });
     for (const { done } of this.#waiting) done({ kind: 'not-leader', leader });
     this.#underWay = null;
@@ -305,7 +302,7 @@ function addition(member: NewMember, replaces: NodeId | null, now: MembersPayloa
   // The one that it replaces may have given its place away.
   const there = now.members.find(({ id, peer }) => id !== replaces && peer !== '' && peer === member.peer);
   if (there !== undefined) {
-    const why = `${there.id} listens for the others on ${member.peer} already; say where ${member.id} does`;
+    const why = `${there.id} already uses the peer address ${member.peer}; give ${member.id} another one`;
     return { kind: 'refused', why };
   }
   const learner: ClusterMember = {
@@ -322,7 +319,7 @@ function replacement(old: NodeId, member: NewMember, now: MembersPayload): Membe
   if (member.id === old) {
     return {
       kind: 'refused',
-      why: `a node cannot replace itself under the same name: start ${old} with an empty data folder, and it is taken in again`,
+      why: `a node cannot replace itself under the same name: start ${old} with an empty data folder, and it rejoins`,
     };
   }
   if (!now.members.some(({ id }) => id === old)) return stranger(old, now);
@@ -336,7 +333,7 @@ function removal(id: NodeId, now: MembersPayload): MembersChange {
     .filter((member) => member.id !== id)
     .map((member) => (member.replaces === id ? { ...member, replaces: null } : member));
   if (rest.every(({ role }) => role === 'learner'))
-    return { kind: 'refused', why: `${id} is the last node that votes: a cluster needs one` };
+    return { kind: 'refused', why: `${id} is the last voter, and cannot be removed` };
   return { kind: 'change', members: withMembers(now, rest) };
 }
 

@@ -348,10 +348,10 @@ function leadersIn({ kind, payload }: Entry): Leaders | null {
   }
 }
 
-const TAKES_PART = 'this node copies what it lacks from the others, and cannot vote until that is done';
+const TAKES_PART = 'this node cannot vote until it has copied the missing data from the others';
 
 /** Why a node that belonged to the cluster by its folder does not any more, for people. */
-export const WHY_SUPERSEDED = `its data folder is outdated: the cluster has known a newer one; ${TAKES_PART}`;
+export const WHY_SUPERSEDED = `its data folder is outdated: the cluster knows a newer one; ${TAKES_PART}`;
 
 /** Why a node does not vote that the cluster has let go, for people. */
 export const WHY_REMOVED = 'it was removed from the cluster, and does not vote';
@@ -371,7 +371,7 @@ export function whyRecovering(
 }
 
 const WHY_DISKS_FORGET =
-  'That happens with unsafe write caches, and when an old copy of a folder is put back.';
+  'That happens with unsafe write caches, or when an old copy of a folder is restored.';
 const START_AGAIN =
   'Start the node again: it will copy what is missing from the others before it votes. ' +
   `And check the disk: it lost data that it had confirmed. ${WHY_DISKS_FORGET}`;
@@ -394,7 +394,7 @@ export function noteForgotten(
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause);
     throw new DiskForgotError(
-      `${error.message}. This could not be noted in its data folder (${why}), and must be before the node may vote: put that right, and start the node ` +
+      `${error.message}. The node must record this in its data folder before it votes, and could not (${why}). Fix that, and start the node ` +
         'again while the others run.',
       { cause },
     );
@@ -451,7 +451,7 @@ function whyNoMajority(
   const data =
     left.length === 0 ? 'no node here has' : `only ${names(left)} ${left.length === 1 ? 'has' : 'have'}`;
   return (
-    `an operator: ${names(lost)} came back with other data folders, and ${data} the data of this cluster, which is no majority of ${voters.length}. ` +
+    `an operator: ${names(lost)} came back with other data folders, and ${data} the data of this cluster, which is not a majority of ${voters.length}. ` +
     `If a volume is not mounted, mount it and start its node again. If the data is lost, ${recoverWords}: it starts a new cluster from the data of one node`
   );
 }

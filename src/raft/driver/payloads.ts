@@ -105,7 +105,8 @@ function memberOf(fields: Readonly<Record<string, unknown>>): ClusterMember {
 const isNameOrNull = (value: unknown): value is string | null => value === null || typeof value === 'string';
 
 function addressOf(value: unknown): string {
-  if (typeof value !== 'string') throw new CodecError('a members payload has an address that is no text');
+  if (typeof value !== 'string')
+    throw new CodecError('a members payload has an address that is not a string');
   return value;
 }
 
@@ -360,7 +361,7 @@ export function assertReadable({ reads, behaviour }: Program, inForce: Versions)
     return;
   throw new VersionError(
     `The cluster writes version ${inForce.writes} (rules ${inForce.behaviour}); this program reads ${rangeWords(reads)} ` +
-      `(rules up to ${behaviour}). Nothing was changed. Start this node with a program that reads version ${inForce.writes}, as the other nodes do.`,
+      `(rules up to ${behaviour}). Nothing was changed. Upgrade this node to a release that reads version ${inForce.writes}, as the other nodes do.`,
   );
 }
 
@@ -384,7 +385,7 @@ export function whyNotRaised(
   const others = members.map(({ id }) => id).filter((id) => id !== self);
   const missing = others.filter((id) => !greetings.has(id));
   if (missing.length > 0)
-    return `${missing.join(' and ')} cannot be reached, so nobody knows which versions its program reads`;
+    return `${missing.join(' and ')} cannot be reached, so the versions supported there are unknown`;
   const old = others.filter((id) => (greetings.get(id)?.reads.highest ?? 0) < version);
   if (old.length > 0)
     return `${run(old, 'a program that does', 'programs that do')} not read version ${version}: upgrade there first`;
@@ -399,7 +400,7 @@ export function whyLeaderCannot(highest: number, { self, membership, greetings }
   const version = Math.max(...newer.map(readBy));
   return (
     `${run(newer, 'a newer program, which reads', 'newer programs, which read')} version ${version}; ` +
-    `${self}, which leads, reads no more than version ${highest}: upgrade ${self} first`
+    `the leader, ${self}, reads only up to version ${highest}: upgrade ${self} first`
   );
 }
 

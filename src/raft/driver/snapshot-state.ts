@@ -328,7 +328,7 @@ export function* storedPieces(pieces: Iterator<Uint8Array, unknown>): Generator<
   for (let next = pieces.next(); next.done !== true; next = pieces.next()) {
     const piece = next.value;
     if (!isUint8Array(piece))
-      throw new TypeError(`takeSnapshot must give Uint8Arrays, and gave ${nameValue(piece)}`);
+      throw new TypeError(`takeSnapshot must yield Uint8Arrays, not ${nameValue(piece)}`);
     if (piece.byteLength <= MAX_PIECE_BYTES && !isMarked(piece)) yield piece;
     else {
       const announcement = new Uint8Array(ANNOUNCEMENT_BYTES);

@@ -110,7 +110,7 @@ export class SnapshotOutbox {
       } else if (transfer.sender.isOverdue) {
         this.#end(to);
         if (!this.#late.has(to))
-          this.#parts.observer({ kind: 'snapshot-failed', why: `${to} did not take it in time` });
+          this.#parts.observer({ kind: 'snapshot-failed', why: `the transfer to ${to} timed out` });
         this.#late.add(to);
         this.#parts.gaveUp(to);
       } else this.#read(to, transfer);
@@ -402,9 +402,7 @@ export class SnapshotReceiver {
       this.#partial = null;
       if (error !== null) this.#fail(error.code, error.message);
       else if (stored === null) {
-        this.#parts.failed(
-          'the snapshot that came is not the file that was announced; it is asked for again',
-        );
+        this.#parts.failed('the received snapshot does not match the announced file; requesting it again');
         this.#answer(partial.file, 0);
       } else {
         this.#whole = stored;

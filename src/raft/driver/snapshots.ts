@@ -119,7 +119,7 @@ export class Snapshots<Result> {
   /** An operator wants one now. */
   ask(done: AdminDone): void {
     if (this.#loader.isBusy || this.#receiver.isBusy)
-      done({ kind: 'refused', why: 'this node is taking in a snapshot of the leader; ask again later' });
+      done({ kind: 'refused', why: 'this node is installing a snapshot from the leader; try again later' });
     else this.#asked.push(done);
   }
 
@@ -253,7 +253,7 @@ export class Snapshots<Result> {
       unreadable <= meta.index ? unreadable : 0,
     );
     this.#replica.give({ kind: 'snapshot-taken', meta, dropUpTo: logIndex(dropUpTo) });
-    this.#tellAsked(`a snapshot of ${bytes} bytes was taken, of everything up to entry ${meta.index}`);
+    this.#tellAsked(`took a snapshot of ${bytes} bytes, up to entry ${meta.index}`);
   }
 
   /** What the core no longer has, the disk need not keep either. */
@@ -269,7 +269,7 @@ export class Snapshots<Result> {
   #abandonTaking(): void {
     if (!this.#taker.isBusy) return;
     this.#taker.abandon();
-    this.#notTaken('the leader is sending a later one');
+    this.#notTaken('the leader is sending a newer one');
   }
 
   #tellAsked(what: string): void {

@@ -43,7 +43,7 @@ export interface WaitOptions {
 }
 
 const HAS_STOPPED = 'The replica has stopped.';
-const WAS_REMOVED = 'This replica was removed from its cluster: ask one that belongs to it.';
+const WAS_REMOVED = 'This replica was removed from its cluster. Use another replica.';
 
 /** A promise that waits for its result. */
 interface Waiter<T> {
@@ -107,9 +107,9 @@ export class PromisedLog<Result> implements LogListener<Result> {
     if (refused !== null) return Promise.reject(refused);
     const answer = this.#log.submit(command);
     if (answer.kind === 'refused')
-      return Promise.reject(new ProposalError('NOT_DONE', `The command was not taken: ${answer.reason}.`));
+      return Promise.reject(new ProposalError('NOT_DONE', `The command was refused: ${answer.reason}.`));
     return this.#proposals.wait(answer.id, signal, () =>
-      this.#givenUp(answer.id, 'The waiting was ended', { cause: signal?.reason }),
+      this.#givenUp(answer.id, 'The signal was aborted', { cause: signal?.reason }),
     );
   }
 
@@ -154,7 +154,7 @@ export class PromisedLog<Result> implements LogListener<Result> {
       id,
       new ProposalError(
         'NOT_DONE',
-        'The others ended this replica before the command was applied: it never will be.',
+        "The cluster ended this replica's session. The command was not applied and never will be.",
       ),
     );
   }
@@ -162,7 +162,10 @@ export class PromisedLog<Result> implements LogListener<Result> {
   lost(id: SubmissionId): void {
     this.#proposals.reject(
       id,
-      new ProposalError('IN_DOUBT', 'This replica jumped ahead and did not see what became of the command.'),
+      new ProposalError(
+        'IN_DOUBT',
+        'This replica installed a snapshot, so the result of the command is unknown.',
+      ),
     );
   }
 
@@ -173,7 +176,7 @@ export class PromisedLog<Result> implements LogListener<Result> {
   readFailed(id: ReadId, reason: string): void {
     this.#reads.reject(
       id,
-      new UnsafeRead('NOT_DONE', `The read could not be made safe (${reason}); ask again.`),
+      new UnsafeRead('NOT_DONE', `The read could not be confirmed (${reason}). Try again.`),
     );
   }
 
@@ -219,7 +222,7 @@ export class PromisedLog<Result> implements LogListener<Result> {
       return new ProposalError('BAD_ARGUMENT', `signal must be an AbortSignal, not ${nameValue(signal)}.`);
     if (this.#outOfWork !== null) return new ProposalError('NOT_DONE', this.#outOfWork);
     if (signal?.aborted !== true) return null;
-    return new ProposalError('NOT_DONE', 'Nothing was done: the signal was aborted before.', {
+    return new ProposalError('NOT_DONE', 'Nothing was done, because the signal was already aborted.', {
       cause: signal.reason,
     });
   }
@@ -227,13 +230,19 @@ export class PromisedLog<Result> implements LogListener<Result> {
   /** The caller has given up: the command is withdrawn if that can still be done. */
   #givenUp(id: SubmissionId, why: string, options?: { readonly cause?: unknown }): ProposalError {
     return this.#log.withdraw(id) === 'withdrawn'
-      ? new ProposalError('NOT_DONE', `${why} before the command was sent: it will not be applied.`, options)
-      : new ProposalError('IN_DOUBT', `${why} before the command was applied here: it may be yet.`, options);
+      ? new ProposalError('NOT_DONE', `${why} before the command was sent. It will not be applied.`, options)
+      : new ProposalError(
+          'IN_DOUBT',
+          `${why} before the command was applied here. It may still be applied.`,
+          options,
+        );
   }
 }
 
 const endedRead = (signal: AbortSignalLike | undefined): ProposalError =>
-  new ProposalError('NOT_DONE', 'The waiting was ended before the read was safe.', { cause: signal?.reason });
+  new ProposalError('NOT_DONE', 'The signal was aborted before the read was confirmed.', {
+    cause: signal?.reason,
+  });
 
 function refuseCommand(command: unknown, maxBytes: number): ProposalError | null {
   if (isUint8Array(command)) {
@@ -358,7 +367,7 @@ export class PromisedAdmin implements ReplicaAdmin {
 }
 
 const hasStopped = (): AdminError =>
-  new AdminError('STOPPED', 'The replica has stopped: what was under way may have been done or not.');
+  new AdminError('STOPPED', 'The replica has stopped. The outcome of pending requests is unknown.');
 
 function errorOf(answer: AdminAnswer): AdminError | null {
   switch (answer.kind) {
@@ -368,7 +377,7 @@ function errorOf(answer: AdminAnswer): AdminError | null {
       return new AdminError('REFUSED', `Refused: ${answer.why}.`);
     case 'not-leader': {
       const { leader } = answer;
-      const who = leader === null ? 'no leader is known now; ask again' : `ask ${leader}, which leads`;
+      const who = leader === null ? 'no leader is known; try again' : `the leader is ${leader}`;
       return new AdminError('NOT_LEADER', `Only the leader can do this: ${who}.`, leader);
     }
     default:
@@ -380,7 +389,7 @@ function nameOf(id: unknown): NodeId {
   if (typeof id !== 'string' || id === '' || id.length > 256)
     throw new AdminError(
       'REFUSED',
-      `The name of a node must have 1 to 256 characters, not be ${nameValue(id)}.`,
+      `The name of a node must have 1 to 256 characters, not ${nameValue(id)}.`,
     );
   return nodeId(id);
 }

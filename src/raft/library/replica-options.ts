@@ -101,7 +101,7 @@ export function assertNodes(id: string, nodes: readonly string[]): void {
       );
   }
   if (new Set(nodes).size < nodes.length)
-    throw new ReplicaOptionsError(`nodes names one of them twice: ${nodes.join(', ')}.`);
+    throw new ReplicaOptionsError(`nodes contains a name twice: ${nodes.join(', ')}.`);
   if (!nodes.includes(id))
     throw new ReplicaOptionsError(`id must be one of nodes (${nodes.join(', ')}), not ${id}.`);
 }
@@ -184,7 +184,7 @@ export function assertReplicaMachine(machine: unknown): void {
   for (const name of REQUIRED)
     if (typeof methods[name] !== 'function')
       throw new ReplicaOptionsError(
-        `machine must have a method ${name}, as StateMachine says; ${name} is ${nameValue(methods[name])}.`,
+        `machine must have a method ${name}, but ${name} is ${nameValue(methods[name])}.`,
       );
   for (const name of [...OPTIONAL, 'takeConcerned'])
     if (methods[name] !== undefined && typeof methods[name] !== 'function')

@@ -302,7 +302,7 @@ export async function recoverReplica<Result>(options: RecoverOptions<Result>): P
   const fresh = `${folder}.recovered`;
   if (existsSync(fresh))
     throw new ReplicaOptionsError(
-      `${fresh} is there: an earlier recovery was interrupted before it took its place. Remove that folder, and try again.`,
+      `${fresh} is left over from an interrupted recovery. Remove that folder and try again.`,
     );
   const disk = new NodeDisk(folder);
   let found: Pick<RecoveredReplica, 'index' | 'problem'>;

@@ -136,13 +136,13 @@ class FolderCare {
     if (state === null) return;
     switch (state.kind) {
       case 'there':
-        return this.#isThere('the data folder is there again');
+        return this.#isThere('the data folder is available again');
       case 'gone':
         return this.#isNotThere(state.what);
       case 'written-again':
         this.#isNotThere(state.what);
         return this.#isThere(
-          'all of the data folder has been written again: nothing is lost. To start with an empty chat, stop all nodes first, then remove it',
+          'the data folder was rewritten completely, and nothing is lost. To start with an empty chat, stop all nodes first, then remove it',
         );
       default:
         state satisfies never;
@@ -185,13 +185,11 @@ export interface DiskAlarm {
   readonly message: string;
 }
 
-const TOO_MANY_FILES =
-  'this process, or its machine, has as many files and connections open as it may (ulimit -n)';
-const NO_FOLDER = 'the data folder is not there';
-const NO_LOG = 'the log cannot grow, and this node takes nothing new until it can; it is tried again';
-const NO_IDENTITY =
-  'identity.json cannot be written, and this node acknowledges nothing until it can; it is tried again';
-const NO_SNAPSHOT = 'no snapshot can be written, and the log cannot be shortened; it is tried again';
+const TOO_MANY_FILES = 'this process or its machine has reached the limit of open files (ulimit -n)';
+const NO_FOLDER = 'the data folder is missing';
+const NO_LOG = 'the log cannot grow, so this node accepts no new entries; retrying';
+const NO_IDENTITY = 'identity.json cannot be written, so this node acknowledges nothing; retrying';
+const NO_SNAPSHOT = 'no snapshot can be written, so the log cannot be compacted; retrying';
 
 type Row = readonly [about: DiskAlarm['about'], state: DiskAlarm['state'], message: string];
 
@@ -199,7 +197,7 @@ const ALARMS: Readonly<Record<LogStoreAlarm, Row>> = {
   'no-space': [
     'log',
     'begun',
-    'the disk is full: this node takes no new commands and cannot lead. Make room, and it continues by itself',
+    'the disk is full: this node accepts no new commands and cannot lead. Free disk space; the node resumes automatically',
   ],
   'no-files': ['log', 'begun', `${TOO_MANY_FILES}: ${NO_LOG}`],
   'no-folder': ['log', 'begun', `${NO_FOLDER}: ${NO_LOG}`],
@@ -207,7 +205,7 @@ const ALARMS: Readonly<Record<LogStoreAlarm, Row>> = {
   'no-space-for-note': [
     'identity',
     'begun',
-    'the disk is full: there is no room even for identity.json, and this node cannot confirm anything. Make room, and it continues by itself',
+    'the disk is full: identity.json cannot be written, so this node acknowledges nothing. Free disk space; the node resumes automatically',
   ],
   'no-files-for-note': ['identity', 'begun', `${TOO_MANY_FILES}: ${NO_IDENTITY}`],
   'no-folder-for-note': ['identity', 'begun', `${NO_FOLDER}: ${NO_IDENTITY}`],
@@ -215,7 +213,7 @@ const ALARMS: Readonly<Record<LogStoreAlarm, Row>> = {
   'no-space-for-snapshot': [
     'snapshot',
     'begun',
-    'there is no room on the disk for a snapshot: the log cannot be shortened. Make room, and it will be tried again',
+    'there is no disk space for a snapshot, so the log cannot be compacted. Free disk space; the node retries automatically',
   ],
   'no-files-for-snapshot': ['snapshot', 'begun', `${TOO_MANY_FILES}: ${NO_SNAPSHOT}`],
   'no-folder-for-snapshot': ['snapshot', 'begun', `${NO_FOLDER}: ${NO_SNAPSHOT}`],

@@ -10,7 +10,7 @@ import type { FolderOptions } from './open-folder.ts';
 
 /** `format` and `check` stay what they are in every format to come: a digit that has flipped is not taken for a later one. */
 const FORMAT = 2;
-const PUT_BACK = `Nothing was changed. Put the file back as it was; ${OR_NAME_OTHERS}`;
+const PUT_BACK = `Nothing was changed. Restore the file; ${OR_NAME_OTHERS}`;
 const HEX_ID = /^[0-9a-f]{32}$/;
 
 /** Whose folder this is. */
@@ -168,7 +168,7 @@ export function identifyFolder(options: FolderOptions): Identity {
   const file = disk.pathOf(IDENTITY_FILE);
   const what =
     `${found.summary} ${asideWords(aside)} ` +
-    'Nothing was deleted. This node begins with an empty folder, and cannot vote until it has copied everything from the others.';
+    'Nothing was deleted. This node starts with an empty folder. It cannot vote until it has copied everything from the others.';
   const doubt: NotedDoubt = { kind: found.doubt, what, file, offset: 0, aside };
   const made = newIdentity(nodeId, newFolderId(randomBytes), { forgotCluster, doubt });
   writeIdentity(disk, made);
@@ -198,30 +198,30 @@ function findIdentity(disk: Disk, nodeId: string): FoundIdentity {
     const identity = readIdentity(disk);
     if (identity?.nodeId === nodeId) return { kind: 'own', identity };
     if (identity !== null) {
-      const summary = `This folder belongs to ${identity.nodeId}, and the node that was started on it is ${nodeId}.`;
+      const summary = `This folder belongs to ${identity.nodeId}, but ${nodeId} was started on it.`;
       const error = new IdentityError(
         file,
-        `this folder belongs to ${identity.nodeId}, and the node that was started on it is ${nodeId}. Nothing was changed. Every node needs a folder of its own: put that of ${nodeId} back; ${OR_NAME_OTHERS}`,
+        `this folder belongs to ${identity.nodeId}, but ${nodeId} was started on it. Nothing was changed. Every node needs its own folder. Restore the folder of ${nodeId}; ${OR_NAME_OTHERS}`,
       );
       const isOfCluster = identity.clusterId !== null || identity.forgotCluster;
       return { kind: 'not-ours', doubt: 'foreign', summary, isOfCluster, error };
     }
   } catch (error) {
     if (!(error instanceof IdentityError)) throw error;
-    const summary = `${file} cannot be understood.`;
+    const summary = `${file} is invalid.`;
     return { kind: 'not-ours', doubt: 'damaged', summary, isOfCluster: holdsRecords(disk), error };
   }
   // Who died while all was set aside finds it there.
   if (!disk.list().some(isOwned) && !holdsRecords(disk)) return { kind: 'none' };
   const error = new IdentityError(
     file,
-    'the file is missing, though the folder holds a log. Nothing was changed. Without it there is no telling which node this log belongs to. Put it back; ' +
+    'the file is missing, though the folder holds a log. Nothing was changed. Without the file, the owner of this log is unknown. Restore it; ' +
       OR_NAME_OTHERS,
   );
   return {
     kind: 'not-ours',
     doubt: 'damaged',
-    summary: `${file} is missing, though the folder holds a log: there is no telling which node it belongs to.`,
+    summary: `${file} is missing, though the folder holds a log. The owner of that log is unknown.`,
     isOfCluster: holdsRecords(disk),
     error,
   };
@@ -229,7 +229,7 @@ function findIdentity(disk: Disk, nodeId: string): FoundIdentity {
 
 /** For an operator. */
 export const asideWords = (aside: number): string =>
-  `All that the folder held is set aside under names that begin with aside-${String(aside).padStart(4, '0')}.`;
+  `The folder's files were renamed with the prefix aside-${String(aside).padStart(4, '0')}.`;
 
 /** Whether a file is part of a log or a snapshot. */
 export function isOwned(name: string): boolean {

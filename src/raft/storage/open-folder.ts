@@ -182,7 +182,7 @@ function examine(options: FolderOptions, identity: Identity, snapshots: FoundSna
   if (!hasOthers)
     throw new IdentityError(
       file,
-      `${sentence} Nothing was changed. Put the log back: a node that has lost its log must not vote as if it were new. ${OR_RECOVER}`,
+      `${sentence} Nothing was changed. Restore the log, because a node that has lost its log must not vote as if it were new. ${OR_RECOVER}`,
     );
   const what = `${file}: ${sentence} ${wholeUpTo(null, newest)} ${RECOVERS}`;
   return { kind: 'doubted', doubt: { kind: 'lost', what, file, offset: 0, aside: nextAside(disk.list()) } };
@@ -208,17 +208,17 @@ function doubtOf(
 }
 
 const RECOVERS =
-  'Nothing was deleted. This node cannot vote until it has copied from the others what it may have lost.';
+  'Nothing was deleted. This node cannot vote until it has copied the missing entries from the others.';
 const GOES_ON_ALONE =
-  'Nothing was deleted. This node is the only one of its cluster, and continues without what is lost.';
+  "Nothing was deleted. This is the cluster's only node, so it continues without the lost entries.";
 
 function wholeUpTo(kept: SoundPrefix | null, newest: StoredSnapshot | null): string {
   const end = kept?.end ?? null;
   if (end !== null && end.index >= (newest?.meta.index ?? 0))
-    return `The log is whole up to entry ${end.index} of term ${end.term}.`;
+    return `The log is intact up to entry ${end.index} of term ${end.term}.`;
   if (newest !== null)
-    return `What is whole is the snapshot, up to entry ${newest.meta.index} of term ${newest.meta.term}.`;
-  return 'Nothing of the log is left that can be read.';
+    return `Only the snapshot is intact, up to entry ${newest.meta.index} of term ${newest.meta.term}.`;
+  return 'No part of the log is readable.';
 }
 
 function open(

@@ -201,7 +201,7 @@ export function decodeBody(
   if (kindCode === ENTRY) {
     const entry = decodeEntryIn(bytes, view, start);
     if (entry.bytes.byteLength !== length || entryChecksum(view, start) !== checksum) {
-      throw new CodecError('an entry that is not the one that its record names');
+      throw new CodecError('an entry does not match its record');
     }
     return { kind: 'entry', entry };
   }

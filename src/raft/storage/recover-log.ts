@@ -338,9 +338,9 @@ class LogWalk {
   /** The last segment may have been reserved and never used: then nothing was ever written behind its header, nor announced before it. */
   #acceptSpare(sequence: number, bytes: Uint8Array, place: 'inner' | 'last', why: string): void {
     const at = { file: this.#disk.pathOf(segmentFileName(sequence)), offset: 0 };
-    if (place === 'inner') throw new LogDamagedError(at, `${why}, though later segments are there`);
+    if (place === 'inner') throw new LogDamagedError(at, `${why}, though later segments exist`);
     if (endOfData(bytes, SECTOR_BYTES) > SECTOR_BYTES)
-      throw new LogDamagedError(at, `${why}, though records lie behind it`);
+      throw new LogDamagedError(at, `${why}, though more records follow`);
     if (this.#current?.mark?.sealed === true) {
       throw new LogDamagedError(at, `${why}, though the segment before it says that the log goes on here`);
     }
@@ -362,7 +362,7 @@ class LogWalk {
     if (header.previousBatch > this.#lastBatch) {
       const before = this.#current;
       const at = before === null ? { file, offset: 0 } : this.#place(before.segment.name, before.reading.end);
-      const why = before?.reading.why ?? 'nothing is there before the first segment';
+      const why = before?.reading.why ?? 'nothing precedes the first segment';
       throw new LogDamagedError(
         at,
         `${why}, though the next segment was begun after batch ${header.previousBatch}`,
@@ -451,7 +451,7 @@ class LogWalk {
       if (!(cause instanceof RaftInvariantError)) throw cause;
       throw new LogDamagedError(
         this.#place(name, found.start),
-        `batch ${found.batch} cannot be: ${cause.message}`,
+        `batch ${found.batch} is invalid: ${cause.message}`,
         { cause },
       );
     }

@@ -85,7 +85,7 @@ export function readHeader(file: Uint8Array): HeaderReading {
   const bytes = file.subarray(0, SECTOR_BYTES);
   const view = viewOf(bytes);
   if (MAGIC.some((byte, at) => bytes[at] !== byte))
-    return { kind: 'unreadable', why: 'it does not begin as a segment does' };
+    return { kind: 'unreadable', why: 'it has no segment header' };
   const version = view.getUint32(8, true);
   const isKnown = version === FORMAT_VERSION;
   const checksum = crc32(bytes.subarray(CHECKED_FROM), isKnown ? 0 : crc32(bytes.subarray(...VERSION_AT)));

@@ -86,7 +86,7 @@ export function encodePieceHeader(piece: Uint8Array): {
 } {
   if (piece.byteLength > MAX_PIECE_BYTES)
     throw new RangeError(
-      `a piece of a snapshot has ${piece.byteLength} bytes; at most ${MAX_PIECE_BYTES} may be`,
+      `a piece of a snapshot has ${piece.byteLength} bytes; the limit is ${MAX_PIECE_BYTES}`,
     );
   const header = new Uint8Array(PIECE_HEADER_BYTES);
   const checksum = crc32(piece);
@@ -128,7 +128,7 @@ export function readStart(bytes: Uint8Array): SnapshotStart {
   if (bytes.byteLength < HEAD_START)
     return { kind: 'unreadable', why: `it was cut to ${bytes.byteLength} bytes` };
   if (MAGIC.some((byte, at) => bytes[at] !== byte))
-    return { kind: 'unreadable', why: 'it does not begin as a snapshot does' };
+    return { kind: 'unreadable', why: 'it has no snapshot header' };
   const view = viewOf(bytes);
   const version = view.getUint32(8, true);
   const headBytes = view.getUint32(16, true);
@@ -375,7 +375,7 @@ function verifySnapshot(disk: DiskReader, name: string): StoredSnapshot | string
   const found = readSnapshotFile(disk, name);
   if (typeof found === 'string' || snapshotFileName({ ...found.meta, checksum: found.checksum }) === name)
     return found;
-  return 'it is not the snapshot that its name says';
+  return 'its content does not match its file name';
 }
 
 /** Verifies the whole of a file of any name: the snapshot in it, or why it is none. Throws `LogFormatError` for an unknown version. */

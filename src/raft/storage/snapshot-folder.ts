@@ -82,7 +82,7 @@ export class SnapshotFolder implements SnapshotStore {
     const growing = (this.#receiving?.unfinishedBytes ?? 0) + (this.#writing?.unfinishedBytes ?? 0);
     const freeBytes = (this.#disk.freeBytes ?? Infinity) + growing;
     if (bytes <= freeBytes) return true;
-    const what = `the snapshot that this node needs takes ${shownMB(bytes)} MB, and its disk has ${shownMB(freeBytes)} MB left: it cannot follow the others. Make room, and it continues by itself`;
+    const what = `this node cannot catch up: it needs a snapshot of ${shownMB(bytes)} MB, and its disk has ${shownMB(freeBytes)} MB left. Free disk space; the node resumes automatically`;
     this.#nowLacks('space', what);
     return false;
   }

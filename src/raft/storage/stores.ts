@@ -186,8 +186,8 @@ export interface LogPlace {
 
 /** What else can be done about a folder that the others cannot bring back, by what it knows. */
 export const OR_RECOVER =
-  'If the other nodes of its cluster go on without this one, keep this folder elsewhere and start with an empty one: they fill it again. ' +
-  'If they do not, conclave recover starts a new cluster from what is left in one folder.';
+  'If the other nodes are running without this one, move this folder away and start with an empty one. The node then copies their data. ' +
+  'If they are not, conclave recover starts a new cluster from the data in one folder.';
 
 const KEPT = `Nothing was changed. Keep the folder as it is and check the disk. ${OR_RECOVER}`;
 
@@ -245,7 +245,7 @@ export class LogFormatError extends Error {
   constructor(file: string, found: number, readable: number) {
     super(
       `${file} has format version ${found}; this program reads version ${readable}. ` +
-        'Nothing was changed. Start the version of the program that wrote it.',
+        'Nothing was changed. Run the release that wrote it, or a later one.',
     );
     this.file = file;
   }
@@ -262,7 +262,7 @@ export class LogForeignError extends Error {
   constructor(file: string, found: string, own: string) {
     const summary = `${file} belongs to the data folder with the identity ${found}; this one has ${own}.`;
     super(
-      `${summary} Nothing was changed. Put back the files that belong together, or point dataDir at the right folder.`,
+      `${summary} Nothing was changed. Restore the matching files, or point dataDir at the right folder.`,
     );
     this.summary = summary;
     this.file = file;
@@ -271,7 +271,7 @@ export class LogForeignError extends Error {
 
 /** What an operator can do, besides a repair by hand, if it is unknown which node a folder belongs to. */
 export const OR_NAME_OTHERS =
-  'or, only if the other nodes of its cluster go on without this one, name them in the configuration, and they bring back what is lost.';
+  'or, only if the other nodes are running without this one, list them in the configuration so that this node copies their data.';
 
 /** The folder's identity does not fit: it is another node's, or it cannot be read, or it does not match its log. */
 export class IdentityError extends Error {

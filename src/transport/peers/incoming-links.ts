@@ -19,7 +19,7 @@ import { PLAIN, demandProof, keyIn, nameOfWay, type Way } from '../../keys/clust
 /** Connections that have not been identified yet. Beyond this number the oldest is closed, as a node needs only a moment. */
 const MAX_STRANGERS = 64;
 
-const WAY_IS_CLOSED = 'came with a key that is not taken any more, or without one';
+const WAY_IS_CLOSED = 'used a secret that is no longer accepted, or none';
 
 interface IncomingLinksEvents {
   /** A peer has come in; its frames follow. */
@@ -82,7 +82,7 @@ export class IncomingLinks {
   /** Ends the connections of all other peers. If one connects again, it is checked again. */
   hangUpAllBut(peers: ReadonlySet<NodeId>): void {
     for (const [peer, { connection }] of this.#peers)
-      if (!peers.has(peer)) connection.close('is not among the nodes of the cluster any more, or not yet');
+      if (!peers.has(peer)) connection.close('is not a member of the cluster');
   }
 
   /** The accepted ways have changed. Peers that used a removed one must connect again. */
@@ -115,8 +115,8 @@ export class IncomingLinks {
       if (this.#unproved.delete(socket)) closed(why);
       socket.destroy();
     };
-    const patience = setTimeout(() => leave(`did not prove itself within ${openingMs} ms`), openingMs);
-    const gone = (): void => leave('has not proved that it belongs to this cluster');
+    const patience = setTimeout(() => leave(`did not authenticate within ${openingMs} ms`), openingMs);
+    const gone = (): void => leave('disconnected before it authenticated');
     this.#unproved.set(socket, leave);
     socket.once('close', gone);
     const { secretAdvice } = this.#options;
@@ -130,7 +130,7 @@ export class IncomingLinks {
   }
 
   #turnOutOldest(): void {
-    const why = 'too many strangers at once';
+    const why = 'too many unauthenticated connections';
     const [unproved] = this.#unproved.values();
     const [inside] = this.#strangers;
     if (unproved !== undefined) unproved(why);
@@ -166,7 +166,7 @@ export class IncomingLinks {
     const standing = this.#peers.get(peer);
     return standing === undefined || standing.place < place
       ? null
-      : 'is older than the connection of the same node that stands';
+      : "is older than the same node's current connection";
   }
 
   /** A second connection of a peer replaces the first: the peer has already abandoned the first one. */
@@ -223,7 +223,7 @@ class IncomingConnection {
       frameBytes: options.maxFrameBytes,
     });
     const { openingMs } = this.#timeouts;
-    this.#timer = setTimeout(() => this.close(`did not greet within ${openingMs} ms`), openingMs);
+    this.#timer = setTimeout(() => this.close(`sent no greeting within ${openingMs} ms`), openingMs);
     socket.on('data', this.#heard).on('error', this.#gone).on('end', this.#gone).on('close', this.#gone);
   }
 
@@ -272,7 +272,7 @@ class IncomingConnection {
     if (first === undefined) return [];
     const opening = decodeOpening(first);
     if (opening?.kind !== 'greeting') {
-      this.close('sent something else than a greeting');
+      this.close('sent something other than a greeting');
       return [];
     }
     this.#judge(opening.greeting);
@@ -332,8 +332,7 @@ const beginsHttp = (chunk: Uint8Array): boolean =>
     Buffer.from(chunk.buffer, chunk.byteOffset, Math.min(5, chunk.byteLength)).toString('latin1'),
   );
 
-const NEEDS_SECRET =
-  'its nodes prove to each other that they belong to the cluster, and encrypt what they say';
+const NEEDS_SECRET = 'this cluster requires a secret';
 const COPY_SECRET =
   'Copy the file cluster.secret.json of another node to this machine, and name it in the configuration: "secretFile": "./cluster.secret.json"';
 

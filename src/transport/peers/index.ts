@@ -70,7 +70,7 @@ export function tcpNetwork(
     const own = known.get(self);
     if (own === undefined)
       throw new ReplicaOptionsError(
-        `tcpNetwork must be given the address of ${self} itself, too; it knows ${[...known.keys()].join(', ')}.`,
+        `tcpNetwork also needs the address of ${self} itself; it has those of ${[...known.keys()].join(', ')}.`,
       );
     const links = new PeerLinks({
       self,
@@ -104,7 +104,7 @@ export function tcpNetwork(
 function readWays({ secrets = [], plain = 'refused' }: TcpNetworkOptions): readonly Way[] {
   if (!Array.isArray(secrets) || secrets.some((secret: unknown) => !isSecret(secret)))
     throw new ReplicaOptionsError(
-      `secrets must be a list of texts of ${MIN_SECRET_CHARACTERS} characters or more, such as randomBytes(32).toString('base64url').`,
+      `secrets must be an array of strings of ${MIN_SECRET_CHARACTERS} characters or more, such as randomBytes(32).toString('base64url').`,
     );
   return secrets.length === 0 ? PLAIN : waysBy(secrets.map(peerKey), plain);
 }
@@ -120,7 +120,7 @@ function readAddresses(addresses: unknown): Readonly<Record<string, string>> {
   for (const [name, address] of Object.entries(addresses)) {
     if (!isPeerName(name))
       throw new ReplicaOptionsError(
-        `Over TCP the name of a node must have 1 to 64 visible ASCII characters, not be ${nameValue(name)}.`,
+        `Over TCP the name of a node must have 1 to 64 visible ASCII characters, not ${nameValue(name)}.`,
       );
     readAddress(name, address);
   }

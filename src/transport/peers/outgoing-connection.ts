@@ -46,7 +46,7 @@ interface OutgoingConnectionEvents {
   queueFull(): void;
 }
 
-const NO_PROOF = 'does not take the key of this node, or has none';
+const NO_PROOF = 'has a different cluster secret, or none';
 const COMPARE_SECRETS = 'compare the files cluster.secret.json of both machines';
 
 /** One attempt to reach a peer: dials, exchanges greetings, then carries frames one way until it breaks. */
@@ -101,7 +101,7 @@ export class OutgoingConnection {
     if (pieces.length > 1) this.#socket.uncork();
     if (this.#deadline === undefined) {
       const { unreadMs } = this.#timeouts;
-      this.#setDeadline(unreadMs, `left what was sent to it unread for ${unreadMs} ms`);
+      this.#setDeadline(unreadMs, `has not read from the connection for ${unreadMs} ms`);
     }
   }
 
@@ -190,7 +190,7 @@ export class OutgoingConnection {
     const greeting = this.#options.listener.greetingFor(this.#peer);
     const clockMs = this.#options.clocks?.ownMs();
     this.#socket.write(encodeFrames([encodeOpening({ kind: 'greeting', greeting, clockMs })]));
-    this.#setDeadline(this.#timeouts.openingMs, 'does not greet');
+    this.#setDeadline(this.#timeouts.openingMs, 'sent no greeting');
   }
 
   #read(chunk: Uint8Array): void {
@@ -210,12 +210,16 @@ export class OutgoingConnection {
 
   #readOpening(chunk: Uint8Array): void {
     const parsed = this.#parser.push(chunk);
-    if (parsed.kind === 'broken') return this.#end(`answered with ${parsed.why}: that is no node`, 'refused');
+    if (parsed.kind === 'broken')
+      return this.#end(`answered with ${parsed.why}, so it is not a Conclave node`, 'refused');
     const [frame] = parsed.frames;
     if (frame === undefined) return;
     const opening = decodeOpening(frame);
     if (opening === null)
-      return this.#end('answered with something else than a greeting: that is no node', 'refused');
+      return this.#end(
+        'answered with something other than a greeting, so it is not a Conclave node',
+        'refused',
+      );
     switch (opening.kind) {
       case 'refusal':
         return this.#end(opening.why, 'refused-by');
@@ -401,16 +405,16 @@ function describeSocketError(error: Error): string {
       return 'nothing is listening there';
     case 'ECONNRESET':
     case 'EPIPE':
-      return 'broke the connection';
+      return 'reset the connection';
     case 'ETIMEDOUT':
       return 'does not answer';
     case 'EHOSTUNREACH':
     case 'ENETUNREACH':
-      return 'there is no way to that address';
+      return 'no route to that address';
     case 'ENOTFOUND':
     case 'EAI_AGAIN':
-      return 'the host name is not known here';
+      return 'the host name cannot be resolved';
     default:
-      return `the system says ${code}`;
+      return `connection error ${code}`;
   }
 }

@@ -247,17 +247,17 @@ export function judgeGreeting(greeting: Greeting, { self, from, versions }: Expe
     );
   }
   if (greeting.from === self) {
-    return refused(`this is node "${self}" itself; every node needs an id of its own`);
+    return refused(`this is node "${self}" itself; every node needs its own id`);
   }
   if (from !== null && greeting.from !== from) {
     return refused(
-      `"${greeting.from}" is not expected here, but "${from}"; compare the peer addresses in the configurations`,
+      `expected node "${from}" here, but found "${greeting.from}"; compare the peer addresses in the configurations`,
     );
   }
   const theirs = greeting.versions;
   if (theirs.lowest > versions.highest || theirs.highest < versions.lowest) {
     return refused(
-      `"${greeting.from}" speaks peer protocol ${range(theirs)} and "${self}" ${range(versions)}; run versions that have one in common`,
+      `"${greeting.from}" speaks peer protocol ${range(theirs)} and "${self}" ${range(versions)}; upgrade the older node`,
     );
   }
   return { kind: 'admitted' };

@@ -31,7 +31,7 @@ describe('ByteWriter and ByteReader', () => {
 
   it('refuse a length above the given limit, and one that is not there', () => {
     const bytes = new ByteWriter().u32(1_000_000_000).finish();
-    expect(() => new ByteReader(bytes).bytes(100)).toThrow(/at most 100/);
+    expect(() => new ByteReader(bytes).bytes(100)).toThrow(/limit of 100/);
     expect(() => new ByteReader(bytes).bytes(2_000_000_000)).toThrow(/cut short/);
   });
 

@@ -74,7 +74,7 @@ describe('a node that its leader proves to have forgotten entries', () => {
       throw new Error('the disk is full');
     };
     expect(() => noteForgotten(proof, note)).toThrow(
-      /could not be noted in its data folder \(the disk is full\).*start the node again/,
+      /in its data folder before it votes, and could not \(the disk is full\).*start the node again/,
     );
     expect(() => noteForgotten(proof, undefined)).toThrow(proof);
   });

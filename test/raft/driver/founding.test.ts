@@ -62,7 +62,7 @@ describe('the birth of a cluster', () => {
     const standing = foundingStanding(self(n1), greetings(greeting(n2), greeting(n3, 'c1')), none);
     expect(standing.kind).toBe('wait');
     expect(standing.kind === 'wait' && standing.for).toBe(
-      'n3, part of a cluster, to have a leader that takes this node in',
+      'n3, part of a cluster, to elect a leader that admits this node',
     );
   });
 
@@ -91,10 +91,10 @@ describe('the birth of a cluster', () => {
     const forgetful = { ...self(n1), forgotCluster: true };
     const standing = foundingStanding(forgetful, greetings(greeting(n2), greeting(n3)), none);
     expect(standing.kind === 'wait' && standing.for).toMatch(
-      /^its cluster to admit it: what lay in the data folder of n1 was a cluster's and was set aside/,
+      /^its cluster to admit it: the data folder of n1 held data of a cluster, which was set aside/,
     );
     const refusal = admitToFounding(forgetful, greeting(n2));
-    expect(refusal.kind === 'refused' && refusal.why).toContain('what lay in the data folder of n1');
+    expect(refusal.kind === 'refused' && refusal.why).toContain('the data folder of n1 held data');
     expect(admitToFounding(forgetful, greeting(n2, 'c1')).kind, 'a living one').toBe('admitted');
   });
 

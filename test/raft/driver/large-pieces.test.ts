@@ -40,5 +40,5 @@ it('a large one that is not whole is noticed, and so is what is no piece', () =>
   const parts = stored(filled(100_000, 1));
   expect(() => joined(parts.slice(0, -1))).toThrow('in the middle of a piece');
   expect(() => joined([...parts.slice(0, -1), filled(MAX_PIECE_BYTES, 1)])).toThrow('longer than');
-  expect(() => stored('text' as never)).toThrow('must give Uint8Arrays, and gave "text"');
+  expect(() => stored('text' as never)).toThrow('must yield Uint8Arrays, not "text"');
 });

@@ -110,7 +110,7 @@ describe('the membership desk', () => {
     expect(desk.tick(facts(three))).not.toBeNull();
     desk.refused('too-few-would-count');
     expect(answers).toMatchObject([
-      { kind: 'refused', why: expect.stringContaining('fewer than a majority') },
+      { kind: 'refused', why: expect.stringContaining('a majority of the remaining voters') },
     ]);
   });
 
@@ -157,7 +157,7 @@ describe('the membership desk', () => {
     desk.appended();
     desk.end(n2);
     expect(answers).toMatchObject([
-      { kind: 'refused', why: expect.stringContaining('may have been made or not') },
+      { kind: 'refused', why: expect.stringContaining('its outcome is unknown') },
       { kind: 'not-leader', leader: n2 },
     ]);
   });

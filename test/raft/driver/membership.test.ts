@@ -75,7 +75,7 @@ describe('a node that is added', () => {
     const astray = ask(follower, { kind: 'add-member', member: newMember('n4') });
     expect(lab.pass(30, () => twice.length > 0 && inItsPlace.length > 0 && astray.length > 0)).toBe(true);
     expect(inItsPlace).toMatchObject([
-      { kind: 'refused', why: `n2 listens for the others on ${peer} already; say where n4 does` },
+      { kind: 'refused', why: `n2 already uses the peer address ${peer}; give n4 another one` },
     ]);
     expect(twice).toMatchObject([
       { kind: 'refused', why: expect.stringContaining('n2 is a member already') },
@@ -149,9 +149,7 @@ describe('a node that is removed', () => {
     const lab = bornLab(1);
     const answers = ask(lab.at(0), { kind: 'remove-member', id: lab.at(0).id });
     expect(lab.pass(20, () => answers.length > 0)).toBe(true);
-    expect(answers).toMatchObject([
-      { kind: 'refused', why: expect.stringContaining('the last node that votes') },
-    ]);
+    expect(answers).toMatchObject([{ kind: 'refused', why: expect.stringContaining('the last voter') }]);
   });
 });
 

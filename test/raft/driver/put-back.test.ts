@@ -46,7 +46,7 @@ describe('a folder in whose place another one was used, and that is back', () =>
     for (const node of lab.nodes) expect(texts(node)).toEqual(['promised']);
     expect(other.events).toContainEqual({
       kind: 'recovering',
-      why: 'its data folder is outdated: the cluster has known a newer one; this node copies what it lacks from the others, and cannot vote until that is done',
+      why: 'its data folder is outdated: the cluster knows a newer one; this node cannot vote until it has copied the missing data from the others',
     });
   });
 

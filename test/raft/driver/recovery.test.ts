@@ -62,7 +62,7 @@ describe('a node whose folder was emptied', () => {
     for (const { node, clusterId } of [one, other]) {
       expect([node.core, clusterId]).toEqual([null, null]);
       expect(node.snapshot().waitingFor).toBe(
-        'n3, part of a cluster, to have a leader that takes this node in',
+        'n3, part of a cluster, to elect a leader that admits this node',
       );
     }
   });

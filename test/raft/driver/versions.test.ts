@@ -85,7 +85,7 @@ describe('a rolling upgrade', () => {
     const ids = others.map(({ id }) => id).join(' and ');
     expect(raise(lab)).toEqual({
       kind: 'refused',
-      why: `${ids} run newer programs, which read version 2; ${leader.id}, which leads, reads no more than version 1: upgrade ${leader.id} first`,
+      why: `${ids} run newer programs, which read version 2; the leader, ${leader.id}, reads only up to version 1: upgrade ${leader.id} first`,
     });
   });
 

@@ -19,7 +19,7 @@ describe('an alarm of the disk', () => {
   });
 
   it('says what to do', () => {
-    expect(diskAlarm('no-space').message).toContain('Make room');
+    expect(diskAlarm('no-space').message).toContain('Free disk space');
     expect(diskAlarm('no-files-for-snapshot').message).toContain('ulimit -n');
   });
 

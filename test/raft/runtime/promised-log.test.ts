@@ -84,7 +84,7 @@ describe('the ordered log as promises', () => {
     controller.abort(new Error('enough'));
     await expect(waiting).rejects.toMatchObject({
       code: 'NOT_DONE',
-      message: 'The waiting was ended before the read was safe.',
+      message: 'The signal was aborted before the read was confirmed.',
       cause: { message: 'enough' },
     });
   });

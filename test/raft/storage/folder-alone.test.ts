@@ -32,7 +32,7 @@ describe('a folder that nobody else could bring back', () => {
     cutLastBatch(lab);
     expect(lab.open().doubt).toMatchObject({
       kind: 'suspect',
-      what: expect.stringContaining('continues without what is lost'),
+      what: expect.stringContaining('continues without the lost entries'),
     });
     expect([lastOf(lab.folder), lab.folder.folderId]).toEqual([7, folderId]);
   });

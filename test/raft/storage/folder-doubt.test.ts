@@ -76,7 +76,7 @@ describe('a folder that has lost what it had confirmed', () => {
     const opened = lab.open();
     expect([lastOf(opened), opened.snapshots.newest]).toEqual([0, null]);
     expect(opened.folderId).not.toBe(folderId);
-    expect(opened.doubt?.what).toMatch(/^a term was led twice\. All that the folder held is set aside/);
+    expect(opened.doubt?.what).toMatch(/^a term was led twice\. The folder's files were renamed/);
     expectNothingDeleted(before, lab);
     const found = readFolder(lab.disk)!;
     expect([endOf(found).index, found.problem]).toEqual([8, null]);
@@ -178,7 +178,7 @@ describe('a folder that has lost what it had confirmed', () => {
     expect(recovered.entries).toHaveLength(2);
     expect(doubt?.file).toBe(`/sim/${SECOND}`);
     expect(doubt?.what).toMatch(
-      /damaged in \/sim\/log-0000000002\.seg at byte \d+: .*later batch.* The log is whole up to entry 2 of term 1\. Set aside: .*aside-0001-damaged-log-0000000003\.seg.* Nothing was deleted/,
+      /damaged in \/sim\/log-0000000002\.seg at byte \d+: .*later batch.* The log is intact up to entry 2 of term 1\. Set aside: .*aside-0001-damaged-log-0000000003\.seg.* Nothing was deleted/,
     );
   });
 
@@ -187,7 +187,7 @@ describe('a folder that has lost what it had confirmed', () => {
     const mark = endOfRecords(lab, LAST);
     cutLastBatch(lab);
     expect(lab.open().doubt?.what).toMatch(
-      new RegExp(`were durable up to byte ${mark} \\(entry 8 of term 1\\).* whole up to entry 7 of term 1`),
+      new RegExp(`were durable up to byte ${mark} \\(entry 8 of term 1\\).* intact up to entry 7 of term 1`),
     );
   });
 

@@ -331,7 +331,9 @@ describe('a snapshot that is damaged', () => {
     const lab = damagedAt(60, 'dropped');
     const { doubt, recovered } = lab.open();
     expect(doubt?.kind).toBe('damaged');
-    expect(doubt?.what).toMatch(/The snapshot snapshot-\S+ cannot be used: .* Nothing of the log is left/);
+    expect(doubt?.what).toMatch(
+      /The snapshot snapshot-\S+ cannot be used: .* No part of the log is readable/,
+    );
     expect([recovered.base.index, recovered.entries]).toEqual([0, []]);
   });
 

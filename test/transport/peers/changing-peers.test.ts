@@ -116,7 +116,7 @@ describe('peers that come and go', () => {
   it('that call themselves by our own name are refused', async () => {
     const twin = new Stranger(await endpoint('n1').open({}));
     twin.socket.write(opening('n1', 'n1'));
-    expect((await twin.ended).toString()).toContain('every node needs an id of its own');
+    expect((await twin.ended).toString()).toContain('every node needs its own id');
   });
 });
 

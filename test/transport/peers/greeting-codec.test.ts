@@ -77,22 +77,22 @@ describe('a greeting is judged', () => {
     [
       'of another node than the one that was dialled',
       { ...greeting, from: nodeId('n9') },
-      '"n9" is not expected here, but "n1"; compare the peer addresses in the configurations',
+      'expected node "n1" here, but found "n9"; compare the peer addresses in the configurations',
     ],
     [
       'of a node of the same name',
       { ...greeting, from: nodeId('n2') },
-      'this is node "n2" itself; every node needs an id of its own',
+      'this is node "n2" itself; every node needs its own id',
     ],
     [
       'of a version that is too old',
       { ...greeting, versions: { lowest: 1, highest: 1 } },
-      '"n1" speaks peer protocol 1 and "n2" 2 to 3; run versions that have one in common',
+      '"n1" speaks peer protocol 1 and "n2" 2 to 3; upgrade the older node',
     ],
     [
       'of a version that is too new',
       { ...greeting, versions: { lowest: 4, highest: 6 } },
-      '"n1" speaks peer protocol 4 to 6 and "n2" 2 to 3; run versions that have one in common',
+      '"n1" speaks peer protocol 4 to 6 and "n2" 2 to 3; upgrade the older node',
     ],
   ])('and refused if it is %s', (_, unfit, why) => {
     expect(judgeGreeting(unfit, expected)).toEqual({ kind: 'refused', why });

@@ -173,7 +173,7 @@ describe('a refusal', () => {
     expect(n1.events).toContainEqual({
       kind: 'refused-by',
       peer: 'n2',
-      why: '"n1" speaks peer protocol 1 and "n2" 2 to 4; run versions that have one in common',
+      why: '"n1" speaks peer protocol 1 and "n2" 2 to 4; upgrade the older node',
     });
   });
 });
@@ -194,7 +194,7 @@ describe('a stranger on the peer port', () => {
       'sent a frame of 2147483648 bytes, longer than 4096',
     ],
     ['an empty frame', Buffer.from([0, 0, 0, 0]), 'sent an empty frame'],
-    ['a frame of rubbish', encodeFrames([Buffer.from('rubbish')]), 'sent something else than a greeting'],
+    ['a frame of rubbish', encodeFrames([Buffer.from('rubbish')]), 'sent something other than a greeting'],
     [
       'ten megabytes of rubbish',
       Buffer.alloc(10_000_000, 0x5a),
@@ -216,7 +216,7 @@ describe('a stranger on the peer port', () => {
     const n2 = endpoint('n2');
     const stranger = new Stranger(await n2.open({ n1: nobody }, { timeouts }));
     await stranger.ended;
-    expect(closedWhy(n2)).toEqual(['did not greet within 20 ms']);
+    expect(closedWhy(n2)).toEqual(['sent no greeting within 20 ms']);
   });
 
   it('that calls itself a node which is not admitted is told why not, and nothing of it is read', async () => {
@@ -234,7 +234,7 @@ describe('a stranger on the peer port', () => {
     const at = await n2.open({ n1: nobody });
     const crowd = Array.from({ length: 80 }, () => new Stranger(at));
     await n2.until(() => closedWhy(n2).length >= 16);
-    expect(closedWhy(n2)).toContain('too many strangers at once');
+    expect(closedWhy(n2)).toContain('too many unauthenticated connections');
     const n1 = endpoint('n1');
     await n1.open({ n2: at });
     await n1.untilTold('connected n2 ab');
@@ -277,7 +277,7 @@ describe('a connection', () => {
     await n1.open({ n2: at }, { timeouts });
     await n1.untilTold('connected n2 ab');
     n1.send('n2', 'is anybody there');
-    await n1.untilTold('disconnected n2: left what was sent to it unread for 30 ms');
+    await n1.untilTold('disconnected n2: has not read from the connection for 30 ms');
     await n1.until(() => n1.told.filter((line) => line.startsWith('connected')).length === 2);
   });
 

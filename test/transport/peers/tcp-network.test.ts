@@ -147,7 +147,7 @@ describe('the network of replicas over TCP', () => {
 
   it.each<[string, unknown]>([
     ['The address of n1 must be host:port, as in 10.0.0.1:7001, not "10.0.0.1"', { n1: '10.0.0.1' }],
-    ['must have 1 to 64 visible ASCII characters, not be "n 1"', { 'n 1': '10.0.0.1:7001' }],
+    ['must have 1 to 64 visible ASCII characters, not "n 1"', { 'n 1': '10.0.0.1:7001' }],
     ['takes the addresses of the nodes by their names', ['10.0.0.1:7001']],
   ])('refuses what is no address: %s', (says, wrong) => {
     const making = () => tcpNetwork(wrong as Record<string, string>);
