@@ -17,9 +17,9 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { fileURLToPath } from 'node:url';
 import { currentFile, digestOf, isBuilt, read, stampOf } from './clone.js';
-import { PROGRAM, SOURCE, THREADS } from './program.js';
+import { SOURCE, THREADS } from './program.js';
 
 /** A process loads all that it needs within seconds. Nothing that is left over gets into a package. */
 const KEPT_MS = process.argv.includes('--to-pack') ? 0 : 3_600_000;
@@ -62,7 +62,6 @@ async function make() {
   const { bundle } = await import('./build/bundle.js');
   const { declare } = await import('./build/declare.js');
   const { bundleWeb } = await import('./build/web.js');
-  const { compileWith } = await import('./build/compile.js');
   const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
   const library = Object.values(exports)
     .filter((path) => path.startsWith('./dist/'))
@@ -74,11 +73,6 @@ async function make() {
   const types = declare(root, library);
   const files = new Map([...types, ...outputs]);
   for (const [name, bytes] of files) replace(name, bytes);
-  const { NODE_FLAGS } = await import(pathToFileURL(join(root, PROGRAM)).href);
-  for (const [name, bytes] of compileWith(NODE_FLAGS, root)) {
-    replace(name, bytes);
-    outputs.set(name, bytes);
-  }
   const of = digestOf(sources);
   // The types are left out: no process loads them.
   const current = {

@@ -1,9 +1,10 @@
 /*
- * The program in a clone. What `bin/build.js` made is taken only as long as it is whole, and of these very sources: to load them one by one takes
- * a process a second, and fifty MiB. Whoever changes one of them runs the sources themselves, and nothing has to be built.
+ * Chooses what a clone runs. The build in `dist/` is used only while it is complete and matches the sources, because loading the sources
+ * costs each process a second and 50 MiB. After a source file changes, the sources run directly, without a build.
  */
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
+import module from 'node:module';
 import { join } from 'node:path';
 import { PROGRAM, SOURCE } from './program.js';
 
@@ -12,6 +13,8 @@ export const currentFile = (root) => join(root, 'dist/current.json');
 
 /** The file to import. */
 export async function programInClone(root) {
+  // Node 20 has no compile cache. Its default folder is not used, because other users can create that folder first.
+  module.enableCompileCache?.(join(root, 'node_modules/.cache/conclave'));
   if (isBuilt(root)) return join(root, PROGRAM);
   (await import('./typescript.js')).registerTypeScript();
   return join(root, SOURCE);

@@ -2,5 +2,5 @@
 export function whyUnsupported(version) {
   const [major, minor] = version.split('.').map(Number);
   if (major === 20 ? minor >= 19 : major > 22 || (major === 22 && minor >= 2)) return null;
-  return `this is Node.js ${version}; it takes 20.19 or a later 20, or 22.2 or later. See https://nodejs.org.`;
+  return `Node.js ${version} is not supported (supported: 20.19 or a later 20, and 22.2 or later). Install 24 or 26 from https://nodejs.org.`;
 }

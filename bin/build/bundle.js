@@ -1,16 +1,11 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join, relative, resolve, sep } from 'node:path';
 import { build } from 'esbuild';
-import { WHOLE_PROGRAM } from '../compiled.js';
-import { SOURCE } from '../program.js';
 
 /** What the outcome depends on beside the sources: how it is made, and the versions of the dependencies. */
 const ALSO = [
   'bin/build.js',
-  'bin/compiled.js',
   'bin/build/bundle.js',
-  'bin/build/compile.js',
-  'bin/build/compile-here.js',
   'bin/build/declare.js',
   'bin/build/emoji.js',
   'bin/build/web.js',
@@ -51,7 +46,7 @@ export async function bundle(root, entries, alsoInside) {
       });
     },
   };
-  const common = {
+  const { outputFiles, metafile } = await build({
     absWorkingDir: root,
     write: false,
     bundle: true,
@@ -63,9 +58,6 @@ export async function bundle(root, entries, alsoInside) {
     legalComments: 'none',
     plugins: [remembering, withoutLanguages],
     logLevel: 'warning',
-  };
-  const { outputFiles, metafile } = await build({
-    ...common,
     entryPoints: entries,
     outbase: 'src',
     outdir: 'dist',
@@ -75,22 +67,12 @@ export async function bundle(root, entries, alsoInside) {
     splitting: true,
     format: 'esm',
   });
-  const { outputFiles: whole } = await build({
-    ...common,
-    entryPoints: [SOURCE],
-    outfile: WHOLE_PROGRAM,
-    format: 'cjs',
-    define: { 'import.meta.url': '__address' },
-    banner: { js: '(function (exports, require, module, __filename, __dirname, __address) {' },
-    footer: { js: '})' },
-  });
   const outputs = new Map(
     outputFiles.map(({ path, text }) => [
       relative(root, path).split(sep).join('/'),
       Buffer.from(text.includes('typeof require') ? REQUIRE + text : text),
     ]),
   );
-  for (const { text } of whole) outputs.set(WHOLE_PROGRAM, Buffer.from(text));
   outputs.set(
     'dist/LICENSES.txt',
     Buffer.from(licencesOf(root, [...Object.keys(metafile.inputs), ...alsoInside])),

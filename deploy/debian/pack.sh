@@ -23,15 +23,6 @@ install -m 755 "$work/node/bin/node" "$lib/node"
   cp -r docs examples monitoring deploy/certbot-hook.sh "$doc")
 # Here the command starts it, and no other Node.js should.
 sed -i 1d "$lib/bin/conclave.js"
-# What V8 makes of the program is good for one version of Node.js.
-rm -f "$lib"/dist/compiled/*.v8
-"$lib/node" --input-type=module -e '
-  const [, root, clone] = process.argv;
-  const { NODE_FLAGS } = await import(`${root}/dist/cli/main.js`);
-  const { compileWith } = await import(`${clone}/bin/build/compile.js`);
-  const { writeFileSync } = await import("node:fs");
-  for (const [name, bytes] of compileWith(NODE_FLAGS, root)) writeFileSync(`${root}/${name}`, bytes);
-' "$lib" "$(realpath "$here/../..")"
 
 # The command and the unit are those of an installation with npm, at another place.
 place() { sed 's#/usr/bin/node /opt/conclave/node_modules/conclave/#/usr/lib/conclave/node /usr/lib/conclave/#' "$here/../$1"; }

@@ -15,7 +15,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { NODE_FLAGS } from '../../src/cli/node-flags.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -72,18 +71,6 @@ it('it is taken only as long as it is whole', () => {
   expect(runsBuilt()).toBe(false);
   writeFileSync(part, whole);
   expect(runsBuilt()).toBe(true);
-});
-
-it('a node runs what V8 made of the program at the build, if V8 takes it', () => {
-  const ask =
-    "import { compiledProgram } from './bin/compiled.js'; console.log(typeof compiledProgram(process.cwd())?.main)";
-  const compiled = (...flags: readonly string[]): string =>
-    run(...flags, '--input-type=module', '--eval', ask).said.trim();
-  expect(compiled(...NODE_FLAGS)).toBe('function');
-  expect(compiled()).toBe('undefined');
-  const file = readdirSync(inClone('dist/compiled')).find((name) => name.endsWith('.v8')) ?? '';
-  truncateSync(inClone(`dist/compiled/${file}`), 100_000);
-  expect(compiled(...NODE_FLAGS)).toBe('undefined');
 });
 
 it.runIf(IS_DEEP)(

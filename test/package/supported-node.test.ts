@@ -10,7 +10,7 @@ it('a Node that cannot run the program is told with a sentence, as `engines` has
   for (const version of ['20.19.0', '20.20.2', '22.2.0', '22.23.3', '23.0.0', '24.21.0', '26.10.0'])
     expect(whyUnsupported(version)).toBeNull();
   for (const version of ['16.20.2', '18.20.4', '20.18.3', '21.7.3', '22.1.0'])
-    expect(whyUnsupported(version)).toContain(`this is Node.js ${version}`);
+    expect(whyUnsupported(version)).toContain(`Node.js ${version} is not supported`);
   const { engines } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as {
     engines: object;
   };
