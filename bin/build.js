@@ -1,10 +1,11 @@
 #!/usr/bin/env node
 /*
- * Makes `dist/`: the program, and each entry of the library that `exports` in package.json names, as JavaScript with all that they import; the
- * library's types; the web pages; the licences of what is in it. `dist/raft/index.js` is made of `src/raft/index.ts`, and so on. Does nothing if all is there.
+ * Builds `dist/`: the program and each library entry in `exports` of package.json, bundled with their dependencies, plus types, web pages
+ * and licences. `src/raft/index.ts` becomes `dist/raft/index.js`, and so on. A build that is current is left as it is.
  *
- * npm runs it at `npm ci` (`postprepare`: a script named `prepare` would be reported to whoever installs the package), and before `npm pack`.
- * Processes may start and run meanwhile: a file that entries share has a name made of its contents and is never changed, and an entry is replaced as a whole.
+ * npm runs this file after `npm ci` and around `npm pack`. The hook is `postprepare`, because npm reports a `prepare` script to
+ * everybody who installs the package. Processes may start during a build: shared chunks are named by their contents, and entries are
+ * replaced atomically.
  */
 import {
   existsSync,
@@ -18,17 +19,19 @@ import {
 } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { hideDependencies, restoreDependencies } from './build/manifest.js';
 import { currentFile, digestOf, isBuilt, read, stampOf } from './clone.js';
 import { SOURCE, THREADS } from './program.js';
 
-/** A process loads all that it needs within seconds. Nothing that is left over gets into a package. */
-const KEPT_MS = process.argv.includes('--to-pack') ? 0 : 3_600_000;
+const isPacking = process.argv.includes('--to-pack');
+/** How long files of earlier builds stay for processes that may still load them. A package contains none. */
+const KEPT_MS = isPacking ? 0 : 3_600_000;
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const dist = join(root, 'dist');
 const plainPath = (path) => relative(root, path).split(sep).join('/');
 
-/** Nobody ever sees half of it. */
+/** Writes a file atomically. */
 function replace(name, bytes) {
   const file = join(root, name);
   mkdirSync(dirname(file), { recursive: true });
@@ -86,10 +89,12 @@ async function make() {
   replace(plainPath(currentFile(root)), JSON.stringify(current));
 }
 
+restoreDependencies(root);
 if (!existsSync(join(root, 'node_modules/esbuild'))) {
-  process.stderr.write(`conclave: nothing can be built before this was run: cd ${root} && npm ci\n`);
+  process.stderr.write(`conclave: the build needs its dependencies. Run: cd ${root} && npm ci\n`);
   process.exit(1);
 }
 if (!isBuilt(root)) await make();
 const { files, types } = JSON.parse(readFileSync(currentFile(root), 'utf8'));
 removeOthers(new Set([...files, ...types]));
+if (isPacking) hideDependencies(root);

@@ -80,7 +80,7 @@ export async function bundle(root, entries, alsoInside) {
   return { outputs, sources };
 }
 
-/** The licence texts of the packages that these files belong to. */
+/** Lists the packages that these files belong to, with their versions, followed by their licence texts. */
 function licencesOf(root, inputs) {
   const folders = inputs.flatMap(
     (input) => /^.*\/node_modules\/(@[^/]+\/)?[^/]+/.exec(resolve(root, input))?.[0] ?? [],
@@ -91,7 +91,9 @@ function licencesOf(root, inputs) {
       const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
       const files = readdirSync(folder).filter((file) => /^(licen[cs]e|notice)/i.test(file));
       const texts = files.map((file) => readFileSync(join(folder, file), 'utf8').trim());
-      return [`${name} ${version} (${license})`, ...texts].join('\n\n');
+      return { title: `${name} ${version} (${license})`, texts };
     });
-  return `These packages are part of the program.\n\n${licences.join(`\n\n${'-'.repeat(72)}\n\n`)}\n`;
+  const list = licences.map(({ title }) => `  ${title}`).join('\n');
+  const sections = licences.map(({ title, texts }) => [title, ...texts].join('\n\n'));
+  return `${[`Conclave contains these packages:\n\n${list}`, ...sections].join(`\n\n${'-'.repeat(72)}\n\n`)}\n`;
 }

@@ -3,14 +3,18 @@ import {
   cpSync,
   existsSync,
   mkdirSync,
+  mkdtempSync,
   readdirSync,
   readFileSync,
+  rmSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import packageJson from '../../package.json' with { type: 'json' };
 import { formatAddress } from '../../src/config/address.ts';
 import { Command } from '../support/command.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
@@ -21,6 +25,7 @@ const page = readFileSync(join(repository, 'docs/embedding.md'), 'utf8');
 
 /** Its folder, configuration and ports: the processes are those of the installed package. */
 let cluster: RealCluster;
+let clone: string;
 let up: Command | undefined;
 
 const run = (command: string, ...args: readonly string[]): string =>
@@ -33,7 +38,13 @@ const write = (name: string, text: string): void => writeFileSync(join(cluster.f
 /** What a stranger does, in an empty folder: the commands of docs/embedding.md, and `conclave up`. */
 beforeAll(async () => {
   cluster = await RealCluster.prepare({ nodes: 1 });
-  execFileSync('npm', ['pack', '--silent', '--pack-destination', cluster.folder], { cwd: repository });
+  // Packing rewrites package.json for a moment, which other tests must not see.
+  clone = mkdtempSync(join(tmpdir(), 'conclave-pack-'));
+  for (const name of readdirSync(repository))
+    if (!/^(\.git|node_modules|test|data|coverage)$/.test(name))
+      cpSync(join(repository, name), join(clone, name), { recursive: true });
+  symlinkSync(join(repository, 'node_modules'), join(clone, 'node_modules'));
+  execFileSync('npm', ['pack', '--silent', '--pack-destination', cluster.folder], { cwd: clone });
   const [, begin = ''] = /^ +(npm init .*?) +#/m.exec(page) ?? [];
   run('sh', '-c', begin);
   const [packed = ''] = readdirSync(cluster.folder).filter((name) => name.endsWith('.tgz'));
@@ -47,6 +58,7 @@ afterAll(async () => {
   up?.signal('SIGINT');
   await up?.ended;
   await cluster.remove();
+  rmSync(clone, { recursive: true });
 });
 
 describe('the package, installed in an empty folder', () => {
@@ -73,6 +85,30 @@ describe('the package, installed in an empty folder', () => {
     expect(existsSync(inPackage('data'))).toBe(false);
     for (const name of ['deploy/conclave@.service', 'monitoring/alerts.yml', 'docs/monitoring.md'])
       expect(existsSync(inPackage(name)), name).toBe(true);
+  });
+
+  it('records the version of each dependency that it contains, and leaves package.json of the clone as it was', () => {
+    const read = (...path: string[]): string => readFileSync(join(...path), 'utf8');
+    const packed = JSON.parse(read(cluster.folder, 'node_modules/conclave/package.json')) as object;
+    expect(packed).not.toHaveProperty('dependencies');
+    expect(packed).toHaveProperty('builtInDependencies', packageJson.dependencies);
+    const licences = read(cluster.folder, 'node_modules/conclave/dist/LICENSES.txt');
+    for (const [name, version] of Object.entries(packageJson.dependencies))
+      expect(licences).toContain(`\n  ${name} ${version} (`);
+    expect(read(clone, 'package.json')).toBe(read(repository, 'package.json'));
+  });
+
+  it('contains nothing that `npm audit --omit=dev` would skip', () => {
+    const { packages } = JSON.parse(readFileSync(join(repository, 'package-lock.json'), 'utf8')) as {
+      packages: Record<string, { version: string; dev?: true }>;
+    };
+    const audited = Object.entries(packages)
+      .filter(([, { dev }]) => dev !== true)
+      .map(([path, { version }]) => `${path.split('node_modules/').at(-1)} ${version}`);
+    const [list = ''] = readFileSync(join(clone, 'dist/LICENSES.txt'), 'utf8').split('-'.repeat(72));
+    const contained = [...list.matchAll(/^ {2}(\S+ \S+) /gm)].map(([, title]) => title);
+    expect(contained.length).toBeGreaterThan(Object.keys(packageJson.dependencies).length);
+    expect(audited).toEqual(expect.arrayContaining(contained));
   });
 
   it('serves a program in plain JavaScript', () => {
