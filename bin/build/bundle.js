@@ -56,6 +56,8 @@ export async function bundle(root, entries, alsoInside) {
     target: 'node20.19',
     tsconfigRaw: {},
     legalComments: 'none',
+    // `debug` loads it only if it is there, and here a development tool happens to install it.
+    external: ['supports-color'],
     plugins: [remembering, withoutLanguages],
     logLevel: 'warning',
     entryPoints: entries,
