@@ -28,6 +28,31 @@ interface Options {
   readonly shrink: boolean;
 }
 
+const FAULTS_HELP = `
+Faults:
+  network    messages lost, delayed, repeated or reordered, also from an earlier
+             process; one-way and two-way partitions; connection resets
+  processes  killed at any moment, also during a snapshot; paused; clocks at
+             different rates; too little time for a turn, also on one node only
+  power      lost on any number of nodes, with any part of the unsynced writes
+             kept; lost again while a node repairs its folder
+  disks      slow, hung, failing or full, on one node or on most
+  damage     flipped bits; lost segments, marks or log tails; a log file that
+             goes back in time; folders emptied, or replaced by those of another
+             node or cluster
+  clients    slow, disconnected, or restarted with what they had saved
+  operators  nodes added, removed, replaced, or returned with their old folder;
+             rolling upgrades and downgrades
+
+Most runs inject faults at random. A theme repeats one kind in a calm cluster,
+because some bugs need several events in a row.
+
+One run in four has rooms and devices, an import that is undone, email reminders
+and expiring single sign-on. Some of these upgrade from version 1 under load.
+
+A cluster of one never loses its disk. The disk returns a wrong bit for a while:
+the node must refuse to start, and have everything once reads are correct again.`;
+
 /** `npm run simulate`: one run of a seed, or as many runs as there is time for. Exit code 1 if one failed. */
 export async function main(argv: readonly string[]): Promise<void> {
   const program = new Command('simulate')
@@ -50,7 +75,8 @@ export async function main(argv: readonly string[]): Promise<void> {
       'only runs with this trouble, within the budget: overtaken, upgraded, … (an unknown name lists them)',
     )
     .option('--trace <file>', 'write the run as a picture (.html) or as events (.ndjson)')
-    .option('--no-shrink', 'do not look for a smaller run that fails in the same way');
+    .option('--no-shrink', 'do not look for a smaller run that fails in the same way')
+    .addHelpText('after', FAULTS_HELP);
   const options = program.parse([...argv]).opts<Options>();
   const plan: PlanOptions = {
     nodes: options.nodes ?? null,
