@@ -29,6 +29,7 @@ export function raftSettings({ timings, limits, storage }: ClusterConfig): RaftS
     maxInflightBytes: limits.inflightBytes,
     putOffBytes: PUT_OFF_BYTES,
     reusesMemory: true,
+    splitsEntries: true,
     snapshots: {
       everyLogBytes: storage.snapshotBytes,
       logPerSnapshotByte: 1 / 4,

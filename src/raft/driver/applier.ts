@@ -34,6 +34,8 @@ export interface ApplyVisitor<Result> {
   versionRaised(versions: Versions): void;
 }
 
+type Budget = Pick<TurnTime, 'mayDoMore'>;
+
 /** Before the first entry. */
 const NOTHING_APPLIED: SnapshotMeta = {
   index: NO_INDEX,
@@ -41,6 +43,12 @@ const NOTHING_APPLIED: SnapshotMeta = {
   clusterTimeMs: 0,
   members: new Uint8Array(),
 };
+
+/** The state at `appliedIndex`, as far as replicas are compared by it. */
+interface Comparable {
+  readonly machineHash: string;
+  readonly sessions: Sessions;
+}
 
 /**
  * The replica proper: committed entries in, state out, each command once. The sessions, the versions and the state machine
@@ -54,6 +62,8 @@ export class Applier<Result> {
   #versions: Versions = FIRST_VERSIONS;
   #reached = NOTHING_APPLIED;
   #bytesSinceSnapshot = 0;
+  /** Null unless the entry after `appliedIndex` is partly applied. */
+  #beforeEntry: Comparable | null = null;
 
   constructor(machine: StateMachine<Result>, program: Program) {
     this.#machine = machine;
@@ -78,6 +88,16 @@ export class Applier<Result> {
     return this.#reached.index;
   }
 
+  /** Whether the entry after `appliedIndex` is partly applied. The state belongs to no index then, and cannot be frozen. */
+  get isMidEntry(): boolean {
+    return this.#beforeEntry !== null;
+  }
+
+  /** The state at `appliedIndex`, also while the next entry is partly applied. */
+  get comparable(): Comparable {
+    return this.#beforeEntry ?? { machineHash: this.#machine.stateHash(), sessions: this.#sessions };
+  }
+
   /** Bytes that the entries applied since the last snapshot was frozen or installed take on the disk. */
   get bytesSinceSnapshot(): number {
     return this.#bytesSinceSnapshot;
@@ -88,8 +108,11 @@ export class Applier<Result> {
     return this.#machine.takeConcerned?.() ?? [];
   }
 
-  /** Throws `VersionError` when an entry raises the cluster's version beyond what this program reads, `CodecError` if one cannot be read. */
-  apply(entry: Entry, visitor: ApplyVisitor<Result>): void {
+  /**
+   * Applies the entry. If `time` runs out between two commands, `appliedIndex` stays, and the next call with the same entry continues. Throws `VersionError`
+   * when an entry raises the cluster's version beyond what this program reads, `CodecError` if one cannot be read.
+   */
+  apply(entry: Entry, visitor: ApplyVisitor<Result>, time: Budget | null = null): void {
     if (entry.index !== this.appliedIndex + 1) {
       throw new Error(
         `entry ${entry.index} was to be applied after ${this.appliedIndex}: entries are applied in order, each once`,
@@ -105,7 +128,8 @@ export class Applier<Result> {
         if (entry.index === 1) this.#machine.genesis(decodeMembers(entry.payload).genesis);
         break;
       case 'commands':
-        this.#applyCommands(entry, visitor);
+        this.#applyCommands(entry, visitor, time);
+        if (this.isMidEntry) return;
         break;
       case 'incarnation':
         this.#applyIncarnation(entry, visitor);
@@ -123,6 +147,8 @@ export class Applier<Result> {
 
   /** The whole replicated state as of `appliedIndex`. */
   freeze(): FrozenReplica {
+    if (this.isMidEntry)
+      throw new Error(`entry ${this.appliedIndex + 1} is partly applied: no snapshot can be taken`);
     this.#bytesSinceSnapshot = 0;
     const head = encodeSnapshotHead({ versions: this.#versions, sessions: this.#sessions });
     return { meta: this.#reached, pieces: headFirst(head, this.#machine.takeSnapshot()) };
@@ -134,10 +160,12 @@ export class Applier<Result> {
     this.#sessions = head.sessions;
     this.#versions = head.versions;
     this.#reached = stored.meta;
+    this.#beforeEntry = null;
     this.#bytesSinceSnapshot = 0;
   }
 
-  #applyCommands(entry: Entry, visitor: ApplyVisitor<Result>): void {
+  /** The session records how far a batch was applied. So its rest is applied like that of any batch that overlaps. */
+  #applyCommands(entry: Entry, visitor: ApplyVisitor<Result>, time: Budget | null): void {
     const batch = this.#program.batches.decode(entry.payload);
     const standing = this.#sessions.standing(batch);
     if (standing.kind !== 'next' && standing.kind !== 'overlaps') return;
@@ -147,14 +175,25 @@ export class Applier<Result> {
     const { index, clusterTimeMs } = entry;
     // One object for all: of a message, a new one would be a good part of the cost.
     const command = { index, node, incarnation, clusterTimeMs, bytes, start: 0, end: 0 };
+    const mayStop = time !== null && batch.count > 1;
+    const machineHash = mayStop ? this.#machine.stateHash() : '';
+    const afterLast = batch.firstSeq + batch.count;
+    let stopAt = afterLast;
     forEachCommand(batch, (seq, start, end) => {
-      if (seq < from) return;
+      if (seq < from || seq >= stopAt) return;
       command.start = start;
       command.end = end;
       const result = this.#machine.apply(command);
       visitor.command(node, incarnation, seq, index, result);
+      if (mayStop && !time.mayDoMore) stopAt = seq + 1;
     });
-    this.#sessions.advance(batch);
+    if (stopAt === afterLast) {
+      this.#beforeEntry = null;
+      this.#sessions.advance(batch);
+      return;
+    }
+    this.#beforeEntry ??= { machineHash, sessions: this.#sessions.copy() };
+    this.#sessions.advance({ ...batch, count: stopAt - batch.firstSeq });
   }
 
   /** One string for all batches of a node: it is looked up by for every command, and found sooner if it is the very same. */
@@ -202,7 +241,7 @@ function* headFirst(
   yield* storedPieces(pieces);
 }
 
-/** Bytes of entries that one turn applies; an entry that is larger is applied alone. Then heartbeats and sockets have their turn. */
+/** Bytes of entries that one turn applies at most; an entry that is larger is applied alone. Then heartbeats and sockets have their turn. */
 const APPLY_BYTES_PER_TURN = 256 * 1024;
 
 /** It may be served once this index has been applied here. */
@@ -250,17 +289,20 @@ export class ApplyTurn<Result> {
 
   /** One turn's share of what is committed. */
   applyCommitted(): void {
-    const { core, applier, backlog, observer, listener, schedule, memory } = this.#parts;
+    const { core, applier, backlog, observer, listener, schedule, memory, settings } = this.#parts;
     const from = logIndex(applier.appliedIndex + 1);
     const entries = backlog.next(APPLY_BYTES_PER_TURN);
     if (entries.length === 0) return;
+    const time = settings.splitsEntries === true ? this.#time : null;
+    // A turn that completes an entry begins no other, or a busy node would never be between two entries, where snapshots are taken.
+    const continues = applier.isMidEntry;
     for (const entry of entries) {
-      applier.apply(memory === null ? entry : lasting(entry), this.#own);
-      if (!this.#time.mayDoMore) break;
+      applier.apply(memory === null ? entry : lasting(entry), this.#own, time);
+      if (continues || applier.isMidEntry || !this.#time.mayDoMore) break;
     }
     for (const node of applier.takeConcerned()) this.#runner.concern(node);
     const to = applier.appliedIndex;
-    observer({ kind: 'applied', from, to });
+    if (to >= from) observer({ kind: 'applied', from, to });
     listener.caughtUp(to);
     // More to apply, a further batch to submit, an incarnation to ask for: there is a next turn.
     if (to < core.commitIndex || !this.#own.settled || this.#own.incarnation === null) schedule();

@@ -288,10 +288,9 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
 
   snapshot(): NodeSnapshot {
     const { self, machine, snapshots, doubt } = this.#parts;
-    const stateHash = machine.stateHash();
     if (this.#phase.kind !== 'running') {
       const waitingFor = this.#phase.kind === 'founding' ? this.#phase.waitingFor : 'its disk';
-      return emptySnapshot(self, stateHash, waitingFor, this.#program.reads.highest);
+      return emptySnapshot(self, machine.stateHash(), waitingFor, this.#program.reads.highest);
     }
     const { replica, applier, clusterId } = this.#phase;
     return snapshotOf({
@@ -299,7 +298,6 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
       clusterId,
       replica,
       applier,
-      stateHash,
       peers: this.#peers,
       twins: this.#duplicates.all,
       snapshot: snapshots.newest,

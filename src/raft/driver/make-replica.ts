@@ -109,6 +109,8 @@ export interface RaftSettings extends ReplicaTimings {
   readonly waitingLogBytes?: number;
   /** Whether the memory of commands that have left the log is used again. An observer that keeps entries finds nothing in them then, or other bytes. False unless given. */
   readonly reusesMemory?: boolean;
+  /** Whether a turn may end between two commands of an entry. The machine's `stateHash` is then called before each batch. False unless given. */
+  readonly splitsEntries?: boolean;
   /** Bytes of the pieces in which that memory is used again, 2 MiB unless given. */
   readonly slabBytes?: number;
   /** How many of the node's own commands may wait, and how they are put together. */

@@ -198,7 +198,6 @@ interface SnapshotSources<Result> {
   readonly clusterId: string;
   readonly replica: Replica<Result>;
   readonly applier: Applier<Result>;
-  readonly stateHash: string;
   readonly peers: Peers;
   readonly twins: readonly string[];
   readonly snapshot: StoredSnapshot | null;
@@ -210,6 +209,7 @@ interface SnapshotSources<Result> {
 export function snapshotOf<Result>(sources: SnapshotSources<Result>): NodeSnapshot {
   const { self, clusterId, replica, applier, peers, twins, snapshot, doubt, waitingFor } = sources;
   const { core } = replica;
+  const { machineHash, sessions } = applier.comparable;
   const members = replica.members.inForce?.members ?? [];
   return {
     node: self.id,
@@ -223,7 +223,7 @@ export function snapshotOf<Result>(sources: SnapshotSources<Result>): NodeSnapsh
     firstIndex: core.log.firstIndex,
     lastIndex: core.log.lastIndex,
     durableIndex: core.durableIndex,
-    stateHash: hashOfAll(sources.stateHash, applier.sessions),
+    stateHash: hashOfAll(machineHash, sessions),
     incarnation: replica.own.incarnation,
     standing: core.standing,
     doubt,

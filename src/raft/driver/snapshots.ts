@@ -189,11 +189,12 @@ export class Snapshots<Result> {
 
   /**
    * Enough has been applied since the last one, the last one failed or is damaged, or an operator asks. Never while another is being
-   * taken, received or loaded.
+   * taken, received or loaded, or an entry is partly applied.
    */
   get #isDue(): boolean {
     const { applier, snapshots } = this.#parts;
-    if (this.#taker.isBusy || this.#receiver.isBusy || this.#loader.isBusy) return false;
+    if (this.#taker.isBusy || this.#receiver.isBusy || this.#loader.isBusy || applier.isMidEntry)
+      return false;
     const isDamaged = this.damagedAt !== null;
     if (applier.appliedIndex <= (snapshots.newest?.meta.index ?? 0) && !isDamaged) {
       this.#tellAsked('there is nothing new since the last snapshot');

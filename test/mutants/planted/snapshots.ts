@@ -38,6 +38,14 @@ export const snapshotBugs: readonly Mutant[] = [
       'pieces: (function* (machine): Generator<Uint8Array, undefined> {\n      yield* head;\n      yield* { [Symbol.iterator]: () => machine.takeSnapshot() };\n    })(this.#machine),\n    };',
   },
   {
+    name: 'split-entry-applied-twice',
+    origin: plantedByUs,
+    breaks: 'A turn ends within an entry, and the next one applies its last command again.',
+    file: 'src/raft/driver/applier.ts',
+    find: 'count: stopAt - batch.firstSeq }',
+    replace: 'count: stopAt - batch.firstSeq - 1 }',
+  },
+  {
     name: 'snapshot-omits-sessions',
     origin: shippedBy('redisraft', '#568; atomix #1101'),
     breaks: 'A restored replica has forgotten which commands were applied.',

@@ -53,6 +53,7 @@ export function drawSettings(dice: Dice): WorldSettings {
       keptLogBytes: dice.of('memory').pick([0, 500, 4_000, 1 << 22]),
       waitingLogBytes: dice.of('backlog').pick([0, 1_000, 1 << 26]),
       reusesMemory: true,
+      splitsEntries: true,
       slabBytes: dice.of('slabs').pick([512, 4_096, 65_536]),
       submitter: {
         waitingCommands: stream.pick([8, 64, 1_000]),

@@ -1,0 +1,91 @@
+import { describe, expect, it } from 'vitest';
+import type { RaftSettings } from '../../../src/raft/driver/cluster-node.ts';
+import { bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
+
+const settings: RaftSettings = { ...LAB_SETTINGS, splitsEntries: true, reusesMemory: true };
+const COMMANDS = Array.from({ length: 60 }, (_, n) => `command ${n}`);
+const COMMAND_MS = 3;
+
+/** A cluster in which each command takes the leader some milliseconds. */
+function slowLab(changed: Partial<RaftSettings> = {}): { lab: NodeLab; leader: LabNode } {
+  const lab = bornLab(3, { settings: { ...settings, ...changed } });
+  const leader = lab.leader!;
+  slowDown(lab, leader);
+  return { lab, leader };
+}
+
+function slowDown(lab: NodeLab, { notes }: LabNode): void {
+  const apply = notes.apply.bind(notes);
+  notes.apply = (command) => {
+    lab.spend(COMMAND_MS);
+    return apply(command);
+  };
+}
+
+/** Submits one batch, and stops as soon as `slow` has applied some of it. */
+function beginEntry(lab: NodeLab, slow: LabNode): void {
+  for (const command of COMMANDS) lab.submit(slow, command);
+  while (slow.notes.bodies.length === 0) if (!lab.move()) lab.passMoment();
+}
+
+const appliedBy = ({ notes }: LabNode): readonly string[] =>
+  notes.bodies.map((body) => Buffer.from(body).toString());
+
+describe('an entry with many slow commands', () => {
+  it('is applied over several turns, each command once and in order', () => {
+    const { lab, leader } = slowLab();
+    const { lastIndex } = leader.node.snapshot();
+    beginEntry(lab, leader);
+    const perTurn = [leader.notes.answered];
+    for (let before = leader.notes.answered; lab.turn(leader); before = leader.notes.answered)
+      perTurn.push(leader.notes.answered - before);
+    lab.pass(5);
+    expect(leader.node.snapshot().lastIndex).toBe(lastIndex + 1);
+    expect(Math.max(...perTurn)).toBe(3);
+    for (const node of lab.nodes) expect(appliedBy(node)).toEqual(COMMANDS);
+    expect(lab.isSettled).toBe(true);
+  });
+
+  it('is applied in one turn unless `splitsEntries` is set', () => {
+    const { lab, leader } = slowLab({ splitsEntries: false });
+    beginEntry(lab, leader);
+    expect(appliedBy(leader)).toEqual(COMMANDS);
+  });
+
+  it('changes neither the reported index nor the reported hash until it is complete', () => {
+    const { lab, leader } = slowLab();
+    const { appliedIndex, stateHash } = leader.node.snapshot();
+    beginEntry(lab, leader);
+    lab.turn(leader);
+    expect(leader.node.snapshot()).toMatchObject({ appliedIndex, stateHash });
+  });
+
+  it('delays a read until it is complete', () => {
+    const { lab, leader } = slowLab();
+    beginEntry(lab, leader);
+    const read = leader.node.read();
+    while (!leader.notes.safe.includes(read)) if (!lab.move()) lab.pass(1);
+    expect(appliedBy(leader)).toEqual(COMMANDS);
+  });
+
+  it('delays a snapshot until it is complete, and no longer, although more entries wait', () => {
+    const { lab, leader } = slowLab({ submitter: { ...settings.submitter, batchCommands: 20 } });
+    const { appliedIndex } = leader.node.snapshot();
+    beginEntry(lab, leader);
+    leader.node.administer({ kind: 'take-snapshot' }, () => undefined);
+    lab.pass(5);
+    expect(leader.snapshots.newest?.meta.index).toBe(appliedIndex + 1);
+    lab.restart(leader);
+    expect(lab.pass(200, () => lab.isSettled)).toBe(true);
+    expect(appliedBy(leader)).toEqual(COMMANDS);
+  });
+
+  it('is applied from its beginning by a node that crashed in the middle of it', () => {
+    const { lab, leader } = slowLab();
+    beginEntry(lab, leader);
+    lab.restart(leader);
+    lab.pass(200);
+    for (const node of lab.nodes) expect(appliedBy(node)).toEqual(COMMANDS);
+    expect(lab.isSettled).toBe(true);
+  });
+});
