@@ -175,8 +175,16 @@ const invalid = (why: string, asked: 'hello' | 'other' = 'other'): Invalid => ({
 /** The column of what is typed is at least so wide. */
 const TYPED = 20;
 
+const HELP = new Map<number, Reply>();
+
 /** The commands for people, by a version of the rules. No line of it can be taken for a message, which begins with a name and a colon. */
 export function helpFor(version: number): Reply {
+  const reply = HELP.get(version) ?? writeHelp(version);
+  HELP.set(version, reply);
+  return reply;
+}
+
+function writeHelp(version: number): Reply {
   const rows = SPOKEN.flatMap(({ since, spoken: { line, help }, ...it }) => [
     ...(since <= version && typeof help === 'string' ? [{ line, help }] : []),
     ...('newer' in it && it.newer?.row !== undefined && it.newer.since <= version ? [it.newer.row] : []),

@@ -123,7 +123,7 @@ export class RequestFlow {
       connection.quota?.commands.take();
       const item = new PendingRequest(connection, this.#parse(line, connection), nowMs + commandTimeoutMs);
       connection.queue.push(item);
-      weight += lineWeight(item.command.length);
+      weight += item.request.kind === 'help' ? HELP_WEIGHT : lineWeight(item.command.length);
     }
     this.#turns.spend(weight);
     return weight;
@@ -270,6 +270,9 @@ const CHARACTERS_PER_LINE = 512;
 
 /** The weight of a connection's end. */
 const END_WEIGHT = 16;
+
+/** The weight of `help`, which is answered at once with a line for each command. */
+const HELP_WEIGHT = 64;
 
 /** The weight of a line of this length. */
 const lineWeight = (characters: number): number => 1 + Math.floor(characters / CHARACTERS_PER_LINE);

@@ -20,6 +20,20 @@ const turn = (chat: PipeHarness): void => {
 const told = (crowd: readonly Person[], what: string): number =>
   crowd.filter((person) => person.writes.some((text) => text.includes(what))).length;
 
+describe('a flood of `help` from a connection that is not logged in', () => {
+  it('is answered in portions of bounded size, and completely', () => {
+    const chat = new PipeHarness({ commandBurst: 100_000 });
+    const stranger = chat.connect();
+    const answer = `${stranger.says('help').join('\n')}\n`;
+    stranger.sends('help\n'.repeat(500));
+    turn(chat);
+    const first = stranger.readRaw();
+    expect(first.length / answer.length).toBeLessThanOrEqual(64);
+    chat.settle();
+    expect(first + stranger.readRaw() === answer.repeat(500)).toBe(true);
+  });
+});
+
 describe('of many people at one node', () => {
   it('some hear a line in this turn and others in the next, and nobody else waits for all of them', () => {
     const chat = new PipeHarness();
