@@ -1,5 +1,5 @@
 import { command, done } from '../decide/command.ts';
-import { countRooms, roomCalled, roomLine, takesPlace } from '../decide/rooms.ts';
+import { roomCalled, roomLine, takesPlace } from '../decide/rooms.ts';
 import { overRooms } from '../decide/limits.ts';
 import { conversationIndex } from '../ids.ts';
 import type { Change } from '../state/change.ts';
@@ -26,7 +26,11 @@ export const welcome = command('welcome', {
     const known = new Set<string | number>();
     const names = state.people.personOf(by.index).isBot ? [] : welcomeRooms(state);
     for (const name of names) {
-      if (countRooms(state, by) + joined.length >= state.conversations.limits.roomsOfAccount) break;
+      if (
+        state.conversations.membershipsOf(by.index, 'rooms') + joined.length >=
+        state.conversations.limits.roomsOfAccount
+      )
+        break;
       const room = roomCalled(state, name);
       const key = room?.index ?? nameKey(name);
       if (known.has(key)) continue;

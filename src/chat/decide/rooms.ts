@@ -190,19 +190,8 @@ export function tooManyRooms(
 ): Decision<never> | null {
   const { roomsOfAccount } = state.conversations.limits;
   const limit = of === 'rooms' ? roomsOfAccount : TALKS_FOR_A_ROOM * roomsOfAccount;
-  if (countRooms(state, by, of) < limit) return null;
+  if (state.conversations.membershipsOf(by.index, of) < limit) return null;
   return refuse(of === 'rooms' ? 'too-many-rooms-of-yours' : 'too-many-talks-of-yours', room, limit);
-}
-
-/** The number of rooms that the account is in, or of talks. */
-export function countRooms(state: ChatState, by: Someone, of: 'rooms' | 'talks' = 'rooms'): number {
-  let count = 0;
-  for (const index of state.conversations.of(by.index)) {
-    const it = state.conversations.table.get(index);
-    if (it?.kind === 'room' && (it.talk !== null) === (of === 'talks') && memberOf(it, by.index) !== null)
-      count += 1;
-  }
-  return count;
 }
 
 /** A command about a room is carried out. Its result names the line that the changes add to a conversation, if they add one. */

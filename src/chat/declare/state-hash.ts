@@ -51,6 +51,25 @@ export class FactDigest implements Fact {
     return this;
   }
 
+  /** The same as `whole` for each value, several times as fast for a long list. */
+  wholes(values: readonly number[]): this {
+    let a = this.#a;
+    let b = this.#b;
+    for (let i = 0; i < values.length; i++) {
+      const value = values[i] ?? 0;
+      const high = value > 0xffff_ffff ? Math.floor(value / 0x1_0000_0000) | 0 : 0;
+      a = Math.imul(a ^ value, 0x85ebca6b);
+      b = Math.imul(b ^ value, 0xc2b2ae35);
+      a = Math.imul(a ^ (a >>> 15) ^ high, 0x9e3779b1);
+      b = Math.imul(b ^ (b >>> 13) ^ high, 0x5f356495);
+      a ^= a >>> 16;
+      b ^= b >>> 14;
+    }
+    this.#a = a;
+    this.#b = b;
+    return this;
+  }
+
   /** A text, by its UTF-16 code units if it is short, and by its UTF-8 bytes if it is not. */
   text(value: string): this {
     this.whole(value.length);

@@ -90,7 +90,7 @@ export class ConversationBuilder {
     const it = place.read(reader);
     if (room.places.has(account)) throw new SnapshotError(`account ${account} is in ${room.name} twice`);
     room.places.set(account, it);
-    if (it.kind === 'member') room.members += 1;
+    if (it.kind === 'member') this.#state.conversations.countMember(room, account, 1);
     this.#state.hash.add(placeFact(room.index, account, it));
     this.#state.conversations.joined(account, room.index);
   }

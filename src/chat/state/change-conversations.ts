@@ -208,7 +208,9 @@ export function setPlace(
     room.places.set(account, place);
     state.hash.add(placeFact(room.index, account, place));
   }
-  room.members += Number(place?.kind === 'member') - Number(before?.kind === 'member');
+  const isMember = place?.kind === 'member';
+  if (isMember !== (before?.kind === 'member'))
+    state.conversations.countMember(room, account, isMember ? 1 : -1);
   if (before === undefined && place !== null) state.conversations.joined(account, index);
   if (before !== undefined && place === null) state.conversations.parted(account, index);
   if (place?.kind !== 'member') dropLevel(state, index, account);

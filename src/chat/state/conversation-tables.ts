@@ -101,6 +101,8 @@ export class ConversationTables implements ConversationScalars {
   #talkCount = 0;
   /** How many of them each account has begun. */
   readonly #talksBegun = new Map<AccountIndex | 0, number>();
+  /** How many rooms, and how many talks, each account is a member of. */
+  readonly #memberships = { rooms: new Map<AccountIndex, number>(), talks: new Map<AccountIndex, number>() };
   readonly #ofAccount = new Map<AccountIndex, ConversationIndex[]>();
   /** Conversations that nobody can read any more, ascending. Their lines are removed step by step. */
   ended: readonly ConversationIndex[] = [];
@@ -139,6 +141,17 @@ export class ConversationTables implements ConversationScalars {
   /** How many talks there are that this account has begun, also if it is no longer in them. */
   talksBegunBy(account: AccountIndex): number {
     return this.#talksBegun.get(account) ?? 0;
+  }
+
+  /** The number of rooms that the account is a member of, or of talks. */
+  membershipsOf(account: AccountIndex, of: 'rooms' | 'talks'): number {
+    return this.#memberships[of].get(account) ?? 0;
+  }
+
+  /** The account has become a member of the room, or ceased to be one. */
+  countMember(room: Room, account: AccountIndex, by: 1 | -1): void {
+    room.members += by;
+    addTo(room.talk === null ? this.#memberships.rooms : this.#memberships.talks, account, by);
   }
 
   /** The conversation of these two accounts, in any order. The last answer is cached, as a decision and its changes both ask. */
@@ -208,9 +221,7 @@ export class ConversationTables implements ConversationScalars {
 
   #countTalk(begunBy: AccountIndex | 0, by: 1 | -1): void {
     this.#talkCount += by;
-    const count = (this.#talksBegun.get(begunBy) ?? 0) + by;
-    if (count === 0) this.#talksBegun.delete(begunBy);
-    else this.#talksBegun.set(begunBy, count);
+    addTo(this.#talksBegun, begunBy, by);
   }
 
   /** Nobody finds one that still comes. */
@@ -266,6 +277,12 @@ export interface FrozenConversations extends ConversationScalars {
   readonly blocks: FrozenMap<AccountIndex, Blocks>;
   readonly clocks: ReadonlyMap<NodeId, number>;
   readonly hours: readonly Hour[];
+}
+
+function addTo<Key>(counts: Map<Key, number>, key: Key, by: number): void {
+  const count = (counts.get(key) ?? 0) + by;
+  if (count === 0) counts.delete(key);
+  else counts.set(key, count);
 }
 
 function pairKey(a: AccountIndex, b: AccountIndex): number | string {

@@ -9,6 +9,7 @@ import {
   taking,
   text,
   whole,
+  type Field,
   type ValueOf,
 } from '../declare/field.ts';
 import { group } from '../declare/group.ts';
@@ -17,12 +18,22 @@ import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import type { ChatState } from './chat-state.ts';
 import { IdList } from './containers/message-lists.ts';
 
+/** `list(taking(16, account))`, hashed in one loop: each reaction hashes all others of its message again. */
+const reactors: Field<readonly AccountIndex[]> = {
+  ...list(account),
+  hash: (into, accounts) =>
+    into
+      .whole(accounts.length)
+      .wholes(accounts)
+      .takes(16 * accounts.length),
+};
+
 const reaction = taking(
   60,
   group('reaction', {
     emoji: text,
     /** In the order in which they reacted. Never empty. */
-    by: list(taking(16, account)),
+    by: reactors,
   }),
 );
 /** An emoji below a message, and the accounts that reacted with it. */
@@ -81,16 +92,14 @@ export const isPinned = (state: ChatState, conversation: ConversationIndex, mess
 
 /** Replaces a message's margin. Its size counts as history, like that of its message. */
 export function setMargin(state: ChatState, margin: Margin): void {
-  const { margins, messages, files } = state;
+  const { margins, messages, files, hash, conversations } = state;
   const line = messages.lineHead(margin.message);
   if (line === undefined) return;
   const before = margins.get(margin.message);
-  if (before !== undefined) countBytes(state, line.conversation, before, -1);
+  const bytesBefore = hash.bytes;
   if (isEmpty(margin)) margins.delete(margin.message);
-  else {
-    margins.set(margin);
-    countBytes(state, line.conversation, margin, 1);
-  }
+  else margins.set(margin);
+  conversations.history.changeBy(line.conversation, hash.bytes - bytesBefore);
   if (margin.file !== before?.file) {
     if (before !== undefined && before.file !== null) files.remove(before.message, line.sender, before.file);
     if (margin.file !== null) files.add(margin.message, line.sender, margin.file);
@@ -108,22 +117,13 @@ export function dropMargin(state: ChatState, message: MessageId): void {
 const isEmpty = ({ edit, reactions, file }: Margin): boolean =>
   edit === 0 && reactions.length === 0 && file === null;
 
-function countBytes(
-  { conversations }: ChatState,
-  conversation: ConversationIndex,
-  margin: Margin,
-  sign: 1 | -1,
-): void {
-  conversations.history.changeBy(conversation, sign * Margin.fact(margin).bytes);
-}
-
 /** Rebuilds what is derived from restored margins. Throws for one whose message is not there. */
 export function countMargins(state: ChatState, missing: (message: MessageId) => Error): void {
   const withFiles: Margin[] = [];
   for (const margin of state.margins.values()) {
     const line = state.messages.lineHead(margin.message);
     if (line === undefined) throw missing(margin.message);
-    countBytes(state, line.conversation, margin, 1);
+    state.conversations.history.changeBy(line.conversation, Margin.fact(margin).bytes);
     if (margin.file !== null) withFiles.push(margin);
   }
   for (const { message, file } of withFiles.sort((a, b) => a.message - b.message)) {

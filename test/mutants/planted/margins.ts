@@ -18,7 +18,7 @@ export const marginBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A node that has loaded a snapshot keeps lines that the others let go.',
     file: 'src/chat/state/margins.ts',
-    find: '    countBytes(state, line.conversation, margin, 1);\n    if (margin.file !== null) withFiles',
+    find: '    state.conversations.history.changeBy(line.conversation, Margin.fact(margin).bytes);\n    if (margin.file !== null) withFiles',
     replace: '    if (margin.file !== null) withFiles',
     heldBy: MARGINS,
   },
