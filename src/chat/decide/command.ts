@@ -70,7 +70,7 @@ interface Spoken<Typed, Deed extends string> {
   /** Takes a line apart whose parts those signs cannot describe, or from which a node has yet to make the fields. */
   readonly read?: LineReader<Typed>;
   readonly help: Help;
-  /** What a person types for it in `conclave chat`. Null: nothing, the client gives it by itself. */
+  /** Its slash command in `conclave chat`. Null for new commands, because that set is frozen, and for those that the client sends itself. */
   readonly terminal: Terminal;
   /** The replies, by what was done. They may name `{subject}`, `{name}` and `{id}`. */
   readonly says?: Readonly<Record<Deed, string>>;

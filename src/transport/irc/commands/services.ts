@@ -357,4 +357,4 @@ const CHAN: readonly ServiceCommand[] = [
   instead(['DROP'], 'A room ends when its last member leaves'),
 ];
 
-const DEEDS: Readonly<Record<Service, readonly ServiceCommand[]>> = { NickServ: NICK, ChanServ: CHAN };
+export const DEEDS: Readonly<Record<Service, readonly ServiceCommand[]>> = { NickServ: NICK, ChanServ: CHAN };
