@@ -1,3 +1,7 @@
+/*
+ * An import stores a few hundred lines of one conversation with each `bring`. Repeating one changes nothing, so an interrupted import resumes
+ * without recorded progress. Rooms and accounts keep their `origin`, so a later export finds them under any name.
+ */
 import { changeNothing, done, internalCommand, refuse, type Decision } from '../decide/command.ts';
 import { TALKS_FOR_A_ROOM, noSpaceForLine, trimming } from '../decide/limits.ts';
 import { roomCalled, roomLine } from '../decide/rooms.ts';

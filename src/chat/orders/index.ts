@@ -1,3 +1,7 @@
+/*
+ * Each order of operators is one file, with its log fields, rule, route, reply and command line. To add one, copy the nearest, add its kind to
+ * `DEED_KINDS` (`state/people.ts`), and list it here.
+ */
 import type { Origin, Decision } from '../decide/command.ts';
 import type { Codec } from '../declare/field.ts';
 import { oneOf, type ValuesOf } from '../declare/group.ts';

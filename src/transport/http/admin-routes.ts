@@ -1,3 +1,9 @@
+/*
+ * To add a route, follow `GET /limits`:
+ * 1. Declare who may use it with `admits`, or the node won't start. Add its row to docs/http.md, which a test compares with the routes.
+ * 2. Add what it needs from the node to `AdminSource` (`admin-answers.ts`), implemented in `node/start-node.ts`. Tests use `adminSourceWith`.
+ * 3. Validate a body with zod. Respond to a change with `send(reply, { code, message })`, and to a read with an object.
+ */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { Readable } from 'node:stream';

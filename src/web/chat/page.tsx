@@ -1,3 +1,11 @@
+/*
+ * The chat page loads in three parts, so that the first visit stays small:
+ * 1. This one, with the session and the sign-in card.
+ * 2. `view/inside.tsx`, with the conversations, at the first input or sign-in.
+ * 3. `pieces.ts`, with the rest. Its node may be gone by then: `later` wraps a component from it, and reports a failed load.
+ *
+ * English is bundled. Each other language in `words` is built into two JSON files, loaded from any node: `first` before drawing, `rest` with part 3.
+ */
 import { render, type JSX } from 'preact';
 import { browserStorage } from './session/device-storage.ts';
 import { Tab } from './session/tab.ts';

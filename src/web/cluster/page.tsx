@@ -1,3 +1,8 @@
+/*
+ * The cluster page. Pure functions in `model` compute what it shows from each node's `GET /events` (`transport/http/stream-message.ts`).
+ * `node/cluster-events.ts` produces that stream: elections immediately, the rest in samples, and nothing while nobody reads.
+ * `cli/buttons-server.ts` serves the variant of `conclave up`, which has the buttons and merges all streams.
+ */
 import { render, type JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { FactsTable, NodeCard, TermsList, openButtons, type Buttons } from './parts/nodes.tsx';

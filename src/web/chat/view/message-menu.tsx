@@ -1,3 +1,8 @@
+/*
+ * To add a button, follow "Copy text" below. To find another component, look up a nearby text in `words/en.ts` and search for its key.
+ * Write the label in English with `say`; the icons are in `elements.tsx`. To send a protocol line, use `onCommand` here, which shows refusals,
+ * and `session.command` elsewhere. Logic that needs no browser goes in `model`.
+ */
 import type { JSX } from 'preact';
 import { useContext, useState } from 'preact/hooks';
 import type { Reaction } from '../../../client/messages.ts';
