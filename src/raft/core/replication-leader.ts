@@ -9,7 +9,22 @@ import type { LogPosition } from './snapshot-meta.ts';
 import type { RaftState } from './state.ts';
 import { continueTransfer } from './transfer.ts';
 
-/** How a leader replicates (§5.3). */
+/*
+ * How a leader replicates (§5.3).
+ *
+ * Each message wakes a follower, its disk and the leader, and a commit needs only a majority. So under load, new entries go at once
+ * to the voters that formed the last majority, and are put off for the other followers until the next tick:
+ *
+ * 1. After each tick, the next entries go to all. A single command is never put off, and a slow disk delays by one tick at most.
+ * 2. If the leader's disk was not in that majority, or the leader is being removed, one more follower is needed.
+ * 3. Without a majority after a millisecond, all are sent what was put off (`CoreRunner.hedge`).
+ * 4. Only commands that no other node waits for are put off.
+ * 5. A follower is sent its entries at once when its clients have news (`hurry`), when it asks for a read, before a leadership
+ *    transfer, when the membership changes, and when more than `putOffBytes` have gathered.
+ *
+ * An entry that is put off is like one that travels slowly. The cost: if two nodes are lost at once, the last follower may lack the
+ * newest tick of the log.
+ */
 
 /** Takes proposals from the driver: all of them become entries, or none. */
 export function propose(

@@ -23,7 +23,10 @@ interface BacklogParts {
 
 /**
  * What is committed and not applied yet. A node that applies more slowly than a majority commits would gather it in memory without a limit. So what is too much leaves memory like
- * what was applied, and is read from the disk when its turn comes.
+ * what was applied, and is read from the disk when its turn comes. The node follows, votes and acknowledges as before.
+ *
+ * It tracks the sessions at the end of what has left memory, so it can lead at once. It cannot do so while it loads a snapshot; if it is
+ * elected before it has applied what came meanwhile, it transfers leadership.
  */
 export class Backlog {
   readonly #parts: BacklogParts;

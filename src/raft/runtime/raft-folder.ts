@@ -308,7 +308,7 @@ interface NewCluster {
  * Founds a cluster that begins with a state instead of with nothing. Its first node votes alone; the others belong to it as learners from
  * the start, are let in with whatever empty folder they come with, and vote once they have copied everything.
  *
- * No node of the cluster that the state is from can take part: the new one has an identity of its own. The folder is made under another
+ * It ends the sessions of all old nodes. None of them can take part: the new cluster has an identity of its own. The folder is made under another
  * name and renamed when it is complete and durable, so that it is there whole or not at all.
  */
 export async function foundWithState(applier: Applier<unknown>, cluster: NewCluster): Promise<void> {

@@ -137,6 +137,12 @@ const KEPT_FOR_ESSENTIALS = { bytes: 1024 * 1024, ofSegment: 1 / 4 };
  * Writes batches, one after the other, each with one sync. What arrives meanwhile gathers, and goes together with the next one. Up to where the log
  * is durable the mark says, and never more: it is written when the sync is done, and durable with the next one. A segment that has no room
  * left is followed by the next one.
+ *
+ * After a failed sync the system may drop the unwritten pages and still show them as written, even to the next process. So a start rewrites
+ * everything that no mark covers before it relies on it.
+ *
+ * The next segment is reserved as soon as one is begun, so a full disk is known with a whole segment left. That reserve takes votes, no-ops,
+ * memberships, resets, and commands of earlier terms (`DiskRoom`). A write that fails for lack of space or of file descriptors is kept and repeated.
  */
 class LogWriter implements DiskLogStore {
   readonly #disk: Disk;

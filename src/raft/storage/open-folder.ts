@@ -84,7 +84,12 @@ export interface OpenedFolder {
  * If the process dies on the way, the next start goes through the same steps again, and comes to the same end: see `cutLog`. No log is ever cut under
  * an identity that has spoken. A folder of another node has no identity to begin with: see `identifyFolder`.
  *
- * A single node keeps its identity if the log has lost its end: no other node remembers what was there.
+ * A single node keeps its identity if the log has lost its end: no other node remembers what was there. The voters are those of the newest
+ * membership that the folder has known, which identity.json records too, because its entry may be what was lost.
+ *
+ * A folder that has lost its identity never takes part in founding a cluster, so two empty disks and a damaged one are not a first start.
+ * A damaged format version is recognized by its checksum. Segments that the snapshot covers are dropped before anything is written,
+ * because the disk may be full. `conclave recover` reads the log in place or one that was set aside, whichever ends later.
  *
  * Throws `LogFormatError` for files of an unknown version, `DiskError` if the disk does not do what it is asked, and, unless there are
  * others to repair it, `LogDamagedError`, `LogForeignError` or `IdentityError`; nothing was changed by it then.

@@ -37,7 +37,12 @@ type AlarmListener = (alarm: LogStoreAlarm, message?: string) => void;
 
 const shownMB = (bytes: number): string => String(Number((bytes / 1e6).toPrecision(2)));
 
-/** The snapshots of a folder, as files: one that counts, those before it that are still being read, and those that grow. */
+/**
+ * The snapshots of a folder, as files: the current one, older ones that are still being read, and those being written.
+ *
+ * A snapshot is written to a temporary file, synced and renamed; only then is the previous one deleted. Checksums of each piece and of the
+ * file are verified at every start and whenever it is sent. A leader's snapshot announces its size, and is not begun without room for it.
+ */
 export class SnapshotFolder implements SnapshotStore {
   readonly #disk: Disk;
   readonly #onAlarm: AlarmListener;
