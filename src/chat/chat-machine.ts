@@ -15,7 +15,13 @@ import {
   VERSION_WITH_PEOPLE,
   type Rules,
 } from './rules.ts';
-import { EXPIRED_FLOOR, newNodeRecord, nodeFact, type ChatLimits } from './state/records.ts';
+import {
+  EXPIRED_FLOOR,
+  newNodeRecord,
+  nodeFact,
+  type ChatLimits,
+  type ConnectionRef,
+} from './state/records.ts';
 import type { ChatResult } from './state/result.ts';
 import type { AccountIndex, ClientKey, ConnectionNumber, NodeId } from './ids.ts';
 import { PeopleViews } from './views/people-views.ts';
@@ -262,6 +268,11 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
 
   isOwnClient(client: ClientKey, account: AccountIndex): boolean {
     return this.#state.clients.get(client)?.boundTo === account;
+  }
+
+  plainLoginOf(account: AccountIndex): ConnectionRef | null {
+    const session = this.#state.accounts.get(account)?.session;
+    return session?.kind === 'connection' ? session.at : null;
   }
 
   freezeNames(): FrozenNames {

@@ -2,7 +2,7 @@ import { changeNothing, internalCommand } from '../decide/command.ts';
 import { whole } from '../declare/field.ts';
 
 /**
- * The socket has taken all bytes of what was in flight to the connection up to this ordinal. To a plain connection that is delivery. A client says itself
+ * The client's system has acknowledged all bytes of what was in flight to the connection up to this ordinal. To a plain connection that is delivery. A client says itself
  * what it has received; only what was collected on the connection before its `hello` counts as delivered here.
  */
 export const delivered = internalCommand('delivered', {

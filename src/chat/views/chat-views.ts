@@ -4,7 +4,7 @@ import type { ConversationViews } from './conversation-views.ts';
 import type { AccountIndex, ClientKey, ConnectionNumber, MessageId, NodeId } from '../ids.ts';
 import type { FileViews, OutsideViews } from './outside-views.ts';
 import type { PeopleViews } from './people-views.ts';
-import type { Connection, LoggedOutBecause, Standing } from '../state/records.ts';
+import type { Connection, ConnectionRef, LoggedOutBecause, Standing } from '../state/records.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { currentClient } from '../state/presence.ts';
 
@@ -32,6 +32,8 @@ export interface ChatViews {
   credentialById(id: string): CredentialView | undefined;
   /** Whether this program was last logged in as this account. */
   isOwnClient(client: ClientKey, account: AccountIndex): boolean;
+  /** The plain connection that is logged in as this account, on any node. */
+  plainLoginOf(account: AccountIndex): ConnectionRef | null;
   /** A frozen version of all names in order of creation: does not change while `apply` goes on. */
   freezeNames(): FrozenNames;
   /** Rooms, history and devices; null before version 2 of the rules. */

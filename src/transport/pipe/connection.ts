@@ -69,6 +69,8 @@ export class Connection {
 
   /** Everything in flight up to this ordinal was written, by a push or by a reply. */
   pushedOrdinal = 0;
+  /** The last of these that the reply to a collect carried. */
+  collectedOrdinal = 0;
   /** Collects whose reply was not written yet: what they took is not pushed. */
   openCollects = 0;
   /** Messages that the reply to a collect carried. */

@@ -51,7 +51,7 @@ export class Outbox {
 
   /** What was added so far holds everything in flight up to this ordinal. */
   holdsUpTo(ordinal: number): void {
-    this.#gatheredOrdinal = ordinal;
+    this.#gatheredOrdinal = Math.max(this.#gatheredOrdinal, ordinal);
   }
 
   /** Takes everything that was collected. Write it now, and then call `written`. */

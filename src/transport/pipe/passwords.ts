@@ -99,10 +99,13 @@ export class PasswordRequests {
   }
 
   *#tryLogin(item: PendingRequest, id: string, typed: string | null): Steps {
-    const { context, runner } = this.#service;
-    const key = this.appKeyFor(id, typed);
-    if (key !== null) return yield* runner.submitted(item, { kind: 'log-in-app', id, key, after: 0 });
+    const { context, deliveries, runner } = this.#service;
     const credential = context.views.credentialById(id);
+    const key = this.appKeyFor(id, typed);
+    if (key !== null && credential !== undefined) {
+      yield* deliveries.beforeTakeover(item, credential.account);
+      return yield* runner.submitted(item, { kind: 'log-in-app', id, key, after: 0 });
+    }
     // `0|id|ticket|new`, with a link that was mailed to whoever has forgotten the password.
     const [ticket, renewed] = cutAt(typed ?? '', '|');
     const link = context.accountMail?.forgotten(ticket) ?? null;
@@ -117,6 +120,8 @@ export class PasswordRequests {
     // After a one-time password from an operator, the line has the new password.
     const [given, chosen] = typed !== null && credential?.serves === 'once' ? cutAt(typed, '|') : [typed, ''];
     const proof = yield* this.prove(item, id, given);
+    if (credential !== undefined && (proof.kind === 'none' || proof.passwordMatches))
+      yield* deliveries.beforeTakeover(item, credential.account);
     if (chosen === '' || proof.kind === 'none' || !proof.passwordMatches)
       return yield* runner.submitted(item, { kind: 'login', id, proof });
     return yield* this.#choose(item, nameOfId(id), chosen, (passwordHash) => {

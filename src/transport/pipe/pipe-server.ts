@@ -1,9 +1,9 @@
-import { createReadStream, readFileSync } from 'node:fs';
-import { SocketAddress, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
+import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import type { Duplex, Writable } from 'node:stream';
 import { formatAddress } from '../../config/address.ts';
 import { ListenError } from '../listen-error.ts';
 import { placesFor } from './admission.ts';
+import { Arrivals } from './arrivals.ts';
 import { PasswordHasher } from './password-hasher.ts';
 import {
   socketId,
@@ -13,6 +13,7 @@ import {
   type SocketId,
 } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
+import { closeDeadConnections } from './tcp-table.ts';
 
 const TICK_EVERY_MS = 10;
 /** While nobody waits for anything. */
@@ -20,11 +21,6 @@ const QUIET_TICK_EVERY_MS = 1_000;
 /** After this much silence the system sends keep-alives, and ends a connection that does not answer within some seconds. */
 const KEEP_ALIVE_AFTER_MS = 10_000;
 const LOOK_FOR_VANISHED_EVERY_MS = 10_000;
-/** A look for what has arrived may take a millisecond or more. It is followed by a pause of so many times its length. */
-const PAUSE_AFTER_LOOK = { soon: 49, 'at-once': 1 };
-const SHORTEST_LOOK_MS = 0.5;
-/** Where the system does not say what has arrived: a connection whose other end is gone has broken after this time. */
-const BREAKS_WITHIN_MS = 100;
 /** How long an ended socket may go on sending before it is destroyed. */
 const LINGER_MS = 2_000;
 /** How many refused connections may be open at a time while they read the reason. */
@@ -70,10 +66,10 @@ export class PipeServer implements PipeOutput {
   #timer: NodeJS.Timeout | null = null;
   #pace: 'usual' | 'quiet' = 'quiet';
   #lookedForVanishedAtMs = 0;
-  /** Those of which the service wants to know what has arrived. */
-  readonly #followed = new Set<SocketId>();
-  #nextLook: { readonly atMs: number; readonly timer: NodeJS.Timeout | undefined } | null = null;
-  #lastLook = { endedMs: 0, tookMs: 0 };
+  readonly #arrivals = new Arrivals(
+    (id) => this.#sockets.get(id),
+    (id, bytes, input) => this.#service?.arrived(id, bytes, input),
+  );
   #state: 'open' | 'closed' = 'open';
   #onIdle: (() => void) | null = null;
   #onEmpty: (() => void) | null = null;
@@ -141,6 +137,7 @@ export class PipeServer implements PipeOutput {
       await idle;
     }
     this.#stopTimer();
+    this.#arrivals.stop();
     for (const { pipeSocket } of this.#sockets.values()) pipeSocket.end();
     const cut = setTimeout(() => this.#destroyAll(), LINGER_MS);
     await Promise.all([...closed, this.#empty()]);
@@ -155,17 +152,7 @@ export class PipeServer implements PipeOutput {
   }
 
   follow(id: SocketId, when: 'soon' | 'at-once'): void {
-    this.#followed.add(id);
-    const { endedMs, tookMs } = this.#lastLook;
-    const atMs = endedMs + PAUSE_AFTER_LOOK[when] * tookMs;
-    if (this.#nextLook !== null && this.#nextLook.atMs <= atMs) return;
-    clearTimeout(this.#nextLook?.timer);
-    const inMs = atMs - performance.now();
-    const isNow = when === 'at-once' && inMs <= 0;
-    // Whoever says goodbye may log in elsewhere within milliseconds.
-    if (isNow) queueMicrotask(() => this.#lookForArrivals());
-    const timer = isNow ? undefined : setTimeout(() => this.#lookForArrivals(), Math.max(0, inMs));
-    this.#nextLook = { atMs, timer };
+    this.#arrivals.follow(id, when);
   }
 
   end(id: SocketId): void {
@@ -262,37 +249,6 @@ export class PipeServer implements PipeOutput {
     }
     if (this.#onIdle !== null) this.wake();
     if (this.#service?.isIdle === true) this.#stopTimer();
-  }
-
-  #lookForArrivals(): void {
-    const before = process.cpuUsage();
-    const followed = [...this.#followed].flatMap((id) => {
-      const served = this.#sockets.get(id);
-      return served === undefined ? [] : [{ id, ...served }];
-    });
-    this.#followed.clear();
-    const listed = unacknowledgedBy(followed.map(({ tcp }) => tcp));
-    const { user, system } = process.cpuUsage(before);
-    const tookMs = Math.max(SHORTEST_LOOK_MS, (user + system) / 1_000);
-    this.#lastLook = { endedMs: performance.now(), tookMs };
-    this.#nextLook = null;
-    for (const { id, tcp, pipeSocket } of followed) {
-      const { takenBytes, socket } = pipeSocket;
-      const found = listed?.get(endOf(tcp.localPort, tcp.remoteAddress, tcp.remotePort));
-      if (listed === null) setTimeout(() => this.#tryToWrite(id, tcp, takenBytes), BREAKS_WITHIN_MS);
-      else if (found === undefined) this.#tryToWrite(id, tcp, takenBytes);
-      // The service must hear of the end first.
-      else if (found.hasEnded && !socket.readableEnded) this.follow(id, 'soon');
-      else this.#service?.arrived(id, takenBytes - found.bytes, found.hasEnded ? 'ended' : 'open');
-    }
-  }
-
-  /** The system does not list the connection, so it is probably broken. Once the input has ended, only a write shows that. */
-  #tryToWrite(id: SocketId, tcp: Socket, takenBytes: number): void {
-    if (!tcp.writable) return;
-    tcp.write('', (error) => {
-      if (!error) this.#service?.arrived(id, takenBytes, 'ended');
-    });
   }
 
   #stopTimer(): void {
@@ -398,97 +354,4 @@ export class PipeSocket<Socket extends Writable> {
     this.#giveNext();
     this.#onTaken(bytes);
   };
-}
-
-/** Here Linux lists, of every connection, the bytes that the other end has not acknowledged, and the retransmissions without an answer. */
-const TABLES = { IPv4: '/proc/net/tcp', IPv6: '/proc/net/tcp6' };
-/** The interval doubles each time: this is half a minute on a near network, and a minute on a far one. */
-const GIVEN_UP_AFTER = 7;
-
-/** An open connection: addresses, state, queues, timer, retransmissions (hexadecimal), user, and window probes (decimal). */
-const LINE =
-  /^ *\d+: \w+:(\w{4}) (\w+):(\w{4}) 0[18] \w+:\w+ \w+:\w+ (?!00000000 +\d+ +0 )(\w{8}) +\d+ +(\d+) /gm;
-
-/**
- * Closes sockets whose other end has vanished while data was on its way. Keep-alives do not detect that, because the system retransmits instead, for 13 to 30
- * minutes. Does nothing on systems without this table.
- */
-async function closeDeadConnections(sockets: Iterable<Socket>): Promise<void> {
-  const vanished = new Set<string>();
-  for (const table of Object.values(TABLES)) {
-    try {
-      for await (const end of unansweredIn(table)) vanished.add(end);
-    } catch {
-      // Another system, or one without IPv6.
-    }
-  }
-  if (vanished.size === 0) return;
-  for (const socket of sockets)
-    if (vanished.has(endOf(socket.localPort, socket.remoteAddress, socket.remotePort))) socket.destroy();
-}
-
-async function* unansweredIn(table: string): AsyncGenerator<string> {
-  let rest = '';
-  for await (const piece of createReadStream(table, { encoding: 'latin1' })) {
-    const text = rest + String(piece);
-    const end = text.lastIndexOf('\n') + 1;
-    yield* unanswered(text.slice(0, end));
-    rest = text.slice(end);
-  }
-}
-
-/** The connections in such a table, in whole lines, whose other end has not answered for long. */
-export function unanswered(lines: string): readonly string[] {
-  return [...lines.matchAll(LINE)]
-    .filter(([, , , , sentAgain = '', asked = '']) =>
-      [Number.parseInt(sentAgain, 16), Number(asked)].some((times) => times >= GIVEN_UP_AFTER),
-    )
-    .map(([, localPort = '', address = '', port = '']) =>
-      endOf(Number.parseInt(localPort, 16), addressOf(address), Number.parseInt(port, 16)),
-    );
-}
-
-/** What the other end of a connection has not acknowledged, and whether it has ended its output. */
-interface Unacknowledged {
-  readonly bytes: number;
-  readonly hasEnded: boolean;
-}
-
-/** By `endOf`, of those of the sockets that the system lists. Null: it has no such tables. */
-function unacknowledgedBy(sockets: readonly Socket[]): ReadonlyMap<string, Unacknowledged> | null {
-  const ports = new Set(sockets.map(({ remotePort }) => remotePort));
-  const families = new Set(sockets.map(({ remoteFamily }) => remoteFamily));
-  const tables = Object.entries(TABLES).filter(([family]) => families.has(family));
-  try {
-    // Linux gives four kilobytes at a time: to read them asynchronously would cost this thread more.
-    return new Map(tables.flatMap(([, table]) => unacknowledged(readFileSync(table, 'latin1'), ports)));
-  } catch {
-    return null;
-  }
-}
-
-/** A connection that is open, or whose other end has ended its output: addresses, state, and bytes that were not acknowledged. */
-const OPEN_LINE = /^ *\d+: \w+:(\w{4}) (\w+):(\w{4}) 0([18]) (\w{8}):/gm;
-
-/** What such a table says about connections whose other end has one of these ports. */
-export function unacknowledged(
-  table: string,
-  ports: ReadonlySet<number | undefined>,
-): readonly (readonly [end: string, Unacknowledged])[] {
-  return [...table.matchAll(OPEN_LINE)]
-    .filter(([, , , port = '']) => ports.has(Number.parseInt(port, 16)))
-    .map(([, localPort = '', address = '', port = '', state, bytes = '']) => [
-      endOf(Number.parseInt(localPort, 16), addressOf(address), Number.parseInt(port, 16)),
-      { bytes: Number.parseInt(bytes, 16), hasEnded: state === '8' },
-    ]);
-}
-
-const endOf = (localPort = 0, address = '', port = 0): string => `${localPort} ${address} ${port}`;
-
-/** Words of four bytes, the last byte first. */
-function addressOf(hex: string): string {
-  const bytes = [...hex.matchAll(/(..)(..)(..)(..)/g)].flatMap(([, a, b, c, d]) => [d, c, b, a]);
-  if (bytes.length === 4) return bytes.map((byte) => Number.parseInt(byte ?? '', 16)).join('.');
-  const address = bytes.map((byte, place) => `${byte}${place % 2 === 1 && place < 15 ? ':' : ''}`).join('');
-  return new SocketAddress({ family: 'ipv6', address }).address;
 }

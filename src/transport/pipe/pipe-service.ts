@@ -5,6 +5,7 @@ import type { Incarnation, LogListener, NodeId, ReadId, SubmissionId } from '../
 import { Entrance } from './admission.ts';
 import { Answers, SafeReads } from './answers.ts';
 import type { Connection } from './connection.ts';
+import { Deliveries } from './deliveries.ts';
 import { Writes } from './outbox.ts';
 import { PasswordRequests } from './passwords.ts';
 import type { PasswordAnswer, PasswordJobId, PipeContext, PipeListener, SocketId } from './pipe-context.ts';
@@ -14,7 +15,7 @@ import { KnownNodes, Redirect, type ReachableNode } from './redirect.ts';
 import { RequestFlow } from './request-flow.ts';
 import { RequestRunner } from './request-runner.ts';
 import { Deadlines, SignOff } from './sign-off.ts';
-import { Deliveries, Logouts, NodeCommands, Submissions } from './submissions.ts';
+import { Logouts, NodeCommands, Submissions } from './submissions.ts';
 
 /**
  * The pipe service of one node, as a machine without I/O: sockets' bytes, the log's answers, passwords and time come in; bytes and submissions go out. After
@@ -143,8 +144,9 @@ export class PipeService implements LogListener<ChatResult> {
     if (connection === undefined || connection.phase.kind !== 'open') return;
     connection.framer.end();
     connection.phase = { kind: 'finishing', by: 'client' };
-    // Whoever closes a connection in order has read what had arrived. But what was written last may have come after the end.
+    // The latest pushes may have been written after the client left. A mailbox that it asked for still counts.
     connection.outbox.disownMailSince(this.flow.readUpToMs);
+    this.writes.holdsUpTo(connection, connection.collectedOrdinal);
     this.deliveries.submitNow(connection);
     if (connection.hasOpenMail) this.writes.follow(connection);
     this.flow.finish(connection);
@@ -181,14 +183,13 @@ export class PipeService implements LogListener<ChatResult> {
     this.signOff.proceed(connection);
   }
 
-  /** So many bytes of all that was written to the socket have arrived at the other end, whose own output is open or has ended. */
+  /** The client's system has acknowledged this many bytes in total. `input`: whether the kernel has received the end of the client's input. */
   arrived(socket: SocketId, bytes: number, input: 'open' | 'ended'): void {
     const connection = this.#bySocket.get(socket);
     if (connection === undefined) return;
     const { phase } = connection;
-    // Whoever says goodbye reads on until the connection is closed, and may log in elsewhere before the last bytes are acknowledged.
-    const readsOn = phase.kind === 'draining' && phase.farewell !== '' && input === 'open';
-    connection.outbox.arrived(readsOn ? Number.POSITIVE_INFINITY : bytes);
+    // `ended` is about to be called, and decides which messages count.
+    if (phase.kind !== 'open' || input === 'open') connection.outbox.arrived(bytes);
     if (phase.kind === 'open') this.deliveries.gather(connection);
     else this.deliveries.submitNow(connection);
     if (connection.hasOpenMail) this.context.output.follow(socket, 'soon');
@@ -357,6 +358,7 @@ export class PipeService implements LogListener<ChatResult> {
       if (connection !== undefined) this.pushes.stale(connection);
     }
     this.notices.tell(this.#byNumber.values());
+    this.deliveries.resumeTakeovers();
   }
 
   leaderChanged(leader: NodeId | null): void {

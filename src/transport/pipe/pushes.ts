@@ -152,9 +152,10 @@ export class Pushes {
     for (const item of items) {
       if (isCarried(connection, item)) {
         connection.pushedOrdinal = item.ordinal;
+        connection.collectedOrdinal = item.ordinal;
         continue;
       }
-      // Whoever has ended the input may be gone. They are only sent what they have asked for, and what stands before it.
+      // A client that has ended its input may be gone. It only gets the mail that it asked for, and the pushes before that.
       if (mayBeGone(connection) && connection.carriedByReply.size === 0) return 'done';
       // A pending reply will carry it. It is only pushed if that reply fails.
       if (item.by === 'collect' && connection.openCollects > 0) return 'wait';

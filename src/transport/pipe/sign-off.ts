@@ -18,6 +18,7 @@ export class SignOff {
     if (connection.phase.kind !== 'open' && connection.phase.kind !== 'finishing') return;
     connection.phase = { kind: 'draining', farewell, dueAtMs: this.#dueAtMs() };
     connection.framer.discard();
+    this.#service.deliveries.submitNow(connection);
     if (connection.hasOpenMail) this.#service.writes.follow(connection);
     this.proceed(connection);
   }

@@ -228,7 +228,7 @@ export class Sockets {
   #follow(socket: Socket | undefined): void {
     socket?.host.later(1_000 + socket.fate.below(2_000), (now) => {
       if (now === socket.process && socket.serverEnd === 'open')
-        now.service.arrived(socket.id, socket.arrivedBytes, 'ended');
+        now.service.arrived(socket.id, socket.arrivedBytes, 'open');
     });
   }
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { unacknowledged, unanswered } from '../../../src/transport/pipe/pipe-server.ts';
+import { unacknowledged, unanswered } from '../../../src/transport/pipe/tcp-table.ts';
 
 const HEAD =
   '  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n';

@@ -86,6 +86,68 @@ describe('delivery', () => {
     }
   });
 
+  it('a mailbox is read once even if the end of input arrives just after the reply', () => {
+    const chat = new PipeHarness();
+    chat.person('wayne').says('bye');
+    chat.person('mason').says('3|wayne|hi');
+    const script = chat.connect();
+    chat.unreachable.add(script.socket);
+    expect(script.says('0|wayne123', '4|wayne123').at(-1)).toBe('mason sends: hi');
+    script.endsInput();
+    chat.unreachable.clear();
+    chat.settle();
+    expect(script.isClosed).toBe(true);
+    expect(chat.connect().says('4|wayne123')).toEqual(['No new messages']);
+  });
+
+  it('a login at another node does not overtake bye', () => {
+    const chat = new PipeHarness();
+    const wayne = chat.person('wayne', chat.n2);
+    chat.person('mason').says('3|wayne|hello');
+    expect(wayne.read()).toEqual(['mason: hello']);
+    const again = chat.connect();
+    expect(again.says('0|wayne123', '4|wayne123')).toEqual([]);
+    expect(wayne.says('bye')).toEqual(['Goodbye']);
+    expect(again.read()).toEqual(['user : wayne is now logged in', 'No new messages']);
+  });
+
+  it('a login waits half a second at most for an unreachable connection, and then gets its messages', () => {
+    const chat = new PipeHarness({ commandTimeoutMs: 300 });
+    chat.unreachable.add(chat.person('wayne', chat.n2).socket);
+    chat.person('mason').says('3|wayne|hello');
+    const again = chat.connect();
+    again.says('0|wayne123', '4|wayne123');
+    chat.pass(500);
+    expect(again.read()).toEqual([
+      'user : wayne is now logged in',
+      'undelivered message for user ID wayne123: ',
+      'mason sends: hello',
+    ]);
+  });
+
+  it('bye does not confirm a message that has not arrived', () => {
+    const chat = new PipeHarness();
+    const wayne = chat.person('wayne');
+    chat.unreachable.add(wayne.socket);
+    chat.person('mason').says('3|wayne|hello');
+    wayne.says('bye');
+    chat.n1.service.arrived(wayne.socket, 0, 'open');
+    wayne.vanishes();
+    expect(chat.connect().says('4|wayne123').at(-1)).toBe('mason sends: hello');
+  });
+
+  it('a node that shuts down still writes and confirms all messages', () => {
+    const chat = new PipeHarness();
+    const wayne = chat.person('wayne', chat.n2);
+    chat.person('mason').sends('3|wayne|hello\n');
+    chat.n1.log.run();
+    chat.n2.log.run();
+    chat.n2.service.shutdown();
+    chat.settle();
+    expect(wayne.read()).toEqual(['mason: hello']);
+    expect(chat.connect().says('4|wayne123')).toEqual(['No new messages']);
+  });
+
   it('what 4 returns is in flight until the socket has taken it', () => {
     const chat = new PipeHarness();
     chat.person('wayne').says('bye');

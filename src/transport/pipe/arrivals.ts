@@ -1,0 +1,91 @@
+import type { Socket } from 'node:net';
+import type { SocketId } from './pipe-context.ts';
+import { keyOf, unacknowledgedBy } from './tcp-table.ts';
+
+/** Reading the kernel's table blocks the node for a millisecond or more. The pause after a read is this many times as long. */
+const PAUSE_AFTER_READ = { soon: 49, 'at-once': 1 };
+const SHORTEST_READ_MS = 0.5;
+/** Without the table, bytes count as arrived if the connection is still open after this time. */
+const BREAKS_WITHIN_MS = 100;
+
+interface Followed {
+  readonly tcp: Socket;
+  /** `takenBytes`: how many bytes the kernel has accepted in total. */
+  readonly pipeSocket: { readonly takenBytes: number };
+}
+
+type OnArrived = (id: SocketId, bytes: number, input: 'open' | 'ended') => void;
+
+/**
+ * Finds out how many bytes each client's system has acknowledged. A completed write proves nothing, because the kernel also accepts bytes for a client that
+ * is gone or unreachable. One read of the table serves all sockets.
+ */
+export class Arrivals {
+  readonly #find: (id: SocketId) => Followed | undefined;
+  readonly #onArrived: OnArrived;
+  readonly #followed = new Set<SocketId>();
+  /** Sockets that were missing from the table at their last read. */
+  readonly #unlisted = new WeakSet<Socket>();
+  #next: { readonly atMs: number; readonly timer: NodeJS.Timeout | undefined } | null = null;
+  #last = { endedMs: 0, tookMs: 0 };
+
+  constructor(find: (id: SocketId) => Followed | undefined, onArrived: OnArrived) {
+    this.#find = find;
+    this.#onArrived = onArrived;
+  }
+
+  /** Calls `onArrived` once for this socket, unless it closes first. */
+  follow(id: SocketId, when: 'soon' | 'at-once'): void {
+    this.#followed.add(id);
+    const atMs = this.#last.endedMs + PAUSE_AFTER_READ[when] * this.#last.tookMs;
+    if (this.#next !== null && this.#next.atMs <= atMs) return;
+    clearTimeout(this.#next?.timer);
+    const inMs = atMs - performance.now();
+    // Before the next write: a client that has closed answers it with a reset, which removes the entry.
+    const isNow = when === 'at-once' && inMs <= 0;
+    if (isNow) queueMicrotask(() => this.#read());
+    this.#next = { atMs, timer: isNow ? undefined : setTimeout(() => this.#read(), Math.max(0, inMs)) };
+  }
+
+  stop(): void {
+    clearTimeout(this.#next?.timer);
+    this.#next = null;
+  }
+
+  #read(): void {
+    const [beganMs, usage] = [performance.now(), process.cpuUsage()];
+    const followed = [...this.#followed].flatMap((id) => {
+      const found = this.#find(id);
+      return found === undefined ? [] : [{ id, tcp: found.tcp, takenBytes: found.pipeSocket.takenBytes }];
+    });
+    this.#followed.clear();
+    const table = unacknowledgedBy(followed.map(({ tcp }) => tcp));
+    const [endedMs, { user, system }] = [performance.now(), process.cpuUsage(usage)];
+    // The clock also counts other processes, and the processor time also counts other threads.
+    const tookMs = Math.min(endedMs - beganMs, (user + system) / 1_000);
+    this.#last = { endedMs, tookMs: Math.max(SHORTEST_READ_MS, tookMs) };
+    this.#next = null;
+    for (const { id, tcp, takenBytes } of followed) {
+      const entry = table?.get(keyOf(tcp));
+      if (entry !== undefined) {
+        this.#unlisted.delete(tcp);
+        this.#onArrived(id, takenBytes - entry.bytes, entry.hasEnded ? 'ended' : 'open');
+      } else if (table === null || this.#unlisted.has(tcp)) {
+        const arrived = (): void => this.#onArrived(id, takenBytes, 'open');
+        setTimeout(() => ifOpen(tcp, arrived), BREAKS_WITHIN_MS).unref();
+      } else {
+        // The connection was probably reset. But Linux can also skip an entry while the table changes.
+        this.#unlisted.add(tcp);
+        ifOpen(tcp, () => this.follow(id, 'soon'));
+      }
+    }
+  }
+}
+
+/** After the end of input, only a write reveals a reset. A failed write closes the socket. */
+function ifOpen(tcp: Socket, then: () => void): void {
+  if (!tcp.writable) return;
+  tcp.write('', (error) => {
+    if (!error) then();
+  });
+}

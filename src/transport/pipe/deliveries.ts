@@ -1,0 +1,121 @@
+import type { AccountIndex } from '../../chat/ids.ts';
+import { sameConnection } from '../../chat/state/records.ts';
+import { wait, type Connection, type PendingRequest, type Steps } from './connection.ts';
+import type { PipeService } from './pipe-service.ts';
+
+/** The longest delay of a login. A node with 10,000 connections needs almost this long to report a delivery. */
+const TAKEOVER_WAIT_MS = 500;
+
+/** A login that waits for the deliveries of the connection that it replaces. */
+interface Takeover {
+  readonly connection: Connection;
+  readonly isConfirmed: () => boolean;
+  readonly dueAtMs: number;
+  readonly resume: () => void;
+}
+
+/**
+ * Reports to the cluster which messages have arrived at plain connections, as one watermark per connection. The report waits for `deliveredAfterMs`. That
+ * batches the messages of a busy connection, and gives time to a reset, which a client's system sends if the program exits with unread data.
+ */
+export class Deliveries {
+  readonly #service: PipeService;
+  /** In the order of their times. */
+  readonly #gathered = new Map<Connection, { readonly upTo: number; readonly dueAtMs: number }>();
+  readonly #takeovers = new Set<Takeover>();
+
+  constructor(service: PipeService) {
+    this.#service = service;
+  }
+
+  /** Whether some are to be reported soon. */
+  get areWaiting(): boolean {
+    return this.#gathered.size > 0;
+  }
+
+  /** Checks whether mail has arrived there that was not reported yet. */
+  gather(connection: Connection): void {
+    const upTo = connection.outbox.arrivedOrdinal;
+    if (!isNews(connection, upTo)) return;
+    const { clock, options } = this.#service.context;
+    const nowMs = clock.nowMs();
+    const dueAtMs = this.#gathered.get(connection)?.dueAtMs ?? nowMs + options.deliveredAfterMs;
+    // What arrives later has too little time left, and is reported the next time.
+    if (dueAtMs - nowMs >= options.deliveredAfterMs / 2) this.#gathered.set(connection, { upTo, dueAtMs });
+  }
+
+  /**
+   * Delays a login while the account's previous connection has unconfirmed messages. The login returns those to the mailbox, so without the delay it could
+   * overtake the report of a `bye` at another node, and the user would read them twice.
+   */
+  *beforeTakeover(item: PendingRequest, account: AccountIndex): Steps<void> {
+    const { views, node, clock } = this.#service.context;
+    const { connection } = item;
+    const at = connection.isDevice ? null : views.plainLoginOf(account);
+    if (at === null || sameConnection(at, { node, number: connection.number })) return;
+    const isConfirmed = (): boolean => {
+      const view = views.connection(at.node, at.number);
+      return view?.account?.index !== account || view.inFlightAfter(0, 1).length === 0;
+    };
+    if (isConfirmed()) return;
+    const dueAtMs = clock.nowMs() + TAKEOVER_WAIT_MS;
+    item.progress = { kind: 'preparing' };
+    connection.queue.allowUntil(item.dueAtMs + TAKEOVER_WAIT_MS, item);
+    yield* wait<void>((resume) => this.#takeovers.add({ connection, isConfirmed, dueAtMs, resume }));
+  }
+
+  /** Resumes the logins that no longer have to wait. */
+  resumeTakeovers(): void {
+    for (const takeover of this.#takeovers) {
+      if (!takeover.isConfirmed() && this.#service.context.clock.nowMs() < takeover.dueAtMs) continue;
+      this.#takeovers.delete(takeover);
+      takeover.resume();
+      this.#service.flow.advance(takeover.connection);
+    }
+  }
+
+  tick(): void {
+    this.resumeTakeovers();
+    if (this.#gathered.size === 0) return;
+    const nowMs = this.#service.context.clock.nowMs();
+    for (const [connection, { upTo, dueAtMs }] of this.#gathered) {
+      if (dueAtMs > nowMs) return;
+      this.#submit(connection, upTo);
+    }
+  }
+
+  /** Before a command that ends the connection's login: what is not delivered by then goes back to the mailbox. */
+  submitNow(connection: Connection): void {
+    this.#submit(connection, connection.outbox.arrivedOrdinal);
+  }
+
+  #submit(connection: Connection, upTo: number): void {
+    if (!isNews(connection, upTo)) {
+      this.#gathered.delete(connection);
+      return;
+    }
+    const answer = this.#service.submissions.submit(
+      { connection: connection.number, request: null, body: { kind: 'delivered', upTo } },
+      { kind: 'delivered', connection },
+    );
+    if (answer.kind === 'refused') return;
+    this.#gathered.delete(connection);
+    connection.deliveredOrdinal = upTo;
+    this.gather(connection);
+  }
+
+  /** The command was not executed, so report it again. */
+  failed(connection: Connection): void {
+    if (connection.phase.kind === 'gone') return;
+    connection.deliveredOrdinal = 0;
+    this.gather(connection);
+  }
+
+  forget(connection: Connection): void {
+    this.#gathered.delete(connection);
+  }
+}
+
+/** Of a broken connection, nobody knows whether what had just arrived was read. */
+const isNews = ({ deliveredOrdinal, outbox, role }: Connection, upTo: number): boolean =>
+  upTo > deliveredOrdinal && !outbox.isAbandoned && role.kind !== 'client';

@@ -1,0 +1,98 @@
+import { createReadStream, readFileSync } from 'node:fs';
+import { SocketAddress, type Socket } from 'node:net';
+
+/** Here Linux lists, of every connection, the bytes that the other end has not acknowledged, and the retransmissions without an answer. */
+const TABLES = { IPv4: '/proc/net/tcp', IPv6: '/proc/net/tcp6' };
+/** The interval doubles each time: this is half a minute on a near network, and a minute on a far one. */
+const GIVEN_UP_AFTER = 7;
+
+/** An open connection: addresses, state, queues, timer, retransmissions (hexadecimal), user, and window probes (decimal). */
+const LINE =
+  /^ *\d+: \w+:(\w{4}) (\w+):(\w{4}) 0[18] \w+:\w+ \w+:\w+ (?!00000000 +\d+ +0 )(\w{8}) +\d+ +(\d+) /gm;
+
+/**
+ * Closes sockets whose other end has vanished while data was on its way. Keep-alives do not detect that, because the system retransmits instead, for 13 to 30
+ * minutes. Does nothing on systems without this table.
+ */
+export async function closeDeadConnections(sockets: Iterable<Socket>): Promise<void> {
+  const vanished = new Set<string>();
+  for (const table of Object.values(TABLES)) {
+    try {
+      for await (const end of unansweredIn(table)) vanished.add(end);
+    } catch {
+      // Another system, or one without IPv6.
+    }
+  }
+  if (vanished.size === 0) return;
+  for (const socket of sockets) if (vanished.has(keyOf(socket))) socket.destroy();
+}
+
+async function* unansweredIn(table: string): AsyncGenerator<string> {
+  let rest = '';
+  for await (const piece of createReadStream(table, { encoding: 'latin1' })) {
+    const text = rest + String(piece);
+    const end = text.lastIndexOf('\n') + 1;
+    yield* unanswered(text.slice(0, end));
+    rest = text.slice(end);
+  }
+}
+
+/** The connections in such a table, in whole lines, whose other end has not answered for long. */
+export function unanswered(lines: string): readonly string[] {
+  return [...lines.matchAll(LINE)]
+    .filter(([, , , , sentAgain = '', asked = '']) =>
+      [Number.parseInt(sentAgain, 16), Number(asked)].some((times) => times >= GIVEN_UP_AFTER),
+    )
+    .map(([, localPort = '', address = '', port = '']) =>
+      endOf(Number.parseInt(localPort, 16), addressOf(address), Number.parseInt(port, 16)),
+    );
+}
+
+/** What the other end of a connection has not acknowledged, and whether it has ended its output. */
+interface Unacknowledged {
+  readonly bytes: number;
+  readonly hasEnded: boolean;
+}
+
+/** The entries of the sockets that the kernel lists, by `keyOf`. Null on systems without these tables. */
+export function unacknowledgedBy(sockets: readonly Socket[]): ReadonlyMap<string, Unacknowledged> | null {
+  const ports = new Set(sockets.map(({ remotePort }) => remotePort));
+  const families = new Set(sockets.map(({ remoteFamily }) => remoteFamily));
+  const tables = Object.entries(TABLES).filter(([family]) => families.has(family));
+  try {
+    // Linux gives four kilobytes at a time: to read them asynchronously would cost this thread more.
+    return new Map(tables.flatMap(([, table]) => unacknowledged(readFileSync(table, 'latin1'), ports)));
+  } catch {
+    return null;
+  }
+}
+
+/** A connection that is open, or whose other end has ended its output: addresses, state, and bytes that were not acknowledged. */
+const OPEN_LINE = /^ *\d+: \w+:(\w{4}) (\w+):(\w{4}) 0([18]) (\w{8}):/gm;
+
+/** What such a table says about connections whose other end has one of these ports. */
+export function unacknowledged(
+  table: string,
+  ports: ReadonlySet<number | undefined>,
+): readonly (readonly [end: string, Unacknowledged])[] {
+  return [...table.matchAll(OPEN_LINE)]
+    .filter(([, , , port = '']) => ports.has(Number.parseInt(port, 16)))
+    .map(([, localPort = '', address = '', port = '', state, bytes = '']) => [
+      endOf(Number.parseInt(localPort, 16), addressOf(address), Number.parseInt(port, 16)),
+      { bytes: Number.parseInt(bytes, 16), hasEnded: state === '8' },
+    ]);
+}
+
+const endOf = (localPort = 0, address = '', port = 0): string => `${localPort} ${address} ${port}`;
+
+/** A socket's key in the results of this file. The table omits the zone of a link-local address. */
+export const keyOf = ({ localPort, remoteAddress, remotePort }: Socket): string =>
+  endOf(localPort, remoteAddress?.split('%', 1)[0], remotePort);
+
+/** Words of four bytes, the last byte first. */
+function addressOf(hex: string): string {
+  const bytes = [...hex.matchAll(/(..)(..)(..)(..)/g)].flatMap(([, a, b, c, d]) => [d, c, b, a]);
+  if (bytes.length === 4) return bytes.map((byte) => Number.parseInt(byte ?? '', 16)).join('.');
+  const address = bytes.map((byte, place) => `${byte}${place % 2 === 1 && place < 15 ? ':' : ''}`).join('');
+  return new SocketAddress({ family: 'ipv6', address }).address;
+}
