@@ -111,6 +111,12 @@ export function lackOf({ code }: DiskError): Exclude<Lack, 'nothing'> | null {
 /** Says whose a data folder is, and vouches for the rest of it. */
 export const IDENTITY_FILE = 'identity.json';
 
+/** The settings of a node that joined a running cluster. Operators may edit it. */
+export const JOINED_FILE = 'joined.json';
+
+/** The subfolder of a data folder for small files that get replaced. Files in the data folder itself are guarded, and no release looks into subfolders. */
+export const NOTES_FOLDER = 'notes';
+
 const codes: ReadonlyMap<string, DiskErrorCode> = new Map([
   ['ENOSPC', 'no-space'],
   ['EDQUOT', 'no-space'],

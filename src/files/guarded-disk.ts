@@ -5,6 +5,7 @@ import type { FolderLock } from './folder-lock.ts';
 import {
   DiskError,
   IDENTITY_FILE,
+  JOINED_FILE,
   isNothingThere,
   type Disk,
   type DiskDone,
@@ -39,15 +40,18 @@ export class GuardedDisk implements Disk {
     this.#lock = lock;
   }
 
-  /** The start is over: from here on the folder is looked after. */
-  guard(): void {
+  /** Starts guarding the node's own files. `isData` recognizes its log and snapshots. Operators may delete any other file, and get the space back. */
+  guard(isData: (name: string) => boolean = (name) => name !== this.#lock.name): void {
     this.#state = THERE;
-    for (const name of this.#disk.list()) if (name !== this.#lock.name) this.#held.hold(this.pathOf(name));
+    for (const name of this.#disk.list())
+      if (isData(name) || name === IDENTITY_FILE || name === JOINED_FILE) this.#hold(name);
   }
 
   /** To be called now and then. Blocks, for as long as it takes to write the folder if that is to be done. Throws `DiskError` `locked` if another process has begun to use it. */
   look(): FolderState {
     if (this.#state === 'unguarded') return THERE;
+    // Editors save by replacing the file, and that must not be undone.
+    if (fs.existsSync(this.pathOf(JOINED_FILE))) this.#hold(JOINED_FILE);
     const missing = this.#held.missing();
     if (missing.length === 0) {
       this.#renewLock();
@@ -160,7 +164,8 @@ export class GuardedDisk implements Disk {
   }
 
   #hold(name: string): void {
-    if (this.#state !== 'unguarded') this.#held.hold(this.pathOf(name));
+    // Files that a repair sets aside are the operator's to delete.
+    if (this.#state !== 'unguarded' && !name.startsWith('aside-')) this.#held.hold(this.pathOf(name));
   }
 
   /** Makes a file. While that is under way no file is held under its name: the old one is about to go, and the new one is not there yet. */

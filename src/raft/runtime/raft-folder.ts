@@ -14,7 +14,13 @@ import {
   type MembersPayload,
   type Program,
 } from '../driver/payloads.ts';
-import { asideFilesIn, newFolderId, writeIdentity, type AsideFiles } from '../storage/folder-identity.ts';
+import {
+  asideFilesIn,
+  isOwned,
+  newFolderId,
+  writeIdentity,
+  type AsideFiles,
+} from '../storage/folder-identity.ts';
 import { DiskError, type DiskReader } from '../../files/disk.ts';
 import { lockFolder } from '../../files/folder-lock.ts';
 import { GuardedDisk, type FolderState } from '../../files/guarded-disk.ts';
@@ -85,7 +91,7 @@ export async function openRaftFolder(options: RaftFolderOptions): Promise<RaftFo
     const members = membersOf(folder);
     // The process died between the log's first entry and this note.
     if (members !== null && folder.clusterId === null) folder.rememberCluster(members.clusterId);
-    disk.guard();
+    disk.guard(isOwned);
     const care = new FolderCare({ disk, onAlarm: options.onFolder ?? (() => undefined), onFailure });
     const tend = (): void => {
       care.tend();

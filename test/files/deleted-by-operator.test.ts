@@ -1,0 +1,48 @@
+import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { openRaftFolder } from '../../src/raft/runtime/raft-folder.ts';
+
+/** Opens a data folder that contains this file. */
+async function folderWith(name: string) {
+  const path = mkdtempSync(join(tmpdir(), 'conclave-guard-'));
+  const file = join(path, name);
+  writeFileSync(file, 'old');
+  const alarms: string[] = [];
+  const folder = await openRaftFolder({
+    path,
+    nodeId: 'n1',
+    segmentBytes: 65_536,
+    configured: ['n1'],
+    onAlarm: () => undefined,
+    onFailure: () => undefined,
+    onFolder: ({ message }) => alarms.push(message),
+  });
+  onTestFinished(async () => {
+    await folder.close();
+    rmSync(path, { recursive: true });
+  });
+  return { folder, file, alarms };
+}
+
+it.each(['aside-0001-damaged-log-0000000003.seg', 'tuesday.backup'])(
+  '%s stays deleted while the node runs',
+  async (name) => {
+    const { folder, file, alarms } = await folderWith(name);
+    rmSync(file);
+    folder.tend();
+    expect([existsSync(file), alarms]).toEqual([false, []]);
+  },
+);
+
+it('joined.json stays as an editor saved it, and is restored if it is deleted', async () => {
+  const { folder, file, alarms } = await folderWith('joined.json');
+  writeFileSync(`${file}~`, 'new');
+  renameSync(`${file}~`, file);
+  folder.tend();
+  expect([readFileSync(file, 'utf8'), alarms]).toEqual(['new', []]);
+  rmSync(file);
+  folder.tend();
+  expect(readFileSync(file, 'utf8')).toBe('new');
+});
