@@ -69,6 +69,7 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
     `A new cluster is ready to start. It has ${words}.`,
     ...filesInWords(files),
     ...(undecided === null ? [] : [`It ${undecided}.`]),
+    ...RIGHTS_OF_THE_BACKUP,
     nextSteps(config, founder),
   );
   const { answers } = await askFrom(
@@ -82,6 +83,12 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
     );
   return EXIT.ok;
 }
+
+/** Operators' keys and the settings of nodes are in files of their own, so a restore does not touch them. */
+const RIGHTS_OF_THE_BACKUP = [
+  'Access rights are those of the backup. Before people connect, repeat what was done since then:',
+  '  bans, deleted accounts, password changes, sign-outs, removals from rooms, revoked invitations and webhooks, closed registration.',
+];
 
 /** A node that has only waited for others has a folder, too. */
 function belongsToCluster({ path }: NodeFolder): boolean {
