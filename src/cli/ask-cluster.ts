@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import { addressRule, formatAddress, parseAddress, type Address } from '../config/address.ts';
-import { configFilePath, loadToAsk } from '../config/load-config.ts';
+import { loadToAsk } from '../config/last-valid.ts';
+import { configFilePath } from '../config/load-config.ts';
 import { nodeId, type NodeId } from '../ordered-log/index.ts';
 import type { MemberStatus } from '../transport/http/node-status.ts';
 import { CliError, EXIT, complain, say } from './output.ts';
@@ -32,7 +33,7 @@ import {
 import type { AdminReply } from '../transport/http/admin-answers.ts';
 import { ConfigError } from '../config/config-error.ts';
 import { looseRights, readSecretFile } from '../keys/secret-file.ts';
-import { configToStart, type StartOptions } from './preflight.ts';
+import { configToRun, type StartOptions } from './preflight.ts';
 
 /** How a command finds its cluster: by a configuration, or by the HTTP address of any one node. */
 export interface ClusterOptions {
@@ -40,6 +41,8 @@ export interface ClusterOptions {
   readonly ask?: string;
   /** Where the nodes of this machine store data, if the configuration does not say it. */
   readonly data?: string;
+  /** Takes an error in the configuration file, instead of a warning being printed. */
+  readonly onFault?: (fault: ConfigError) => void;
 }
 
 /** What all nodes said: those of the configuration, and those that the cluster itself names. */
@@ -66,7 +69,7 @@ export async function askCluster(
   options: ClusterOptions,
   ways: readonly Way[] = readerWays(options),
 ): Promise<ClusterAnswers> {
-  if (options.ask === undefined) return askFrom(await known(options.config, ways), ways);
+  if (options.ask === undefined) return askFrom(await known(options, ways), ways);
   const found = await placeAt(options.ask, ways);
   const { answers, members } = await askFrom([found.place], found.ways);
   // The order of the log: that of the asking says nothing.
@@ -102,6 +105,8 @@ export async function askFrom(
   }
 }
 
+const warnOf = ({ message }: ConfigError): void => complain(`warning: ${message}`);
+
 const isAmong = (id: string, answers: readonly NodeAnswer[]): boolean =>
   answers.some(({ node }) => node === id);
 
@@ -131,11 +136,12 @@ function belongs(answer: NodeAnswer, members: readonly MemberStatus[]): boolean 
 }
 
 /** An operator with a key needs no configuration: the key says where the nodes are. */
-async function known(config: string | undefined, ways: readonly Way[]): Promise<readonly Place[]> {
+async function known(
+  { config, onFault = warnOf }: ClusterOptions,
+  ways: readonly Way[],
+): Promise<readonly Place[]> {
   const { file = '', nodes = [] } = config === undefined ? (namedKey() ?? {}) : {};
-  if (nodes.length === 0)
-    return loadToAsk(configFilePath(config, process.cwd()), (fault) => complain(`warning: ${fault.message}`))
-      .nodes;
+  if (nodes.length === 0) return loadToAsk(configFilePath(config, process.cwd()), onFault).nodes;
   const answers = await Promise.all(
     nodes.map(async (text) => ({ text, place: await placeOrWhy(text, ways) })),
   );
@@ -382,7 +388,7 @@ function waysBySecret(secretFile: string | null, options: StartOptions): readonl
 /** Of what the nodes of this machine keep in their data folders while the cluster has no secret: of those whose folders this user may read. */
 function folderKeys(options: StartOptions): readonly SharedKey[] {
   try {
-    const { dataDir } = configToStart(options, process.cwd());
+    const { dataDir } = configToRun(options, process.cwd());
     return readdirSync(dataDir).flatMap((node) => {
       const secret = readFolderKey(folderKeyFile(join(dataDir, node)));
       return secret === null ? [] : [holderKey(secret, node, FOLDER_HOST)];

@@ -2,8 +2,8 @@ import type { ClientNode } from '../client/client-types.ts';
 import { parseNodeList } from '../client/nodes.ts';
 import { interactiveChat, pipedChat } from '../client/terminal/terminal-chat.ts';
 import { dialAddress } from '../config/address.ts';
-import { configFilePath, loadConfig } from '../config/load-config.ts';
 import { CliError, EXIT, coloursFor } from './output.ts';
+import { configToRun } from './preflight.ts';
 
 interface ChatOptions {
   readonly config?: string;
@@ -39,7 +39,7 @@ export async function chatCommand(options: ChatOptions): Promise<number> {
 
 function nodesOf(options: ChatOptions): readonly ClientNode[] {
   if (options.nodes === undefined || options.nodes.length === 0) {
-    const { nodes } = loadConfig(configFilePath(options.config, process.cwd()));
+    const { nodes } = configToRun(options, process.cwd());
     // What is typed goes over the network: encrypted, if all nodes can.
     const secured = nodes.flatMap(({ id, clientTls }): ClientNode[] =>
       clientTls === undefined ? [] : [{ id, ...dialAddress(clientTls), secure: 'tls' }],

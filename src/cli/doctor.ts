@@ -2,7 +2,8 @@ import type { WebhookSummary } from '../chat/views/people-views.ts';
 import type { ClusterConfig } from '../config/cluster-config.ts';
 import { dialAddress, formatAddress, parseAddress } from '../config/address.ts';
 import type { ConfigError } from '../config/config-error.ts';
-import { configFilePath, loadToAsk, settingsOf } from '../config/load-config.ts';
+import { loadToAsk } from '../config/last-valid.ts';
+import { configFilePath, settingsOf } from '../config/load-config.ts';
 import { EXIT, coloursFor, commandToStart, say, sizeWords, type Colours } from './output.ts';
 import { askCluster, type ClusterAnswers, type ClusterOptions } from './ask-cluster.ts';
 import { read } from './people.ts';
@@ -16,6 +17,7 @@ import {
   restartHints,
   saidBy,
   splitBetween,
+  unreported,
   upgradeHints,
   type Verdict,
 } from './status.ts';
@@ -32,16 +34,24 @@ const OUTSIDE_TIMEOUT_MS = 30_000;
 export async function doctorCommand(options: DoctorOptions): Promise<number> {
   const faults: string[] = [];
   const config = configHere(options, (fault) => faults.push(fault.message));
-  const cluster = await askCluster(options);
+  const quietly = { ...options, onFault: () => undefined };
+  const cluster = await askCluster(quietly);
   const here =
     config === null || faults.length > 0 ? [] : [{ of: config.file, settings: settingsOf(config) }];
   const settings = [...here, ...(await settingsOfNodes(cluster, config))];
-  const webhooks = await webhooksOf(options);
+  const webhooks = await webhooksOf(quietly);
   const outside = await outsideOf(cluster, options.mailTo ?? '');
-  const found = examine({ ...cluster, config, settings, webhooks, outside, nowMs: Date.now() });
+  const found = examine({
+    ...cluster,
+    config: faults.length > 0 ? null : config,
+    settings,
+    webhooks,
+    outside,
+    nowMs: Date.now(),
+  });
   const findings = {
     ...found,
-    toDo: [...faults, ...found.toDo],
+    toDo: [...unreported(faults, cluster.answers), ...found.toDo],
     known: [...(found.known ?? []), ...(outside.length === 0 ? lettersTo(options.mailTo) : [])],
   };
   say(report(findings, cluster.answers, coloursFor(process.stdout)));

@@ -2,17 +2,19 @@ import type { Logger } from 'pino';
 import { subscribe } from 'node:diagnostics_channel';
 import type { Socket } from 'node:net';
 import { getHeapStatistics } from 'node:v8';
-import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
+import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../config/cluster-config.ts';
 import { NODE_ID_PATTERN } from '../config/cluster-schema.ts';
 import { THIS_RELEASE, type Release } from '../node/release.ts';
 import type { RunningNode } from '../node/start-node.ts';
+import { ConfigError, missingNodeError } from '../config/config-error.ts';
+import { abandonedFolder, lastValidConfig } from '../config/last-valid.ts';
 import { loadJoined } from '../config/load-config.ts';
-import { nodeId } from '../ordered-log/index.ts';
+import { nodeId, type NodeId } from '../ordered-log/index.ts';
 import { CliError, EXIT, NotYetError, complain, explain } from './output.ts';
 import { STOP_WITHIN_MS, onStopSignals, stopInTime, writeWithoutWaiting } from './process-end.ts';
 import { operatorWays } from './ask-cluster.ts';
 import { joinCluster, type AddressOptions } from './join-cluster.ts';
-import { checkedNodeId, configToStart, preflight, withConfigKey } from './preflight.ts';
+import { checkedNodeId, configToRun, configToStart, preflight, withConfigKey } from './preflight.ts';
 import { openNodeLog } from './node-log.ts';
 import { journalPrefix, tellSystemd } from './systemd.ts';
 import { DiskError } from '../files/disk.ts';
@@ -49,6 +51,11 @@ export async function nodeCommand(
     const lines = options.pretty === true || (process.stdout.isTTY && parent === null);
     const logger = openNodeLog(config, node.id, lines ? 'lines' : 'json');
     for (const sentence of sentences) logger.info(sentence);
+    const abandoned = config.dataDirBy === 'file' ? abandonedFolder(config, node.id) : null;
+    if (abandoned !== null)
+      logger.warn(
+        `starting with the empty data folder ${nodeDataDir(config, node.id)}, but this node last used ${abandoned}. If that is a mistake, stop the node and correct dataDir in ${config.file}`,
+      );
     return await runNode({ config, node, logger, release }, parent);
   } catch (error) {
     return report(error, parent);
@@ -64,7 +71,11 @@ interface Found {
 
 /** The configuration that the node goes by: the file that names it, or what it kept when it joined. */
 async function configFor(id: string, options: NodeOptions, release: Release): Promise<Found> {
-  const config = configToStart(options, process.cwd(), [id]);
+  // A join writes new settings, so it needs a valid file.
+  const config =
+    options.join === undefined
+      ? configToRun(options, process.cwd(), id)
+      : configToStart(options, process.cwd(), [id]);
   const { dataDirBy, notices = [] } = config;
   const configured = nodeIn(config, id);
   if (options.join !== undefined) {
@@ -78,9 +89,21 @@ async function configFor(id: string, options: NodeOptions, release: Release): Pr
     const joined = await joinCluster(nodeId(checkedNodeId(id)), joining, local);
     return foundIn({ ...joined.config, dataDirBy }, id, [...notices, ...joined.sentences]);
   }
-  if (configured !== undefined) return { config, node: configured, sentences: notices };
-  const kept = NODE_ID_PATTERN.test(id) ? loadJoined(config.dataDir, nodeId(id)) : null;
-  return foundIn(kept === null ? config : { ...kept, dataDirBy }, id, notices);
+  if (configured !== undefined && config.origin === 'file')
+    return { config, node: configured, sentences: notices };
+  const own = NODE_ID_PATTERN.test(id) ? ownSettings(config, nodeId(id)) : null;
+  return foundIn(own === null ? config : { ...own, dataDirBy }, id, notices);
+}
+
+/** For a node that the file does not list: it has joined, or its id is misspelled there. */
+function ownSettings({ file, dataDir }: ClusterConfig, node: NodeId): ClusterConfig | null {
+  try {
+    return loadJoined(dataDir, node) ?? lastValidConfig(missingNodeError(file, node), { node, dataDir });
+  } catch (error) {
+    const lastValid = error instanceof ConfigError ? lastValidConfig(error, { node, dataDir }) : null;
+    if (lastValid === null) throw error;
+    return lastValid;
+  }
 }
 
 function foundIn(config: ClusterConfig, id: string, sentences: readonly string[]): Found {

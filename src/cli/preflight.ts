@@ -12,6 +12,7 @@ import {
   programFile,
 } from '../config/folders.ts';
 import { configFilePath, loadConfig } from '../config/load-config.ts';
+import { lastValidConfig } from '../config/last-valid.ts';
 import { CliError, shellPath, shellQuote } from './output.ts';
 import { NODE_ID_PATTERN } from '../config/cluster-schema.ts';
 import { formatAddress, isWildcardHost, type Address } from '../config/address.ts';
@@ -48,6 +49,19 @@ export function configToStart(
   if (!isOwn || isWithin(folder, PROGRAM_FOLDER) || !isWithin(config.dataDir, PROGRAM_FOLDER)) return config;
   const here = resolve(folder, relative(PROGRAM_FOLDER, config.dataDir));
   return besideProgram(config, here, folder, nodes ?? config.nodes.map(({ id }) => id));
+}
+
+/** Like `configToStart`, but if the file has an error, returns the last valid settings of `node`, or of any node of this machine. */
+export function configToRun(options: StartOptions, folder: string, node?: string): ClusterConfig {
+  try {
+    return configToStart(options, folder, node === undefined ? undefined : [node]);
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    const dataDir = options.data === undefined ? undefined : dataIn(options.data, folder).dataDir;
+    const lastValid = lastValidConfig(error, { node, dataDir });
+    if (lastValid === null) throw error;
+    return lastValid;
+  }
 }
 
 function dataIn(written: string, folder: string): Pick<ClusterConfig, 'dataDir' | 'dataDirBy' | 'notices'> {

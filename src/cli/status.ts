@@ -1,4 +1,4 @@
-import { EXIT, alignTable, coloursFor, commandToRestart, say, type Colours } from './output.ts';
+import { EXIT, alignTable, coloursFor, commandToRestart, complain, say, type Colours } from './output.ts';
 import { askCluster, type ClusterOptions } from './ask-cluster.ts';
 import { filesText, judgeCopies, lackingText, type Copies } from '../transport/http/stream-message.ts';
 import type { KeysStatus, NodeStatus, WaitingSetting } from '../transport/http/node-status.ts';
@@ -16,7 +16,9 @@ export interface StatusOptions extends ClusterOptions {
  * @returns the exit code: 0 if there is a leader that a majority follows, else 1.
  */
 export async function statusCommand(options: StatusOptions): Promise<number> {
-  const { answers } = await askCluster(options);
+  const faults: string[] = [];
+  const { answers } = await askCluster({ ...options, onFault: ({ message }) => faults.push(message) });
+  for (const fault of unreported(faults, answers)) complain(`warning: ${fault}`);
   const verdict = judgeCluster(answers);
   const text =
     options.json === true
@@ -25,6 +27,12 @@ export async function statusCommand(options: StatusOptions): Promise<number> {
   say(text);
   return verdict.healthy ? EXIT.ok : EXIT.failed;
 }
+
+/** The errors in the local configuration that no node reports itself. */
+export const unreported = (faults: readonly string[], answers: readonly NodeAnswer[]): readonly string[] =>
+  faults.filter((fault) =>
+    answers.every((it) => it.kind === 'down' || !it.status.alarms.some((alarm) => alarm.includes(fault))),
+  );
 
 const HEADINGS = [
   'NODE',

@@ -12,7 +12,7 @@ import {
 } from './output.ts';
 import { onStopSignals, writeWithoutWaiting } from './process-end.ts';
 import { formatLogLine, writeIfRoom } from './node-log.ts';
-import { configToStart, howToStop, preflight, stillRunning, type StartOptions } from './preflight.ts';
+import { configToRun, howToStop, preflight, stillRunning, type StartOptions } from './preflight.ts';
 import { quorumOf, type ClusterConfig, type NodeConfig } from '../config/cluster-config.ts';
 import type { NodeId } from '../ordered-log/index.ts';
 import {
@@ -36,7 +36,7 @@ import { NodeControls, LinkTokens } from './node-controls.ts';
  */
 export async function upCommand(options: StartOptions): Promise<number> {
   writeWithoutWaiting();
-  const config = configToStart(options, process.cwd());
+  const config = configToRun(options, process.cwd());
   await preflight(config, config.nodes);
   // What is to be known of a configuration's own folder the nodes say.
   if (config.dataDirBy !== 'file')

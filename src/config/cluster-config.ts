@@ -26,6 +26,10 @@ export interface ClusterConfig {
   readonly tls?: CertificateFiles | null;
   /** `file`: written by a person, for a cluster to be founded or found. `joined`: kept by a node that joined one that lived already. */
   readonly origin: 'file' | 'joined';
+  /** The text that it was resolved from. */
+  readonly text?: string;
+  /** The error in the file, if these are the last valid settings instead of what the file says. */
+  readonly fault?: string;
 }
 
 export interface CertificateFiles {

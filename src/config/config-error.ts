@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { parse, printParseErrorCode, type ParseError } from 'jsonc-parser';
+import { parse, printParseErrorCode, visit, type ParseError } from 'jsonc-parser';
 import { echo, visibleText } from '../chat/text/visible-text.ts';
 
 /**
@@ -20,6 +20,13 @@ export class ConfigError extends Error {
     this.key = problem.key;
   }
 }
+
+/** A key appears twice in one object. JSON parsers silently drop the first value. */
+export class RepeatedKeyError extends ConfigError {}
+
+/** The file of a node that has run before no longer lists that node. */
+export const missingNodeError = (file: string, node: string): ConfigError =>
+  new ConfigError({ file, key: 'nodes', what: `does not list ${node} any more.` });
 
 interface ConfigProblem {
   readonly file: string;
@@ -110,13 +117,32 @@ const WORDS: Readonly<Record<string, string>> = {
  */
 export function parseJson(written: string, file: string, cure = ''): unknown {
   const text = written.replace(/^\uFEFF/, '');
+  const { value, error } = parseLeniently(text);
+  if (error !== undefined)
+    throw new ConfigError({ file, key: null, what: `${explain(error, text)} ${cure}`.trimEnd() });
+  refuseRepeatedKeys(text, file);
   try {
+    // Unlike the lenient parser, this one treats `__proto__` as any other key.
     return JSON.parse(text) as unknown;
-  } catch (cause) {
-    const { value, error } = parseLeniently(text);
-    if (error === undefined) return value;
-    throw new ConfigError({ file, key: null, what: `${explain(error, text)} ${cure}`.trimEnd() }, { cause });
+  } catch {
+    return value;
   }
+}
+
+function refuseRepeatedKeys(text: string, file: string): void {
+  const linesOfKeys: Map<string, number>[] = [];
+  visit(text, {
+    onObjectBegin: () => void linesOfKeys.push(new Map()),
+    onObjectEnd: () => void linesOfKeys.pop(),
+    onObjectProperty(name, _offset, _length, line, _column, path) {
+      const first = linesOfKeys.at(-1)?.get(name);
+      linesOfKeys.at(-1)?.set(name, line);
+      if (first === undefined) return;
+      const lines = first === line ? `line ${line + 1}` : `lines ${first + 1} and ${line + 1}`;
+      const key = formatKeyPath([...path(), echo(name)]);
+      throw new RepeatedKeyError({ file, key, what: `appears twice (${lines}). Merge the two into one.` });
+    },
+  });
 }
 
 /** `error`: the first one; null if there were too many brackets for the parser, which calls itself for each. */

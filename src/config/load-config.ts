@@ -19,6 +19,7 @@ import {
 } from './cluster-schema.ts';
 import { ConfigError, decodeText, formatKeyPath, parseJson, readText } from './config-error.ts';
 import { findDataFolder, programFile } from './folders.ts';
+import { JOINED_FILE } from '../files/disk.ts';
 import { makeFolder, replaceFile } from '../files/durable-files.ts';
 import { LimitsSchema, StrangersSchema, TimingsSchema } from './limits-schema.ts';
 
@@ -51,40 +52,6 @@ export function loadConfig(path: string): ClusterConfig {
   return resolveConfig(readText(file), file);
 }
 
-/**
- * For commands that look for a running cluster: the same, or, if there is a fault elsewhere in the file, where its nodes are and what their secret is. Nodes that run go on
- * by what they have read before, and somebody has to be able to ask them.
- * @param onFault told of the fault.
- * @throws {ConfigError} if the nodes cannot be read from it.
- */
-export function loadToAsk(path: string, onFault: (fault: ConfigError) => void): ClusterConfig {
-  try {
-    return loadConfig(path);
-  } catch (error) {
-    const found = error instanceof ConfigError ? placesIn(resolve(path)) : null;
-    if (found === null) throw error;
-    onFault(error as ConfigError);
-    return found;
-  }
-}
-
-const PLACES = ['id', 'peer', 'client', 'http'];
-
-function placesIn(file: string): ClusterConfig | null {
-  try {
-    const { nodes = [], secretFile = null } = parseJson(readText(file), file) as {
-      readonly nodes?: readonly object[];
-      readonly secretFile?: unknown;
-    };
-    const places = nodes.map((node) =>
-      Object.fromEntries(Object.entries(node).filter(([key]) => PLACES.includes(key))),
-    );
-    return resolveConfig(JSON.stringify({ nodes: places, secretFile }), file);
-  } catch {
-    return null;
-  }
-}
-
 /** Checks and resolves the text of a configuration file. `file`, its absolute path, is where relative paths start from. */
 export function resolveConfig(text: string, file: string): ClusterConfig {
   const parsed = parseJson(text, file);
@@ -94,7 +61,7 @@ export function resolveConfig(text: string, file: string): ClusterConfig {
   if (contradiction !== undefined) {
     throw new ConfigError({ file, key: formatKeyPath(contradiction.path), what: contradiction.what });
   }
-  return resolved(checked.data, file);
+  return { ...resolved(checked.data, file), text };
 }
 
 function resolved(data: ClusterFile, file: string): ClusterConfig {
@@ -152,7 +119,6 @@ function addressAt(text: string, key: string, file: string): Address {
   return address;
 }
 
-const JOINED_FILE_NAME = 'joined.json';
 const ABOUT =
   'Written by "conclave node --join": where this node listens, who belonged to the cluster when it joined, and the settings that it took over. ' +
   'Settings may be changed here; who belongs to the cluster is said by its log.';
@@ -176,11 +142,11 @@ const JoinedSchema = SettingsSchema.extend({
   nodes: z.array(NodeSchema).min(1).max(20),
   secretFile: SecretFileSchema,
   tls: TlsSchema.prefault({}),
-});
+}).strict();
 
 /** Where a node that joined keeps what it learned, so that its next start needs no `--join`. */
 export function joinedFilePath(dataDir: string, node: NodeId): string {
-  return join(dataDir, node, JOINED_FILE_NAME);
+  return join(dataDir, node, JOINED_FILE);
 }
 
 interface Joining {
@@ -210,9 +176,9 @@ export function keepJoined({ dataDir, self, nodes, settings, keys = {} }: Joinin
   const { secretFile = null, tls = null } = keys;
   const ownFiles = { secretFile, tls: tls ?? {} };
   makeFolder(dirname(file));
-  const text = JSON.stringify({ about: ABOUT, nodes: written, ...ownFiles, ...settings }, null, 2);
-  replaceFile(file, `${text}\n`);
-  return { file, dataDir, dataDirBy: 'file', nodes, ...settings, secretFile, tls, origin: 'joined' };
+  const text = `${JSON.stringify({ about: ABOUT, nodes: written, ...ownFiles, ...settings }, null, 2)}\n`;
+  replaceFile(file, text);
+  return { file, dataDir, dataDirBy: 'file', nodes, ...settings, secretFile, tls, origin: 'joined', text };
 }
 
 /** Whether the node goes by what it kept when it joined, or is named by a file and has kept something all the same: it founds no cluster then. */
@@ -232,14 +198,15 @@ export function loadJoined(dataDir: string, node: NodeId): ClusterConfig | null 
   return existsSync(file) ? resolveJoined(readText(file), file, dataDir) : null;
 }
 
-function resolveJoined(text: string, file: string, dataDir: string): ClusterConfig {
+/** Checks and resolves the text of `joined.json`. */
+export function resolveJoined(text: string, file: string, dataDir: string): ClusterConfig {
   const parsed = parseJson(text, file, CURE);
   const checked = JoinedSchema.safeParse(parsed);
   if (!checked.success) throw new ConfigError({ file, ...explainIssues(checked.error.issues, parsed) });
   const { about: _, nodes, secretFile, tls, ...settings } = checked.data;
   const resolved = nodes.map((entry, place) => resolveNode(entry, `nodes[${place}]`, file));
   const keys = keyFiles({ secretFile, tls }, file);
-  return { file, dataDir, dataDirBy: 'file', nodes: resolved, ...settings, ...keys, origin: 'joined' };
+  return { file, dataDir, dataDirBy: 'file', nodes: resolved, ...settings, ...keys, origin: 'joined', text };
 }
 
 /**

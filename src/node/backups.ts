@@ -1,6 +1,6 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import { copyFile, link, mkdir, rename, rm, stat, writeFile } from 'node:fs/promises';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { ChatMachine } from '../chat/chat-machine.ts';
 import { nodeDataDir, type ClusterConfig } from '../config/cluster-config.ts';
@@ -8,6 +8,7 @@ import type { NodeId } from '../ordered-log/index.ts';
 import type { Applier } from '../raft/driver/applier.ts';
 import { decodeMembers, type ClusterMember } from '../raft/driver/payloads.ts';
 import { foundWithState, replay, type RaftFolder, type SavedState } from '../raft/runtime/raft-folder.ts';
+import { NOTES_FOLDER } from '../files/disk.ts';
 import { NodeDisk } from '../files/node-disk.ts';
 import { endOf, readFolder } from '../raft/storage/open-folder.ts';
 import { readSnapshotFile } from '../raft/storage/snapshot-file.ts';
@@ -240,11 +241,6 @@ export async function openBackup(
   return toldWhenRead(snapshots.open(newest), () => notes.add());
 }
 
-/**
- * In a folder of its own: a node writes again what is missing from the data folder itself, and would take a newer file for the loss of the older. No release
- * looks into folders there.
- */
-const FOLDER = 'notes';
 const FILE = 'backups.json';
 
 const Notes = z.object({ since: z.iso.datetime(), lastAt: z.iso.datetime().nullable() });
@@ -257,7 +253,7 @@ export class BackupNotes {
 
   /** @param dataFolder of the node, which must exist. */
   constructor(dataFolder: string) {
-    this.#folder = join(dataFolder, FOLDER);
+    this.#folder = join(dataFolder, NOTES_FOLDER);
     const found = read(join(this.#folder, FILE));
     this.#notes = found ?? { since: new Date().toISOString(), lastAt: null };
     this.#written = found === null ? this.#write() : Promise.resolve();
@@ -289,7 +285,7 @@ export class BackupNotes {
     try {
       if (!existsSync(this.#folder)) {
         // Not with the folders above it: if the data folder is gone, it is not for this to make another.
-        await mkdir(this.#folder, { mode: 0o700 });
+        mkdirSync(this.#folder, { mode: 0o700 });
         adoptPath(this.#folder);
       }
       await writeFile(`${file}${ASIDE}`, `${JSON.stringify(this.#notes)}\n`, { mode: 0o600, flush: true });

@@ -1,9 +1,11 @@
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import type { Logger } from 'pino';
 import { visibleText } from '../chat/text/visible-text.ts';
 import { formatAddress, type Address } from '../config/address.ts';
-import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
+import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../config/cluster-config.ts';
 import { longestFrame } from '../config/check-cluster.ts';
+import { missingNodeError } from '../config/config-error.ts';
+import { saveSettings, savedSettingsFile } from '../config/last-valid.ts';
 import { readAgain, settingsOf } from '../config/load-config.ts';
 import { WatchedFiles } from '../files/durable-files.ts';
 import type { NodeId } from '../ordered-log/index.ts';
@@ -11,9 +13,12 @@ import type { WaitingSetting } from '../transport/http/node-status.ts';
 import type { Alarms } from './operator-log.ts';
 import { isOfNewClusters } from './settings.ts';
 
+const USES_LAST_VALID = 'The last valid settings are in use.';
+const SAVE_AGAIN_MS = 5_000;
+
 /**
  * The configuration of a node, as it is in force. Its file is read again when it changes: what can change while a node runs does so at once, and the rest waits for
- * the next start. A file with a fault changes nothing.
+ * the next start. A file with an error changes nothing, even across a restart: the last valid text is saved in the data folder.
  */
 export class SettingsFile {
   /** Always the same object. Whoever reads a setting when it is needed, and keeps no copy, follows the file. */
@@ -27,6 +32,9 @@ export class SettingsFile {
   readonly #listeners: ((changed: ReadonlySet<string>) => void)[] = [];
   #waiting: readonly WaitingSetting[] = [];
   #failures = 0;
+  #lastValid: string | undefined;
+  #saveTimer: NodeJS.Timeout | undefined;
+  #isSaved = false;
 
   constructor(config: ClusterConfig, self: NodeId, logger: Logger, alarms: Pick<Alarms, 'file'>) {
     this.started = config;
@@ -34,6 +42,8 @@ export class SettingsFile {
     this.#self = self;
     this.#logger = logger;
     this.#alarms = alarms;
+    this.#lastValid = config.text;
+    if (config.fault !== undefined) alarms.file(config.file, `${config.fault} ${USES_LAST_VALID}`);
     // A pipe, such as /dev/stdin, can be read only once.
     const isPipe = statSync(config.file, { throwIfNoEntry: false })?.isFile() === false;
     // It may have changed since it was read: so its contents are not known yet.
@@ -55,7 +65,30 @@ export class SettingsFile {
     this.#listeners.push(listener);
   }
 
+  /** Call once the node has started. Saves its settings now, after each valid change, and again if the saved file disappears. */
+  keepSaved(): void {
+    if (this.#watched === null) return;
+    const saved = savedSettingsFile(nodeDataDir(this.started, this.#self));
+    this.#saveTimer = setInterval(() => {
+      if (!this.#isSaved || !existsSync(saved)) this.#save();
+    }, SAVE_AGAIN_MS).unref();
+    this.#save();
+  }
+
+  #save(): void {
+    if (this.#saveTimer === undefined || this.#lastValid === undefined) return;
+    const folder = nodeDataDir(this.started, this.#self);
+    try {
+      saveSettings({ file: this.started.file, folder, text: this.#lastValid });
+      this.#isSaved = true;
+    } catch {
+      // A full or missing disk has its own alarm. The timer tries again.
+      this.#isSaved = false;
+    }
+  }
+
   async close(): Promise<void> {
+    clearInterval(this.#saveTimer);
     await this.#watched?.close();
   }
 
@@ -66,18 +99,15 @@ export class SettingsFile {
     let written: ClusterConfig;
     try {
       written = readAgain(this.inForce, bytes);
+      if (!written.nodes.some(({ id }) => id === this.#self)) throw missingNodeError(file, this.#self);
     } catch (error) {
-      return this.#alarms.file(
-        file,
-        `${(error as Error).message} The settings that it held before are in use.`,
-      );
+      return this.#alarms.file(file, `${(error as Error).message} ${USES_LAST_VALID}`);
     }
-    if (!written.nodes.some(({ id }) => id === this.#self))
-      return this.#alarms.file(
-        file,
-        `${file} does not name ${this.#self} any more, so this node could not start again. The settings that it held before are in use.`,
-      );
     this.#alarms.file(file, null);
+    if (written.text !== this.#lastValid) {
+      this.#lastValid = written.text;
+      this.#save();
+    }
     this.#take(written);
   }
 
@@ -118,10 +148,7 @@ export class SettingsFile {
     const code = (error as NodeJS.ErrnoException).code ?? 'unknown error';
     // What a node has kept when it joined goes with its data folder, of which there are alarms already.
     if (this.#failures < 2 || (origin === 'joined' && code === 'ENOENT')) return;
-    this.#alarms.file(
-      file,
-      `${file} cannot be read any more (${code}), so this node could not start again. The settings that it held are in use`,
-    );
+    this.#alarms.file(file, `${file} cannot be read (${code}). ${USES_LAST_VALID}`);
   }
 }
 

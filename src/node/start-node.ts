@@ -329,6 +329,7 @@ async function openServices(
     { pid: process.pid, config: config.file },
     `Conclave ${release.version} listens for clients at ${formatAddress(client)}, for HTTP at ${formatAddress(http.address)} and for other nodes at ${formatAddress(links.address)}; its data folder is ${folderPath}`,
   );
+  settings.keepSaved();
   replication.begin();
   await files.begin({
     views: replication.machine,

@@ -122,7 +122,7 @@ describe.runIf(IS_DEEP)('what status says of a file that has changed', () => {
     expect((await Command.run(['status'], raised.folder)).stdout).toContain(
       'restart n1: timings.tickMs is 20 in the file, and 10 until then. On the machine of n1: stop it, then npx conclave node n1\n',
     );
-    await change({ openAccounts: 'perhaps' }, 'The settings that it held before are in use.');
+    await change({ openAccounts: 'perhaps' }, 'The last valid settings are in use.');
     const fault = /openAccounts in .*: must be one of .*, not "perhaps"\. The settings/;
     const asked = await Command.run(['status'], raised.folder);
     expect([asked.stdout, asked.stderr]).toEqual([

@@ -72,7 +72,7 @@ describe('a file that has changed', () => {
   it('changes nothing while there is a fault in it, and the alarm names it', () => {
     write(sound({ openAccounts: 'nowhere', strangers: { commandsPerSecond: '20000' } }));
     expect(alarm).toBe(
-      `strangers.commandsPerSecond in ${FILE}: must be a whole number from 1 to 10000000, without quotes, not "20000". The settings that it held before are in use.`,
+      `strangers.commandsPerSecond in ${FILE}: must be a whole number from 1 to 10000000, without quotes, not "20000". The last valid settings are in use.`,
     );
     expect([settings.inForce.openAccounts, said]).toEqual(['loopback', []]);
     write('{');
@@ -80,7 +80,7 @@ describe('a file that has changed', () => {
     write('');
     expect(alarm).toContain('is empty');
     write(sound({ nodes: [node(2)] }));
-    expect(alarm).toContain('does not name n1 any more');
+    expect(alarm).toContain('does not list n1 any more');
     write(sound({ openAccounts: 'nowhere' }));
     expect([settings.inForce.openAccounts, alarm]).toEqual(['nowhere', null]);
   });

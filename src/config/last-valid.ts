@@ -1,0 +1,205 @@
+/* A node saves its last valid settings in its data folder, so that a typo in the configuration cannot keep it from starting. */
+
+import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, utimesSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { parse, stripComments } from 'jsonc-parser';
+import { z } from 'zod';
+import { IDENTITY_FILE, NOTES_FOLDER } from '../files/disk.ts';
+import { adoptPath, replaceFile } from '../files/durable-files.ts';
+import { nodeId } from '../ordered-log/index.ts';
+import { nearestKey } from './check-cluster.ts';
+import type { ClusterConfig } from './cluster-config.ts';
+import { ClusterFileSchema, NodeSchema } from './cluster-schema.ts';
+import { ConfigError, RepeatedKeyError, readText } from './config-error.ts';
+import { findDataFolder } from './folders.ts';
+import { joinedFilePath, loadConfig, resolveConfig, resolveJoined } from './load-config.ts';
+
+const ABOUT =
+  'The last valid settings of this node. It starts with them while its configuration file has an error. Do not edit.';
+
+/** `file` is the configuration that `text` was read from. `folder` is the node's own, which a copy of it does not match. */
+const Saved = z.object({ file: z.string(), folder: z.string(), text: z.string() });
+
+export const savedSettingsFile = (nodeFolder: string): string =>
+  join(nodeFolder, NOTES_FOLDER, 'settings.json');
+
+/** Saves settings durably. If the disk refuses, deletes the older ones and throws: they might open what these have closed. */
+export function saveSettings(saved: z.output<typeof Saved>): void {
+  const path = savedSettingsFile(saved.folder);
+  const contents = `${JSON.stringify({ about: ABOUT, ...saved }, null, 2)}\n`;
+  if (textOf(path) === contents) return utimesSync(path, new Date(), new Date());
+  try {
+    if (!existsSync(dirname(path))) {
+      // Not recursive: a data folder that is gone must stay gone.
+      mkdirSync(dirname(path), { mode: 0o700 });
+      adoptPath(dirname(path));
+    }
+    replaceFile(path, contents);
+  } catch (error) {
+    rmSync(path, { force: true });
+    throw error;
+  }
+}
+
+interface Search {
+  /** Without it, any node of this machine will do. */
+  readonly node?: string | undefined;
+  /** The folder that `--data` names. */
+  readonly dataDir?: string | undefined;
+}
+
+/** The last valid settings of a node that ran with this configuration file, with `fault` set. Null if none are found. */
+export function lastValidConfig(fault: ConfigError, search: Search = {}): ClusterConfig | null {
+  const text = textOf(fault.file);
+  const dataDirs = search.dataDir === undefined ? possibleDataDirs(text, fault.file) : [search.dataDir];
+  const config =
+    newestSaved(fault.file, dataDirs, search.node) ??
+    (fault instanceof RepeatedKeyError ? withLastOfRepeated(text, fault.file, search) : null);
+  if (config === null) return null;
+  const dataDirBy = search.dataDir === undefined ? 'file' : 'option';
+  // A node that joined needs the broken file only to find its folder.
+  return { ...config, dataDirBy, ...(config.file === fault.file && { fault: fault.message }) };
+}
+
+/** The folder that a node last used with this file, if it is about to start in another, empty one: `dataDir` may be misspelled. */
+export function abandonedFolder({ file, dataDir }: ClusterConfig, node: string): string | null {
+  if (existsSync(join(dataDir, node))) return null;
+  const siblings = namesIn(dirname(dataDir)).map((name) => join(dirname(dataDir), name));
+  const last = newestSaved(file, [...usualDataDirs(file), ...siblings], node);
+  return last === null ? null : join(last.dataDir, node);
+}
+
+function newestSaved(file: string, dataDirs: readonly string[], node?: string): ClusterConfig | null {
+  const found = [...new Set(dataDirs)].flatMap((dataDir) =>
+    (node === undefined ? namesIn(dataDir) : [node]).flatMap((id) => readSaved(file, dataDir, id) ?? []),
+  );
+  // Only a configuration file names the nodes that `up` starts.
+  const usable = found.filter(({ config }) => node !== undefined || config.origin === 'file');
+  return usable.toSorted((a, b) => b.usedAtMs - a.usedAtMs)[0]?.config ?? null;
+}
+
+function readSaved(
+  file: string,
+  dataDir: string,
+  node: string,
+): { readonly config: ClusterConfig; readonly usedAtMs: number } | null {
+  try {
+    const folder = join(dataDir, node);
+    const path = savedSettingsFile(folder);
+    const saved = Saved.parse(JSON.parse(readFileSync(path, 'utf8')));
+    const isJoined = saved.file === joinedFilePath(dataDir, nodeId(node));
+    if (saved.folder !== folder || (saved.file !== file && !isJoined)) return null;
+    const config = isJoined
+      ? resolveJoined(saved.text, saved.file, dataDir)
+      : { ...resolveConfig(saved.text, file), dataDir };
+    return { config, usedAtMs: statSync(path).mtimeMs };
+  } catch {
+    return null;
+  }
+}
+
+/** Releases up to 0.5.1 saved no settings, and used the last value of a repeated key. Their nodes must start after an upgrade. */
+function withLastOfRepeated(text: string, file: string, search: Search): ClusterConfig | null {
+  try {
+    const lastValues = JSON.stringify(parse(text));
+    const isJoined = search.dataDir !== undefined && dirname(dirname(file)) === search.dataDir;
+    const config = isJoined
+      ? resolveJoined(lastValues, file, search.dataDir)
+      : resolveConfig(lastValues, file);
+    const { dataDir = config.dataDir, node } = search;
+    const ids = node === undefined ? config.nodes.map(({ id }) => id) : [node];
+    return ids.some((id) => existsSync(join(dataDir, id, IDENTITY_FILE))) ? { ...config, dataDir } : null;
+  } catch {
+    return null;
+  }
+}
+
+/** Bounds the search in a file that is no configuration at all. */
+const MAX_WORDS = 2_000;
+
+/**
+ * Where the data may be, by a text that need not be JSON: the typo may be in `dataDir` itself, so every word is tried as a path. If the text still names a
+ * folder, no other place is tried. An abandoned copy could be there, and a node must never start from one.
+ */
+function possibleDataDirs(text: string, file: string): readonly string[] {
+  const code = stripComments(text);
+  const words = code
+    .split(/["'`“”‘’,;:={}[\]\r\n]/)
+    .flatMap((word) => word.trim() || [])
+    .slice(0, MAX_WORDS);
+  const quoted = code.split('"', MAX_WORDS).filter((word) => word !== '');
+  const named = [...new Set([...words, ...quoted])].flatMap((word) => {
+    const found = findDataFolder(word, dirname(file));
+    return found.kind === 'folder' ? [found.path] : [];
+  });
+  const namesFolder = words.some(
+    (word, at) => nearestKey(word.slice(0, 20), ['dataDir']) !== undefined && isPath(words[at + 1] ?? ''),
+  );
+  return namesFolder ? named : [...named, ...usualDataDirs(file)];
+}
+
+const isPath = (word: string): boolean =>
+  !/^(\d*|null|true|false)$/.test(word) && !Object.hasOwn(ClusterFileSchema.shape, word);
+
+/** The default, and the folder that systemd makes for the unit. */
+const usualDataDirs = (file: string): readonly string[] => [
+  resolve(dirname(file), 'data'),
+  resolve('data'),
+  process.env['STATE_DIRECTORY'] ?? '/var/lib/conclave',
+];
+
+/**
+ * The configuration for commands that look for a running cluster, which must work while the file has an error. Then it is the last valid one of a node on this
+ * machine, or else only the addresses and the secret, as far as they are legible.
+ * @throws {ConfigError} if not even one node is legible.
+ */
+export function loadToAsk(path: string, onFault: (fault: ConfigError) => void): ClusterConfig {
+  try {
+    return loadConfig(path);
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    const found = lastValidConfig(error) ?? legiblePart(resolve(path));
+    if (found === null) throw error;
+    onFault(error);
+    return found;
+  }
+}
+
+function legiblePart(file: string): ClusterConfig | null {
+  try {
+    // This parser skips what it cannot read.
+    const { nodes, ...paths } = pick(parse(readText(file)), ['nodes', 'secretFile', 'dataDir']);
+    const places = (nodes as readonly unknown[])
+      .map((node) => pick(node, ['id', 'peer', 'client', 'http']))
+      .filter((node) => NodeSchema.safeParse(node).success);
+    const legible = Object.entries(paths).filter(([, path]) => typeof path === 'string');
+    return resolveConfig(JSON.stringify({ nodes: places, ...Object.fromEntries(legible) }), file);
+  } catch {
+    return null;
+  }
+}
+
+/** The values of these keys, even if the keys are misspelled. */
+function pick(from: unknown, keys: readonly string[]): Readonly<Record<string, unknown>> {
+  const entries = Object.entries(from ?? {});
+  const valueOf = (key: string): unknown =>
+    (entries.find(([name]) => name === key) ?? entries.find(([name]) => nearestKey(name, [key])))?.[1];
+  return Object.fromEntries(keys.map((key) => [key, valueOf(key)]));
+}
+
+/** Empty if it is not a readable file. A pipe could block. */
+function textOf(file: string): string {
+  try {
+    return statSync(file).isFile() ? readText(file) : '';
+  } catch {
+    return '';
+  }
+}
+
+function namesIn(folder: string): readonly string[] {
+  try {
+    return readdirSync(folder).slice(0, MAX_WORDS);
+  } catch {
+    return [];
+  }
+}

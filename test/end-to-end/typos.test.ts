@@ -1,0 +1,32 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { expect, it, onTestFinished } from 'vitest';
+import { Command } from '../support/command.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+
+it('node and up start with the last valid settings, and status and doctor name the typo once', async () => {
+  const cluster = await RealCluster.raise({ nodes: 1 });
+  onTestFinished(() => cluster.remove());
+  const { file } = cluster.config;
+  const valid = readFileSync(file, 'utf8').replace('{', '{"openAccounts":"nowhere",');
+  writeFileSync(file, valid);
+  await cluster.untilSaid('n1', 'nowhere');
+  await cluster.killAll();
+
+  writeFileSync(file, valid.replace('"nowhere",', '"everywhere"'));
+  cluster.start('n1');
+  await cluster.untilReady();
+  expect(await (await cluster.connect('n1')).ask('1|ann')).toContain('password');
+  for (const command of ['status', 'doctor']) {
+    const { stdout, stderr } = await Command.run([command], cluster.folder);
+    expect(stdout).toMatch(/n1: .* a comma is missing .* The last valid settings are in use/);
+    expect(`${stdout}${stderr}`.match(/a comma is missing/g)).toHaveLength(1);
+  }
+  await cluster.killAll();
+
+  const up = new Command(['up'], cluster.folder);
+  onTestFinished(async () => {
+    up.signal('SIGTERM');
+    await up.ended;
+  });
+  await up.untilPrinted(/The last valid settings are in use[^]*Conclave is up/);
+});
