@@ -6,6 +6,7 @@ import { loadToAsk } from '../config/last-valid.ts';
 import { configFilePath, settingsOf } from '../config/load-config.ts';
 import { EXIT, coloursFor, commandToStart, say, sizeWords, type Colours } from './output.ts';
 import { askCluster, type ClusterAnswers, type ClusterOptions } from './ask-cluster.ts';
+import { nodeJsAdvice } from './node-js-support.ts';
 import { read } from './people.ts';
 import { askHttp, type NodeAnswer } from './ask-node.ts';
 import type { DiskStatus, MemberStatus, NodeStatus } from '../transport/http/node-status.ts';
@@ -169,7 +170,11 @@ export function examine(examination: Examination): Findings {
   const up = upIn(examination);
   const verdict = judgeCluster(answers);
   const parts = [disks(up), files(up, verdict), backups(up, examination.nowMs)];
-  const known = parts.flatMap((part) => part.known ?? []);
+  const known = [
+    ...parts.flatMap((part) => part.known ?? []),
+    // Not a thing to do: the exit code of a script must not change with the date.
+    ...saidBy(up, ({ nodeJs = '' }) => nodeJsAdvice(nodeJs, examination.nowMs)),
+  ];
   return {
     toDo: [
       ...silentNodes(examination),
@@ -249,7 +254,7 @@ function evenVoters({ members }: Examination): readonly string[] {
   const voters = members.filter(({ role }) => role === 'voter').length;
   if (voters === 0 || voters % 2 !== 0) return [];
   return [
-    `${voters} voting nodes survive no more failures than ${voters - 1}. Add a node, or remove one: npx conclave members`,
+    `${voters} voting nodes survive no more failures than ${voters - 1}. Add a node, or remove one: npx --no conclave members`,
   ];
 }
 
@@ -388,13 +393,13 @@ function tooSmall({ files: held, disk }: NodeStatus): readonly string[] {
   return disk.freeBytes >= toCome
     ? []
     : [
-        `its disk has ${sizeWords(disk.freeBytes)} left, and files may take ${sizeWords(toCome)} more. Lower their limit, as in npx conclave limits filesMB=2000, or use a larger disk`,
+        `its disk has ${sizeWords(disk.freeBytes)} left, and files may take ${sizeWords(toCome)} more. Lower their limit, as in npx --no conclave limits filesMB=2000, or use a larger disk`,
       ];
 }
 
 /** As the alert `ConclaveNoBackup` has it: one is made every night. */
 const RECENT_MS = 2 * 24 * 3_600_000;
-const CURE = 'Make one, and keep it on another machine: npx conclave backup FILE';
+const CURE = 'Make one, and keep it on another machine: npx --no conclave backup FILE';
 
 /** Whether there is a recent backup. Each node remembers the last one that it gave out. Pure. */
 function backups(up: readonly NodeStatus[], nowMs: number): Findings {
@@ -438,7 +443,7 @@ const abandonedWebhooks = (webhooks: readonly WebhookSummary[]): readonly string
       const which = `${room.slice(1)} ${name}`;
       return (
         `Nobody looks after the webhook ${name} in ${room}: ${by}, who made it and knows its code, is not in the room any more. ` +
-        `Give it another code: npx conclave people hook ${which}. Or end it: npx conclave people unhook ${which}`
+        `Give it another code: npx --no conclave people hook ${which}. Or end it: npx --no conclave people unhook ${which}`
       );
     });
 

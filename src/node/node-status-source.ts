@@ -72,6 +72,7 @@ function statusOf(parts: StatusParts): NodeStatus {
   return {
     node: snapshot.node,
     version: parts.version,
+    nodeJs: process.versions.node,
     pid: process.pid,
     ...(parts.unit !== null && parts.unit !== undefined && { unit: parts.unit }),
     startedAt,
@@ -158,7 +159,7 @@ function damagedLog({ unreadableLogAt }: NodeSnapshot): readonly string[] {
 }
 
 const lags = (id: string): string =>
-  `${id} was to vote, and does not keep up: ten times it took longer than an election timeout to catch up. It stays a learner, and votes as soon as it keeps up; look at its machine and its network, or take it out again: npx conclave members remove ${id}`;
+  `${id} was to vote, and does not keep up: ten times it took longer than an election timeout to catch up. It stays a learner, and votes as soon as it keeps up; look at its machine and its network, or take it out again: npx --no conclave members remove ${id}`;
 
 /** The other nodes whose disks are full: the log store reports this node's own. */
 function fullDisks({ node, shortOfRoom, members }: NodeSnapshot): readonly string[] {
@@ -183,7 +184,7 @@ function littleRoom(views: ChatViews, { versions }: NodeSnapshot): readonly stri
   const cure =
     versions.behaviour < limitChat.since
       ? 'How much that is was settled when the cluster was founded, and neither more memory nor limits.stateHeapPercent changes it'
-      : `Let it take more than the ${shownMB(limitBytes)} MB of today: npx conclave limits memoryMB=${shownMB(1.5 * limitBytes)}`;
+      : `Let it take more than the ${shownMB(limitBytes)} MB of today: npx --no conclave limits memoryMB=${shownMB(1.5 * limitBytes)}`;
   return [
     `the chat takes ${percent} % of the memory that it may take; when it takes all, nothing new is stored. ${cure}`,
   ];

@@ -5,6 +5,8 @@ export interface NodeStatus {
   readonly node: string;
   /** Version of the program. */
   readonly version: string;
+  /** Version of Node.js. Only operators are told, and not by earlier releases. */
+  readonly nodeJs?: string;
   readonly pid: number;
   /** The systemd unit that runs it, if there is one: `conclave@n1.service`. */
   readonly unit?: string;
