@@ -40,8 +40,8 @@ export async function backupCommand(file: string, options: BackupOptions): Promi
       const files = await backupFiles(at, resolve(file), ways);
       say(
         `${shown}: the whole chat, ${sizeWords(saved.bytes)}`,
-        `To check it:                     npx conclave backup --verify ${shown}`,
-        `To start a new cluster with it:  npx conclave restore ${shown}`,
+        `To check it:                     npx --no conclave backup --verify ${shown}`,
+        `To start a new cluster with it:  npx --no conclave restore ${shown}`,
       );
       if (files.brought > 0)
         say(

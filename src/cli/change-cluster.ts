@@ -179,7 +179,7 @@ export function beforeUpgrade(answers: readonly NodeAnswer[]): readonly string[]
     if (answer.isUnproved === true) return [`${node}: ${answer.why}`];
     return [
       `If ${node} is to stay, start it on its machine: ${commandToStart(node, up)}`,
-      `If it is gone for good, remove it here: npx conclave members remove ${node}`,
+      `If it is gone for good, remove it here: npx --no conclave members remove ${node}`,
     ];
   });
 }

@@ -12,6 +12,7 @@ import type { InitOptions } from './init.ts';
 import type { SecretOptions } from './keys.ts';
 import type { ImportOptions } from './moving/import-command.ts';
 import type { NodeOptions } from './node.ts';
+import { asTypedHere } from './output.ts';
 import type { Typed } from './people.ts';
 import type { StartOptions } from './preflight.ts';
 import type { RecoverOptions } from './restore.ts';
@@ -45,7 +46,8 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
     .version(ownVersion())
     .exitOverride()
     .configureHelp({ sortSubcommands: false })
-    .showHelpAfterError('(see conclave --help)');
+    // npx takes a --help that directly follows the name of the program for itself.
+    .showHelpAfterError(asTypedHere('(for usage, run npx --no conclave help)'));
   // Subcommands take over exitOverride from the program at the moment they are made.
   program
     .command('up')

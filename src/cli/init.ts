@@ -1,14 +1,16 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { isIP } from 'node:net';
 import { formatAddress, formatHost, mendedAddress, parseAddress } from '../config/address.ts';
+import { programFile } from '../config/folders.ts';
 import { resolveConfig } from '../config/load-config.ts';
-import { adoptPath } from '../files/durable-files.ts';
+import { IDENTITY_FILE } from '../files/disk.ts';
+import { adoptPath, makeFolder } from '../files/durable-files.ts';
 import { SECRET_FILE_NAME, writeSecretFile } from '../keys/secret-file.ts';
 import { newSecret } from '../keys/cluster-keys.ts';
-import { CliError, EXIT, say, shellQuote, unitOfNodes } from './output.ts';
+import { CliError, EXIT, inFolder, say, shellPath, shellQuote, unitOfNodes } from './output.ts';
 import { copyCommands, steps } from './keys.ts';
 import { isThisMachine } from './preflight.ts';
 import type { NodeConfig } from '../config/cluster-config.ts';
@@ -20,71 +22,102 @@ export interface InitOptions {
   /** Paths of a certificate and its private key, the same on every machine: then people may connect with TLS. */
   readonly cert?: string;
   readonly key?: string;
-  /** Types the commands itself that it would print. */
+  /** Runs the commands instead of printing them. */
   readonly start?: boolean;
 }
 
 const CONFIG_FILE = 'cluster.config.json';
+const SUBFOLDER = 'cluster';
 
 /** `conclave init HOST…`: writes one configuration and one secret for the machines of a new cluster, and says what to type next. */
 export async function initCommand(hosts: readonly string[], options: InitOptions): Promise<number> {
   const unit = unitOfNodes();
   if (options.start === true && unit === null)
-    throw new CliError('--start needs the systemd unit of Conclave on every machine.');
-  const [configFile, secretFile] = [resolve(CONFIG_FILE), resolve(SECRET_FILE_NAME)];
+    throw new CliError('--start needs the Conclave systemd unit on every machine. Run init without --start.');
+  const folder = folderFor(options);
+  const isHere = folder === process.cwd();
+  const [configFile, secretFile] = [join(folder, CONFIG_FILE), join(folder, SECRET_FILE_NAME)];
   for (const file of [configFile, secretFile])
     if (existsSync(file))
       throw new CliError(
-        `${file} exists already, and is left as it is. Type this in another folder; to give the cluster of that file a secret: npx conclave secret new.`,
+        `${file} already exists. For a new cluster, move it away or run init in another folder.`,
       );
-  const written = configFor(hosts.length > 0 ? hosts : await askForHosts(), options);
+  const written = configFor(
+    hosts.length > 0 ? hosts : await askForHosts(),
+    isHere ? options : withFullPaths(options),
+  );
   const text = `${JSON.stringify(written, null, 2)}\n`;
-  // Whatever cannot be used is found before anything is written.
-  const config = resolveConfig(text, configFile);
+  // Validate before anything is written.
+  const { nodes } = resolveConfig(text, configFile);
+  makeFolder(folder);
   writeSecretFile(secretFile, { secrets: [newSecret()], plainPeers: 'refused', operators: [] });
   writeFileSync(configFile, text, { flag: 'wx' });
   adoptPath(configFile);
-  if (options.start === true) return startAll(config.nodes, [configFile, secretFile]);
-  const starts = config.nodes.map(
-    ({ id, peer }) =>
-      (unit === null ? `npx conclave node ${id}` : `systemctl enable --now ${unit}${id}`).padEnd(36) +
-      `# on ${peer.host}`,
+  if (options.start === true) return startAll(nodes, [configFile, secretFile]);
+  // A new shell on another machine opens in another folder.
+  const there = (command: string): string => (unit === null ? inFolder(folder, command) : command);
+  const start = (id: string): string =>
+    unit === null ? there(`npx --no conclave node ${id}`) : `systemctl enable --now ${unit}${id}`;
+  const clients = nodes.map(({ client, clientTls }) =>
+    clientTls === undefined ? formatAddress(client) : `tls://${formatAddress(clientTls)}`,
   );
-  const [first] = config.nodes;
-  const lines = [
-    `Made ${CONFIG_FILE}, and ${SECRET_FILE_NAME}, which only you may read. Now:`,
+  const shown = (file: string): string => shellPath(file, process.cwd());
+  const installed = `Install Conclave on the other machines as it is here${unit === null ? `, in ${process.cwd()}` : ''}.`;
+  say(
+    `Created ${shown(configFile)} and ${shown(secretFile)}, which only you can read. Next:`,
     '',
     ...steps([
       [
-        'Copy both files to the other machines. If the folder has another name there, change it here:',
-        copyCommands(config.nodes, [configFile, secretFile]),
+        `${installed} Then copy both files to them:`,
+        copyCommands(nodes, isHere ? [configFile, secretFile] : [folder]),
       ],
       ...(options.cert === undefined || options.key === undefined
         ? []
         : [certificateStep(options.cert, options.key)]),
-      [`Start the node of each machine${unit === null ? ', in the folder of the files' : ''}:`, starts],
-      ['See how they are, from any of the machines:', ['npx conclave status']],
+      ['Start the node on each machine:', nodes.map(({ id, peer }) => `${start(id)}   # on ${peer.host}`)],
+      ['Check the cluster from any of the machines:', [there('npx --no conclave status')]],
     ]),
     '',
-    ...adviceOn(config.nodes.length),
-    `People connect to port ${first?.client.port ?? 0} of any machine${first?.clientTls === undefined ? '' : `, or with TLS to port ${first.clientTls.port}`}: npx conclave chat --nodes ${config.nodes.map(({ client, clientTls }) => (clientTls === undefined ? formatAddress(client) : `tls://${formatAddress(clientTls)}`)).join(' ')}`,
-  ];
-  say(...lines);
+    ...adviceOn(nodes.length),
+    `To chat, open ${nodes.slice(0, 1).map(pageOf).join('')}, or run: npx --no conclave chat --nodes ${clients.join(' ')}`,
+  );
   return EXIT.ok;
 }
 
-/** With the keys and questions of `ssh`: nothing is decided here that the person would not be asked by hand. */
+const pageOf = ({ http, https }: NodeConfig): string =>
+  https === undefined ? `http://${formatAddress(http)}/` : `https://${formatAddress(https)}/`;
+
+/** The current folder, unless it belongs to the trial cluster of `npm start`: a clone has that cluster's configuration, and `./data` has its nodes. */
+function folderFor({ data }: InitOptions): string {
+  const isClone = resolve(CONFIG_FILE) === programFile(CONFIG_FILE);
+  const hasTrialData =
+    data === undefined && !existsSync(CONFIG_FILE) && existsSync(join('data', 'n1', IDENTITY_FILE));
+  return isClone || hasTrialData ? resolve(SUBFOLDER) : process.cwd();
+}
+
+/** Paths in a configuration start from its folder, but those on the command line start from the current one. */
+function withFullPaths({ data, cert, key }: InitOptions): InitOptions {
+  const given = Object.entries({ data, cert, key }).flatMap(([name, path]) =>
+    path === undefined ? [] : [[name, /^[~$]/.test(path) ? path : resolve(path)] as const],
+  );
+  return Object.fromEntries(given);
+}
+
+/** Runs the commands that `init` would print. `ssh` uses the operator's keys and asks its usual questions. */
 function startAll(nodes: readonly NodeConfig[], files: readonly string[]): number {
   const starts = nodes.map(
     ({ id, peer: { host } }) =>
       `${isThisMachine(host) ? '' : `ssh ${host} `}systemctl enable --now ${unitOfNodes()}${id}`,
   );
-  for (const command of [...copyCommands(nodes, files), ...starts]) {
+  const commands = [...copyCommands(nodes, files), ...starts];
+  for (const [at, command] of commands.entries()) {
     say(command);
     if (spawnSync('sh', ['-c', command], { stdio: 'inherit' }).status !== 0)
-      throw new CliError('that failed. Both files are made: type this command, and what is left, by hand.');
+      throw new CliError(
+        `that command failed. Both files were created. Fix the cause, then run:\n${commands.slice(at).join('\n')}`,
+      );
   }
-  say('', 'See how they are: npx conclave status');
+  say('', 'To check the cluster: npx --no conclave status');
   return EXIT.ok;
 }
 
@@ -93,15 +126,12 @@ function adviceOn(nodes: number): readonly string[] {
   if (nodes % 2 === 1) return [];
   const survives =
     nodes === 2 ? 'no failure: when one machine dies, the chat stops' : `no more failures than ${nodes - 1}`;
-  return [
-    `${nodes} nodes survive ${survives}. Better name ${nodes + 1} machines, before you start them.`,
-    '',
-  ];
+  return [`${nodes} nodes survive ${survives}. Consider running init again with ${nodes + 1} machines.`, ''];
 }
 
 /** It is not copied: each machine may have its own. */
 const certificateStep = (cert: string, key: string): readonly [string, readonly string[]] => [
-  'See that every machine has a certificate and its key in these places, and that the user who runs the node may read them:',
+  "Check that the node's user can read the certificate and its key on every machine:",
   [`ls -l ${shellQuote(resolve(cert))} ${shellQuote(resolve(key))}`],
 ];
 
@@ -109,12 +139,12 @@ async function askForHosts(): Promise<readonly string[]> {
   const { stdin, stdout } = process;
   if (!stdin.isTTY || !stdout.isTTY)
     throw new CliError(
-      'name the machines of the cluster: npx conclave init 192.0.2.11 192.0.2.12 192.0.2.13',
+      'init needs the addresses of the machines, for example: npx --no conclave init 192.0.2.11 192.0.2.12 192.0.2.13',
     );
   const terminal = createInterface({ input: stdin, output: stdout });
   try {
     const answer = await terminal.question(
-      'Addresses or host names of the machines, best three, as they reach each other:\n> ',
+      'Addresses or host names by which the machines reach each other (three are recommended):\n> ',
     );
     return answer.split(/[\s,]+/).filter((host) => host !== '');
   } finally {
@@ -136,14 +166,16 @@ export function configFor(
   { cert, key, data = './data' }: InitOptions,
 ): Readonly<Record<string, unknown>> {
   if (hosts.length === 0 || hosts.length > MAX_NODES)
-    throw new CliError(`a cluster has 1 to ${MAX_NODES} machines, best three; these are ${hosts.length}.`);
+    throw new CliError(
+      `a cluster needs 1 to ${MAX_NODES} machines (three are recommended), not ${hosts.length}.`,
+    );
   if ((cert === undefined) !== (key === undefined))
-    throw new CliError('--cert and --key go together: the certificate, and its private key.');
+    throw new CliError('--cert and --key must be used together.');
   const plain = hosts.map(checkedHost);
   const twice = plain.find((host, place) => plain.indexOf(host) !== place);
   if (twice !== undefined)
     throw new CliError(
-      `${twice} is named twice. Each machine runs one node; to try several on one machine: npx conclave up`,
+      `${twice} is named twice, but each machine runs one node. To try several nodes on one machine: npx --no conclave up`,
     );
   const endpoints =
     cert === undefined

@@ -107,7 +107,7 @@ function tooSmallFor(
   const most = mostChatBytes(heapBytes, limits.stateHeapPercent);
   if (room.limitBytes <= most) return null;
   const [wanted, here] = [room.limitBytes, most].map((bytes) => Math.floor(bytes / 2 ** 20));
-  return `${self} is too small, and nothing was done: the chat of this cluster may take ${wanted} MB of memory, and this process can hold ${here} MB. ${heapAdvice(room.limitBytes)}, or lower the limit first: npx conclave limits memoryMB=${here}`;
+  return `${self} is too small, and nothing was done: the chat of this cluster may take ${wanted} MB of memory, and this process can hold ${here} MB. ${heapAdvice(room.limitBytes)}, or lower the limit first: npx --no conclave limits memoryMB=${here}`;
 }
 
 /** Where an earlier `--join` of this node said that it listens. Nothing of a file that cannot be read is needed: it is written anew. */
@@ -186,7 +186,7 @@ async function takeIn(
       // The HTTP address of a node that listens on any free port is not known.
       const ask = leader === undefined || leader.http === '' ? formatAddress(at) : leader.http;
       return [
-        `Only the leader's own machine may add a node${whose}. There, in its folder, run: npx conclave members ${verb} --peer ${body.peer} --client ${body.client} --http ${body.http} --ask ${ask}`,
+        `Only the leader's own machine may add a node${whose}. There, in its folder, run: npx --no conclave members ${verb} --peer ${body.peer} --client ${body.client} --http ${body.http} --ask ${ask}`,
         `${mine.id} waits, and joins as soon as that was done.`,
       ];
     }
@@ -213,7 +213,7 @@ function knownAlready(member: MemberStatus, mine: NodeConfig, earlier: NodeConfi
   if (earlier !== undefined)
     return `${member.id} is a member already, and tells the others that it has moved to ${peer}.`;
   throw new CliError(
-    `${member.id} is a member already, and listens for the others on ${member.peer}, not on ${peer}; choose another id, or remove that one first: npx conclave members remove ${member.id}`,
+    `${member.id} is a member already, and listens for the others on ${member.peer}, not on ${peer}; choose another id, or remove that one first: npx --no conclave members remove ${member.id}`,
   );
 }
 

@@ -23,7 +23,7 @@ export function listKeys({ config }: SecretOptions): number {
   const rows = operators.map(({ name, since }) => [name, since]);
   const lines =
     rows.length === 0
-      ? ['There are no keys yet. To make one: npx conclave keys add NAME']
+      ? ['There are no keys yet. To make one: npx --no conclave keys add NAME']
       : alignTable(['NAME', 'SINCE'], rows, new Set());
   say(...lines);
   return EXIT.ok;
@@ -39,7 +39,7 @@ export async function addKey(name: string, options: SecretOptions): Promise<numb
   const { config, keys } = own;
   if (keys.operators.some((operator) => operator.name === name))
     throw new CliError(
-      `${name} has a key already. To make a new one, revoke that first: npx conclave keys revoke ${name}`,
+      `${name} has a key already. To make a new one, revoke that first: npx --no conclave keys revoke ${name}`,
     );
   const operator: Operator = {
     name,
@@ -55,7 +55,7 @@ export async function addKey(name: string, options: SecretOptions): Promise<numb
   replaceFile(file, `${JSON.stringify(contents, null, 2)}\n`);
   change(own, places, [...keys.operators, operator], `${file} is the key of ${name}.`, [
     `Give the key to ${name} in a way that nobody else can read. There, this uses it:`,
-    [`CONCLAVE_KEY=${shellPath(file, process.cwd())} npx conclave members`],
+    [`CONCLAVE_KEY=${shellPath(file, process.cwd())} npx --no conclave members`],
   ]);
   return EXIT.ok;
 }
@@ -102,7 +102,7 @@ export function showSecret({ config }: SecretOptions): number {
   return answer(
     `${file} holds the secret ${newest}${older.length === 0 ? '' : `, and still takes ${older.join(' and ')}`}.`,
     keys.plainPeers === 'taken'
-      ? 'Nodes without a secret may still connect. When all have it: npx conclave secret finish'
+      ? 'Nodes without a secret may still connect. When all have it: npx --no conclave secret finish'
       : 'Nodes without it cannot connect.',
   );
 }
@@ -136,9 +136,9 @@ function takeUpFirst(config: ClusterConfig, nodes: readonly NodePlace[]): number
       ],
       [
         'Restart the nodes, one after the other, each when the last one is a follower again. This says how:',
-        ['npx conclave status'],
+        ['npx --no conclave status'],
       ],
-      ['When all run, encrypted connections become the only ones:', ['npx conclave secret finish']],
+      ['When all run, encrypted connections become the only ones:', ['npx --no conclave secret finish']],
     ]),
   );
 }
@@ -169,7 +169,7 @@ function changeSecret(config: ClusterConfig, file: string, nodes: readonly NodeP
   const keys = readSecretFile(file);
   if (keys.secrets.length > 1 || keys.plainPeers === 'taken')
     throw new CliError(
-      'the secret is being changed already: end that first, with npx conclave secret finish.',
+      'the secret is being changed already: end that first, with npx --no conclave secret finish.',
     );
   const secrets = [newSecret(), ...keys.secrets];
   writeSecretFile(file, { ...keys, secrets });
@@ -183,7 +183,7 @@ function changeSecret(config: ClusterConfig, file: string, nodes: readonly NodeP
       ],
       [
         'When all have it, the old secret ends, and with it the keys of all operators:',
-        ['npx conclave secret finish'],
+        ['npx --no conclave secret finish'],
       ],
     ]),
   );
@@ -205,7 +205,7 @@ export async function finishSecret(options: SecretOptions): Promise<number> {
   if (up.length === 0) throw new CliError('nothing was done: no node answers. Start the nodes first.');
   if (files.size > 1 || files.has(null))
     throw new CliError(
-      'nothing was done: not all nodes have the new secret yet. Type npx conclave status, which names them.',
+      'nothing was done: not all nodes have the new secret yet. Type npx --no conclave status, which names them.',
     );
   const down = answers.flatMap((answer) => (answer.kind === 'down' ? [answer.node] : []));
   // Their keys were made of the old secret.
@@ -214,7 +214,7 @@ export async function finishSecret(options: SecretOptions): Promise<number> {
   return answer(
     `${file} holds one secret now, and the nodes here take nothing else.`,
     ...(operators.length < keys.operators.length
-      ? ['Operators need new keys: npx conclave keys add NAME']
+      ? ['Operators need new keys: npx --no conclave keys add NAME']
       : []),
     ...(down.length === 0
       ? []
@@ -266,7 +266,7 @@ function ownKeys(option: string | undefined): OwnKeys {
   const { secretFile = null } = config;
   if (secretFile === null)
     throw new CliError(
-      `${config.file} names no secretFile: the cluster has no secret yet. Type npx conclave secret new.`,
+      `${config.file} names no secretFile: the cluster has no secret yet. Type npx --no conclave secret new.`,
     );
   return { config, file: secretFile, keys: readSecretFile(secretFile) };
 }
@@ -292,11 +292,16 @@ export function copyCommands(nodes: readonly NodePlace[], files: readonly string
   const paths = files.map((file) => shellPath(file, process.cwd())).join(' ');
   const folder = dirname(files[0] ?? '.');
   if (!files.some(isOfAnotherUser))
-    return [...hosts].map((host) => `scp -p ${paths} ${formatHost(host)}:${shellQuote(`${folder}/`)}`);
+    return [...hosts].map(
+      (host) =>
+        `scp ${files.some(isFolder) ? '-rp' : '-p'} ${paths} ${formatHost(host)}:${shellQuote(`${folder}/`)}`,
+    );
   const names = files.map((file) => shellQuote(basename(file))).join(' ');
   const there = shellQuote(folder);
   return [...hosts].map((host) => `tar -C ${there} -c ${names} | ssh ${host} tar -C ${there} -x`);
 }
+
+const isFolder = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 
 /** Root copies the file of the user that runs the node, who must be able to read it there, too: `scp` would give it to root. */
 const isOfAnotherUser = (file: string): boolean =>

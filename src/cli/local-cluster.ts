@@ -288,5 +288,5 @@ function takeInLine(id: NodeId, config: ClusterConfig, folder: string): string {
     node === undefined
       ? ''
       : ` --peer ${formatAddress(node.peer)} --client ${formatAddress(node.client)} --http ${formatAddress(node.http)}`;
-  return inFolder(folder, `npx conclave members add ${id}${addresses}${configArgument(config, folder)}`);
+  return inFolder(folder, `npx --no conclave members add ${id}${addresses}${configArgument(config, folder)}`);
 }

@@ -2,6 +2,7 @@ import { basename, delimiter, dirname, join, relative, sep } from 'node:path';
 import type { WriteStream } from 'node:tty';
 import { styleText } from 'node:util';
 import type { ClusterConfig } from '../config/cluster-config.ts';
+import { PROGRAM_FOLDER, isWithin } from '../config/folders.ts';
 import { configFilePath } from '../config/load-config.ts';
 import type { SavedChat } from '../node/backups.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
@@ -39,6 +40,11 @@ export function explain(error: unknown): Explanation {
       ? { sentence: error.message, exitCode: EXIT.unusable }
       : { sentence: `${at} ${error.message}.`, exitCode: EXIT.failed };
   }
+  if ((error as NodeJS.ErrnoException | null)?.syscall === 'uv_cwd')
+    return {
+      sentence: 'the current folder has been deleted. Change to another one.',
+      exitCode: EXIT.unusable,
+    };
   const trace = error instanceof Error ? (error.stack ?? error.message) : String(error);
   return { sentence: `unexpected error: ${trace}`, exitCode: EXIT.failed };
 }
@@ -58,7 +64,7 @@ export function shellPath(path: string, folder: string): string {
   return shellQuote(way !== '' && way !== '..' && !way.startsWith(`..${sep}`) ? `.${sep}${way}` : path);
 }
 
-/** A command for another terminal, which opens in another folder: there `npx` would look for the program on the internet. */
+/** A command for another terminal, which may open in a folder where `npx` does not find the program. */
 export const inFolder = (folder: string, command: string): string => `cd ${shellQuote(folder)} && ${command}`;
 
 /** What must be added to a command typed in this folder to make it use this configuration, in any terminal; empty for the default one. */
@@ -72,23 +78,38 @@ export function configArgument(config: ClusterConfig, folder: string): string {
   return found.every((file) => file === config.file) ? '' : ` --config ${shellPath(config.file, folder)}`;
 }
 
-/** How all texts call this program: right in a folder where npm has installed it. */
-const USUAL = 'npx conclave';
+/** How texts name this program. Without `--no`, npx downloads an unrelated package wherever Conclave is not installed. */
+const USUAL = 'npx --no conclave';
+/** Nodes of earlier releases write it without `--no`. */
+const IN_TEXTS = /npx (?:--no )?conclave\b/g;
+/** Safe inside a JSON string, such as a log line. */
+const PLAIN_TEXT = /^[^"\\\p{C}]+$/u;
 
 /**
- * How this program is called here. A script that calls it, such as that of `deploy/`, names itself in `CONCLAVE_COMMAND`. Pure.
- * @param script the path of the program as it was called.
+ * The command that runs this program from `folder`. A wrapper script, such as that of `deploy/`, names itself in `CONCLAVE_COMMAND`. Pure.
+ * @param script the path by which the program was called.
+ * @param program the folder of its package.json.
  */
-export function ownCommand(script: string, folder: string, environment: NodeJS.ProcessEnv): string {
+export function ownCommand(
+  script: string,
+  folder: string,
+  environment: NodeJS.ProcessEnv,
+  program: string = PROGRAM_FOLDER,
+): string {
   const named = environment['CONCLAVE_COMMAND'] ?? '';
-  // It gets into lines of JSON, too.
-  if (/^[^"\\\p{C}]+$/u.test(named)) return named;
-  const isInstalled = basename(script) === 'conclave';
-  // npx puts its folder on the path.
-  if (!isInstalled || environment['npm_command'] === 'exec') return USUAL;
-  if (script === join(folder, 'node_modules', '.bin', 'conclave')) return USUAL;
-  const isOnPath = (environment['PATH'] ?? '').split(delimiter).includes(dirname(script));
-  return isOnPath ? 'conclave' : shellQuote(script);
+  if (PLAIN_TEXT.test(named)) return named;
+  const isLink = basename(script) === 'conclave';
+  // npx adds a folder to PATH, which the user's shell does not have.
+  const isByNpx = environment['npm_command'] === 'exec';
+  const path = (environment['PATH'] ?? '').split(delimiter);
+  if (isLink && !isByNpx && path.includes(dirname(script))) return 'conclave';
+  // npx finds the program anywhere inside the clone, or inside the project that installed it.
+  const projects = [program, ...(isLink ? [script] : [])].map(
+    (it) => it.split(`${sep}node_modules${sep}`)[0] ?? it,
+  );
+  if (projects.some((project) => isWithin(folder, project))) return USUAL;
+  const full = shellQuote(isLink && !isByNpx ? script : join(program, 'bin', 'conclave.js'));
+  return PLAIN_TEXT.test(full) ? full : USUAL;
 }
 
 /**
@@ -105,18 +126,43 @@ export function unitOfNodes(up: readonly Pick<NodeStatus, 'node' | 'unit'>[] = [
 /** What to type on the machine of a node that is down. */
 export function commandToStart(node: string, up?: readonly Pick<NodeStatus, 'node' | 'unit'>[]): string {
   const unit = unitOfNodes(up);
-  return unit === null ? `npx conclave node ${node}` : `systemctl start ${unit}${node}`;
+  return unit === null ? `npx --no conclave node ${node}` : `systemctl start ${unit}${node}`;
 }
 
 /** What to type, or to do, on the machine of a node that runs. */
 export function commandToRestart(node: string, up?: readonly Pick<NodeStatus, 'node' | 'unit'>[]): string {
   const unit = unitOfNodes(up);
-  return unit === null ? `stop it, then npx conclave node ${node}` : `systemctl restart ${unit}${node}`;
+  return unit === null ? `stop it, then npx --no conclave node ${node}` : `systemctl restart ${unit}${node}`;
 }
 
-/** A text with commands in it, as they are to be typed on this machine. */
-export const asTypedHere = (text: string): string =>
-  text.replaceAll(USUAL, ownCommand(process.argv[1] ?? '', process.cwd(), process.env));
+/** The `--config` of this process, as a variable to put before another command. Empty if that command finds the same file by itself. */
+export function configVariable(argv: readonly string[], folder: string): string {
+  const words = argv.flatMap((word) => (word.startsWith('--config=') ? ['--config', word.slice(9)] : word));
+  const given = words.includes('--config') ? words[words.lastIndexOf('--config') + 1] : undefined;
+  const file = configFilePath(given, folder);
+  const variable = `CONCLAVE_CONFIG=${shellPath(file, folder)} `;
+  return file !== configFilePath(undefined, folder) && PLAIN_TEXT.test(variable) ? variable : '';
+}
+
+/** Rewrites the commands in a text, so that they work as printed in the current folder, and reach the same cluster. */
+export function asTypedHere(text: string): string {
+  if (!text.includes('npx ')) return text;
+  const folder = currentFolder();
+  const command = ownCommand(process.argv[1] ?? '', folder, process.env);
+  const variable = configVariable(process.argv, folder);
+  return text.replace(/^.*$/gm, (line) =>
+    line.replace(IN_TEXTS, () => (line.includes(' --config ') ? command : `${variable}${command}`)),
+  );
+}
+
+/** The root, if the current folder has been deleted. */
+function currentFolder(): string {
+  try {
+    return process.cwd();
+  } catch {
+    return sep;
+  }
+}
 
 /** Prints lines for the person who typed the command. */
 export const say = (...lines: readonly string[]): void =>

@@ -175,13 +175,14 @@ export async function turnHooks(state: 'on' | 'off', options: ClusterOptions): P
   }
   const banned = webhooks.filter((webhook) => webhook.ban !== undefined && !isForAll(webhook));
   const taking = webhooks.length - banned.length;
-  if (state === 'off') say('No webhook takes posts. They keep their addresses: npx conclave people hooks on');
+  if (state === 'off')
+    say('No webhook takes posts. They keep their addresses: npx --no conclave people hooks on');
   else
     say(
       taking === 1 ? '1 webhook takes posts.' : `${taking} webhooks take posts.`,
       ...banned.map(({ name }) => {
         const bot = botOf(name);
-        return `${bot} stays banned. To end that: npx conclave people unban ${bot}`;
+        return `${bot} stays banned. To end that: npx --no conclave people unban ${bot}`;
       }),
     );
   return EXIT.ok;
@@ -293,7 +294,7 @@ async function ask(options: ClusterOptions, request: AdminRequest): Promise<Peop
 }
 
 const EARLIER_PROGRAM =
-  'The nodes run an earlier program, which cannot do this. Install this one on all machines, and then run npx conclave upgrade.';
+  'The nodes run an earlier program, which cannot do this. Install this one on all machines, and then run npx --no conclave upgrade.';
 
 /** A node of an earlier release has no such route. */
 const isUnknown = ({ code }: { readonly code: string }): boolean => code === 'not-found';

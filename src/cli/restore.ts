@@ -204,7 +204,7 @@ function commandFor(
   const folder = process.cwd();
   const without = rivals.length === 0 ? '' : ` --without ${rivals.map((rival) => rival.node).join(',')}`;
   const place = data === undefined ? '' : ` --data ${shellPath(config.dataDir, folder)}`;
-  return `npx conclave recover ${node} --yes${without}${configArgument(config, folder)}${place}`;
+  return `npx --no conclave recover ${node} --yes${without}${configArgument(config, folder)}${place}`;
 }
 
 function whyToAgree(rivals: readonly Rival[]): readonly string[] {

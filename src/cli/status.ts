@@ -352,7 +352,7 @@ interface KeysVerdict {
 
 const NOTHING: KeysVerdict = { hints: [], warnings: [] };
 const NO_SECRET =
-  'the nodes have no secret, so they do not encrypt what they say to each other: npx conclave secret new gives them one';
+  'the nodes have no secret, so they do not encrypt what they say to each other: npx --no conclave secret new gives them one';
 
 /** For nodes of release 0.3.0, which raise no alarm about it. Earlier releases do not know secrets: their operators are told after the upgrade. */
 const isElsewhere = ({ keys, members, alarms }: NodeStatus): boolean =>
@@ -375,7 +375,9 @@ export function judgeKeys(up: readonly NodeStatus[]): KeysVerdict {
     return up.some(isElsewhere) ? { hints: [NO_SECRET], warnings: [] } : NOTHING;
   if (!isChanging(keys)) return NOTHING;
   return {
-    hints: ['all nodes that answer have the new secret: to end the change, run npx conclave secret finish'],
+    hints: [
+      'all nodes that answer have the new secret: to end the change, run npx --no conclave secret finish',
+    ],
     warnings: [],
   };
 }
@@ -446,7 +448,7 @@ export function upgradeHints(answers: readonly NodeAnswer[]): readonly string[] 
   const silent = members.map(({ id }) => id).filter((id) => !up.some(({ node }) => node === id));
   if (behind.length + silent.length === 0)
     return [
-      `all nodes read version ${readable}, but still write version ${written}: run npx conclave upgrade to switch`,
+      `all nodes read version ${readable}, but still write version ${written}: run npx --no conclave upgrade to switch`,
     ];
   const stand = [
     `${done.join(' and ')} ${done.length === 1 ? 'reads' : 'read'} version ${readable}`,
@@ -455,7 +457,7 @@ export function upgradeHints(answers: readonly NodeAnswer[]): readonly string[] 
       ? []
       : [`${silent.join(' and ')} ${silent.length === 1 ? 'does' : 'do'} not answer`]),
   ];
-  return [`an upgrade is in progress: ${stand.join(', ')}; when all read it, run npx conclave upgrade`];
+  return [`an upgrade is in progress: ${stand.join(', ')}; when all read it, run npx --no conclave upgrade`];
 }
 
 function namesOf(statuses: readonly NodeStatus[]): readonly string[] {

@@ -261,10 +261,10 @@ export function renderBanner(facts: BannerFacts, paint: Colours): string {
     ...(first === undefined ? [] : [`  chat           ${paint('cyan', `http://${inBrowser(first.http)}/`)}`]),
     `  watch it       ${paint('cyan', facts.clusterPage)}`,
     '',
-    `  in a terminal  ${paint('cyan', inFolder(facts.folder, `npx conclave chat${config}`))}`,
+    `  in a terminal  ${paint('cyan', inFolder(facts.folder, `npx --no conclave chat${config}`))}`,
     ...(first === undefined ? [] : [`  or, by hand    ${paint('cyan', netcatLine(first.client))}`]),
     ...(first?.irc === undefined ? [] : [`  or, with IRC   ${paint('cyan', ircLine(first.irc))}`]),
-    `  its status     ${paint('cyan', inFolder(facts.folder, `npx conclave status${config}`))}`,
+    `  its status     ${paint('cyan', inFolder(facts.folder, `npx --no conclave status${config}`))}`,
     '',
     ...facts.nodes.map(
       (node, place) =>
@@ -283,7 +283,7 @@ export function renderBanner(facts: BannerFacts, paint: Colours): string {
 /** The line that brings a dead node back, to be typed in another terminal. */
 export function bringBackLine(config: ClusterConfig, node: string, folder: string): string {
   const data = config.dataDirBy === 'option' ? ` --data ${shellPath(config.dataDir, folder)}` : '';
-  return inFolder(folder, `npx conclave node ${node}${configArgument(config, folder)}${data}`);
+  return inFolder(folder, `npx --no conclave node ${node}${configArgument(config, folder)}${data}`);
 }
 
 function netcatLine(client: Address): string {

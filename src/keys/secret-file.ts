@@ -10,7 +10,8 @@ export const SECRET_FILE_NAME = 'cluster.secret.json';
 const ABOUT =
   'The secret of a Conclave cluster. Every machine of the cluster has the same file, and nobody else may read it. ' +
   'Change it with "conclave secret" and "conclave keys", then copy it to the other machines: running nodes notice.';
-const CURE = 'Copy the file from another machine of the cluster, or write a new one: npx conclave secret new';
+const CURE =
+  'Copy the file from another machine of the cluster, or write a new one: npx --no conclave secret new';
 
 export const OPERATOR_NAME = /^[a-z0-9][a-z0-9._-]{0,31}$/;
 

@@ -24,7 +24,7 @@ const CLIENTS_AGAIN: Readonly<Record<Problem, string>> = {
 };
 
 const NO_SECRET =
-  'others can reach the nodes, and the nodes have no secret: anyone who reaches their peer ports can act as one and read everything, and no command is taken through a proxy. Type npx conclave secret new, which says how the cluster takes one up';
+  'others can reach the nodes, and the nodes have no secret: anyone who reaches their peer ports can act as one and read everything, and no command is taken through a proxy. Type npx --no conclave secret new, which says how the cluster takes one up';
 
 const MAX_PROXIES = 4;
 

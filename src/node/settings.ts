@@ -139,7 +139,7 @@ export function limitsToType(
   );
   if (keys.length === 0) return null;
   const typed = keys.map((key) => `${key}=${limits[key]}`).join(' ');
-  return `${keys.join(', ')} in ${file} ${keys.length === 1 ? 'is' : 'are'} for new clusters, and changed nothing in this one. To change it here, type npx conclave limits ${typed}`;
+  return `${keys.join(', ')} in ${file} ${keys.length === 1 ? 'is' : 'are'} for new clusters, and changed nothing in this one. To change it here, type npx --no conclave limits ${typed}`;
 }
 
 /**

@@ -171,7 +171,7 @@ const KEPT_S = 24 * 3_600;
 /** Every service takes 4,096 bytes, encryption included. */
 const MAX_CHARACTERS = 500;
 const GIVE_CONTACT =
-  'Apple takes notices only from who names a real mail address: npx conclave people push on --contact ADDRESS';
+  'Apple takes notices only from who names a real mail address: npx --no conclave people push on --contact ADDRESS';
 const USUAL_PAUSE_MS = 60_000;
 /** The pause after a service did not answer. Otherwise a node without internet access would wait in vain for each message. */
 const SILENT_PAUSE_MS = 60_000;

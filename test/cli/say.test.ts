@@ -1,41 +1,67 @@
 import { expect, it } from 'vitest';
-import { jsonLine, ownCommand, visibleJson } from '../../src/cli/output.ts';
+import { asTypedHere, configVariable, jsonLine, ownCommand, visibleJson } from '../../src/cli/output.ts';
 
-it.each<[string, string, NodeJS.ProcessEnv, string]>([
+const INSTALLED = '/srv/node_modules/conclave';
+const LINK = '/srv/node_modules/.bin/conclave';
+const NPX = 'npx --no conclave';
+const BY_NPX = { npm_command: 'exec', PATH: '/srv/node_modules/.bin:/cache/node_modules/.bin' };
+
+it.each<[string, string, string, string, NodeJS.ProcessEnv, string]>([
+  ['through npx', INSTALLED, LINK, '/srv', BY_NPX, NPX],
+  ['installed in this folder', INSTALLED, LINK, '/srv', {}, NPX],
+  ['linked into this folder', '/clone', LINK, '/srv', {}, NPX],
+  ['in a clone', '/clone', '/clone/bin/conclave.js', '/clone', {}, NPX],
+  ['below a clone', '/clone', '/cache/node_modules/.bin/conclave', '/clone/cluster', BY_NPX, NPX],
+  ['outside a clone', '/clone', '/clone/bin/conclave.js', '/srv', {}, '/clone/bin/conclave.js'],
+  ['through npx, from elsewhere', INSTALLED, LINK, '/home', BY_NPX, `${INSTALLED}/bin/conclave.js`],
   [
-    'npx, which puts its folder on the path',
-    '/srv/node_modules/.bin/conclave',
-    { npm_command: 'exec', PATH: '/srv/node_modules/.bin' },
-    'npx conclave',
-  ],
-  ['the program of this folder', '/srv/node_modules/.bin/conclave', {}, 'npx conclave'],
-  ['a clone', '/clone/bin/conclave.js', {}, 'npx conclave'],
-  [
-    'a program for the whole machine',
-    '/usr/local/bin/conclave',
-    { PATH: '/usr/bin:/usr/local/bin' },
+    'on the path',
+    '/usr/lib/node_modules/conclave',
+    '/usr/bin/conclave',
+    '/srv',
+    { PATH: '/bin:/usr/bin' },
     'conclave',
   ],
   [
-    'a program elsewhere',
-    '/opt/my chat/node_modules/.bin/conclave',
-    { PATH: '/usr/bin' },
-    "'/opt/my chat/node_modules/.bin/conclave'",
+    'installed elsewhere',
+    '/my chat/node_modules/conclave',
+    '/my chat/node_modules/.bin/conclave',
+    '/srv',
+    {},
+    "'/my chat/node_modules/.bin/conclave'",
   ],
   [
-    'the script of deploy/',
-    '/opt/conclave/node_modules/conclave/bin/conclave.js',
+    'through the script of deploy/',
+    INSTALLED,
+    `${INSTALLED}/bin/conclave.js`,
+    '/',
     { CONCLAVE_COMMAND: 'conclave' },
     'conclave',
   ],
   [
-    'a name that would spoil a line of JSON',
-    '/clone/bin/conclave.js',
+    'by a name that would break a line of JSON',
+    INSTALLED,
+    LINK,
+    '/srv',
     { CONCLAVE_COMMAND: 'say "hi"' },
-    'npx conclave',
+    NPX,
   ],
-])('texts call the program as %s is typed', (_, script, environment, command) => {
-  expect(ownCommand(script, '/srv', environment)).toBe(command);
+])(
+  'texts name a command that works for a program run %s',
+  (_, program, script, folder, environment, command) => {
+    expect(ownCommand(script, folder, environment, program)).toBe(command);
+  },
+);
+
+it('commands from nodes of earlier releases download nothing either', () => {
+  expect(asTypedHere('run npx conclave upgrade')).toBe(`run ${NPX} upgrade`);
+});
+
+it('printed commands use the configuration that --config named', () => {
+  expect(configVariable(['status', '--config', 'a b.json'], '/srv')).toBe("CONCLAVE_CONFIG='./a b.json' ");
+  expect(configVariable(['status', '--config=/etc/c.json'], '/srv')).toBe('CONCLAVE_CONFIG=/etc/c.json ');
+  expect(configVariable(['status'], '/srv')).toBe('');
+  expect(configVariable(['status', '--config', 'cluster.config.json'], process.cwd())).toBe('');
 });
 
 it('JSON for programs holds the same value, and nothing that a terminal would obey or hide', () => {

@@ -63,7 +63,7 @@ test.runIf(IS_DEEP)(
       `people login ${company.issuer} --client ${CLIENT.client} --secret-file secret.txt --name Example_Ltd`,
     );
     expect(told).toMatch(
-      /^People can sign in with Example_Ltd now\. .* exactly these addresses .*\n(?: {2}http:\S+\/login\/done\n){3}To see whether it works: npx conclave doctor\n$/,
+      /^People can sign in with Example_Ltd now\. .* exactly these addresses .*\n(?: {2}http:\S+\/login\/done\n){3}To see whether it works: \S+conclave\.js doctor\n$/,
     );
     expect(await orders('people journal')).not.toContain(CLIENT.secret);
 

@@ -1,8 +1,8 @@
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { Command } from '../support/command.ts';
+import { BIN, Command } from '../support/command.ts';
 import { ReservedPorts } from '../support/reserved-ports.ts';
 import { until } from '../support/until.ts';
 
@@ -24,11 +24,11 @@ afterEach(async () => {
 it('conclave init makes a cluster that starts, and takes commands from whoever has its files', async () => {
   const made = await Command.run(['init', '127.0.0.1'], folder);
   expect([made.code, made.stderr]).toEqual([0, '']);
-  expect(made.stdout).toContain('npx conclave node n1');
+  expect(made.stdout).toContain(`cd ${realpathSync(folder)} && ${BIN} node n1`);
   expect(statSync(join(folder, 'cluster.secret.json')).mode & 0o777).toBe(0o600);
 
   const again = await Command.run(['init', '127.0.0.1'], folder);
-  expect([again.code, again.stderr]).toEqual([2, expect.stringContaining('exists already')]);
+  expect([again.code, again.stderr]).toEqual([2, expect.stringContaining('already exists')]);
 
   const file = join(folder, 'cluster.config.json');
   const [peer, client, http] = await ports.take(3);
@@ -49,6 +49,15 @@ it('conclave init makes a cluster that starts, and takes commands from whoever h
   expect(plain.status).toBe(403);
 });
 
+it('conclave init leaves the data of a trial cluster alone, and prints commands for its own folder', async () => {
+  mkdirSync(join(folder, 'data/n1'), { recursive: true });
+  writeFileSync(join(folder, 'data/n1/identity.json'), '{}');
+  const { stdout } = await Command.run(['init', '192.0.2.11', '192.0.2.12', '192.0.2.13'], folder);
+  expect(stdout).toContain(`scp -rp ./cluster 192.0.2.12:${realpathSync(folder)}/\n`);
+  expect(stdout).toContain(`cd ${realpathSync(folder)}/cluster && ${BIN} node n2   # on 192.0.2.12\n`);
+  expect(statSync(join(folder, 'cluster/cluster.secret.json')).mode & 0o777).toBe(0o600);
+});
+
 it('a node that has no secret, and whose others are not all on its machine, warns', async () => {
   const taken = (await ports.take(4)).values();
   const at = (host: string): string => `${host}:${taken.next().value}`;
@@ -59,5 +68,5 @@ it('a node that has no secret, and whose others are not all on its machine, warn
   ];
   writeFileSync(join(folder, 'cluster.config.json'), JSON.stringify({ nodes }));
   node.command = new Command(['node', 'n1'], folder);
-  await node.command.untilPrinted(/have no secret: .* Type npx conclave secret new/);
+  await node.command.untilPrinted(/have no secret: .* \S+conclave\.js secret new/);
 });

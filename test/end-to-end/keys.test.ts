@@ -48,7 +48,7 @@ describe.runIf(IS_DEEP)('a cluster that had no secret', () => {
       await crowd.raised.untilNodeReady(id);
       await crowd.untilHeard();
       const { stdout } = await conclave('status');
-      expect(stdout).toContain(id === 'n3' ? 'run npx conclave secret finish' : 'no secret yet');
+      expect(stdout).toContain(id === 'n3' ? 'conclave.js secret finish' : 'no secret yet');
       expect((await conclave('secret', 'finish')).code).toBe(id === 'n3' ? 0 : 2);
     }
     await untilKeys({ secrets: 1, plainPeers: 'refused' });

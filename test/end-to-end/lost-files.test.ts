@@ -81,7 +81,7 @@ describe('files', () => {
     for (const node of ['n1', 'n3']) rmSync(cluster.dataDir(node), { recursive: true });
     const config = ['--config', cluster.config.file];
     const asked = await Command.run(['recover', ...config], cluster.folder);
-    const typed = /npx conclave (recover n2 --yes.*)/.exec(asked.stdout)?.[1]?.split(' ') ?? [];
+    const typed = /\S+conclave\.js (recover n2 --yes.*)/.exec(asked.stdout)?.[1]?.split(' ') ?? [];
     const recovered = await Command.run([...typed], cluster.folder);
     expect(recovered).toMatchObject({ code: 0, stderr: '' });
     expect(recovered.stdout).toContain(`With it: ${SIZES.length} files.`);

@@ -101,7 +101,9 @@ describe('conclave doctor', () => {
     for (const args of [[], ['--ask', at]]) {
       const { code, stdout } = await doctor(...args);
       expect(code).toBe(1);
-      expect(stdout).toMatch(/^n3: does not answer \(.*\)\. Start it on its machine: npx conclave node n3$/m);
+      expect(stdout).toMatch(
+        /^n3: does not answer \(.*\)\. Start it on its machine: \S+conclave\.js node n3$/m,
+      );
     }
   });
 

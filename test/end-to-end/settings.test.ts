@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LineClient } from '../support/line-client.ts';
-import { Command } from '../support/command.ts';
+import { BIN, Command } from '../support/command.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { Stranger } from '../support/stranger.ts';
@@ -120,7 +120,7 @@ describe.runIf(IS_DEEP)('what status says of a file that has changed', () => {
   it('is why a node has to be restarted, and what is wrong with the file', async () => {
     await change({ timings: { tickMs: 20 } }, 'restart this node for it');
     expect((await Command.run(['status'], raised.folder)).stdout).toContain(
-      'restart n1: timings.tickMs is 20 in the file, and 10 until then. On the machine of n1: stop it, then npx conclave node n1\n',
+      `restart n1: timings.tickMs is 20 in the file, and 10 until then. On the machine of n1: stop it, then ${BIN} node n1\n`,
     );
     await change({ openAccounts: 'perhaps' }, 'The last valid settings are in use.');
     const fault = /openAccounts in .*: must be one of .*, not "perhaps"\. The settings/;

@@ -3,7 +3,7 @@ import { createServer, type Server } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
-import { Command } from '../support/command.ts';
+import { BIN, Command } from '../support/command.ts';
 import { ExtraNode } from '../support/extra-node.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 import { RealCluster } from '../support/real-cluster.ts';
@@ -70,7 +70,7 @@ describe('conclave up', () => {
   it('prints who leads, the client ports, the line to chat, the lines to kill, and where the data lie', async () => {
     const { stdout } = first;
     expect(stdout).toMatch(/Conclave is up: leader n[123], term \d+, can lose 1 more\./);
-    expect(stdout).toContain('npx conclave chat');
+    expect(stdout).toContain(`${BIN} chat`);
     expect(stdout).toContain(`nc localhost ${cluster.node('n1').client.port}`);
     for (const id of cluster.ids) {
       const { client, http } = cluster.node(id);
@@ -91,7 +91,7 @@ describe('conclave up', () => {
     const [, second = 0] = nodePids(first);
     process.kill(second, 'SIGKILL');
     const [, line = ''] = await first.untilPrinted(
-      /n2 \| to bring it back: cd \S+ && npx (conclave node n2.*)/,
+      /n2 \| to bring it back: cd \S+ && \S+\/(conclave\.js node n2.*)/,
     );
     expect(first.stdout).toContain(`n2 | process ${second} was ended by SIGKILL`);
     expect(await cluster.status('n2')).toBeUndefined();
@@ -121,7 +121,7 @@ describe('conclave up', () => {
     mkdirSync(elsewhere);
     const command = type(['up', '--config', cluster.config.file], elsewhere);
     await command.untilPrinted(/Ctrl-C stops all nodes\./);
-    expect(command.stdout).toMatch(/npx conclave status --config \S+/);
+    expect(command.stdout).toMatch(/conclave\.js status --config \S+/);
     expect(command.stdout).toContain(`Data is stored in ${join(cluster.folder, 'data')}.`);
     const again = await cluster.connect('n3');
     expect(await again.ask('2')).toBe('Showing all accounts: ann');

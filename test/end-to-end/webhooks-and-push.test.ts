@@ -77,7 +77,7 @@ describe('webhooks', () => {
     await bob.ask('create|#build');
     await bob.ask('hook|#build|ci|bob-knows-this-code');
     await ann.ask('join|#build');
-    expect(await people('ban', 'bob')).toContain('npx conclave people hook build ci');
+    expect(await people('ban', 'bob')).toContain('conclave.js people hook build ci');
     const { stdout } = await Command.run(['doctor'], raised.folder);
     expect(stdout).toContain('Nobody looks after the webhook ci in #build: bob');
     await people('hook', 'build', 'ci');
@@ -220,7 +220,7 @@ describe('push notices', () => {
         );
         copy.startAll();
         await copy.untilHealed('n1');
-        expect(await conclave(copy, 'status')).toContain('until somebody types npx conclave people push on');
+        expect(await conclave(copy, 'status')).toContain('conclave.js people push on');
         const guest = await copy.connect('n1');
         await guest.ask('1|gus');
         await guest.ask('3|rob|a rehearsal');

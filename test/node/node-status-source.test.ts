@@ -113,7 +113,7 @@ describe('what a node raises an alarm about', () => {
     expect(alarmsOf({}, room(90, 100))[0]).toContain('the chat takes 90 % of the memory that it may take');
     const versions = { writes: 5, behaviour: 5, highestReadable: 5 };
     expect(alarmsOf({ versions }, room(95 * 2 ** 20, 100 * 2 ** 20))[0]).toMatch(
-      /Let it take more than the 100 MB of today: npx conclave limits memoryMB=150$/,
+      /Let it take more than the 100 MB of today: npx --no conclave limits memoryMB=150$/,
     );
   });
 
@@ -122,7 +122,7 @@ describe('what a node raises an alarm about', () => {
       alarmsOf({}, { views: viewsWith({ outside: () => ({ undecided }) as OutsideViews }) });
     expect(since({ push: false, webhooks: 0 })).toEqual([]);
     expect(since({ push: true, webhooks: 2 })).toEqual([
-      'this chat was restored from a backup. In case that is a rehearsal, push notices are off and 2 webhooks take no posts until somebody types npx conclave people push on (or off) and npx conclave people hooks on (or off)',
+      'this chat was restored from a backup. In case that is a rehearsal, push notices are off and 2 webhooks take no posts until somebody types npx --no conclave people push on (or off) and npx --no conclave people hooks on (or off)',
     ]);
     expect(since({ push: false, webhooks: 1 })[0]).not.toContain('push');
     expect(since({ push: false, webhooks: 1, login: true, mail: true })[0]).toContain(

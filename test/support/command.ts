@@ -4,7 +4,8 @@ import { vi } from 'vitest';
 import { run } from '../../src/cli/main.ts';
 import { until, within } from './until.ts';
 
-const BIN = fileURLToPath(new URL('../../bin/conclave.js', import.meta.url));
+/** Also how the program names itself in a folder where npx would not find it. */
+export const BIN = fileURLToPath(new URL('../../bin/conclave.js', import.meta.url));
 /** They ask or tell a cluster something, and end. To start a process for one takes longer than that. */
 const BRIEF: ReadonlySet<string> = new Set([
   'backup',

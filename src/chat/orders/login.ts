@@ -75,7 +75,7 @@ export const login = order('login', {
         (pages.length === 0
           ? ''
           : ` At the provider, allow exactly ${pages.length === 1 ? 'this address' : 'these addresses'} to return to:\n${pages.map((page) => `  ${page}/login/done`).join('\n')}`) +
-        '\nTo see whether it works: npx conclave doctor',
+        '\nTo see whether it works: npx --no conclave doctor',
 });
 
 const SERVER = /^smtps?:\/\/[^\s/?#@]+$/;
@@ -120,7 +120,7 @@ export const mail = order('mail', {
   says: (_done, { server }) =>
     server === 'off'
       ? 'No mail is sent any more.'
-      : 'People can get mail now. To see whether it arrives: npx conclave doctor --mail-to ADDRESS',
+      : 'People can get mail now. To see whether it arrives: npx --no conclave doctor --mail-to ADDRESS',
 });
 
 /** Writes down whose a mail address is. Whoever first logs in through the company with this address gets the account. */

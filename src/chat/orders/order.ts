@@ -163,7 +163,7 @@ export const toReplace = (
   webhooks.length === 0
     ? ''
     : `\n${subject} knows the codes of webhooks, which still work. Replace each and tell its programs:` +
-      webhooks.map(({ room, name }) => `\n  npx conclave people hook ${room.slice(1)} ${name}`).join('');
+      webhooks.map(({ room, name }) => `\n  npx --no conclave people hook ${room.slice(1)} ${name}`).join('');
 
 /** How the owner of an account uses a password that was made for them. */
 export const howToChoose = (name: string, secret: string, days: number): string =>

@@ -160,7 +160,7 @@ export function undecidedText({ push, webhooks, login, mail }: Undecided): strin
   ] as const;
   const open = parts.filter(([isOpen]) => isOpen === true);
   const isOff = open.map(([, what]) => what);
-  const cures = open.map(([, , word]) => `npx conclave people ${word} on (or off)`);
+  const cures = open.map(([, , word]) => `npx --no conclave people ${word} on (or off)`);
   return isOff.length === 0
     ? null
     : `was restored from a backup. In case that is a rehearsal, ${inWords(isOff)} until somebody types ${inWords(cures)}`;

@@ -28,13 +28,13 @@ const BY_KEYS =
   'it finds the secret through the configuration; elsewhere name the key that "conclave keys add" has made, in the variable CONCLAVE_KEY.';
 const BY_FOLDER =
   'This is only for operators. The cluster has no secret, so they prove that they may read the data folder of this node: the command conclave does it, on the ' +
-  "node's own machine, in the folder from which the node was started or with the same --config or --data. To be an operator from anywhere, give the cluster a secret: npx conclave secret new.";
+  "node's own machine, in the folder from which the node was started or with the same --config or --data. To be an operator from anywhere, give the cluster a secret: npx --no conclave secret new.";
 const FROM_ELSEWHERE =
   'Commands that change the cluster are taken only from the machine that the node runs on, ' +
-  'because the cluster has no secret by which it could tell an operator from a stranger. Run the command there, or give it one: npx conclave secret new.';
+  'because the cluster has no secret by which it could tell an operator from a stranger. Run the command there, or give it one: npx --no conclave secret new.';
 const THROUGH_A_PROXY =
   'Commands that change the cluster are not taken through a proxy, nor without a proof where a publicUrl is configured, because the cluster has no secret by which it ' +
-  "could tell an operator from a stranger. Use the command conclave on the node's own machine, or give the cluster a secret: npx conclave secret new.";
+  "could tell an operator from a stranger. Use the command conclave on the node's own machine, or give the cluster a secret: npx --no conclave secret new.";
 const FROM_A_PAGE = 'Commands that change the cluster are not taken from web pages.';
 
 /** Connections whose other end has proved that it holds a key, by the key's name. */

@@ -191,7 +191,7 @@ const NAMES = Object.keys(LimitsBody.shape)
 const OLD_RULES: AdminReply = {
   code: 'refused',
   message:
-    'The cluster has no conversations yet. If it has just been started, try again in a moment. After an upgrade, run npx conclave upgrade once all nodes run this version.',
+    'The cluster has no conversations yet. If it has just been started, try again in a moment. After an upgrade, run npx --no conclave upgrade once all nodes run this version.',
 };
 
 const refused = (why: string): AdminReply => ({ code: 'refused', message: `Nothing was done: ${why}.` });
@@ -233,7 +233,7 @@ async function objection(source: AdminSource, changes: readonly Change[]): Promi
   const inForce = source.chatLimits();
   if (inForce === null)
     return refused(
-      `${ofChat[0]} was settled when the cluster was founded. It can be changed once the cluster goes by version ${limitChat.since} of the chat's rules: run npx conclave upgrade when all nodes have a program that knows it`,
+      `${ofChat[0]} was settled when the cluster was founded. It can be changed once the cluster goes by version ${limitChat.since} of the chat's rules: run npx --no conclave upgrade when all nodes have a program that knows it`,
     );
   const memoryMB = changes.find(([name]) => name === 'memoryMB')?.[1] ?? 0;
   if (memoryMB * MEGABYTE <= inForce.stateBytes) return null;

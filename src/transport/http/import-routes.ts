@@ -135,7 +135,7 @@ const BEHIND = {
 const NOT_YET = {
   code: 'refused',
   message:
-    'This cluster cannot take imports yet. When all nodes run this version, type npx conclave upgrade.',
+    'This cluster cannot take imports yet. When all nodes run this version, type npx --no conclave upgrade.',
 } as const;
 
 /** `GET /import`: what an import must know of the cluster before it begins. `POST` to it and below it brings lines, people and files. */

@@ -245,7 +245,7 @@ type Ordered = Extract<ChatResult, { readonly kind: 'ordered' }>;
 const OLD_RULES: AdminReply = {
   code: 'refused',
   message:
-    'The cluster cannot do this yet. If it has just been started, try again in a moment. After an upgrade, run npx conclave upgrade once all nodes run this version.',
+    'The cluster cannot do this yet. If it has just been started, try again in a moment. After an upgrade, run npx --no conclave upgrade once all nodes run this version.',
 };
 
 /** Checks operators' requests about people, and submits their orders. */

@@ -284,7 +284,7 @@ export class Registration {
   #hasRooms(): boolean {
     const session = this.#session;
     if (session.context.chat.conversations() !== null) return true;
-    session.close('this cluster has no rooms yet: an operator has to run npx conclave upgrade');
+    session.close('this cluster has no rooms yet: an operator has to run npx --no conclave upgrade');
     return false;
   }
 

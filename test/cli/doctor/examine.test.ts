@@ -66,7 +66,7 @@ describe('the doctor', () => {
   it('names a node that is down', () => {
     const answers = [...nodes().slice(0, 2), down('n3')];
     expect(examined({ answers }).toDo).toEqual([
-      'n3: does not answer (127.0.0.1:8003 refuses connections). Start it on its machine: npx conclave node n3',
+      'n3: does not answer (127.0.0.1:8003 refuses connections). Start it on its machine: npx --no conclave node n3',
     ]);
   });
 
@@ -124,7 +124,7 @@ describe('the doctor', () => {
     );
     const disk = { freeBytes: 5 * GB, sizeBytes: 100 * GB, shrunk: { bytes: 0, inMs: DAY_MS } };
     expect(toDo({ disk, files: held })).toEqual([
-      'n1: its disk has 5 GB left, and files may take 8.3 GB more. Lower their limit, as in npx conclave limits filesMB=2000, or use a larger disk',
+      'n1: its disk has 5 GB left, and files may take 8.3 GB more. Lower their limit, as in npx --no conclave limits filesMB=2000, or use a larger disk',
     ]);
   });
 
@@ -172,7 +172,7 @@ describe('the doctor', () => {
 
   it('finds an even number of voters', () => {
     expect(examined({ members: membersAt('127.0.0.1', [...IDS, 'n4']) }).toDo).toEqual([
-      '4 voting nodes survive no more failures than 3. Add a node, or remove one: npx conclave members',
+      '4 voting nodes survive no more failures than 3. Add a node, or remove one: npx --no conclave members',
     ]);
   });
 
@@ -223,7 +223,7 @@ describe('the doctor', () => {
       IDS.map((id) => up(id, { ...WELL, role: id === 'n2' ? 'leader' : 'follower', ...changes }));
     const old = examined({ answers: answersWith({ backupAt: daysFromNow(-9) }) });
     expect(old.toDo).toEqual([
-      'No backup was made for at least 9 days. Make one, and keep it on another machine: npx conclave backup FILE',
+      'No backup was made for at least 9 days. Make one, and keep it on another machine: npx --no conclave backup FILE',
     ]);
     expect(examined({ answers: answersWith({ backupAt: null }) }).toDo[0]).toContain('for at least 30 days');
     // Of an earlier release, which forgets it when it is restarted.

@@ -20,7 +20,7 @@ describe('what status says of settings that wait for a restart', () => {
       'restart n2: https is new in the file; irc is in the file no more. On the machine of n2: systemctl restart conclave@n2',
     ]);
     expect(hints({ waitingSettings: [tick] })).toEqual([
-      'restart n1: timings.tickMs is 20 in the file, and 10 until then. On the machine of n1: stop it, then npx conclave node n1',
+      'restart n1: timings.tickMs is 20 in the file, and 10 until then. On the machine of n1: stop it, then npx --no conclave node n1',
     ]);
   });
 

@@ -24,7 +24,7 @@ describe('an upgrade, node by node', () => {
   });
 
   it('is told while it is under way: who reads what already, who does not, and what is to be done', () => {
-    const until = 'when all read it, run npx conclave upgrade';
+    const until = 'when all read it, run npx --no conclave upgrade';
     expect(hints(1, 2, 1)).toEqual([
       `an upgrade is in progress: n2 reads version 2, n1 and n3 not yet; ${until}`,
     ]);
@@ -44,7 +44,7 @@ describe('an upgrade, node by node', () => {
 
   it('is hinted at once all nodes read more than is written', () => {
     expect(hints(2, 2, 2)).toEqual([
-      'all nodes read version 2, but still write version 1: run npx conclave upgrade to switch',
+      'all nodes read version 2, but still write version 1: run npx --no conclave upgrade to switch',
     ]);
   });
 
@@ -57,7 +57,7 @@ describe('an upgrade, node by node', () => {
     expect(beforeUpgrade([up('n1', { ...reads(2), unit }), up('n2', reads(1)), down('n3')])).toEqual([
       'Install the newer program on the machine of n2, and there: systemctl restart conclave@n2',
       'If n3 is to stay, start it on its machine: systemctl start conclave@n3',
-      'If it is gone for good, remove it here: npx conclave members remove n3',
+      'If it is gone for good, remove it here: npx --no conclave members remove n3',
     ]);
     expect(beforeUpgrade([up('n1', reads(2)), up('n2', reads(2)), unproved('n3')])).toEqual([
       'n3: 127.0.0.1:8003 does not take the key of this command',

@@ -24,9 +24,9 @@ it('the banner says who leads, how to chat, how to kill each node, and where the
   chat           http://localhost:8001/
   watch it       http://localhost:41777/cluster#secret
 
-  in a terminal  cd /home/ann && npx conclave chat --config ./five.json
+  in a terminal  cd /home/ann && npx --no conclave chat --config ./five.json
   or, by hand    nc localhost 6666
-  its status     cd /home/ann && npx conclave status --config ./five.json
+  its status     cd /home/ann && npx --no conclave status --config ./five.json
 
   n1  clients 127.0.0.1:6666  http 127.0.0.1:8001  kill it: kill -9 4711
   n2  clients 127.0.0.1:6667  http 127.0.0.1:8002  kill it: kill -9 4712
@@ -48,13 +48,13 @@ it('a node that does not belong to the cluster is named with what to do, and not
     `
   n1  clients 127.0.0.1:6666  http 127.0.0.1:8001  kill it: kill -9 4711
   n2  is no longer in the cluster: take it out of ./five.json
-  n3  does not belong to the cluster: take it out of ./five.json, or take it in: cd /home/ann && npx conclave members add n3 --peer 127.0.0.1:7003 --client 127.0.0.1:6668 --http 127.0.0.1:8003 --config ./five.json
+  n3  does not belong to the cluster: take it out of ./five.json, or take it in: cd /home/ann && npx --no conclave members add n3 --peer 127.0.0.1:7003 --client 127.0.0.1:6668 --http 127.0.0.1:8003 --config ./five.json
 `,
   );
 });
 
 it('the line that brings a node back names the configuration if it must', () => {
   expect(bringBackLine(config, 'n2', '/home/ann')).toBe(
-    'cd /home/ann && npx conclave node n2 --config ./five.json',
+    'cd /home/ann && npx --no conclave node n2 --config ./five.json',
   );
 });

@@ -101,7 +101,7 @@ describe('raising all nodes of a configuration', () => {
     await untilPrinted(/to bring it back/);
     expect(printed).toContain(`n2 | process ${pid} was ended by SIGKILL\n`);
     expect(printed).toContain(
-      `n2 | to bring it back: cd ${folder} && npx conclave node n2 --config ./three.json\n`,
+      `n2 | to bring it back: cd ${folder} && npx --no conclave node n2 --config ./three.json\n`,
     );
     cluster.stop();
     expect(await cluster.outcome).toEqual({ kind: 'stopped' });
