@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
 import { THIS_RELEASE } from '../../src/node/release.ts';
-import { Command } from '../support/command.ts';
+import { BIN, Command } from '../support/command.ts';
 import { Crowd } from '../support/crowd.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
@@ -165,7 +165,7 @@ describe.runIf(IS_DEEP)('a rolling upgrade under load', () => {
       `n2 and n3 run programs that do not read version ${NEXT}: upgrade there first`,
     );
     await expectStatus(
-      `an upgrade is in progress: n1 reads version ${NEXT}, n2 and n3 not yet; when all read it, run npx --no conclave upgrade`,
+      `an upgrade is in progress: n1 reads version ${NEXT}, n2 and n3 not yet; when all read it, run ${BIN} upgrade`,
     );
 
     await install('n2', nextConclave);
@@ -181,7 +181,7 @@ describe.runIf(IS_DEEP)('a rolling upgrade under load', () => {
 
   it('is in force on all nodes from one place of the log on: another format is written, and commands have other results', async () => {
     await expectStatus(
-      `all nodes read version ${NEXT}, but still write version ${NOW}: run npx --no conclave upgrade to switch`,
+      `all nodes read version ${NEXT}, but still write version ${NOW}: run ${BIN} upgrade to switch`,
     );
     const mourning = Promise.all(mourners.map((mourner) => mourner.writeUntilInherited()));
     await expectAnswer(['upgrade'], 0, `the cluster writes version ${NEXT}`);

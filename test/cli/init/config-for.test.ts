@@ -37,7 +37,7 @@ describe('the configuration that conclave init writes', () => {
     [['192.0.2.11', '192.0.2.11'], {}, 'named twice'],
     [['192.0.2.11:7001'], {}, 'without a port'],
     [['not a host'], {}, 'without a port'],
-    [['192.0.2.11'], { cert: 'a' }, 'go together'],
+    [['192.0.2.11'], { cert: 'a' }, 'used together'],
   ])('is not written for %j with %j', (hosts, certificate, why) => {
     expect(() => configFor(hosts, certificate)).toThrow(why);
   });
