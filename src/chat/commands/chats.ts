@@ -1,6 +1,9 @@
-import { newestFirst, starredFirst, type ChatSummary } from '../views/conversation-views.ts';
+import { newestFirst, type ChatSummary } from '../views/conversation-views.ts';
 import { chatLine } from '../views/lines.ts';
 import { counted, lazily, question } from '../views/question.ts';
+
+const starredFirst = (a: ChatSummary, b: ChatSummary): number =>
+  Number(b.isStarred) - Number(a.isStarred) || newestFirst(a, b);
 
 export const chats = question('chats', {
   line: 'chats',
@@ -15,7 +18,7 @@ export const chats = question('chats', {
   *answer({ views, account, reader }) {
     const found: ChatSummary[] = [];
     for (const conversation of views.conversationsOf(account)) {
-      const chat = views.chat(account, conversation);
+      const chat = yield* views.fullChat(account, conversation);
       if (chat !== null) found.push(chat);
       yield;
     }

@@ -1,4 +1,4 @@
-import { messageId, type AccountIndex, type MessageId } from '../ids.ts';
+import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { IdList } from '../state/containers/message-lists.ts';
 import type { LineHead } from '../state/message-codec.ts';
@@ -23,6 +23,13 @@ interface Thread {
   readonly writers: Map<AccountIndex, MessageId>;
 }
 
+interface RoomIndex {
+  /** Texts that name an account, or reply to one of its messages. */
+  readonly calls: Map<AccountIndex | 'all', IdList>;
+  /** The last text of each account that is no reply. It has read everything before that. */
+  readonly wrote: Map<AccountIndex, MessageId>;
+}
+
 /**
  * Which texts in rooms name whom, and which are answers in one thread, for all accounts. No part of the state: a node reads the lines when it is first asked,
  * and from then on the new ones. Texts may have changed since, and not everybody sees them: whoever uses it looks at them.
@@ -33,6 +40,7 @@ export class ActivityIndex {
   /** So many lines of rooms were read. Some may be gone. */
   #taken = 0;
   readonly #naming = new Map<AccountIndex | 'all', IdList>();
+  readonly #rooms = new Map<ConversationIndex, RoomIndex>();
   /** Of all threads. */
   #answers = new IdList();
   /** By the messages in them, block by block. */
@@ -62,6 +70,16 @@ export class ActivityIndex {
     return [this.#naming.get(account), this.#naming.get('all'), ...answers].filter((it) => it !== undefined);
   }
 
+  /** Texts of one room that may mention the account or reply to it, and the last text that it wrote there. */
+  callsIn(
+    room: ConversationIndex,
+    account: AccountIndex,
+  ): { readonly lists: readonly IdList[]; readonly wrote: number } {
+    const { calls, wrote } = this.#room(room);
+    const lists = [calls.get(account), calls.get('all')].filter((it) => it !== undefined);
+    return { lists, wrote: wrote.get(account) ?? 0 };
+  }
+
   /** `answer`: the account had written in its thread before. */
   concerns(account: AccountIndex, id: MessageId): 'answer' | 'naming' | 'no' {
     const own = this.#threadOf(id)?.writers.get(account);
@@ -74,14 +92,15 @@ export class ActivityIndex {
     this.#upTo = 0;
     this.#taken = 0;
     this.#answers = new IdList();
-    for (const known of [this.#naming, this.#threads, this.#threadsBy]) known.clear();
+    for (const known of [this.#naming, this.#rooms, this.#threads, this.#threadsBy]) known.clear();
   }
 
   /** @returns how many looks that took. */
-  #take(state: ChatState, id: MessageId, { kind, about, sender }: LineHead): number {
+  #take(state: ChatState, id: MessageId, { kind, about, sender, conversation }: LineHead): number {
     this.#taken += 1;
+    const room = this.#room(conversation);
     // A changed text may name others than before.
-    if (kind === 'edit') return about === 0 ? 1 : this.#readNames(state, about);
+    if (kind === 'edit') return about === 0 ? 1 : this.#readNames(state, room, about);
     // A deleted answer still is one, for others may have answered it.
     if (about !== 0 && (isText(kind) || kind === 'deleted')) {
       const thread = this.#threadOf(about) ?? this.#begin(state, about);
@@ -89,8 +108,16 @@ export class ActivityIndex {
       thread.answers.add(id);
       this.#answers.add(id);
       this.#takesPart(sender, thread, id);
-    }
-    return isText(kind) ? this.#readNames(state, id) : 1;
+      const answered = state.messages.lineHead(about)?.sender;
+      if (answered !== undefined) addTo(room.calls, answered, id);
+    } else if (isText(kind) || kind === 'deleted') room.wrote.set(sender, id);
+    return isText(kind) ? this.#readNames(state, room, id) : 1;
+  }
+
+  #room(index: ConversationIndex): RoomIndex {
+    const room = this.#rooms.get(index) ?? { calls: new Map(), wrote: new Map() };
+    this.#rooms.set(index, room);
+    return room;
   }
 
   #threadOf(id: MessageId): Thread | undefined {
@@ -119,21 +146,21 @@ export class ActivityIndex {
     threads.push(thread);
   }
 
-  #readNames(state: ChatState, id: MessageId): number {
+  #readNames(state: ChatState, room: RoomIndex, id: MessageId): number {
     const text = state.messages.line(id)?.text ?? '';
     for (const name of namesIn(text)) {
       const named = name === 'all' ? name : state.accountByNameKey.get(nameKey(name));
       if (named === undefined) continue;
-      const list = listIn(this.#naming, named);
-      if ((list.last ?? 0) < id) list.add(id);
-      else if (!list.has(id)) list.putBack([id]);
+      addTo(this.#naming, named, id);
+      addTo(room.calls, named, id);
     }
     return looksFor(text);
   }
 }
 
-function listIn<Key>(lists: Map<Key, IdList>, key: Key): IdList {
+function addTo<Key>(lists: Map<Key, IdList>, key: Key, id: MessageId): void {
   const list = lists.get(key) ?? new IdList();
   lists.set(key, list);
-  return list;
+  if ((list.last ?? 0) < id) list.add(id);
+  else if (!list.has(id)) list.putBack([id]);
 }

@@ -1,9 +1,10 @@
-import type { AccountIndex, MessageId } from '../ids.ts';
+import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { callsOf } from '../text/links.ts';
 import { looksFor } from './activity-index.ts';
-import type { Line } from './conversation-views.ts';
+import type { ChatSummary, Line } from './conversation-views.ts';
 import { idsFrom, inOrder, type Remembered } from './history-views.ts';
+import { COUNTED, countMentions } from './unread-texts.ts';
 import { seen, seesText, viewerIn, type LastEdits } from './who-sees.ts';
 
 /** Lines that are read for the index before others have their turn. */
@@ -13,6 +14,10 @@ const LOOKS_FOR_NAME = 50;
 /** After this many lines it says where it stopped, so that the caller can go on. */
 const MAX_LOOKS = 100_000;
 const MAX_LINES = 50;
+/** A count of mentions waits for the index for this many turns. The index keeps its progress for the next question. */
+const MAX_INDEX_TURNS = 1_000;
+/** Possible mentions that are checked in one room. Only deleted, quoted and blocked ones can use this up. */
+const MAX_CANDIDATES = 2_000;
 
 export interface Activity {
   /** Texts in rooms that mention the account, and answers in threads in which it had written before. Newest first. */
@@ -49,6 +54,42 @@ export function* activityOf(
     yield;
   }
   return { lines, below: 0 };
+}
+
+/** Completes the summary of a room with more unread texts than are counted: mentions among the older ones count, too. */
+export function* withOlderMentions(
+  state: ChatState,
+  { edits, activity }: Remembered,
+  account: AccountIndex,
+  room: ConversationIndex,
+  chat: ChatSummary,
+): Generator<undefined, ChatSummary> {
+  const { rings, unread, unreadFrom, readUpTo } = chat;
+  if (rings === null || unread < COUNTED || rings.mentions >= COUNTED) return chat;
+  if (state.conversations.table.get(room)?.kind !== 'room') return chat;
+  for (let turn = 0; activity.readOn(state, LOOKS) === 'more'; turn += 1) {
+    if (turn === MAX_INDEX_TURNS) return chat;
+    yield;
+  }
+  const { lists, wrote } = activity.callsIn(room, account);
+  const read = unreadFrom > 0 ? unreadFrom - 1 : Math.max(readUpTo, wrote);
+  let [mentions, checked, looked, last] = [0, 0, 0, 0];
+  for (const id of inOrder(
+    lists.map((list) => idsFrom(list, chat.last + 1, 'before')),
+    'before',
+  )) {
+    if (id <= read || mentions === COUNTED || checked === MAX_CANDIDATES) break;
+    if (id === last) continue;
+    last = id;
+    checked += 1;
+    const line = textOfOther(state, edits, account, id);
+    if (line !== null) mentions += countMentions(state, account, [id]);
+    looked += looksFor(line?.text ?? '');
+    if (looked < LOOKS_FOR_NAME) continue;
+    looked = 0;
+    yield;
+  }
+  return { ...chat, rings: { ...rings, mentions: Math.max(mentions, rings.mentions) } };
 }
 
 /** A text that somebody else wrote; null: it is none, or the account does not see it. */

@@ -16,7 +16,7 @@ import type { AppPassword } from '../state/people.ts';
 import { unreceivedBy, type News } from '../state/presence.ts';
 import type { Refusal } from '../state/result.ts';
 import { needsTrimming } from '../state/retention.ts';
-import { activityOf, type Activity } from './activity.ts';
+import { activityOf, withOlderMentions, type Activity } from './activity.ts';
 import { findPeople, ownFacts, type FoundPeople, type OwnFacts, type PeopleQuery } from './people-views.ts';
 import {
   Remembered,
@@ -106,10 +106,6 @@ export interface ChatSummary {
 /** The order of a list of conversations. */
 export const newestFirst = (a: ChatSummary, b: ChatSummary): number =>
   b.last - a.last || (a.name < b.name ? -1 : 1);
-
-/** The same for people. */
-export const starredFirst = (a: ChatSummary, b: ChatSummary): number =>
-  Number(b.isStarred) - Number(a.isStarred) || newestFirst(a, b);
 
 /** A room as one account sees it. */
 export interface RoomSummary {
@@ -312,6 +308,15 @@ export class ConversationViews {
   chat(account: AccountIndex, conversation: ConversationIndex): ChatSummary | null {
     const it = this.#state.conversations.table.get(conversation);
     return it === undefined ? null : summaryOf(this.#state, this.#remembered, account, it);
+  }
+
+  /** Like `chat`, but it also counts mentions before the newest 100 unread texts. Yields about every millisecond. */
+  *fullChat(
+    account: AccountIndex,
+    conversation: ConversationIndex,
+  ): Generator<undefined, ChatSummary | null> {
+    const chat = this.chat(account, conversation);
+    return chat && (yield* withOlderMentions(this.#state, this.#remembered, account, conversation, chat));
   }
 
   /** One of them, by the account's name for it. */

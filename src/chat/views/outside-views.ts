@@ -14,7 +14,7 @@ import { nameFor } from '../state/conversation-tables.ts';
 import { plainText } from '../text/markup.ts';
 import { saidLines } from '../text/visible-text.ts';
 import { countMentions } from './unread-texts.ts';
-import { seen, viewerOf } from './who-sees.ts';
+import { isText, seen, viewerOf } from './who-sees.ts';
 import { UPLOAD_KEY, fileLimits, type FileLimits, type FileNews, type StoredFile } from '../state/margins.ts';
 
 /** What a node may read to serve webhooks and to send push notices, as it is now. */
@@ -121,7 +121,7 @@ function noticeOf(state: ChatState, account: AccountIndex, id: MessageId): PushN
   return { account: person.name, conversation: nameFor(state, account, conversation), from, id, text };
 }
 
-/** An account that has written since has read what came before. */
+/** An account that has written since has read what came before, unless it has only replied. */
 function hasRead(
   { conversations, messages }: ChatState,
   conversation: Readonly<Conversation>,
@@ -131,7 +131,10 @@ function hasRead(
   const mark = conversation.kind === 'pair' ? sideOf(conversation, account) : memberOf(conversation, account);
   if ((mark?.readUpTo ?? 0) >= id) return true;
   const later = conversations.lines.of(conversation.index).after(id, LOOKED_THROUGH);
-  return later.some((it) => messages.lineHead(it)?.sender === account);
+  return later.some((it) => {
+    const head = messages.lineHead(it);
+    return head?.sender === account && isText(head.kind) && head.about === 0;
+  });
 }
 
 /** The subscribers of a room, as they were found. */

@@ -6,7 +6,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { callsOf } from '../text/links.ts';
 
 /** Unread texts are counted up to this number. */
-const COUNTED = 100;
+export const COUNTED = 100;
 /** Lines that are asked of a conversation at a time. */
 const SOME = 32;
 /** Parts of conversations that are remembered, each of up to 100 texts; for others the node counts anew. */
@@ -155,8 +155,8 @@ function count(
       const head = state.messages.lineHead(id);
       if (head === undefined || !isWritten(head)) continue;
       if (head.sender === account) {
-        if (unreadFrom !== 0) continue;
-        // Writing an answer counts as reading.
+        // Writing counts as reading. Replying does not: the author may have seen only the thread.
+        if (unreadFrom !== 0 || head.about !== 0) continue;
         answer = id;
         return 'nothing';
       }

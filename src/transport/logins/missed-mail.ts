@@ -1,7 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import type { AccountIndex, MessageId } from '../../chat/ids.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
-import type { ConversationViews } from '../../chat/views/conversation-views.ts';
+import {
+  newestFirst,
+  type ChatSummary,
+  type ConversationViews,
+} from '../../chat/views/conversation-views.ts';
 import type { PeopleViews, PersonSummary } from '../../chat/views/people-views.ts';
 import { linkless, type Letter, type Outcome } from './mail.ts';
 
@@ -24,7 +28,7 @@ const WAITS_MS = 3_600_000;
 const RETRY_AFTER_MS = 600_000;
 /** Others write letters, too, and somebody waits for those. */
 const MAX_UNDER_WAY = 10;
-/** Accounts that are looked at in a turn: a millisecond or two. */
+/** Steps in a turn. Most accounts take one step. */
 const A_TURN = 50;
 /** Between one round and the next. */
 const ROUND_MS = 60_000;
@@ -50,6 +54,8 @@ export class MissedMail {
   #absent = new Map<AccountIndex, Absent>();
   #underWay = 0;
   #round: readonly AccountIndex[] = [];
+  /** The account that is being looked at, if that takes more than one step. */
+  #steps: Generator<undefined, void> | null = null;
   #nextRoundMs = 0;
   #lookedAtMs = Number.POSITIVE_INFINITY;
 
@@ -61,6 +67,7 @@ export class MissedMail {
   rest(): void {
     this.#absent.clear();
     this.#round = [];
+    this.#steps = null;
   }
 
   /** Looks at some more people. To be called now and then. */
@@ -71,24 +78,42 @@ export class MissedMail {
     this.#lookedAtMs = nowMs();
     const [people, conversations] = [views.people(), views.conversations()];
     if (people === null || conversations === null) return;
-    if (this.#round.length === 0) {
+    if (this.#round.length === 0 && this.#steps === null) {
       if (nowMs() < this.#nextRoundMs) return;
       this.#nextRoundMs = nowMs() + ROUND_MS;
       this.#round = people.awayWithMail(wallTimeMs());
       const away = new Set(this.#round);
       for (const account of this.#absent.keys()) if (!away.has(account)) this.#absent.delete(account);
     }
-    for (const account of this.#round.slice(0, A_TURN)) {
-      const person = people.at(account);
-      if (person !== null && !person.isOnline) this.#consider(person, conversations, people);
+    let taken = 0;
+    for (let step = 0; step < A_TURN; step += 1) {
+      if (this.#steps === null) {
+        const account = this.#round[taken];
+        if (account === undefined) break;
+        taken += 1;
+        this.#steps = this.#consider(account, conversations, people);
+      }
+      if (this.#steps.next().done === true) this.#steps = null;
     }
-    this.#round = this.#round.slice(A_TURN);
+    this.#round = this.#round.slice(taken);
   }
 
-  #consider(person: PersonSummary, conversations: ConversationViews, people: PeopleViews): void {
+  *#consider(
+    account: AccountIndex,
+    conversations: ConversationViews,
+    people: PeopleViews,
+  ): Generator<undefined, void> {
     const { endOf, site, nowMs } = this.#parts;
-    const { account } = person;
-    const missed = missedBy(account, conversations, people);
+    if (people.at(account)?.isOnline !== false) return;
+    const chats: ChatSummary[] = [];
+    for (const conversation of conversations.conversationsOf(account)) {
+      const chat = yield* conversations.fullChat(account, conversation);
+      if (chat !== null) chats.push(chat);
+    }
+    // The user may have returned meanwhile.
+    const person = people.at(account);
+    if (person === null || person.isOnline) return;
+    const missed = missedBy(account, chats.sort(newestFirst), conversations, people);
     if (missed === null) {
       this.#absent.delete(account);
       return;
@@ -148,6 +173,7 @@ const calledIn = (person: PersonSummary | null, name: string): string => {
 /** Messages to the account, and those in rooms that mention it. Null: there are none that it wants to hear of. */
 function missedBy(
   account: AccountIndex,
+  chats: readonly ChatSummary[],
   conversations: ConversationViews,
   people: PeopleViews,
 ): Missed | null {
@@ -157,7 +183,9 @@ function missedBy(
   );
   const lines: string[] = [];
   let [count, elsewhere, upTo] = [0, 0, 0 as MessageId | 0];
-  for (const { name, unread, rings, last, talk } of conversations.chats(account)) {
+  for (const { name, unread, rings, last, talk, readUpTo } of chats) {
+    // The user has read these messages, and marked them as unread again.
+    if (last <= readUpTo) continue;
     if (rings === null || rings.notify === 'none' || unread === 0) continue;
     const isRoom = name.startsWith('#') && talk === null;
     const missed = isRoom || rings.notify === 'mentions' ? rings.mentions : unread;

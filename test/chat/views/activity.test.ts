@@ -20,6 +20,16 @@ class Hall extends PeopleByName {
     );
   }
 
+  /** The counts that `chats` reports for the room, and how many turns they took. */
+  counts(name: string): { readonly unread: number; readonly mentions: number; readonly turns: number } {
+    const [room] = this.views.conversationsOf(this.account(name));
+    const found = this.views.fullChat(this.account(name), room!);
+    for (let turns = 1; ; turns += 1) {
+      const { done, value } = found.next();
+      if (done === true) return { unread: value!.unread, mentions: value!.rings!.mentions, turns };
+    }
+  }
+
   /** What concerns somebody, newest first, and how many turns it took to find. */
   activity(name: string, below = Infinity): { readonly texts: readonly string[]; readonly turns: number } {
     const found = this.views.activity(this.account(name), below);
@@ -77,5 +87,41 @@ describe('what concerns somebody', () => {
       texts: ['4000 @ann', '3000 @ann', '2000 @ann', '1000 @ann', '0 @ann'],
       turns: 1,
     });
+  });
+});
+
+describe('unread mentions', () => {
+  it('count however many unread texts follow them, until they are read, edited away or deleted', () => {
+    const hall = new Hall();
+    hall.says('ben', 'before she wrote, @ann');
+    const question = hall.says('ann', 'who has the stove?');
+    const [first, second] = [hall.says('ben', 'hello @ann'), hall.says('ben', 'hello @all, hello @ann')];
+    const reply = hall.says('ben', 'I do', question);
+    hall.says('ben', '`@ann` is code');
+    for (let at = 0; at < 2_000; at += 1) hall.says('ben', 'hello');
+    expect(hall.counts('cleo').turns).toBeGreaterThanOrEqual(8);
+    expect(hall.counts('ann')).toEqual({ unread: 100, mentions: 3, turns: 1 });
+    hall.do('ann', { kind: 'read', conversation: '#hall', message: messageId(first), seen: false });
+    expect(hall.counts('ann').mentions).toBe(2);
+    hall.do('ben', { kind: 'edit', message: messageId(second), text: 'hello' });
+    hall.do('ben', { kind: 'erase', message: messageId(reply) });
+    expect(hall.counts('ann').mentions).toBe(0);
+  });
+
+  it('are counted in short turns among long texts', () => {
+    const hall = new Hall();
+    for (let at = 0; at < 300; at += 1) hall.says('ben', `\`@ann\` ${'x'.repeat(2_000)}`);
+    hall.counts('cleo');
+    expect(hall.counts('ann').turns).toBeGreaterThanOrEqual(60);
+  });
+
+  it('stay unread when the user replies in a thread, and are read when the user writes in the room', () => {
+    const hall = new Hall();
+    const question = hall.says('ben', 'who has the stove?');
+    hall.says('ben', 'hello @ann');
+    hall.says('ann', 'I do', question);
+    expect(hall.counts('ann')).toMatchObject({ unread: 2, mentions: 1 });
+    hall.says('ann', 'hello');
+    expect(hall.counts('ann')).toMatchObject({ unread: 0, mentions: 0 });
   });
 });
