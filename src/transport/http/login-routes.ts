@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import type { CompanyLogins } from '../logins/company-logins.ts';
+import type { Begun, CompanyLogins } from '../logins/company-logins.ts';
 import { MAIL_WORDS, languageFor, type MailLanguage, type MailWords } from '../logins/mail-words.ts';
 import { ProviderError } from '../logins/provider.ts';
 import { placeOf } from '../pipe/rate-limits.ts';
@@ -23,7 +23,7 @@ const OTHER_WAYS =
 
 /**
  * `GET /login?for=HASH` sends a browser to the company's provider, and `GET /login/done`, to which it returns, sends it back to the page with a ticket. Any node does
- * the second, whichever did the first.
+ * the second, whichever did the first. With `ask=who`, the provider asks who signs in.
  */
 export function addLoginRoutes(
   app: FastifyInstance,
@@ -64,25 +64,34 @@ export function addLoginRoutes(
     }
   };
 
-  app.get<{ Querystring: { readonly for?: string } }>('/login', admits('anyone'), (request, reply) => {
-    const { for: hash = '' } = request.query;
-    if (!HASH.test(hash)) return sayInPage(reply, 400, 'Begin at the page of the chat.');
-    return attempt(request, reply, async () => {
-      const { url, cookie, ageMs, by } = await logins.begin(hash);
-      reply.header('set-cookie', `${cookieOf(cookie, ageMs)}${by === 'https' ? '; Secure' : ''}`);
-      return url;
-    });
-  });
+  app.get<{ Querystring: { readonly for?: string; readonly ask?: string } }>(
+    '/login',
+    admits('anyone'),
+    (request, reply) => {
+      const { for: hash = '', ask } = request.query;
+      if (!HASH.test(hash)) return sayInPage(reply, 400, 'Begin at the page of the chat.');
+      const prompt = ask === 'who' ? 'select_account' : null;
+      return attempt(request, reply, async () => toProvider(reply, await logins.begin(hash, prompt)));
+    },
+  );
   app.get('/login/done', admits('anyone'), (request, reply) =>
     attempt(request, reply, async () => {
       const [, query = ''] = /\?(.*)$/s.exec(request.url) ?? [];
       const [, cookie = ''] =
         new RegExp(`(?:^|; )${COOKIE}=([^;]+)`).exec(request.headers.cookie ?? '') ?? [];
+      const again = await logins.retry(query, cookie);
+      if (again !== null) return toProvider(reply, again);
       const ticket = await logins.finish(query, cookie);
       reply.header('set-cookie', cookieOf('', 0));
       return `/#entry=${ticket}`;
     }),
   );
+}
+
+/** Sets the cookie of a login, and returns the provider's address. */
+function toProvider(reply: FastifyReply, { url, cookie, ageMs, by }: Begun): string {
+  reply.header('set-cookie', `${cookieOf(cookie, ageMs)}${by === 'https' ? '; Secure' : ''}`);
+  return url;
 }
 
 /** Sent along only when the provider sends the browser back by a link, and to no other page. */

@@ -10,7 +10,7 @@ import {
   timingSafeEqual,
 } from 'node:crypto';
 import type { Provider } from '../../chat/state/login-and-mail.ts';
-import { ProviderError, type Errand, type ProviderClient, type SeenPerson } from './provider.ts';
+import { ProviderError, type Errand, type Prompt, type ProviderClient, type SeenPerson } from './provider.ts';
 
 export interface LoginParts {
   /** Null: nobody logs in so. */
@@ -48,6 +48,7 @@ interface Kept extends Errand {
   readonly for: string;
   readonly back: string;
   readonly issuer: string;
+  readonly prompt?: Prompt | null;
   readonly untilMs: number;
 }
 
@@ -72,15 +73,16 @@ export class CompanyLogins {
   }
 
   /** @param hash of the page's code. @returns where the browser goes, and what it brings back in a cookie. Throws a `ProviderError`. */
-  async begin(hash: string): Promise<Begun> {
+  async begin(hash: string, prompt: Prompt | null = null): Promise<Begun> {
     const { provider, key, site } = this.#ready();
     const back = `${site}${DONE}`;
-    const { url, errand } = await this.#parts.client.begin(provider, back);
+    const { url, errand } = await this.#parts.client.begin(provider, back, prompt);
     const kept: Kept = {
       ...errand,
       for: hash,
       back,
       issuer: provider.issuer,
+      prompt,
       untilMs: this.#parts.nowMs() + AT_THE_PROVIDER_MS,
     };
     return {
@@ -89,6 +91,15 @@ export class CompanyLogins {
       ageMs: AT_THE_PROVIDER_MS,
       by: site.startsWith('https:') ? 'https' : 'http',
     };
+  }
+
+  /** Begins again with `login`, which every provider supports, if this one has rejected `select_account`. Null: it has not. */
+  async retry(query: string, cookie: string): Promise<Begun | null> {
+    const kept = unseal(this.#ready().key, COOKIE, cookie, this.#parts.nowMs()) as Kept | null;
+    const answer = new URLSearchParams(query);
+    const isRejected = answer.has('error') && answer.get('error') !== 'access_denied';
+    if (kept?.prompt !== 'select_account' || !isRejected || answer.get('state') !== kept.state) return null;
+    return this.begin(kept.for, 'login');
   }
 
   /** The browser is back. @param query of the address at which it came. @returns a ticket for the page. Throws a `ProviderError`. */

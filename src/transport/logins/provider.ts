@@ -69,7 +69,11 @@ export class ProviderClient {
   }
 
   /** Where to send the browser. @param back the address to which it returns. */
-  async begin(provider: Provider, back: string): Promise<{ readonly url: string; readonly errand: Errand }> {
+  async begin(
+    provider: Provider,
+    back: string,
+    prompt: Prompt | null = null,
+  ): Promise<{ readonly url: string; readonly errand: Errand }> {
     const [oidc, config] = await Promise.all([library(), this.#configOf(provider)]);
     const errand = {
       state: oidc.randomState(),
@@ -83,6 +87,8 @@ export class ProviderClient {
       code_challenge_method: 'S256',
       state: errand.state,
       nonce: errand.nonce,
+      // Providers that ignore `select_account` ask for the password because of `max_age`.
+      ...(prompt === null ? {} : { prompt, max_age: '0' }),
     });
     return { url: url.href, errand };
   }
@@ -174,6 +180,9 @@ export class ProviderClient {
     }
   }
 }
+
+/** How the provider is to ask who signs in, although the browser has a session there (OpenID Connect Core §3.1.2.1). */
+export type Prompt = 'select_account' | 'login';
 
 /** Providers want the password in one of two places. */
 const inTheWayOf =

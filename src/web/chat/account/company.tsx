@@ -3,11 +3,21 @@ import { useEffect, useState } from 'preact/hooks';
 import { newSecretCode } from '../../../client/saved-state.ts';
 import { Button } from '../../shared/controls.tsx';
 import type { ChatSession, SignInOutcome } from '../session/chat-session.ts';
+import { browserStorage } from '../session/device-storage.ts';
 import { say } from '../words/say.ts';
 import { factOf, takeEntry } from './arrival.ts';
 
 /** Under this name the tab keeps its code while the browser is at the company: without it, a ticket is worth nothing. */
 const CODE = 'conclave.company-code';
+
+/** Set from a sign-out until the next single sign-on. The provider still knows the last user, and would sign them in without a question. */
+const ASK = 'conclave.ask-who';
+
+export function askWhoIsThere(isWanted: boolean): void {
+  const storage = browserStorage('localStorage');
+  if (isWanted) storage.setItem(ASK, 'yes');
+  else storage.removeItem(ASK);
+}
 
 /** What people call the company with whose login they get in; null: there is none. */
 export const companyHere = (): string | null => factOf('company');
@@ -45,12 +55,15 @@ async function leaveForCompany(): Promise<void> {
   sessionStorage.setItem(CODE, code);
   const hash = new Uint8Array(await crypto.subtle.digest('SHA-256', new TextEncoder().encode(code)));
   const text = btoa(String.fromCharCode(...hash));
-  location.assign(`/login?for=${text.replaceAll('+', '-').replaceAll('/', '_').replace(/=$/, '')}`);
+  const ask = browserStorage('localStorage').getItem(ASK) === null ? '' : '&ask=who';
+  location.assign(`/login?for=${text.replaceAll('+', '-').replaceAll('/', '_').replace(/=$/, '')}${ask}`);
 }
 
 /** Signs in with what the browser has brought back from the company. */
-export function enterFromCompany(session: ChatSession): Promise<SignInOutcome> {
+export async function enterFromCompany(session: ChatSession): Promise<SignInOutcome> {
   const code = sessionStorage.getItem(CODE) ?? 'none';
   sessionStorage.removeItem(CODE);
-  return session.enter(`vouch|${takeEntry() ?? 'none'}|${code}`);
+  const outcome = await session.enter(`vouch|${takeEntry() ?? 'none'}|${code}`);
+  if (outcome.kind !== 'refused') askWhoIsThere(false);
+  return outcome;
 }
