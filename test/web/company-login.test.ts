@@ -154,14 +154,24 @@ describe.skipIf(chromium === null || !IS_DEEP)('people with a login at their com
 
   it('sign out and in again, and are reminded a week before they would have to', async () => {
     await button('Sign out').click();
+    // The provider still has her session, and rejects `select_account`.
+    const prompts: (string | null)[] = [];
+    page.on('request', (request) => {
+      const { pathname, searchParams } = new URL(request.url());
+      if (pathname === '/auth') prompts.push(searchParams.get('prompt'));
+    });
+    let questions = 0;
+    company.meanwhile = async () => void (questions += 1);
     await button('Sign in with Example Ltd').click();
     await page.getByRole('button', { name: /^Your account.*Anna Müller/ }).waitFor();
+    expect([prompts, questions]).toEqual([['select_account', 'login'], 1]);
     const again = page.getByRole('button', { name: /^Sign in with Example Ltd again before / });
     expect(await again.count()).toBe(0);
     await page.clock.setFixedTime(Date.now() + 25 * DAY_MS);
     await page.reload();
     await again.click();
     await page.getByRole('button', { name: /^You have signed in with Example Ltd/ }).click();
+    expect(prompts.at(-1)).toBeNull();
   });
 
   it('choose another password by mail, if they have one and have forgotten it', async () => {

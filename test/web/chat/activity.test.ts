@@ -49,7 +49,7 @@ it('a message is new until it is opened or all are done, whatever was read in it
 it('a browser that has not shown it before begins with what is unread in the rooms', () => {
   expect(doneAtFirst(state, activity.lines)).toEqual({ upTo: 9, also: [] });
   const read = withTalk(state, '#g', (talk) => ({ ...talk, readUpTo: 30 }));
-  expect(doneAtFirst(read, activity.lines)).toEqual({ upTo: 19, also: [] });
+  expect(doneAtFirst(read, activity.lines)).toEqual({ upTo: 19, also: [30] });
 });
 
 it('replies in the threads of the user count in rooms that notify of mentions only', () => {

@@ -1,6 +1,7 @@
 import type { ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState } from './chat-state.ts';
-import { keyOf } from './talk.ts';
+import { changed } from './history.ts';
+import { callsMe, isText, keyOf, linesOf } from './talk.ts';
 
 /** What concerns the user in all rooms, as far as it is loaded. */
 export interface Activity {
@@ -42,11 +43,45 @@ export function withOpened({ lines, downTo, done }: Activity, id: number): Done 
 }
 
 /** In a browser that has not shown the list yet, what was read in the rooms is done. */
-export function doneAtFirst({ talks }: ChatState, lines: readonly ConversationLine[]): Done {
-  const oldest = lines.findLast(
-    ({ id, conversation }) => id > (talks.get(keyOf(conversation))?.readUpTo ?? 0),
-  );
-  return { upTo: oldest === undefined ? (lines[0]?.id ?? 0) : oldest.id - 1, also: [] };
+export function doneAtFirst({ talks }: ChatState, lines: readonly ConversationLine[], downTo = 0): Done {
+  const isRead = ({ id, conversation }: ConversationLine): boolean =>
+    id <= (talks.get(keyOf(conversation))?.readUpTo ?? 0);
+  const oldest = lines.findLast((line) => !isRead(line));
+  // Unread mentions may lie below the loaded entries.
+  const marks =
+    downTo === 0 ? [] : [...talks.values()].flatMap((talk) => (talk.mentions > 0 ? talk.readUpTo : []));
+  const upTo = Math.min(oldest === undefined ? (lines[0]?.id ?? 0) : oldest.id - 1, ...marks);
+  return { upTo, also: lines.flatMap((line) => (line.id > upTo && isRead(line) ? line.id : [])) };
+}
+
+/** Applies an edit, a deletion or a clearing to the entries. */
+export function withChange(activity: Activity, line: ConversationLine): Activity {
+  const [page] = changed([{ key: 0, lines: activity.lines }], line);
+  return page?.lines === activity.lines ? activity : { ...activity, lines: page?.lines.filter(isText) ?? [] };
+}
+
+/** Whether a new line may add or remove an entry, so that the cluster has to be asked. */
+export function mayConcern(state: ChatState, line: ConversationLine): boolean {
+  const me = keyOf(state.account?.name ?? '');
+  if (keyOf(line.from) === me) return line.kind === 'left';
+  if (line.kind === 'edit')
+    return (
+      callsMe(state, { ...line, kind: 'text', about: 0 }) !==
+      (state.activity?.lines.some(({ id }) => id === line.about) ?? false)
+    );
+  if (!isText(line) || callsMe(state, line)) return isText(line);
+  if (line.about === 0) return false;
+  // If the whole thread is loaded, the page knows who wrote in it.
+  const talk = state.talks.get(keyOf(line.conversation));
+  const firstOf = new Map<number, number>();
+  const mine = new Set<number>();
+  for (const { id, about, from } of talk === undefined ? [] : linesOf(talk)) {
+    const first = about === 0 ? id : firstOf.get(about);
+    if (first !== undefined) firstOf.set(id, first);
+    if (first !== undefined && keyOf(from) === me) mine.add(first);
+  }
+  const first = firstOf.get(line.about);
+  return first === undefined || mine.has(first);
 }
 
 /** Rooms count replies in the user's threads among what calls the user. The cluster counts only those to the user's own messages. */

@@ -4,7 +4,18 @@ import type { Person } from '../../../client/people.ts';
 import type { Chat, NotifyLevel, Room } from '../../../client/rooms.ts';
 import type { Trouble } from '../session/notices.ts';
 import { withCalls, type Activity } from './activity.ts';
-import { callsMe, isRoom, isText, keyOf, linesOf, newTalk, sentence, type Talk } from './talk.ts';
+import {
+  MAX_COUNTED,
+  callsMe,
+  isRoom,
+  isText,
+  keyOf,
+  linesOf,
+  newTalk,
+  readsAll,
+  sentence,
+  type Talk,
+} from './talk.ts';
 import { callsIn, changed, unreadIn, withGap, withLine } from './history.ts';
 import { roomEventIn } from '../../../chat/text/room-events.ts';
 import { escapeText, fromDevice } from '../../../chat/text/visible-text.ts';
@@ -141,14 +152,14 @@ export function withNewLine(
   });
 }
 
-/** A message of others counts as unread until it is read or deleted. Writing an answer counts as reading. */
+/** A message of others counts as unread until it is read or deleted. */
 function unreadAfter(
   talk: Talk,
   line: ConversationLine,
   { isMine, where }: { readonly isMine: boolean; readonly where: 'seen' | 'elsewhere' },
 ): number {
   const { last, readUpTo, unread } = talk;
-  if (isMine) return isText(line) ? 0 : unread;
+  if (isMine) return readsAll(talk, line, line.from) ? 0 : unread;
   if (isText(line)) return unread + (line.id > Math.max(last, readUpTo) && where === 'elsewhere' ? 1 : 0);
   const isCounted = line.kind === 'deletion' && line.id > last && line.about > readUpTo;
   return isCounted ? Math.max(0, unread - 1) : unread;
@@ -170,14 +181,14 @@ export function withChats(state: ChatState, chats: readonly Chat[], asked: ChatS
   return withCalls({ ...state, talks, isLoaded: true });
 }
 
-/** So many unread messages the cluster counts. */
-export const MAX_COUNTED = 100;
-
 /** Messages and read marks that arrived since the request are newer than the answer. */
 function withChat(known: Talk = newTalk(''), chat: Chat, me: string): Talk {
   // What was marked as unread is read again from there.
-  if (chat.unreadFrom > 0 && known.last <= chat.last)
-    return { ...known, ...chat, readUpTo: chat.unreadFrom - 1 };
+  if (chat.unreadFrom > 0) {
+    const { last, time } = known.last > chat.last ? known : chat;
+    const marked = { ...known, ...chat, last, time, readUpTo: chat.unreadFrom - 1 };
+    return { ...marked, unread: Math.max(chat.unread, unreadIn(marked, me) ?? 0) };
+  }
   const readUpTo = Math.max(known.readUpTo, chat.readUpTo);
   const receivedUpTo = Math.max(known.receivedUpTo, chat.receivedUpTo);
   const isBehind = known.last > chat.last;
@@ -192,9 +203,14 @@ function withChat(known: Talk = newTalk(''), chat: Chat, me: string): Talk {
   const news = linesOf(known).filter(
     (line) => line.id > chat.last && isText(line) && keyOf(line.from) !== keyOf(me),
   );
-  const unread = readUpTo === chat.readUpTo ? chat.unread + news.length : known.unread;
+  const isRead = readUpTo > chat.readUpTo;
+  const unread = isRead ? known.unread : chat.unread + news.length;
   const now = unreadIn(talk, me) ?? unread;
-  return { ...talk, unread: now, mentions: Math.min(known.mentions, now) };
+  return {
+    ...talk,
+    unread: now,
+    mentions: Math.min(Math.max(known.mentions, isRead ? 0 : chat.mentions), now),
+  };
 }
 
 /** Unread messages in all conversations. */

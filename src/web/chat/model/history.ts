@@ -1,5 +1,5 @@
 import { clearingIn, isCleared, type ConversationLine } from '../../../client/server-line.ts';
-import { isText, keyOf, linesOf, type Talk } from './talk.ts';
+import { isText, keyOf, linesOf, readsAll, type Talk } from './talk.ts';
 
 /** A new line has arrived. A known one changes nothing. */
 export function withLine(talk: Talk, line: ConversationLine): Talk {
@@ -33,19 +33,15 @@ export function withRead(talk: Talk, id: number, me: string): Talk {
   return { ...marked, unread, mentions: Math.min(talk.mentions, unread) };
 }
 
-/**
- * Counts messages of others behind the read mark and behind what the account itself said last, as the cluster does. null: not all of them are
- * loaded.
- */
-export function unreadIn(talk: Talk, me: string): number | null {
+/** The unread messages, as the cluster counts them. null: not all of them are loaded. */
+export function unreadLines(talk: Talk, me: string): readonly ConversationLine[] | null {
   const lines = linesOf(talk);
-  const isMine = ({ from }: ConversationLine): boolean => keyOf(from) === keyOf(me);
-  const end = lines.findLastIndex(
-    (line) => line.id <= talk.readUpTo || (talk.unreadFrom === 0 && isText(line) && isMine(line)),
-  );
+  const end = lines.findLastIndex((line) => line.id <= talk.readUpTo || readsAll(talk, line, me));
   if (end === -1 && talk.older !== 'nothing') return null;
-  return lines.slice(end + 1).filter((line) => isText(line) && !isMine(line)).length;
+  return lines.slice(end + 1).filter((line) => isText(line) && keyOf(line.from) !== keyOf(me));
 }
+
+export const unreadIn = (talk: Talk, me: string): number | null => unreadLines(talk, me)?.length ?? null;
 
 /** How many unread messages are among those that the account is notified of. */
 export const callsIn = ({ notify, unread, mentions }: Talk): number =>

@@ -40,6 +40,9 @@ export interface Talk {
   readonly pins: readonly ConversationLine[];
 }
 
+/** The cluster counts unread messages up to this number. */
+export const MAX_COUNTED = 100;
+
 export const newTalk = (name: string): Talk => ({
   name,
   last: 0,
@@ -74,6 +77,10 @@ export const keyOf = (name: string): string => name.toLowerCase();
 
 export const isText = ({ kind }: ConversationLine): boolean =>
   kind === 'text' || kind === 'edited' || kind === 'notice';
+
+/** Writing in a conversation marks it as read. A reply does not: its author may have seen only the thread. */
+export const readsAll = ({ unreadFrom }: Talk, line: ConversationLine, me: string): boolean =>
+  unreadFrom === 0 && isText(line) && line.about === 0 && keyOf(line.from) === keyOf(me);
 
 export const linesOf = ({ pages }: Talk): readonly ConversationLine[] => pages.flatMap(({ lines }) => lines);
 

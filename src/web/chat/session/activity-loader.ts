@@ -1,8 +1,17 @@
 import type { ClientReply } from '../../../client/client-types.ts';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
-import { doneAtFirst, withCalls, withOpened, type Activity, type Done } from '../model/activity.ts';
+import {
+  doneAtFirst,
+  isNewTo,
+  mayConcern,
+  withCalls,
+  withChange,
+  withOpened,
+  type Activity,
+  type Done,
+} from '../model/activity.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import { callsMe, isRoom, isText, keyOf } from '../model/talk.ts';
+import { isRoom, isText, keyOf } from '../model/talk.ts';
 import { browserStorage } from './device-storage.ts';
 import type { Store } from './store.ts';
 
@@ -17,6 +26,7 @@ export class ActivityLoader {
   readonly #state: Store<ChatState>;
   readonly #ask: (line: string) => Promise<ClientReply>;
   readonly #storage = browserStorage('localStorage');
+  #isForgotten = false;
   #loading: Promise<void> = Promise.resolve();
   #loadingAgain: Promise<void> | null = null;
 
@@ -56,22 +66,29 @@ export class ActivityLoader {
     return this.#load(this.#state.value.activity?.downTo ?? 0);
   }
 
-  /** Somebody has written this, or changed what is in the list. Only the cluster knows all threads in which the user has written. */
-  heard(line: ConversationLine, where: 'seen' | 'elsewhere'): void {
-    const { account, activity } = this.#state.value;
-    const isOfOther = keyOf(line.from) !== keyOf(account?.name ?? '');
-    if (activity === null || !isOfOther || !isRoom(line.conversation)) return;
-    const concerns = isText(line)
-      ? line.about > 0 || callsMe(this.#state.value, line)
-      : activity.lines.some(({ id }) => id === line.about);
-    if (!concerns) return;
-    if (where === 'seen' && isText(line)) this.open(line.id);
-    void this.load();
+  /** A new line has arrived. It may add an entry, or change one. */
+  heard(line: ConversationLine): void {
+    if (this.#state.value.activity === null || !isRoom(line.conversation)) return;
+    if (!isText(line)) this.#change((activity) => withChange(activity, line));
+    if (mayConcern(this.#state.value, line)) void this.load();
+  }
+
+  /** The entries that match are on the screen, in their room or thread. */
+  see(isSeen: (line: ConversationLine) => boolean): void {
+    const { activity } = this.#state.value;
+    const seen = activity?.lines.filter((line) => isNewTo(activity.done, line) && isSeen(line)) ?? [];
+    for (const { id } of seen) this.open(id);
   }
 
   /** The user has seen this message in its place. */
   open(id: number): void {
     this.#keep((activity) => withOpened(activity, id));
+  }
+
+  /** The account signs out. */
+  forget(): void {
+    this.#isForgotten = true;
+    this.#storage.removeItem(this.#key);
   }
 
   finish(): void {
@@ -85,22 +102,28 @@ export class ActivityLoader {
     if (code !== 'ok' || this.#state.value.account?.id !== asked?.id) return;
     const found = lines.flatMap((fields) => parseConversationLine(fields) ?? []);
     const foundDownTo = Number(/^more\|(\d+)/.exec(text)?.[1] ?? 0);
+    const isFirst = this.#state.value.activity === null;
     this.#state.change((state) => {
       const known = state.activity;
       const newer = below === 0 ? [] : (known?.lines.filter(({ id }) => id >= below) ?? []);
-      const older = known?.lines.filter(({ id }) => id < foundDownTo) ?? [];
+      // After a long absence, entries may be missing between this answer and the known ones.
+      const isJoined = (known?.lines[0]?.id ?? 0) >= foundDownTo;
+      const older = isJoined ? (known?.lines.filter(({ id }) => id < foundDownTo) ?? []) : [];
       const all = [...newer, ...found, ...older];
       const downTo = older.length > 0 ? (known?.downTo ?? 0) : foundDownTo;
-      const done = known?.done ?? this.#stored() ?? doneAtFirst(state, all);
+      const done = known?.done ?? this.#stored() ?? doneAtFirst(state, all, downTo);
       return withCalls({ ...state, activity: { lines: all, downTo, done } });
     });
+    // Otherwise a reload would start from the rooms' read marks again.
+    if (isFirst) this.#keep(({ done }) => done);
   }
 
   #keep(change: (activity: Activity) => Done): void {
     this.#change((activity) => ({ ...activity, done: change(activity) }));
     const { activity } = this.#state.value;
     try {
-      if (activity !== null) this.#storage.setItem(this.#key, JSON.stringify(activity.done));
+      if (activity !== null && !this.#isForgotten)
+        this.#storage.setItem(this.#key, JSON.stringify(activity.done));
     } catch {
       // The browser's storage is full: after a reload, some of it is new again.
     }
@@ -117,6 +140,11 @@ export class ActivityLoader {
   }
 
   #stored(): Done | null {
-    return JSON.parse(this.#storage.getItem(this.#key) ?? 'null') as Done | null;
+    try {
+      const { upTo, also } = JSON.parse(this.#storage.getItem(this.#key) ?? '{}') as Partial<Done>;
+      return typeof upTo === 'number' && Array.isArray(also) ? { upTo, also } : null;
+    } catch {
+      return null;
+    }
   }
 }

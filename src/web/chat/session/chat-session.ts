@@ -33,11 +33,12 @@ import {
 import { findNames, type Nameable, type OwnName } from '../model/names.ts';
 import { readMember, readOutsider, type Member, type Outsider } from '../../../client/rooms.ts';
 import { isRoom, isText, keyOf, sentence, type Talk } from '../model/talk.ts';
-import { unreadIn, withGap, withRead } from '../model/history.ts';
+import { withGap } from '../model/history.ts';
 import type { Device, DeviceStorage, Drafts } from './device-storage.ts';
 import { ActivityLoader } from './activity-loader.ts';
 import { HistoryLoader, AnnotationLoader, ProfileLoader, ListLoader } from './loaders.ts';
-import { ReadMarks, linkAfter, readNotice, withPresence } from './notices.ts';
+import { ReadMarks } from './read-marks.ts';
+import { linkAfter, readNotice, withPresence } from './notices.ts';
 import { Store } from './store.ts';
 import { factOf } from '../account/arrival.ts';
 import { connectWeb, webClientOptions, webNodes } from './connection.ts';
@@ -54,12 +55,6 @@ const CHOOSE = '[this password only lets you choose your own';
 
 /** Likewise, of a server that wants an invitation. */
 const INVITED = 'by invitation';
-
-/** The lines of a conversation that are in sight, by their IDs. */
-export interface Seen {
-  readonly first: number;
-  readonly last: number;
-}
 
 /** The outcome of a command. */
 export type Outcome = { readonly kind: 'done' } | { readonly kind: 'refused'; readonly why: string };
@@ -111,7 +106,9 @@ export class ChatSession {
   #waiting = new AbortController();
   /** Who was signed in last. */
   #lastName: string | null = null;
-  readonly #readMarks = new ReadMarks((line) => this.ask(line));
+  readonly marks: ReadMarks;
+  /** The user has signed out: nothing is saved in the browser any more. */
+  #isForgotten = false;
 
   /** Resolves with the reply, or as a refusal if the client does not take the command. */
   readonly ask = async (line: string, signal?: AbortSignal): Promise<ClientReply> => {
@@ -140,12 +137,14 @@ export class ChatSession {
     this.people = new ProfileLoader(this.state, this.ask);
     this.activity = new ActivityLoader(this.state, this.ask);
     this.lists = new ListLoader(this.state, this.ask, this.history, this.people);
+    this.marks = new ReadMarks(this.state, this.ask, () => this.lists.load());
     this.#shell = new ClientShell(
       { ...webClientOptions(), acknowledge: 'when-shown' },
       {
         connect: connectWeb,
         saved,
         save: (state) => {
+          if (this.#isForgotten) return;
           const waiting = outgoingOf(state, this.#places);
           devices.keep(device.name, this.state.value.account, state, placesOf(waiting));
           this.#set({ outgoing: outgoingOf(state, this.#places, this.#fileLines) });
@@ -222,10 +221,19 @@ export class ChatSession {
     return reply;
   }
 
-  /** Forgets this device, and its unsent messages. */
-  signOut(): void {
-    this.#devices.remove(this.#device);
-    void this.#shell.close(0);
+  /** Stops saving at once, and disconnects after `lastWords`, which may still send commands. */
+  async signOut(lastWords: () => Promise<unknown>): Promise<void> {
+    this.#isForgotten = true;
+    await lastWords().catch(() => undefined);
+    await this.#shell.close(0);
+  }
+
+  /** How many messages the account's other tabs, open or closed, have not sent yet. */
+  get unsentElsewhere(): number {
+    const { account } = this.state.value;
+    const others =
+      account === null ? [] : this.#devices.of(account).filter(({ name }) => name !== this.#device);
+    return others.reduce((sum, { outgoing }) => sum + outgoing.length, 0);
   }
 
   #signedIn(reply: ClientReply, account: Account | null): Outcome {
@@ -251,33 +259,6 @@ export class ChatSession {
   /** The user has handled a refused message. */
   dismiss(message: Outgoing): void {
     this.state.change((state) => ({ ...state, refused: state.refused.filter((one) => one !== message) }));
-  }
-
-  /** The user has opened a conversation, and so ends that it was marked as unread. */
-  opened({ name, readUpTo, unreadFrom }: Talk): void {
-    if (unreadFrom === 0) return;
-    this.state.change((state) => withTalk(state, name, (talk) => ({ ...talk, unreadFrom: 0 })));
-    void this.ask(`read|${name}|${readUpTo}|seen`);
-  }
-
-  /** The user has seen everything in this conversation. */
-  read(name: string): void {
-    const talk = this.state.value.talks.get(keyOf(name));
-    if (talk === undefined || (talk.unread === 0 && talk.readUpTo >= talk.last) || talk.last === 0) return;
-    this.#change(name, { unread: 0, mentions: 0, readUpTo: talk.last });
-    this.#readMarks.move(name, talk.last);
-  }
-
-  /** The user has seen these lines. That counts as reading if they follow what was read before. */
-  readOn(name: string, { first, last }: Seen): void {
-    const talk = this.state.value.talks.get(keyOf(name));
-    if (talk === undefined || last <= talk.readUpTo) return;
-    const lines = (talk.excerpt ?? talk).pages.flatMap((page) => page.lines);
-    const next = lines.find((line) => line.id > talk.readUpTo && isText(line));
-    if (next !== undefined && next.id < first) return;
-    const marked = withRead(talk, last, this.state.value.account?.name ?? '');
-    this.state.change((state) => withTalk(state, name, () => marked));
-    this.#readMarks.move(name, last);
   }
 
   /** People with these letters in one of their names. */
@@ -319,6 +300,7 @@ export class ChatSession {
 
   /** Any other command of the protocol. */
   async command(line: string): Promise<Outcome> {
+    if (line.startsWith('unread|')) this.marks.opened(null);
     const { code, text } = await this.ask(line);
     if (code === 'ok') this.state.change((state) => withDone(state, line));
     if (CHANGES_LISTS.test(line)) void this.lists.load();
@@ -359,8 +341,9 @@ export class ChatSession {
     void this.annotations.learn(line);
     const where = this.#events.said(line);
     this.state.change((state) => withNewLine(state, line, where));
-    if (where === 'seen') this.read(line.conversation);
-    this.activity.heard(line, where);
+    // An edit or a deletion may add or remove a mention.
+    if (!isText(line)) this.marks.recount(line.conversation);
+    this.activity.heard(line);
     // Others may have put the user into a talk.
     const isUnknown = isRoom(line.conversation) && !this.state.value.rooms.has(keyOf(line.conversation));
     if (isUnknown || ['invitation', 'removal', 'room'].includes(line.kind)) void this.lists.load();
@@ -378,7 +361,7 @@ export class ChatSession {
     const notice = readNotice(name, text);
     switch (notice.kind) {
       case 'read':
-        return this.#readElsewhere(notice.conversation, notice.id);
+        return this.marks.reported(notice.conversation, notice.id);
       case 'received':
         if (this.state.value.talks.has(keyOf(notice.conversation)))
           this.#change(notice.conversation, { receivedUpTo: notice.id });
@@ -394,6 +377,7 @@ export class ChatSession {
           quoted: new Map(),
         }));
         void this.lists.load().then(() => this.annotations.reload());
+        void this.activity.load();
         return;
       case 'profile':
         void this.people.refresh(notice.name);
@@ -423,18 +407,6 @@ export class ChatSession {
       default:
         return notice satisfies never;
     }
-  }
-
-  #readElsewhere(name: string, id: number): void {
-    const { talks, account } = this.state.value;
-    // A notice about a conversation that has been left must not bring it back.
-    const talk = talks.get(keyOf(name));
-    if (talk === undefined) return;
-    const me = account?.name ?? '';
-    const marked = withRead(talk, id, me);
-    this.state.change((state) => withTalk(state, name, () => marked));
-    // Not all of it is loaded here: the cluster can count what is left.
-    if (marked !== talk && marked.unread > 0 && unreadIn(marked, me) === null) void this.lists.load();
   }
 
   /** The notice comes with each hello. A browser cannot use its addresses, and asks for others. */

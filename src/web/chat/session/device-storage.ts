@@ -42,6 +42,11 @@ export class DeviceStorage {
     return keys.flatMap((key) => (key.startsWith(DEVICE) ? this.read(key.slice(DEVICE.length)) : []));
   }
 
+  /** The devices of all tabs, open and closed, in which this account is signed in. */
+  of({ id }: Account): readonly Device[] {
+    return this.all().filter(({ account, saved }) => account?.id === id || saved?.login === id);
+  }
+
   read(name: string): Device {
     const kept = this.#json<{ account?: Account | null; state?: string; places?: Places }>(DEVICE + name);
     const { account = null, state = '', places = {} } = kept;
@@ -367,6 +372,10 @@ export class RecentEmoji {
   get last(): readonly string[] {
     const used = (this.#storage.getItem(USED) ?? '').split(' ').filter(Boolean);
     return [...new Set([...used, ...FIRST])].slice(0, MAX_EMOJI);
+  }
+
+  forget(): void {
+    this.#storage.removeItem(USED);
   }
 
   use(emoji: string): void {

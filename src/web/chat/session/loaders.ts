@@ -24,6 +24,7 @@ import {
   type Page,
   type Piece,
 } from '../model/history.ts';
+import { readTo, textsAfter } from '../model/reading.ts';
 import { readReactions } from '../../../client/messages.ts';
 import { readPerson, type Person } from '../../../client/people.ts';
 
@@ -178,6 +179,14 @@ export class HistoryLoader {
     }
     await this.open(name, this.#talk(name).readUpTo);
     return this.#talk(name);
+  }
+
+  /** Loads the first unread message, and returns its ID; 0: there is none. */
+  async findUnread(name: string): Promise<number> {
+    this.leave(name);
+    const talk = await this.loadUnread(name);
+    const me = this.#state.value.account?.name ?? '';
+    return textsAfter(talk, readTo(talk, me), me)[0]?.id ?? 0;
   }
 
   async #loadNewest(name: string, count: number): Promise<void> {

@@ -1,7 +1,7 @@
 import { factOf } from '../account/arrival.ts';
 import { readReactions, type Reaction } from '../../../client/messages.ts';
 import type { Link, QueuePlace } from '../model/chat-state.ts';
-import type { ClientReply, ClientStatus } from '../../../client/client-types.ts';
+import type { ClientStatus } from '../../../client/client-types.ts';
 import { NOT_REACHED } from './connection.ts';
 import { keyOf, sentence } from '../model/talk.ts';
 import { say } from '../words/say.ts';
@@ -136,32 +136,4 @@ export function troubleOf(code: string, text: string): Trouble {
   // Too many commands or passwords at once, or full disks.
   if (code === 'busy' || /\b(too many|full)\b/.test(why)) return { kind: 'other', why: waiting(why) };
   return { kind: 'electing' };
-}
-
-/**
- * Reports the read marks to the cluster. In a busy room they change with every line, so only the last one is sent after the one on its way. Otherwise they
- * would delay other commands.
- */
-export class ReadMarks {
-  readonly #ask: (line: string) => Promise<ClientReply>;
-  /** By conversation: the mark that is to be sent next; null while there is none behind the one on its way. */
-  readonly #next = new Map<string, number | null>();
-
-  constructor(ask: (line: string) => Promise<ClientReply>) {
-    this.#ask = ask;
-  }
-
-  move(name: string, id: number): void {
-    const isOnItsWay = this.#next.has(name);
-    this.#next.set(name, id);
-    if (!isOnItsWay) void this.#send(name);
-  }
-
-  async #send(name: string): Promise<void> {
-    for (let id = this.#next.get(name); typeof id === 'number'; id = this.#next.get(name)) {
-      this.#next.set(name, null);
-      await this.#ask(`read|${name}|${id}`);
-    }
-    this.#next.delete(name);
-  }
 }

@@ -347,12 +347,17 @@ export class PushNotices {
     const timeout = new Promise((resolve) => {
       setTimeout(resolve, TIMEOUT_MS);
     });
-    await Promise.race([this.#server.command(`unpush|${known.endpoint}`), timeout]);
-    await known.unsubscribe();
+    const told = Promise.race([this.#server.command(`unpush|${known.endpoint}`), timeout]);
+    await Promise.all([told, known.unsubscribe()]);
+  }
+
+  /** The account signs out. A subscription of another account stays. */
+  async forget(account: string): Promise<void> {
+    if ([account, ''].includes(this.#storage.getItem(PUSHED_TO) ?? '')) await this.turnOff();
   }
 
   #forgetAccount(): void {
-    this.#storage.setItem(PUSHED_TO, '');
+    this.#storage.removeItem(PUSHED_TO);
     this.#hasStopped.change(() => false);
   }
 

@@ -1,6 +1,9 @@
 import type { ConversationLine } from '../../../client/server-line.ts';
+import type { Account } from '../../../client/requests.ts';
+import { askWhoIsThere } from '../account/company.tsx';
 import { isText, keyOf } from '../model/talk.ts';
-import { ChatSession, type Outcome, type Seen } from './chat-session.ts';
+import { NOTHING_SEEN, type Seen } from '../model/reading.ts';
+import { ChatSession, type Outcome } from './chat-session.ts';
 import {
   DeviceStorage,
   Drafts,
@@ -55,7 +58,8 @@ export class Tab {
   readonly #drafts = new Map<string, Drafts>();
   #lastName: string | null;
   #open: string | null = null;
-  #seen: Seen | 'its end' = 'its end';
+  #seen = NOTHING_SEEN;
+  #isSigningOut = false;
 
   /** Chooses the device for this tab. */
   static async open(storage: BrowserStorage, tabStorage: BrowserStorage): Promise<Tab> {
@@ -63,7 +67,10 @@ export class Tab {
     const talk = new TabChannel(devices.tab);
     const all = devices.all();
     const open = isUnclear(all) ? await talk.others() : new Set<string>();
-    const device = devices.take(chooseDevice(all, open, tabStorage.getItem(OWN))?.name ?? randomName());
+    // After a sign-out, the tab must not continue as another account whose tab was closed.
+    const usable =
+      tabStorage.getItem(SIGNED_OUT) === null ? all : all.filter(({ account }) => account === null);
+    const device = devices.take(chooseDevice(usable, open, tabStorage.getItem(OWN))?.name ?? randomName());
     tabStorage.setItem(OWN, device.name);
     const last = device.account ?? all.find(({ account }) => account !== null)?.account;
     return new Tab({ storage, tabStorage }, devices, talk, device.name, {
@@ -93,6 +100,7 @@ export class Tab {
     this.recentEmoji = new RecentEmoji(storage);
     this.#followAccount();
     talk.onLeft = () => setTimeout(() => void this.#adopt(), ADOPT_AFTER_MS);
+    talk.onSignedOut = (account) => this.#signedOutElsewhere(account);
     talk.onEntry = async (code) => (await this.session.command(`pass|${code}`)).kind === 'done';
     addEventListener('pagehide', () => {
       devices.leave(device, Date.now());
@@ -129,7 +137,8 @@ export class Tab {
   }
 
   /** The open conversation, and what of it is in sight. */
-  looksAt(open: string | null, seen: Seen | 'its end'): void {
+  looksAt(open: string | null, seen: Seen): void {
+    if (this.#isSigningOut) return;
     if (open !== null && open !== this.#open) this.#rememberOpen(open);
     this.#open = open;
     this.#seen = seen;
@@ -163,25 +172,59 @@ export class Tab {
     return this.neighbour !== null && this.#tabStorage.getItem(SIGNED_OUT) === null;
   }
 
-  signOut(): void {
-    this.#tabStorage.setItem(SIGNED_OUT, 'yes');
-    const name = this.session.state.value.account?.name ?? '';
-    this.draftsOf(name).forget();
-    this.#storage.removeItem(OPEN + name);
-    const { notifier, push } = this.alarms.value ?? {};
-    void Promise.allSettled([notifier?.forget(name), push?.turnOff()]).then(() => {
-      this.session.signOut();
-      location.assign('/');
+  /** Signs the account out of all tabs of this browser, open and closed, and removes what the browser has stored for it. */
+  async signOut(): Promise<void> {
+    const { account } = this.session.state.value;
+    if (account === null) return;
+    // First, so that nothing is left if the tab is closed at once.
+    this.#forget(account);
+    this.#talk.signedOut(account);
+    await this.session.signOut(async () => {
+      const { notifier, push } = (await this.#loadAlarms()) ?? {};
+      await Promise.allSettled([
+        notifier?.forget(account.name),
+        push?.forget(account.name),
+        navigator.clearAppBadge?.(),
+      ]);
     });
+    // A message may have arrived meanwhile, or another tab may have saved once more.
+    this.#forget(account);
+    location.replace('/');
+  }
+
+  /** Another tab has signed out. */
+  #signedOutElsewhere(account: Account): void {
+    if (this.session.state.value.account?.id !== account.id) return;
+    this.#isSigningOut = true;
+    this.#tabStorage.setItem(SIGNED_OUT, 'yes');
+    // Only its own device: this tab may have been frozen, and the user may have signed in again since.
+    this.#devices.remove(this.#device);
+    void this.session.signOut(() => Promise.resolve());
+    location.replace('/');
+  }
+
+  #forget(account: Account): void {
+    this.#isSigningOut = true;
+    this.#open = null;
+    for (const { name } of this.#devices.of(account)) this.#devices.remove(name);
+    this.draftsOf(account.name).forget();
+    this.recentEmoji.forget();
+    this.session.activity.forget();
+    this.#storage.removeItem(OPEN + account.name);
+    this.#tabStorage.setItem(SIGNED_OUT, 'yes');
+    askWhoIsThere(true);
   }
 
   /** Keeps refused messages under the name of their author, who may have signed out by then. */
   #followAccount(): void {
     const { state } = this.session;
-    let { account, refused, renamed } = state.value;
+    let { account, refused, renamed, activity } = state.value;
     let renewedFor = '';
     state.listen(() => {
       const now = state.value;
+      if (this.#isSigningOut) return;
+      // An entry of Activity may be loaded after its message has appeared.
+      if (now.activity?.lines !== activity?.lines) queueMicrotask(() => this.#look());
       if (now.account !== null && now.link.kind === 'connected' && renewedFor !== now.account.name) {
         renewedFor = now.account.name;
         void this.#renewPush();
@@ -198,7 +241,7 @@ export class Tab {
           this.session.files.attachments?.move(from, to);
         }
       account = now.account ?? account;
-      ({ refused, renamed } = now);
+      ({ refused, renamed, activity } = now);
     });
   }
 
@@ -228,14 +271,25 @@ export class Tab {
   }
 
   #look(): void {
-    if (this.#open === null || !isLookedAt()) return;
-    if (this.#seen === 'its end') this.session.read(this.#open);
-    else this.session.readOn(this.#open, this.#seen);
+    const open = this.#open;
+    if (open === null) return;
+    const { marks, activity } = this.session;
+    const { first, last } = this.#seen;
+    if (isLookedAt()) {
+      marks.see(open, this.#seen);
+      activity.see(
+        ({ id, conversation }) => keyOf(conversation) === keyOf(open) && id >= first && id <= last,
+      );
+    }
+    // Lines that `#sees` expected on the screen may not have reached it.
+    marks.recount(open);
   }
 
+  /** Whether a new line will appear on the screen. It is not counted as unread then, but only `#look` moves the read mark. */
   #sees(conversation: string): boolean {
     const isOpen = this.#open !== null && keyOf(this.#open) === keyOf(conversation);
-    return isOpen && this.#seen === 'its end' && isLookedAt();
+    const { unread } = this.session.state.value.talks.get(keyOf(conversation)) ?? { unread: 0 };
+    return isOpen && unread === 0 && this.#seen.isAtEnd && isLookedAt();
   }
 
   #said(line: ConversationLine): 'seen' | 'elsewhere' {
@@ -271,13 +325,15 @@ export class Tab {
   }
 }
 
-const isLookedAt = (): boolean => document.visibilityState === 'visible' && document.hasFocus();
+export const isLookedAt = (): boolean => document.visibilityState === 'visible' && document.hasFocus();
 
 type Message =
   | { readonly kind: 'who-is-there'; readonly from: string }
   | { readonly kind: 'here'; readonly tab: string }
   /** A tab has closed, and may have left something to send. */
   | { readonly kind: 'left' }
+  /** The user has signed out in one tab, which ends the login in all. */
+  | { readonly kind: 'signed-out'; readonly account: Account }
   /** One tab asks another to let it log in as the same account, with this code. */
   | { readonly kind: 'let-me-in'; readonly to: string; readonly code: string }
   | { readonly kind: 'come-in'; readonly code: string };
@@ -296,6 +352,7 @@ class TabChannel {
 
   /** A tab has closed. */
   onLeft: () => void = () => undefined;
+  onSignedOut: (account: Account) => void = () => undefined;
   /** Another tab wants to log in with this code. Resolves with whether it may. */
   onEntry: (code: string) => Promise<boolean> = () => Promise.resolve(false);
 
@@ -310,6 +367,8 @@ class TabChannel {
           return;
         case 'left':
           return this.onLeft();
+        case 'signed-out':
+          return this.onSignedOut(data.account);
         case 'let-me-in':
           if (data.to === tab) void this.#letIn(data.code);
           return;
@@ -334,6 +393,10 @@ class TabChannel {
 
   leave(): void {
     this.#say({ kind: 'left' });
+  }
+
+  signedOut(account: Account): void {
+    this.#say({ kind: 'signed-out', account });
   }
 
   /** Asks another tab to activate this login code. Resolves with whether it did. */

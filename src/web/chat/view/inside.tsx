@@ -11,7 +11,8 @@ import {
   type Place,
 } from '../model/talk.ts';
 import { NamesContext, namesOf, spokenText } from './text.tsx';
-import type { ChatSession, Seen } from '../session/chat-session.ts';
+import { NOTHING_SEEN, type Seen } from '../model/reading.ts';
+import type { ChatSession } from '../session/chat-session.ts';
 import type { Tab } from '../session/tab.ts';
 import { useStore } from '../session/store.ts';
 import { LinkLine, later, laterInPlace } from '../later.tsx';
@@ -62,11 +63,8 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
       location.replace(talkAddress(last.name));
   }, [state.isLoaded]);
   // An open conversation reports the details itself.
-  useLayoutEffect(() => tab.looksAt(open, { first: 0, last: 0 }), [tab, open]);
-  const onSeen = useCallback(
-    (seen: Seen | 'its end') => tab.looksAt(open, seen),
-    [tab, open, state.isLoaded],
-  );
+  useLayoutEffect(() => tab.looksAt(open, NOTHING_SEEN), [tab, open]);
+  const onSeen = useCallback((seen: Seen) => tab.looksAt(open, seen), [tab, open, state.isLoaded]);
 
   return (
     <div class={`app ${open === null && link === null && !showsActivity ? 'shows-list' : 'shows-talk'}`}>
@@ -118,7 +116,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
           notifier={alarms?.notifier ?? null}
           push={alarms?.push ?? null}
           drafts={drafts}
-          onSignOut={() => tab.signOut()}
+          onSignOut={() => void tab.signOut()}
           onClose={() => setShowsAccount(false)}
         />
       )}

@@ -1,14 +1,15 @@
 import type { JSX } from 'preact';
 import { useCallback, useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import { MAX_COUNTED, type ChatState, type Outgoing } from '../model/chat-state.ts';
-import type { Page } from '../model/history.ts';
-import type { Seen } from '../session/chat-session.ts';
+import type { ChatState, Outgoing } from '../model/chat-state.ts';
+import { lastId, type Page } from '../model/history.ts';
+import { NOTHING_SEEN, hasUnreadBefore, readTo, textsAfter, type Seen } from '../model/reading.ts';
 import { knownPieces, laterInPlace } from '../later.tsx';
-import { isText, keyOf, lineAddress, linesOf, type Place, type Talk } from '../model/talk.ts';
+import { MAX_COUNTED, type Place, type Talk } from '../model/talk.ts';
 import { Icon, hasKeyboard } from './elements.tsx';
 import { MessagePage, WaitingMessage, type Watch } from './message.tsx';
 import type { Refusals } from './message-menu.tsx';
+import { useSight } from './sight.ts';
 import { NamesContext, isTogether, spokenText } from './text.tsx';
 import type { HistoryLoader } from '../session/loaders.ts';
 import { say } from '../words/say.ts';
@@ -19,13 +20,10 @@ const RefusedMessages = laterInPlace((all) => all.RefusedMessages);
 const NEAR = '1200px 0px';
 /** Closer to the end than this counts as being there. */
 const AT_END_PX = 80;
-/** What stays in sight for so long has been read. */
-const SEEN_AFTER_MS = 300;
 const MAX_SMOOTH_PX = 1_500;
 /** In Safari the view may move once more while pages around it are drawn. */
 const SETTLING_MS = [0, 50, 200, 500];
 const SETTLED_MS = 1_000;
-const NOTHING: Seen = { first: 0, last: 0 };
 /** How long the line that was jumped to is highlighted. */
 const MARKED_MS = 2_500;
 
@@ -49,8 +47,10 @@ interface MessagesProps {
   readonly quoted: ChatState['quoted'];
   /** The menu of a message was requested by keyboard or touch. */
   readonly onMenu: (line: ConversationLine, anchor: Element) => void;
-  /** The user sees the newest message, or these. */
-  readonly onSeen: (seen: Seen | 'its end') => void;
+  readonly onSeen: (seen: Seen) => void;
+  /** The user wants to go to the first unread message. */
+  readonly onUnread: () => void;
+  readonly onReadAll: () => void;
 }
 
 /**
@@ -59,7 +59,7 @@ interface MessagesProps {
  */
 export function Messages(props: MessagesProps): JSX.Element {
   const { talk, me, stop, waiting, changes, refusals, beginning, sought } = props;
-  const { quoted, onMenu, onOlder, onNewer, onNewest, onSeen } = props;
+  const { quoted, onMenu, onOlder, onNewer, onNewest, onSeen, onUnread, onReadAll } = props;
   const { firstUnread } = stop;
   const { shown: shownName } = useContext(NamesContext);
   const { pages, older } = talk.excerpt ?? talk;
@@ -100,22 +100,24 @@ export function Messages(props: MessagesProps): JSX.Element {
   };
   const [found, setFound] = useState<{ readonly place: Place; readonly id: number } | null>(null);
   const isOnItsWay = sought.line !== null && found?.place !== sought;
-  const tell = useCallback(() => {
-    // The view stands at the end until the line is there that the reader wants to see.
-    if (!isPlaced || (isOnItsWay && !hasMoved.current)) return;
-    onSeen(isAtNewest ? 'its end' : hasMoved.current ? seenIn(scroller.current) : NOTHING);
-  }, [isPlaced, isOnItsWay, isAtNewest, onSeen]);
-  const timer = useRef<ReturnType<typeof setTimeout> | undefined>(undefined);
-  useEffect(() => {
-    tell();
-    return () => clearTimeout(timer.current);
-  }, [tell]);
+  // The view stands at the end until the line is there that the reader wants to see.
+  const isSettled = isPlaced && (!isOnItsWay || hasMoved.current);
+  const sight = useSight(scroller, isSettled, (seen) => {
+    const isFollowing = !isExcerpt && Math.abs(scroller.current?.scrollTop ?? 0) < AT_END_PX;
+    if (isFollowing && seen !== NOTHING_SEEN) onSeen({ ...seen, last: lastId(pages) ?? 0, isAtEnd: true });
+    else onSeen(hasMoved.current ? seen : { ...seen, from: Infinity });
+  });
+  useEffect(sight.check, [isSettled, isOnItsWay, isAtNewest, onSeen]);
+  useEffect(sight.checkSoon, [pages, older]);
   const onScroll = (): void => {
     look();
     if (placedAtMs.current > 0 && Date.now() - placedAtMs.current > SETTLED_MS) move();
-    clearTimeout(timer.current);
-    timer.current = setTimeout(tell, SEEN_AFTER_MS);
+    sight.checkSoon();
   };
+  const hasSkipped =
+    talk.unread > 0 &&
+    sight.from !== null &&
+    (hasUnreadBefore(talk, sight.from, me) || (talk.unreadFrom > 0 && isAtNewest));
   const seeksUnread = stop.isKnown && !isPlaced && firstUnread > 0 && sought.line === null;
   useLayoutEffect(() => {
     if (!stop.isKnown || seeksUnread) return;
@@ -124,20 +126,20 @@ export function Messages(props: MessagesProps): JSX.Element {
     look();
     setIsPlaced(true);
   }, [stop.isKnown, seeksUnread, firstUnread, pages]);
-  /** The reader has passed over what was new, and may want to return. */
-  const [hasSkipped, setHasSkipped] = useState(false);
   const toEnd = (): void => {
-    setHasSkipped(firstUnread > 0);
     move();
     onNewest();
     // Pages that are drawn on the way would end a long journey in Safari.
     const isFar = isExcerpt || Math.abs(scroller.current?.scrollTop ?? 0) > MAX_SMOOTH_PX;
+    if (isFar) sight.jumped();
     scroller.current?.scrollTo({ top: 0, behavior: isFar ? 'instant' : 'smooth' });
   };
   useLayoutEffect(() => {
     // Scroll to the user's own new message, unless they read on here while they answer beside it.
     const isBeside = document.activeElement?.closest('.thread') instanceof Element;
-    if (waiting.length > 0 && !isBeside) scroller.current?.scrollTo({ top: 0 });
+    if (waiting.length === 0 || isBeside) return;
+    sight.jumped();
+    scroller.current?.scrollTo({ top: 0, behavior: 'instant' });
   }, [waiting.length]);
 
   const onFound = (row: Element, line: ConversationLine): void => {
@@ -149,6 +151,7 @@ export function Messages(props: MessagesProps): JSX.Element {
       placedAtMs.current = Date.now();
       return setIsPlaced(true);
     }
+    sight.jumped();
     row.scrollIntoView({ block: 'center', behavior: 'instant' });
     row.animate({ backgroundColor: ['var(--mark)', 'var(--mark)', 'transparent'] }, MARKED_MS);
     setFound({ place: sought, id: line.id });
@@ -234,14 +237,15 @@ export function Messages(props: MessagesProps): JSX.Element {
           })}
       </p>
       {hasSkipped && (
-        <a
-          class="to-end to-unread"
-          href={lineAddress(talk.name, firstUnread)}
-          onClick={() => setHasSkipped(false)}
-        >
-          <Icon name="up" />
-          {say('firstNew')}
-        </a>
+        <div class="to-end to-unread">
+          <button type="button" onClick={onUnread}>
+            <Icon name="up" />
+            {say('firstNew')}
+          </button>
+          <button type="button" onClick={onReadAll}>
+            {say('markRead')}
+          </button>
+        </div>
       )}
       {!isAtNewest && (
         <button class="to-end" type="button" onClick={toEnd}>
@@ -320,27 +324,6 @@ function showUnread(scroller: HTMLElement | null): void {
   if (at.top < view.top) mark.scrollIntoView({ block: 'start', behavior: 'instant' });
 }
 
-/** The first and the last message that are in sight as a whole. The rows stand in order, so that few need to be measured. */
-function seenIn(scroller: HTMLElement | null): Seen {
-  const rows = [...(scroller?.querySelectorAll<HTMLElement>('.message[data-id]') ?? [])];
-  const { top, bottom } = scroller?.getBoundingClientRect() ?? { top: 0, bottom: 0 };
-  const before = (isBefore: (row: DOMRect) => boolean): number => {
-    let [low, high] = [0, rows.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      const row = rows[middle]?.getBoundingClientRect();
-      if (row !== undefined && isBefore(row)) low = middle + 1;
-      else high = middle;
-    }
-    return low;
-  };
-  const idOf = (place: number): number => Number(rows[place]?.dataset['id'] ?? 0);
-  return {
-    first: idOf(before((row) => row.bottom <= top)),
-    last: idOf(before((row) => row.bottom <= bottom + 1) - 1),
-  };
-}
-
 /** Where the reader of a conversation has stopped. */
 interface Stop {
   /** The first message that was not read then; 0: none. The line above it stays until the reader leaves the conversation. */
@@ -361,7 +344,7 @@ export function useWhereStopped(talk: Talk, history: HistoryLoader, me: string, 
     const look = async (): Promise<void> => {
       const now = hasUnread ? await history.loadUnread(name) : null;
       if (!isWanted) return;
-      if (now !== null) setReadUpTo(stoppedAt(now, me));
+      if (now !== null) setReadUpTo(readTo(now, me));
       setIsKnown(true);
     };
     void look();
@@ -370,24 +353,14 @@ export function useWhereStopped(talk: Talk, history: HistoryLoader, me: string, 
     };
   }, [isLoaded]);
   useEffect(() => {
-    if (isKnown && hasUnread) setReadUpTo(stoppedAt(talk, me));
+    if (isKnown && hasUnread) setReadUpTo(readTo(talk, me));
   }, [isKnown && hasUnread]);
   const { pages } = talk.excerpt ?? talk;
-  const firstUnread = useMemo(() => {
-    const isNew = (id: number, from: string): boolean =>
-      readUpTo !== null && id > readUpTo && keyOf(from) !== keyOf(me);
-    for (const { lines } of pages)
-      for (const line of lines) if (isNew(line.id, line.from) && isText(line)) return line.id;
-    return 0;
-  }, [readUpTo, pages, me]);
+  const firstUnread = useMemo(
+    () => (readUpTo === null ? 0 : (textsAfter(talk, readUpTo, me)[0]?.id ?? 0)),
+    [readUpTo, pages, me],
+  );
   return { firstUnread, isKnown };
-}
-
-/** Who has written something has read what stood before it. */
-function stoppedAt(talk: Talk, me: string): number {
-  if (talk.unreadFrom > 0) return talk.readUpTo;
-  const mine = linesOf(talk).findLast((line) => isText(line) && keyOf(line.from) === keyOf(me));
-  return Math.max(talk.readUpTo, mine?.id ?? 0);
 }
 
 /** Who does not move for so long is not there, even if the page can be seen. */

@@ -165,7 +165,7 @@ interface AccountSettingsProps {
 
 /** The user's password, devices, and signing out. */
 function AccountSettings({ state, session, drafts, onSignOut }: AccountSettingsProps): JSX.Element {
-  const waiting = state.outgoing.length + state.refused.length + drafts;
+  const waiting = state.outgoing.length + state.refused.length + drafts + session.unsentElsewhere;
   const { link } = state;
   return (
     <>
@@ -296,7 +296,7 @@ function ReadAll({ state, session }: ProfileFormProps): JSX.Element | null {
   const unread = [...state.talks.values()].filter((talk) => talk.unread > 0);
   if (unread.length === 0) return null;
   const read = (): void => {
-    for (const { name } of unread) session.read(name);
+    for (const { name } of unread) session.marks.readAll(name);
   };
   return <Button onClick={read}>{say('readAll')}</Button>;
 }

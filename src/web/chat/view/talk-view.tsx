@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { useCallback, useContext, useEffect, useMemo, useState } from 'preact/hooks';
+import { useCallback, useContext, useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { fileIn } from '../../../chat/text/file-address.ts';
 import type { Room } from '../../../client/rooms.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
@@ -13,13 +13,15 @@ import {
   isRoom,
   isText,
   keyOf,
+  lineAddress,
   linesOf,
   newTalk,
   othersIn,
   type Place,
   type Talk,
 } from '../model/talk.ts';
-import type { ChatSession, Outcome, Seen } from '../session/chat-session.ts';
+import type { Seen } from '../model/reading.ts';
+import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, RecentEmoji } from '../session/device-storage.ts';
 import { Composer, useSubject, useSubjectProps } from './composer.tsx';
 import { later, laterInPlace } from '../later.tsx';
@@ -36,8 +38,6 @@ const RoomDialog = later((all) => all.RoomDialog);
 const ReadOnlyNotice = laterInPlace((all) => all.ReadOnlyNotice);
 const ThreadView = laterInPlace((all) => all.ThreadView);
 
-const ignore = (): void => undefined;
-
 interface TalkViewProps {
   readonly name: string;
   /** Whether a certain line is to be shown. */
@@ -47,7 +47,7 @@ interface TalkViewProps {
   readonly drafts: Drafts;
   readonly recentEmoji: RecentEmoji;
   /** What of the conversation is in sight. */
-  readonly onSeen: (seen: Seen | 'its end') => void;
+  readonly onSeen: (seen: Seen) => void;
 }
 
 /** A conversation: header, messages and the field for writing. */
@@ -83,12 +83,14 @@ export function TalkView(props: TalkViewProps): JSX.Element {
     onOutcome: (outcome) => setProblem(outcome.kind === 'done' ? '' : outcome.why),
   });
   // Not when it is marked while it is open: then the reader leaves it.
-  useEffect(() => {
-    if (stop.isKnown) session.opened(talk);
+  useLayoutEffect(() => {
+    if (stop.isKnown) session.marks.opened(talk);
   }, [stop.isKnown]);
-  useEffect(() => {
-    if (thread.isAbove) onSeen({ first: 0, last: 0 });
-  }, [thread.isAbove, onSeen]);
+  const toUnread = async (): Promise<void> => {
+    const here = location.hash;
+    const id = await history.findUnread(name);
+    if (id > 0 && location.hash === here) location.replace(lineAddress(name, id));
+  };
   useEffect(() => {
     if (place.line !== null) void history.open(name, place.line);
   }, [place]);
@@ -174,7 +176,9 @@ export function TalkView(props: TalkViewProps): JSX.Element {
                 onOlder={onOlder}
                 onNewer={onNewer}
                 onNewest={() => history.leave(name)}
-                onSeen={thread.isAbove ? ignore : onSeen}
+                onSeen={onSeen}
+                onUnread={() => void toUnread()}
+                onReadAll={() => session.marks.readAll(name)}
               />
             </AnswersContext.Provider>
           </Gallery>
@@ -237,8 +241,6 @@ export function TalkView(props: TalkViewProps): JSX.Element {
 interface OpenThread {
   /** The ID of its first message; 0: none is open. */
   readonly first: number;
-  /** There is no room beside the conversation. */
-  readonly isAbove: boolean;
   readonly open: (first: number) => void;
   readonly close: () => void;
 }
@@ -258,8 +260,7 @@ function useOpenThread(): OpenThread {
     else history.pushState({ thread: next }, '');
     setFirst(next);
   }, []);
-  const isAbove = first > 0 && !matchMedia('(min-width: 68.01rem)').matches;
-  return { first, isAbove, open, close: () => history.back() };
+  return { first, open, close: () => history.back() };
 }
 
 /** Pages from here are for nobody else. */

@@ -7,12 +7,14 @@ import { threadNow, type Page } from '../model/history.ts';
 import { keyOf, linesOf, type Talk } from '../model/talk.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, RecentEmoji } from '../session/device-storage.ts';
+import { isLookedAt } from '../session/tab.ts';
 import { Composer, useSubject, useSubjectProps } from './composer.tsx';
 import { Icon, hasKeyboard } from './elements.tsx';
 import { AnswersContext, MessageActionsContext, MessagePage, WaitingMessage } from './message.tsx';
 import { RefusedMessages, moveAmongMessages, rowOf, type Refusals } from './message-menu.tsx';
 import { ReadOnlyNotice } from '../finding/directory.tsx';
 import { Gallery, useMessageSheets } from './message-sheets.tsx';
+import { useSight } from './sight.ts';
 import { NamesContext, isTogether } from './text.tsx';
 import { say } from '../words/all.ts';
 
@@ -76,6 +78,16 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
     session.annotations.loadPages(talk.name, [page]);
     void session.people.need(lines.map(({ from }) => from));
   }, [session, page]);
+  const scroller = useRef<HTMLDivElement>(null);
+  // Replies that are read here stay unread in the room, whose read mark cannot skip other messages.
+  const sight = useSight(scroller, true, ({ first: top, last }) => {
+    if (isLookedAt()) session.activity.see(({ id }) => ids.has(id) && id >= top && id <= last);
+  });
+  useEffect(() => {
+    sight.checkSoon();
+    addEventListener('focus', sight.checkSoon);
+    return () => removeEventListener('focus', sight.checkSoon);
+  }, [lines, state.activity?.lines]);
   const card = useRef<HTMLElement>(null);
   // Before the field takes the focus, which returns to where it was.
   useLayoutEffect(() => {
@@ -118,6 +130,8 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
             <div class="messages">
               <div
                 class="scroller"
+                ref={scroller}
+                onScroll={sight.checkSoon}
                 tabIndex={0}
                 role="region"
                 aria-label={say('answers')}

@@ -110,6 +110,7 @@ export const de: Language = {
     away: 'Abwesend: {why}',
     fromJoining: 'Du siehst die Nachrichten ab deinem Beitritt.',
     firstNew: 'Erste neue Nachricht',
+    markRead: 'Als gelesen markieren',
     messageGone: 'Diese Nachricht kannst du nicht sehen. Sie wurde gelöscht, oder an einem Ort gesagt, an dem du nicht bist.',
     messageSought: 'Die Nachricht wird gesucht …',
     messages: 'Nachrichten',

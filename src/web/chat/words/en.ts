@@ -114,6 +114,7 @@ export const first = {
   away: 'Away: {why}',
   fromJoining: 'You see messages from when you joined.',
   firstNew: 'First new message',
+  markRead: 'Mark as read',
   messageGone: 'You cannot see this message. It was deleted, or said where you are not.',
   messageSought: 'Looking for the message…',
   messages: 'Messages',

@@ -110,6 +110,7 @@ export const es: Language = {
     away: 'Ausente: {why}',
     fromJoining: 'Ves los mensajes desde que entraste.',
     firstNew: 'Primer mensaje nuevo',
+    markRead: 'Marcar como leído',
     messageGone: 'No puedes ver este mensaje. Se ha eliminado, o se dijo donde tú no estás.',
     messageSought: 'Buscando el mensaje…',
     messages: 'Mensajes',

@@ -110,6 +110,7 @@ export const fr: Language = {
     away: 'Absent : {why}',
     fromJoining: 'Vous voyez les messages depuis votre arrivée.',
     firstNew: 'Premier nouveau message',
+    markRead: 'Marquer comme lu',
     messageGone: 'Vous ne pouvez pas voir ce message. Il a été supprimé, ou écrit là où vous n’êtes pas.',
     messageSought: 'Recherche du message…',
     messages: 'Messages',
