@@ -41,6 +41,13 @@ it('every link from a page of this project to another arrives', () => {
   expect(broken).toEqual([]);
 });
 
+it('no page has readers run npx without --no, which can download an unrelated package', () => {
+  const unsafe = pages
+    .filter((page) => !page.endsWith('CHANGELOG.md'))
+    .filter((page) => /npx conclave\b/.test(readFileSync(page, 'utf8')));
+  expect(unsafe.map((page) => relative(ROOT, page))).toEqual([]);
+});
+
 it('links from outside to the manual when it was one page still find their headings', () => {
   const anchors = anchorsOf(join(ROOT, 'docs/operating.md'));
   expect(anchors).toEqual(
