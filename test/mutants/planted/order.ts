@@ -40,8 +40,8 @@ export const orderBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'What was marked as unread stays read if the person has answered it.',
     file: 'src/chat/views/unread-texts.ts',
-    find: '        if (unreadFrom !== 0) continue;\n',
-    replace: '',
+    find: 'if (unreadFrom !== 0 || head.about !== 0) continue;',
+    replace: 'if (head.about !== 0) continue;',
     heldBy: MARKS,
   },
   {
