@@ -218,6 +218,9 @@ export function idInReply(text: string): string {
   return created ?? (name === undefined ? '' : `${name}123`);
 }
 
+/** Whether a successful reply to a login says that the account was created. */
+export const isNewAccount = (text: string): boolean => text.startsWith('Success');
+
 /** `id=17;at=2026-01-31T12:00:00.000Z;state=pushed`, and then a line for people. */
 export function readSent({ lines }: ClientReply): SentMessage {
   const facts = factsIn(lines[0] ?? '');

@@ -33,8 +33,8 @@ export const found = command('found', {
       return fault('create makes a room, as in create|#room; an account is made with 1|name');
     const room = readRoom(first);
     if (isFault(room)) return room;
-    const wrong = nameFault(first.slice(1));
-    if (wrong !== null) return fault(wrong.replace('a name is', 'the name of a room is # and'));
+    const wrong = nameFault(first.slice(1), 'bad-room-name');
+    if (wrong !== null) return fault(wrong);
     if (options.some((it) => !['', 'open', 'invited', 'all'].includes(it)))
       return fault('create takes a room, and invited and all if you like, as in create|#room|invited');
     return {

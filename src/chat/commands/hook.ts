@@ -3,6 +3,7 @@ import { makeHook, roomOfOperator } from '../decide/rooms.ts';
 import { digest, text } from '../declare/field.ts';
 import { fault, isFault, lineReader } from '../declare/line.ts';
 import { hookOf, isHookName } from '../state/settings-and-hooks.ts';
+import { refusalText } from '../text/refusals.ts';
 
 const readHook = lineReader('hook|#room|name');
 /** The code is part of a URL. */
@@ -32,7 +33,7 @@ export const hook = command('hook', {
     const found = readHook(rest);
     if (isFault(found)) return found;
     const name = hookOf(String(found['name']));
-    if (!isHookName(name)) return fault('the name of a webhook is 1 to 28 of A-Z a-z 0-9 _ - .');
+    if (!isHookName(name)) return fault(refusalText('bad-hook-name'));
     const code = rest?.split('|').slice(2).join('|').trim() ?? '';
     return CODE.test(code)
       ? { room: String(found['room']), name, code }

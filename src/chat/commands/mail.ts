@@ -6,6 +6,7 @@ import { fault } from '../declare/line.ts';
 import { mailKey } from '../state/people.ts';
 import { isMailAddress, providerOf } from '../state/login-and-mail.ts';
 import { shownNow } from '../state/conversation-tables.ts';
+import { refusalText } from '../text/refusals.ts';
 
 /** Removes the account's mail address. A node sends a link to a new one, which sets it: see `setMail`. */
 export const mail = command('mail', {
@@ -28,7 +29,7 @@ export const mail = command('mail', {
     const typed = rest?.trim() ?? null;
     return typed !== null && (typed === '' || isMailAddress(typed))
       ? { typed }
-      : fault('mail takes your mail address, as in mail|ann@example.com, or nothing to remove it');
+      : fault(refusalText('bad-mail-address'));
   },
   help: 'get mail about what you missed, and a link if you forget your password; mail| ends it',
   terminal: {

@@ -5,7 +5,7 @@
  *    a new cluster, raise `NEWEST`. Additions to a released command go in its `newer`, and a replaced rule moves to `decide/earlier.ts`.
  * 3. List it in `index.ts`, in the order of `help`. Its `help` is a line, or `{ besides }` if another command's line covers it.
  * 4. Announce it in the conversation with `tellIn` or `roomLine`. Every client shows a line of the kind `room` as text; only what clients must
- *    tell apart needs a new kind in `state/message-codec.ts`. Refusals go in `REFUSALS` (`state/result.ts`), part 1's replies in `pipe/replies.ts`.
+ *    tell apart needs a new kind in `state/message-codec.ts`. Refusals go in `REFUSALS` (`text/refusals.ts`), part 1's replies in `pipe/replies.ts`.
  * 5. To store something, see `state/records.ts`. To show it, extend its type in `views` and its text in `views/lines.ts`.
  * 6. Test its rule in `test/chat`, and add values to `test/chat/all-commands.ts`. If it affects delivery, access or logins, add it to `test/simulation/oracle`.
  * 7. At its release, add it to docs/protocol.md and its bytes to `test/chat/commands/released-bytes.test.ts`.
@@ -15,6 +15,7 @@ import { doneInRoom, latestIn, roomLine, roomOfMember, silenced } from '../decid
 import { text } from '../declare/field.ts';
 import { fault, isFault, lineReader } from '../declare/line.ts';
 import { isOperatorOf } from '../state/conversation.ts';
+import { refusalText } from '../text/refusals.ts';
 
 const MAX_CHARACTERS = 250;
 const readRoom = lineReader('topic|#room');
@@ -51,7 +52,7 @@ export const topic = command('topic', {
     if (bar === -1) return fault(`the topic is missing, as in topic|${room}|text; topic|${room}| clears it`);
     const words = rest?.slice(bar + 1) ?? '';
     return words.length > MAX_CHARACTERS
-      ? fault(`the topic is longer than ${MAX_CHARACTERS} characters`)
+      ? fault(refusalText('too-long', { subject: 'the topic', limit: MAX_CHARACTERS }))
       : { room, topic: words };
   },
   help: 'set the topic; invite|#room|name, remove|#room|name, owner|#room|name',

@@ -1,6 +1,7 @@
 import { RE2JS } from 're2js';
 import { folded } from '../text/search-terms.ts';
 import { echo } from '../text/visible-text.ts';
+import { refusalText } from '../text/refusals.ts';
 
 /** Names that only operators can give, because they sound official. Written as `looksOf` gives them. */
 const RESERVED: ReadonlySet<string> = new Set([
@@ -145,11 +146,11 @@ const ROWS = [
 /** Why this new password is easy to guess, in words for a person; null if it is acceptable. `name`: of the account. */
 export const passwordFault = (password: string, name: string): string | null => {
   const lower = password.toLowerCase();
-  if (password.length < FEWEST_CHARACTERS) return `a password has at least ${FEWEST_CHARACTERS} characters`;
+  if (password.length < FEWEST_CHARACTERS) return refusalText('password-short', { limit: FEWEST_CHARACTERS });
   if (/\D/.test(name) && withoutNumber(lower) === withoutNumber(name.toLowerCase()))
-    return 'this password is your name, choose another one';
+    return refusalText('password-is-name');
   return new Set(lower).size === 1 || ROWS.some((row) => row.includes(lower))
-    ? 'this password is among the first that anybody tries, choose another one'
+    ? refusalText('password-common')
     : null;
 };
 

@@ -1,12 +1,5 @@
 import type { MessageId, NodeId } from '../ids.ts';
-import {
-  REFUSALS,
-  type ChatResult,
-  type Done,
-  type Message,
-  type Refused,
-  type ReplyCode,
-} from '../state/result.ts';
+import { type ChatResult, type Done, type Message, type Refused } from '../state/result.ts';
 import { plainText } from '../bytes/byte-writer.ts';
 import type { Request } from './requests.ts';
 import { saidText, visibleText } from '../text/visible-text.ts';
@@ -15,6 +8,7 @@ import type { ConversationLimits } from '../state/conversation.ts';
 import type { ChatSummary, MessageReactions, PinnedMessages } from '../views/conversation-views.ts';
 import { reactionFields } from '../views/lines.ts';
 import type { LoggedOutBecause } from '../state/records.ts';
+import { BEFORE_REASON, REFUSALS, refusalText, type ReplyCode } from '../text/refusals.ts';
 
 /** What became of a message, for programs. */
 interface SentFacts {
@@ -81,7 +75,7 @@ const REPLIES: Readonly<Record<Exclude<ShortResult['kind'], Special>, readonly [
     'user with ID : {id} is not recognized in the system, please try a different name or create a new one',
   ],
   'no-recipient': ['not-found', "Receiver: {to} doesn't exist"],
-  'mailbox-full': ['full', 'The mailbox of {recipient} is full ({limit} messages), nothing was sent'],
+  'mailbox-full': ['full', refusalText('mailbox-full', { subject: '{recipient}', limit: '{limit}' })],
   'not-logged-in': ['denied', 'Please create or login your account first'],
   'nothing-kept': ['ok', 'No new messages'],
   'no-account': ['not-found', 'User not Found'],
@@ -105,7 +99,7 @@ const REPLIES: Readonly<Record<Exclude<ShortResult['kind'], Special>, readonly [
     'busy',
     'The service is unavailable, nothing was done: {limit} numbers are outstanding already, raise the lowest with another hello',
   ],
-  full: ['full', 'The service is full ({limit} {what}), nothing was done'],
+  full: ['full', refusalText('service-full', { subject: '{what}', limit: '{limit}' })],
   'check-again': [
     'unavailable',
     'The service is unavailable, nothing was done: the account changed while its password was checked, try again',
@@ -206,8 +200,7 @@ const filled = (words: string, values: Readonly<Record<string, string | number>>
   words.replaceAll(/\{(\w+)\}/g, (_, key: string) => saidText(`${values[key] ?? ''}`));
 
 /** The line was not understood, or asks for what cannot be. */
-export const invalidReply = (why: string): Reply =>
-  oneLine('invalid', `Please give a valid input as instructed in the documentation: ${why}`);
+export const invalidReply = (why: string): Reply => oneLine('invalid', BEFORE_REASON.invalid + why);
 
 /** Certainly not done. */
 export const nothingDone = (why: string): Reply => nothingDoneAs('unavailable', why);
@@ -216,11 +209,9 @@ export const nothingDone = (why: string): Reply => nothingDoneAs('unavailable', 
 export const tooMuch = (why: string): Reply => nothingDoneAs('busy', why);
 
 /** Not known whether it was or will be done. */
-export const mayStillHappen = (why: string): Reply =>
-  oneLine('unknown', `The service is unavailable, the command may still be carried out: ${why}`);
+export const mayStillHappen = (why: string): Reply => oneLine('unknown', BEFORE_REASON.unknown + why);
 
-const nothingDoneAs = (code: ReplyCode, why: string): Reply =>
-  oneLine(code, `The service is unavailable, nothing was done: ${why}`);
+const nothingDoneAs = (code: ReplyCode, why: string): Reply => oneLine(code, BEFORE_REASON.unavailable + why);
 
 const PLAIN = /^[^\n]*$/;
 

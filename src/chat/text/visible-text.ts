@@ -1,4 +1,5 @@
 import { withFewMarks } from './search-terms.ts';
+import { refusalText } from './refusals.ts';
 
 /*
  * Characters that must not reach another person's terminal are written out, as `\u{1b}`: control characters (escape sequences, tabs), line and paragraph
@@ -132,10 +133,10 @@ const NAME = /^[A-Za-z0-9_.-]{1,32}$/;
 const RESERVED_NAMES: ReadonlySet<string> = new Set(['receiver']);
 
 /** Why an account cannot have this name, in words for a person; null if it can. */
-export const nameFault = (name: string): string | null => {
+export const nameFault = (name: string, wrong: 'bad-name' | 'bad-room-name' = 'bad-name'): string | null => {
   if (name === '') return 'the name is missing, as in 1|name or 1|name|password';
-  if (!NAME.test(name)) return `a name is 1 to 32 of A-Z a-z 0-9 _ - . and "${echo(name)}" is not`;
-  if (RESERVED_NAMES.has(name.toLowerCase())) return `the name ${name} is reserved`;
+  if (!NAME.test(name)) return refusalText(wrong, { subject: echo(name) });
+  if (RESERVED_NAMES.has(name.toLowerCase())) return refusalText('name-reserved', { subject: name });
   return null;
 };
 
@@ -153,10 +154,10 @@ export const normalText = (text: string): string =>
  */
 export function profileFault(what: ProfileText, text: string): string | null {
   const most = MOST[what];
-  if (text.includes('|')) return `${what} cannot have a |`;
+  if (text.includes('|')) return refusalText('profile-bar', { subject: what });
   if ((what === 'name' ? visibleText : saidText)(text) !== text)
-    return `${what} has characters that nobody can see`;
-  return Array.from(text).length > most ? `${what} is longer than ${most} characters` : null;
+    return refusalText('profile-invisible', { subject: what });
+  return Array.from(text).length > most ? refusalText('too-long', { subject: what, limit: most }) : null;
 }
 
 const NOT_ASCII = /[^\n\x20-\x7e]/gu;

@@ -20,6 +20,7 @@ import type { PipeService } from './pipe-service.ts';
 import { LoginThrottle } from './rate-limits.ts';
 import { guessedTooOften, tooManyAccounts, isForStrangers } from './request-rules.ts';
 import type { CommandBody, TypedCommand } from '../../chat/commands/index.ts';
+import { refusalText } from '../../chat/text/refusals.ts';
 
 /** How many bars to try as the border between the old password and the new one. Most passwords have none. */
 const MAX_CUTS = 4;
@@ -369,7 +370,6 @@ const REPLIES = {
         ? `[open the link that was sent to ${mail}]`
         : `[if ${mail} belongs to an account with a password, a link to a new one was sent there]`,
     ),
-  off: () => nothingDone('this server sends no mail'),
-  'too-many': () =>
-    oneLine('busy', '[too many links were asked for: wait an hour, and look for the last one]'),
+  off: () => nothingDone(refusalText('mail-off')),
+  'too-many': () => oneLine('busy', `[${refusalText('too-many-links')}]`),
 } as const;

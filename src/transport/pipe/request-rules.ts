@@ -20,6 +20,7 @@ import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { Connection, PendingRequest } from './connection.ts';
 import type { PipeContext, PipeOptions } from './pipe-context.ts';
 import type { OrderedLog, SubmitAnswer } from '../../ordered-log/index.ts';
+import { refusalText } from '../../chat/text/refusals.ts';
 
 /** What a command's declaration says about its place among the others of its connection. */
 type Traits = Pick<SpokenCommand['spoken'], 'alone' | 'binds' | 'isNumbered' | 'about'>;
@@ -199,16 +200,17 @@ export function guard(
     }
     case 'create':
     case 'register':
-      if (endsAsServices(request.name)) return invalidReply(`the name ${request.name} is reserved`);
+      if (endsAsServices(request.name))
+        return invalidReply(refusalText('name-reserved', { subject: request.name }));
       return isForStrangers(connection, options) ? nameGuard(lookAlikes, request.name) : null;
     case 'hook':
       return isForStrangers(connection, options) && looksOfficial(request.name)
-        ? invalidReply(`the name ${request.name} is reserved`)
+        ? invalidReply(refusalText('name-reserved', { subject: request.name }))
         : null;
     case 'profile': {
       if (request.part !== 'name') return null;
       if (isForStrangers(connection, options) && looksOfficial(request.words))
-        return invalidReply(`the name ${request.words} is reserved`);
+        return invalidReply(refusalText('name-reserved', { subject: request.words }));
       const own = views.connection(node, connection.number)?.account?.name ?? '';
       const isOwn = looksOf(own) === looksOf(request.words);
       // The rules refuse only the very name of another account.
@@ -223,11 +225,12 @@ export function guard(
 
 /** Names that can be mistaken for another person's. Accounts that have such a name keep it, and operators may give any. */
 function nameGuard(lookAlikes: LookAlikes, name: string): Reply | null {
-  if (looksOfficial(name) || isService(name)) return invalidReply(`the name ${name} is reserved`);
+  if (looksOfficial(name) || isService(name))
+    return invalidReply(refusalText('name-reserved', { subject: name }));
   const other = lookAlikes.of(name);
   // The very same is taken, and refused by the rules.
   return other !== undefined && other.toLowerCase() !== name.toLowerCase()
-    ? oneLine('taken', `Username ${name} looks like that of somebody else. Please try a different username.`)
+    ? oneLine('taken', refusalText('name-confusable', { subject: name }))
     : null;
 }
 
@@ -329,40 +332,35 @@ export const NOT_SEEN = 'this node caught up by a snapshot and did not see what 
 export const SENT_BEFORE = 'it was sent before, and its outcome is not known yet';
 export const BEHIND_ANOTHER =
   'a command before it was not carried out in time, send them again in their order';
-export const PASSWORDS_BUSY = 'too many passwords are being checked, try again';
-export const PASSWORD_SLOW = 'this node is too busy to check a password in time, try again';
+export const PASSWORDS_BUSY = refusalText('passwords-busy');
+export const PASSWORD_SLOW = refusalText('password-slow');
 export const guessedTooOften = (waitMs: number): string =>
-  `too many wrong passwords for this account came from your address, try again in ${Math.ceil(waitMs / 1_000)} s`;
+  refusalText('guessed-too-often', { limit: Math.ceil(waitMs / 1_000) });
 export const MAKES_WAY =
   'all places are taken, and somebody else got yours because you have not logged in, connect again to go on';
 export const NO_PROXY_HEADER =
   'this address is that of a trusted proxy, which must begin with the PROXY protocol';
-export const tooManyAccounts = (limit: number): string =>
-  `Your address has created ${limit} accounts within an hour, nothing was done: try again later`;
+export const tooManyAccounts = (limit: number): string => refusalText('too-many-accounts', { limit });
 export const SHUTTING_DOWN = 'this node is shutting down';
 
 export const noAnswerIn = (timeoutMs: number, log: OrderedLog): string =>
-  log.leader() === null
-    ? `no leader could be reached within ${seconds(timeoutMs)}`
-    : `the cluster did not answer within ${seconds(timeoutMs)}`;
+  refusalText(log.leader() === null ? 'no-leader' : 'no-majority', { limit: timeoutMs / 1_000 });
 
 export const answerTookTooLong = (timeoutMs: number): string =>
-  `this node is too busy to look it up within ${seconds(timeoutMs)}, try again`;
+  refusalText('lookup-slow', { limit: timeoutMs / 1_000 });
 
 export const listTookTooLong = (timeoutMs: number): string =>
-  `the list could not be made within ${seconds(timeoutMs)}, use a simpler pattern`;
+  refusalText('list-slow', { limit: timeoutMs / 1_000 });
 
 export const refusedBecause = (answer: Extract<SubmitAnswer, { kind: 'refused' }>): string => {
   switch (answer.reason) {
     case 'full':
-      return 'too many commands at once, try again later';
+      return refusalText('too-many-commands');
     case 'stopping':
       return SHUTTING_DOWN;
     case 'no-room':
-      return 'the disks of most nodes are full, the cluster can only be read until there is room';
+      return refusalText('disks-full');
     default:
       return answer.reason satisfies never;
   }
 };
-
-const seconds = (ms: number): string => `${ms / 1000} s`;

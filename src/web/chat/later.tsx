@@ -93,7 +93,7 @@ const pieces = partOf<Pieces>('pieces', async () => {
   return all;
 });
 export const knownPieces = pieces.known;
-const loadPieces = pieces.load;
+export const loadPieces = pieces.load;
 
 /** What one sees when one is signed in. */
 const inside = partOf('inside', () => import('./view/inside.tsx'));

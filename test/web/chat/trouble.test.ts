@@ -8,6 +8,10 @@ import {
   refusedBecause,
 } from '../../../src/transport/pipe/request-rules.ts';
 import { troubleOf } from '../../../src/web/chat/session/notices.ts';
+import { englishAnswers } from '../../../src/web/chat/words/answers.ts';
+import { learnEnglish } from '../../../src/web/chat/words/say.ts';
+
+learnEnglish({}, englishAnswers);
 
 const log = (leader: string | null) => ({ leader: () => leader }) as unknown as OrderedLog;
 
@@ -20,7 +24,7 @@ it.each([
     nothingDone(refusedBecause({ kind: 'refused', reason: 'no-room' })),
     {
       kind: 'other',
-      why: 'The disks of most nodes are full, the cluster can only be read until there is room.',
+      why: 'The servers’ disks are full. The chat is read-only until an operator frees up space.',
     },
   ],
   [
@@ -28,7 +32,7 @@ it.each([
     tooMuch(guessedTooOften(8_000)),
     {
       kind: 'other',
-      why: 'Too many wrong passwords for this account came from your address. Trying again…',
+      why: 'Too many wrong passwords came from your address. Sign-in is paused for 8 seconds. Trying again…',
     },
   ],
 ])('the page tells what is wrong when %s', (_when, { code, text }, trouble) => {

@@ -1,14 +1,18 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
-import { REFUSALS } from '../../../src/chat/state/result.ts';
+import { passwordFault } from '../../../src/chat/pipe/names-and-passwords.ts';
+import { invalidReply } from '../../../src/chat/pipe/replies.ts';
+import { REFUSALS, refusalText } from '../../../src/chat/text/refusals.ts';
+import { sentence } from '../../../src/web/chat/model/talk.ts';
+import { roomEventText } from '../../../src/web/chat/words/room-events.ts';
 import { say as sayAll } from '../../../src/web/chat/words/all.ts';
-import { answers } from '../../../src/web/chat/words/answers.ts';
+import { answers, englishAnswers } from '../../../src/web/chat/words/answers.ts';
 import { de } from '../../../src/web/chat/words/de.ts';
 import { first, rest } from '../../../src/web/chat/words/en.ts';
 import { es } from '../../../src/web/chat/words/es.ts';
 import { fr } from '../../../src/web/chat/words/fr.ts';
-import { listed, say, translatedDeed } from '../../../src/web/chat/words/say.ts';
+import { listed, say } from '../../../src/web/chat/words/say.ts';
 
 const LANGUAGES = { de, es, fr };
 const english = { ...first, ...rest };
@@ -54,25 +58,26 @@ it.each(Object.entries(LANGUAGES))('every form that a number can need is there (
     if (typeof text !== 'string') expect(Object.keys(text)).toEqual(expect.arrayContaining([...needed]));
 });
 
-it.each(Object.entries(LANGUAGES))('what nodes say is translated as they say it (%s)', (code) => {
-  const refusals = Object.values(REFUSALS).flatMap(([, ...texts]) =>
-    texts.map((text) => text.replace(', nothing was sent', '')),
-  );
-  const others = [
-    'Smileys & Emotion',
-    'People & Body',
-    'Animals & Nature',
-    'Food & Drink',
-    'Travel & Places',
-    'Activities',
-    'Objects',
-    'Symbols',
-    'Flags',
-  ];
-  for (const [text, own] of Object.entries(answers[code as keyof typeof LANGUAGES])) {
-    expect([...refusals, ...others]).toContain(text);
-    expect(placesOf(text)).toEqual(expect.arrayContaining([...placesOf(own)]));
+it.each(Object.entries(answers))('each refusal has the places of the English one (%s)', (_, own) => {
+  for (const [reason, text] of Object.entries(englishAnswers))
+    expect([reason, placesOf(own[reason as 'banned'])]).toEqual([reason, placesOf(text)]);
+});
+
+it('each text of a refusal belongs to a reason, and uses only the places that the node fills', () => {
+  for (const [reason, text] of Object.entries(englishAnswers).filter(([key]) => /^[a-z]/.test(key))) {
+    const original = Object.hasOwn(REFUSALS, reason)
+      ? REFUSALS[reason as 'banned'][1]
+      : refusalText(reason as 'too-long', { subject: '{subject}', limit: '{limit}' });
+    expect(placesOf(original), reason).toEqual(expect.arrayContaining([...placesOf(text)]));
   }
+});
+
+it("a refusal is shown by its reason, and an unknown one in the node's words", () => {
+  expect(sentence(invalidReply(passwordFault('abc', 'ann') ?? '').text)).toBe(
+    'A password needs at least 6 characters.',
+  );
+  expect(sentence('[an operator has closed this account]')).toBe('An operator has closed this account.');
+  expect(sentence('[the moon is full]')).toBe('The moon is full.');
 });
 
 it.each([[['en-US@posix']], [['C', 'de-AT']], [[]], [['x', 'i-klingon', '*']]])(
@@ -94,6 +99,8 @@ it('sentences are filled in, with numbers, lists and what was done to a room', (
   expect(say('members', { n: 1 })).toBe('1 member');
   expect(say('members', { n: 1200 })).toBe('1,200 members');
   expect(say('joined', { n: 3, names: listed(['ann', 'ben', 'carla']) })).toBe('ann, ben and carla joined');
-  expect(translatedDeed('ann renamed #a to #b')).toBe('ann renamed #a to #b');
-  expect(translatedDeed('ann painted the room')).toBe('ann painted the room');
+  const event = (text: string): string => roomEventText('Ann', text, (name) => name.toUpperCase());
+  expect(event('renamed #a to #b')).toBe('Ann renamed #a to #b');
+  expect(event('made ben an operator')).toBe('Ann made BEN an operator');
+  expect(event('painted the room')).toBe('Ann painted the room');
 });

@@ -313,8 +313,20 @@ export class UploadFailure extends Error {
 
 interface Answer {
   readonly id?: string;
-  readonly message?: string;
+  readonly code?: string;
 }
+
+/** By the code of the node's answer. */
+const UPLOAD_REFUSALS = new Map<
+  string,
+  'uploadTooLarge' | 'uploadNoSpace' | 'uploadBusy' | 'connectionBroke'
+>([
+  ['too-large', 'uploadTooLarge'],
+  ['full', 'uploadNoSpace'],
+  ['too-many', 'uploadBusy'],
+  ['not-spread', 'uploadBusy'],
+  ['broken-off', 'connectionBroke'],
+]);
 
 /** Uploads a file to the first node that accepts it. Resolves with its ID. */
 async function upload(
@@ -354,10 +366,10 @@ function send(
     request.addEventListener('error', () => fail(say('connectionBroke'), false));
     request.addEventListener('abort', () => fail(say('cancelled'), true));
     request.addEventListener('load', () => {
-      const { id, message = say('serverRefused') } = (request.response ?? {}) as Answer;
+      const { id, code = '' } = (request.response ?? {}) as Answer;
       if (request.status === 200 && id !== undefined) resolve(id);
       // Another node may not be full, or may have a majority.
-      else fail(sentence(message), request.status < 500);
+      else fail(say(UPLOAD_REFUSALS.get(code) ?? 'serverRefused'), request.status < 500);
     });
     signal.addEventListener('abort', () => request.abort(), { once: true });
     request.send(content);

@@ -321,11 +321,10 @@ export function refusedBy(reply: ClientReply, places: Places): Refused | null {
   return { ...message, why: whyNotSent(reply, message.to) };
 }
 
-/** The page says already that it was not sent. */
 function whyNotSent({ code, line, text }: ClientReply, to: string): string {
   if (code === 'expired') return say('mayHaveArrived');
   if (code === 'not-found' && line.startsWith('3|')) return say('noSuchTalk', { name: to });
-  return sentence(text.replace(', nothing was sent', ''));
+  return sentence(text);
 }
 
 /** The account has joined or left a room. After leaving, it can no longer read the room's messages. */

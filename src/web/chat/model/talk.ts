@@ -4,7 +4,8 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import type { Excerpt, Page } from './history.ts';
 import type { ChatState } from './chat-state.ts';
 import { mentions } from '../../../chat/text/links.ts';
-import { translated } from '../words/say.ts';
+import { reasonText, refusalIn } from '../../../chat/text/refusals.ts';
+import { answer } from '../words/say.ts';
 
 /** A conversation, as far as this tab has loaded it. */
 export interface Talk {
@@ -146,12 +147,11 @@ export function readPlace(hash: string): Place {
   }
 }
 
-/** A node's reply as a sentence, in the reader's language where that is known, and without the brackets that mark replies in a terminal. */
+/** A node's refusal in the reader's language. For an unknown reason, the node's own words as a sentence. */
 export function sentence(text: string): string {
-  const plain = translated(
-    text
-      .replace(/^\[(.*)\]$/s, '$1')
-      .replace(/^Please give a valid input as instructed in the documentation: /, ''),
-  );
+  const refusal = refusalIn(text);
+  const own = refusal && answer(refusal.reason, { ...refusal });
+  if (own !== null) return own;
+  const plain = reasonText(text);
   return `${plain.charAt(0).toUpperCase()}${plain.slice(1)}${/[.!?]$/.test(plain) ? '' : '.'}`;
 }

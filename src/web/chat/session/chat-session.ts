@@ -3,6 +3,7 @@ import {
   ClientError,
   accountId,
   idInReply,
+  isNewAccount,
   readLogin,
   readSent,
   readNames,
@@ -10,9 +11,10 @@ import {
 } from '../../../client/requests.ts';
 import { ClientShell } from '../../../client/client-shell.ts';
 import { asConversationLine, type ConversationLine } from '../../../client/server-line.ts';
+import { refusalIn } from '../../../chat/text/refusals.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';
 import { learnNodes } from '../../shared/connections/open-connection.ts';
-import { PendingFiles } from '../later.tsx';
+import { PendingFiles, loadPieces } from '../later.tsx';
 import type { Answered } from '../files/files.tsx';
 import {
   emptyState,
@@ -42,19 +44,13 @@ import { linkAfter, readNotice, withPresence } from './notices.ts';
 import { Store } from './store.ts';
 import { factOf } from '../account/arrival.ts';
 import { connectWeb, webClientOptions, webNodes } from './connection.ts';
-import { loadWords, say } from '../words/say.ts';
+import { say } from '../words/say.ts';
 
 /** Names that a search for people shows. */
 const MAX_NAMES = 20;
 
 /** Commands that change the list of rooms, or of blocked people. */
 const CHANGES_LISTS = /^(create|join|leave|owner|rank|room|block|unblock|unread)\|/;
-
-/** Closed accounts are refused with the same code; these words are part of the protocol (docs/protocol.md, "Logins and passwords"). */
-const CHOOSE = '[this password only lets you choose your own';
-
-/** Likewise, of a server that wants an invitation. */
-const INVITED = 'by invitation';
 
 /** The outcome of a command. */
 export type Outcome = { readonly kind: 'done' } | { readonly kind: 'refused'; readonly why: string };
@@ -170,7 +166,7 @@ export class ChatSession {
     const reply = await this.#askPatiently(
       invitation === '' ? `1|${account}` : `register|${invitation.replaceAll('|', '')}|${account}`,
     );
-    if (reply.code === 'denied' && reply.text.includes(INVITED)) return { kind: 'needs-invitation' };
+    if (refusalIn(reply.text)?.reason === 'invitation-needed') return { kind: 'needs-invitation' };
     if (reply.code === 'taken') return { kind: 'taken' };
     if (reply.code === 'invalid' && password === '') return { kind: 'refused', why: say('choosePassword') };
     const outcome = this.#signedIn(reply, { name, id: `${name}123` });
@@ -184,9 +180,11 @@ export class ChatSession {
       // Whatever was loaded meanwhile, and whichever notice was missed.
       await this.people.refresh(this.state.value.account?.name ?? '');
     }
-    const { code, text } = await this.ask('welcome');
+    await this.ask('welcome');
     await this.lists.load();
-    const room = code === 'ok' ? /^\[you are in (#[^\s,\]]+)/.exec(text)?.[1] : undefined;
+    // Joining sets the read mark, so the room that was joined first has the lowest one.
+    const rooms = [...this.state.value.talks.values()].filter(({ name }) => isRoom(name));
+    const room = rooms.sort((a, b) => a.readUpTo - b.readUpTo)[0]?.name;
     return room === undefined ? { kind: 'done' } : { kind: 'welcomed', room };
   }
 
@@ -196,7 +194,7 @@ export class ChatSession {
     const reply = await this.#askPatiently(password === '' ? `0|${id}` : `0|${id}|${password}`);
     if (reply.code === 'not-found')
       return { kind: 'refused', why: say(factOf('mail') === null ? 'wrongPassword' : 'noSuchLogin') };
-    if (reply.code === 'denied' && reply.text.startsWith(CHOOSE)) return { kind: 'needs-own-password' };
+    if (refusalIn(reply.text)?.reason === 'choose-password') return { kind: 'needs-own-password' };
     return this.#signedIn(reply, reply.code === 'ok' ? readLogin(reply, id) : null);
   }
 
@@ -204,7 +202,7 @@ export class ChatSession {
   async enter(line: string): Promise<SignInOutcome> {
     const reply = await this.#askPatiently(line);
     const outcome = this.#signedIn(reply, readLogin(reply, idInReply(reply.text)));
-    return reply.text.startsWith('Success') ? this.#welcome('') : outcome;
+    return isNewAccount(reply.text) ? this.#welcome('') : outcome;
   }
 
   /** Ends the waiting for `createAccount` or `signIn`, which then refuse. */
@@ -216,8 +214,8 @@ export class ChatSession {
   async #askPatiently(line: string): Promise<ClientReply> {
     this.#waiting = new AbortController();
     const reply = await this.ask(line, this.#waiting.signal);
-    // To say why.
-    if (reply.code !== 'ok') await loadWords('rest');
+    // They bring the texts of refusals.
+    if (reply.code !== 'ok') await loadPieces();
     return reply;
   }
 

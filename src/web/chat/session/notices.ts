@@ -5,6 +5,7 @@ import type { ClientStatus } from '../../../client/client-types.ts';
 import { NOT_REACHED } from './connection.ts';
 import { keyOf, sentence } from '../model/talk.ts';
 import { say } from '../words/say.ts';
+import { refusalIn, type Reason } from '../../../chat/text/refusals.ts';
 
 /** Notices of a node (docs/protocol.md, "Notices for devices"). */
 export type Notice =
@@ -117,23 +118,19 @@ export type Trouble =
   /** Anything else, as a sentence. */
   | { readonly kind: 'other'; readonly why: string };
 
-/** What a node says that has found no majority for as long as it lets a command wait. */
-const IN_VAIN = /no leader could be reached|did not answer/;
-/** Nodes put this before the reason: nothing was done, or the outcome is unknown. */
-const BEFORE_WHY = 'The service is unavailable, ';
-
-/** A node tells people to try again. The page does so by itself. */
-function waiting(why: string): string {
-  const [plain = ''] = why.split(/, try again/);
-  return plain === why ? sentence(why) : `${sentence(plain)} ${say('tryingAgain')}`;
-}
+/** The servers work, but have no capacity for the command now. The page repeats it by itself. */
+const OVERLOADS: ReadonlySet<Reason | undefined> = new Set([
+  'passwords-busy',
+  'guessed-too-often',
+  'too-many-commands',
+] as const);
 
 /** @param text what a node answered that could not carry out a command. */
 export function troubleOf(code: string, text: string): Trouble {
-  const said = text.lastIndexOf(BEFORE_WHY);
-  const why = said === -1 ? text : text.slice(text.indexOf(': ', said) + 2);
-  if (IN_VAIN.test(why)) return { kind: 'too-few' };
-  // Too many commands or passwords at once, or full disks.
-  if (code === 'busy' || /\b(too many|full)\b/.test(why)) return { kind: 'other', why: waiting(why) };
+  const reason = refusalIn(text)?.reason;
+  if (reason === 'no-leader' || reason === 'no-majority') return { kind: 'too-few' };
+  if (reason === 'disks-full') return { kind: 'other', why: sentence(text) };
+  if (code === 'busy' || OVERLOADS.has(reason))
+    return { kind: 'other', why: `${sentence(text)} ${say('tryingAgain')}` };
   return { kind: 'electing' };
 }

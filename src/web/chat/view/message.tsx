@@ -23,7 +23,8 @@ import {
 } from './text.tsx';
 import { Avatar, Icon, tintOf } from './elements.tsx';
 import { beginningOf } from '../../../chat/text/letters.ts';
-import { listed, say, sayWith, translatedDeed } from '../words/say.ts';
+import { roomEventText } from '../words/room-events.ts';
+import { listed, say, sayWith } from '../words/say.ts';
 
 const NONE: readonly Reaction[] = [];
 
@@ -311,7 +312,7 @@ function eventText(line: ConversationLine, { shown }: Names): ComponentChildren 
       return cleared === undefined ? text : say('clearedWords', { name: shown(cleared) });
     }
     case 'room':
-      return translatedDeed(`${name} ${text}`);
+      return roomEventText(name, text, shown);
     default:
       return text;
   }

@@ -1,9 +1,10 @@
 import type { ComponentChildren } from 'preact';
+import { englishAnswers } from './answers.ts';
 import { rest, type first } from './en.ts';
 import type { Say, Unnamed } from './say.ts';
 import * as page from './say.ts';
 
-page.learnEnglish(rest);
+page.learnEnglish(rest, englishAnswers);
 
 type All = typeof first & typeof rest;
 

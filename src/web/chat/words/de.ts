@@ -452,6 +452,9 @@ export const de: Language = {
     sendOriginal: 'Das Original senden',
     sendSmaller: 'Kleiner senden',
     serverRefused: 'Der Server hat sie nicht angenommen.',
+    uploadBusy: 'Die Server können die Datei gerade nicht speichern.',
+    uploadNoSpace: 'Die Server haben keinen Platz für die Datei.',
+    uploadTooLarge: 'Die Datei ist zu groß.',
     waitingForTurn: 'wartet, bis sie an der Reihe ist …',
   },
 };

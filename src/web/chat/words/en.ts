@@ -459,5 +459,8 @@ export const rest = {
   sendOriginal: 'Send the original',
   sendSmaller: 'Send a smaller one',
   serverRefused: 'The server did not take it.',
+  uploadBusy: 'The servers can’t store the file right now.',
+  uploadNoSpace: 'The servers have no space for the file.',
+  uploadTooLarge: 'The file is too large.',
   waitingForTurn: 'waiting for its turn…',
 } as const;

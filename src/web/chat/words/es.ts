@@ -452,6 +452,9 @@ export const es: Language = {
     sendOriginal: 'Enviar el original',
     sendSmaller: 'Enviar uno más pequeño',
     serverRefused: 'El servidor no lo ha aceptado.',
+    uploadBusy: 'Los servidores no pueden guardar el archivo ahora mismo.',
+    uploadNoSpace: 'Los servidores no tienen espacio para el archivo.',
+    uploadTooLarge: 'El archivo es demasiado grande.',
     waitingForTurn: 'esperando su turno…',
   },
 };

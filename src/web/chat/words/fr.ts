@@ -452,6 +452,9 @@ export const fr: Language = {
     sendOriginal: 'Envoyer l’original',
     sendSmaller: 'Envoyer en plus petit',
     serverRefused: 'Le serveur ne l’a pas accepté.',
+    uploadBusy: 'Les serveurs ne peuvent pas enregistrer le fichier pour le moment.',
+    uploadNoSpace: 'Les serveurs n’ont pas de place pour le fichier.',
+    uploadTooLarge: 'Le fichier est trop volumineux.',
     waitingForTurn: 'attend son tour…',
   },
 };

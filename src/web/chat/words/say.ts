@@ -71,7 +71,8 @@ let own: Texts = {};
 let said: Readonly<Record<string, string>> = {};
 
 /** Adds English texts that came later. */
-export const learnEnglish = (texts: Texts): void => {
+export const learnEnglish = (texts: Texts, answers: typeof said): void => {
+  said = { ...answers, ...said };
   english = { ...english, ...texts };
 };
 
@@ -87,7 +88,7 @@ export async function loadWords(part: 'first' | 'rest'): Promise<void> {
     readonly said?: Readonly<Record<string, string>>;
   } | null;
   own = { ...own, ...found?.texts };
-  said = found?.said ?? said;
+  said = { ...said, ...found?.said };
 }
 
 type PlacesIn<Text> = Text extends `${string}{${infer Place}}${infer Rest}` ? Place | PlacesIn<Rest> : never;
@@ -128,52 +129,6 @@ export const say = ((name: string, places?: Readonly<Record<string, string | num
 const list = new Intl.ListFormat(language === 'en' ? 'en-GB' : language);
 export const listed = (names: readonly string[]): string => list.format(names);
 
-/** What a node says in English, in the reader's language, as far as that is known. */
-export function translated(text: string): string {
-  for (const [template, own] of Object.entries(said)) {
-    const places = placesIn(template, text);
-    if (places !== null) return own.replaceAll(/\{(\w+)\}/g, (_, name: string) => places[name] ?? '');
-  }
-  return text;
-}
-
-const ROOM_DEEDS = [
-  'renamed',
-  'madeOperator',
-  'madeMember',
-  'openedRoom',
-  'closedRoom',
-  'allWrite',
-  'operatorsOnlyWrite',
-  'archivedRoom',
-  'allSetTopic',
-  'operatorsSetTopic',
-  // Before the shorter text that it contains.
-  'silenced',
-  'voiced',
-] as const;
-
-/** Likewise for what somebody did to a room. */
-export function translatedDeed(text: string): string {
-  for (const name of ROOM_DEEDS) {
-    const places = placesIn(first[name], text);
-    if (places !== null) return say(name as 'renamed', places as Record<'name' | 'from' | 'to', string>);
-  }
-  return text;
-}
-
-/** What stands in the places of a template; null: the text is another one. Looks at each letter once. */
-function placesIn(template: string, text: string): Readonly<Record<string, string>> | null {
-  const [start = '', ...others] = template.split(PLACE);
-  if (!text.startsWith(start)) return null;
-  const places: Record<string, string> = {};
-  let at = start.length;
-  for (let next = 0; next < others.length; next += 2) {
-    const [name = '', after = ''] = others.slice(next, next + 2);
-    const end = next + 2 < others.length ? text.indexOf(after, at) : text.length - after.length;
-    if (end < at || !text.startsWith(after, end)) return null;
-    places[name] = text.slice(at, end);
-    at = end + after.length;
-  }
-  return at === text.length ? places : null;
-}
+/** The text of `answers.ts` with this key; null: there is none, or it is not loaded. */
+export const answer = (key: string, places: Readonly<Record<string, string>> = {}): string | null =>
+  said[key]?.replaceAll(/\{(\w+)\}/g, (_, name: string) => places[name] ?? '').trim() ?? null;

@@ -1,0 +1,273 @@
+/* The sentences with which a node refuses a command. Each is declared here once, and only `refusalIn` reads it back. */
+
+/**
+ * The codes of tagged replies. Documented in docs/protocol.md, and stable: programs decide by them.
+ * `unavailable` and `busy` promise that nothing was done, `unknown` that nobody can tell.
+ */
+export type ReplyCode =
+  | 'ok'
+  | 'invalid'
+  | 'taken'
+  | 'not-found'
+  | 'denied'
+  | 'not-empty'
+  | 'full'
+  | 'busy'
+  | 'conflict'
+  | 'below-floor'
+  | 'expired'
+  | 'replaced'
+  | 'unavailable'
+  | 'unknown';
+
+/**
+ * Why the rules refused a command: the code and the words of the reply, which may name `{subject}` and `{limit}`. A third text is for a refusal that names no
+ * subject. New ones go to the end, as their places are stored.
+ */
+export const REFUSALS = {
+  'no-room': ['not-found', 'there is no room {subject}'],
+  'no-person': ['not-found', 'there is no account {subject}'],
+  'no-message': ['not-found', 'you have no message {subject}'],
+  'room-taken': ['taken', 'there is already a room {subject}'],
+  /** `subject`: the room, here and in the next two. */
+  'not-a-member': ['denied', 'you are not in {subject}'],
+  'not-invited': ['denied', 'ask a member of {subject} to invite you'],
+  'not-the-owner': ['denied', 'only the owner of {subject} can do that'],
+  'no-member': ['not-found', '{subject} is not in the room'],
+  'member-already': ['taken', '{subject} is already in the room'],
+  'not-your-message': ['denied', 'message {subject} is not yours'],
+  'blocked-by': ['denied', '{subject} has blocked you, nothing was sent'],
+  'too-many-rooms': ['full', 'there are already {limit} rooms, the limit of this server'],
+  'too-many-rooms-of-yours': ['full', 'you are already in {limit} rooms, the limit: leave one first'],
+  'room-full': ['full', '{subject} is full ({limit} people)'],
+  'too-many-blocked': ['full', 'you have already blocked {limit} people, the limit'],
+  /** A device said hello as a program, or a program as a device. */
+  'other-kind-of-client': ['conflict', 'this client ID belongs to another kind of client: use a new one'],
+  'no-conversation': ['not-found', 'you have not talked to {subject} yet'],
+  'not-yourself': ['invalid', 'you cannot block yourself'],
+  /** `subject`: the reason that the operator gave. */
+  banned: ['denied', 'an operator has closed this account: {subject}', 'an operator has closed this account'],
+  'registration-closed': ['denied', 'only the operators of this server create accounts: ask one'],
+  'invitation-needed': ['denied', 'accounts are created by invitation here: register|CODE|name|password'],
+  'no-invitation': [
+    'not-found',
+    'there is no invitation {subject}',
+    'this invitation is not known, used up, or too old: ask for another one',
+  ],
+  'too-many-invitations': ['full', 'there are already {limit} invitations, the limit: revoke some'],
+  'choose-password': [
+    'denied',
+    'this password only lets you choose your own: 0|{subject}123|THIS PASSWORD|YOUR OWN',
+  ],
+  'password-lapsed': ['denied', 'this password is too old by now: ask an operator for another one'],
+  'wrong-password': ['denied', 'this is not your present password, nothing was changed'],
+  /** `limit`: how many messages of the sender are unread there. */
+  'unread-by': ['full', '{subject} has not read {limit} messages of yours yet, nothing was sent'],
+  'unread-in-all': [
+    'full',
+    '{limit} messages of yours are not read yet, which is all that there is room for: nothing was sent',
+  ],
+  'rooms-owned': ['full', 'you own {limit} rooms already, which is your share: hand some on, or leave them'],
+  'no-pass': [
+    'denied',
+    'this code is not known, used, or more than a minute old: make another one with pass|CODE',
+  ],
+  'deleted-message': ['denied', 'message {subject} was deleted'],
+  'too-many-emoji': ['full', 'there are already {limit} different emoji below message {subject}'],
+  'too-many-reactions': ['full', 'there are already {limit} reactions to message {subject}'],
+  'not-an-operator': ['denied', 'only operators of {subject} can do that'],
+  'file-too-large': [
+    'invalid',
+    '{subject} is larger than {limit} MB, the limit',
+    'the file is larger than {limit} MB, the limit',
+  ],
+  'file-sent': ['conflict', '{subject} was sent already: upload it again to send it twice'],
+  'files-full': ['full', 'there is no room for {subject} until older files have gone: try again'],
+  'too-many-pins': ['full', 'there are already {limit} pinned messages, the limit: unpin one first'],
+  /** `subject`: the person, here and in the next two. */
+  'owns-the-room': ['denied', '{subject} owns the room'],
+  'banned-there': ['denied', '{subject} is banned from the room: only its operators can lift that'],
+  'no-place': ['not-found', '{subject} is neither invited nor banned'],
+  /** `subject`: the room. */
+  'banned-from': ['denied', 'you are banned from {subject}'],
+  /** `subject`: what was to be rooms. */
+  'no-such-rooms': ['invalid', 'name up to {limit} rooms, as in #general #help, and not {subject}'],
+  'name-of-another': ['taken', '{subject} is the name of another account'],
+  'only-posts': ['denied', '{subject} belongs to a webhook: it only posts, and reads nothing'],
+  /** `subject`: the webhook, here and in the next one. */
+  'no-hook': ['not-found', 'there is no webhook {subject} in this room', 'no webhook has this code'],
+  'hook-name': ['invalid', 'the name of a webhook is 1 to 28 of A-Z a-z 0-9 _ - . and {subject} is not'],
+  'bot-taken': ['taken', 'there is already an account {subject}: give the webhook another name'],
+  'code-taken': ['taken', 'another webhook has this code: choose one that nobody can guess'],
+  /** `subject`: the room. */
+  'too-many-hooks': ['full', '{subject} has {limit} webhooks already, the limit: end one first'],
+  'hooks-by-operators': ['denied', 'only the operators of this server make webhooks here: ask one'],
+  'hook-busy': ['full', 'this webhook may post {limit} messages at once, and then one a second'],
+  'push-off': ['denied', 'this server sends no push notices'],
+  'no-contact': ['invalid', 'a contact is a mail address, or begins with https://, and {subject} does not'],
+  /** `subject`: what was to be services. */
+  'no-such-services': [
+    'invalid',
+    'name up to {limit} services, as in push.example.org:443, and not {subject}',
+  ],
+  /** `subject`: the ID. */
+  'no-upload': ['not-found', 'you have uploaded no file {subject}, or too long ago: upload it again'],
+  /** `subject`: the room, here and in the next one. */
+  'operators-write': ['denied', 'only operators write in {subject}, and whom they let speak'],
+  'nobody-writes': ['denied', '{subject} is archived: nobody writes there any more'],
+  'only-logs-in': [
+    'denied',
+    'an app password only logs in: do this where you are logged in yourself, and not as {subject}',
+  ],
+  'too-many-apps': ['full', 'you have {limit} app passwords already, the limit: end one first'],
+  'no-provider': ['denied', 'nobody logs in through a company here'],
+  'other-login': ['conflict', 'you are logged in as {subject}, who is somebody else there: log out first'],
+  /** `subject`: what people call the provider. */
+  rests: ['denied', 'sign in with {subject} on the web page: the last time is too long ago'],
+  /** `subject`: what was to be the address of a provider, or of a mail server. */
+  'no-such-provider': [
+    'invalid',
+    "a provider's address begins with https://, and {subject} does not",
+    'no provider is known yet: give its address, --client and --secret-file',
+  ],
+  'no-such-server': [
+    'invalid',
+    'a mail server is given as in smtp://mail.example.com:587 or smtps://…, and not as {subject}',
+    'no mail server is known yet: give its address and --from',
+  ],
+  'no-mail-address': ['invalid', '{subject} is no mail address'],
+  'mail-taken': ['taken', 'another account has the address {subject}'],
+  'no-ticket': ['denied', 'this login is too old, or was begun on another page: try again'],
+  'link-used': ['denied', 'this link was used, or is too old: ask for another one'],
+  'no-app': ['not-found', 'you have no app password for {subject}'],
+  /** `subject`: the limit. */
+  'limit-in-use': ['conflict', '{subject} cannot be less than {limit}, which is in use'],
+  'talk-stays': [
+    'denied',
+    'nobody can change {subject}, which belongs to the people in it: begin another one, as in talk|ann,ben',
+  ],
+  /** `subject`: the other person, or nobody. */
+  'talk-of-two': [
+    'invalid',
+    'a talk is for three people or more: write to {subject} directly, as in 3|{subject}|hello',
+    'a talk is for three people or more: name the others, as in talk|ann,ben',
+  ],
+  'talk-too-large': ['invalid', 'a talk is for up to {limit} people: create a room for more'],
+  'too-many-talks': ['full', 'there are already {limit} talks, the limit of this server'],
+  'too-many-talks-of-yours': ['full', 'you are already in {limit} talks, the limit: leave one first'],
+  /** `subject`: the person. */
+  'in-too-many-talks': ['full', '{subject} is in too many talks already'],
+  'too-many-talks-begun': [
+    'full',
+    'you have begun {limit} talks that others are still in, which is your share: go on in one of these',
+  ],
+} as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
+
+export type Refusal = keyof typeof REFUSALS;
+
+/** Why a node refuses a command before or beside the rules. These reasons are not stored, so their order is free. */
+const NODE_REFUSALS = {
+  // invalid
+  'bad-name': 'a name is 1 to 32 of A-Z a-z 0-9 _ - . and "{subject}" is not',
+  'bad-room-name': 'the name of a room is # and 1 to 32 of A-Z a-z 0-9 _ - . and "{subject}" is not',
+  'bad-hook-name': 'the name of a webhook is 1 to 28 of A-Z a-z 0-9 _ - .',
+  'bad-mail-address': 'mail takes your mail address, as in mail|ann@example.com, or nothing to remove it',
+  'name-reserved': 'the name {subject} is reserved',
+  'profile-bar': '{subject} cannot have a |',
+  'profile-invisible': '{subject} has characters that nobody can see',
+  'too-long': '{subject} is longer than {limit} characters',
+  'password-short': 'a password has at least {limit} characters',
+  'password-is-name': 'this password is your name, choose another one',
+  'password-common': 'this password is among the first that anybody tries, choose another one',
+  // taken
+  'name-confusable': 'Username {subject} looks like that of somebody else. Please try a different username.',
+  // full
+  'mailbox-full': 'The mailbox of {subject} is full ({limit} messages), nothing was sent',
+  'service-full': 'The service is full ({limit} {subject}), nothing was done',
+  'too-many-accounts':
+    'Your address has created {limit} accounts within an hour, nothing was done: try again later',
+  // busy
+  'passwords-busy': 'too many passwords are being checked, try again',
+  'password-slow': 'this node is too busy to check a password in time, try again',
+  'guessed-too-often':
+    'too many wrong passwords for this account came from your address, try again in {limit} s',
+  'too-many-commands': 'too many commands at once, try again later',
+  'too-many-links': 'too many links were asked for: wait an hour, and look for the last one',
+  'lookup-slow': 'this node is too busy to look it up within {limit} s, try again',
+  'list-slow': 'the list could not be made within {limit} s, use a simpler pattern',
+  // unavailable, unknown
+  'no-leader': 'no leader could be reached within {limit} s',
+  'no-majority': 'the cluster did not answer within {limit} s',
+  'disks-full': 'the disks of most nodes are full, the cluster can only be read until there is room',
+  'mail-off': 'this server sends no mail',
+} as const;
+
+export type Reason = Refusal | keyof typeof NODE_REFUSALS;
+
+interface Places {
+  readonly subject?: string;
+  readonly limit?: number | string;
+}
+
+const PLACE = /\{(subject|limit)\}/g;
+
+/** The sentence for a reason of the node. The caller makes `subject` safe to show. */
+export const refusalText = (reason: keyof typeof NODE_REFUSALS, places: Places = {}): string =>
+  NODE_REFUSALS[reason].replaceAll(PLACE, (_, name: keyof Places) => `${places[name] ?? ''}`);
+
+/** What stands before the reason in replies with these codes. */
+export const BEFORE_REASON = {
+  invalid: 'Please give a valid input as instructed in the documentation: ',
+  unavailable: 'The service is unavailable, nothing was done: ',
+  unknown: 'The service is unavailable, the command may still be carried out: ',
+} as const;
+
+/** The reason in the text of a reply, without the brackets or the standard words around it. A client may have put a node's address in front. */
+export function reasonText(text: string): string {
+  if (text.startsWith('[') && text.endsWith(']')) return text.slice(1, -1);
+  const before = Object.values(BEFORE_REASON).find((words) => text.includes(words));
+  return before === undefined ? text : text.slice(text.indexOf(before) + before.length);
+}
+
+/** Empty `subject` and `limit`: the sentence names none. */
+export interface ReadRefusal {
+  readonly reason: Reason;
+  readonly subject: string;
+  readonly limit: string;
+}
+
+let sentences: readonly (readonly [reason: string, parts: readonly string[]])[] | undefined;
+
+/** Why a command was refused, from the text of its reply; null: the sentence is not declared here. Takes time linear in the text. */
+export function refusalIn(text: string): ReadRefusal | null {
+  // A sentence that begins with a place comes last: other sentences may quote what the user typed, and so end like it.
+  sentences ??= [
+    ...Object.entries(REFUSALS).flatMap(([reason, [, ...texts]]) => texts.map((it) => [reason, it] as const)),
+    ...Object.entries(NODE_REFUSALS),
+  ]
+    .map(([reason, sentence]) => [reason, sentence.split(PLACE)] as const)
+    .sort(
+      ([, a], [, b]) => (b[0]?.length ?? 0) - (a[0]?.length ?? 0) || b.join('').length - a.join('').length,
+    );
+  const why = reasonText(text);
+  for (const [reason, parts] of sentences) {
+    const places = placesIn(parts, why);
+    if (places !== null) return { reason: reason as Reason, subject: '', limit: '', ...places };
+  }
+  return null;
+}
+
+/** @param parts literal text and names of places, in turn. @returns null if the text is another sentence. */
+function placesIn([start = '', ...others]: readonly string[], text: string): Record<string, string> | null {
+  if (!text.startsWith(start)) return null;
+  const places: Record<string, string> = {};
+  let at = start.length;
+  for (let next = 0; next < others.length; next += 2) {
+    const [name = '', after = ''] = others.slice(next, next + 2);
+    const end = next + 2 < others.length ? text.indexOf(after, at) : text.length - after.length;
+    if (end < at || !text.startsWith(after, end)) return null;
+    places[name] = text.slice(at, end);
+    at = end + after.length;
+  }
+  return at === text.length ? places : null;
+}

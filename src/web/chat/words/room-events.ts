@@ -1,0 +1,24 @@
+import { roomEventIn } from '../../../chat/text/room-events.ts';
+import { say } from './say.ts';
+
+const TEXTS = {
+  'made-operator': 'madeOperator',
+  'made-member': 'madeMember',
+  opened: 'openedRoom',
+  closed: 'closedRoom',
+  voiced: 'voiced',
+  silenced: 'silenced',
+  'writes-all': 'allWrite',
+  'writes-operators': 'operatorsOnlyWrite',
+  'writes-nobody': 'archivedRoom',
+  'topics-all': 'allSetTopic',
+  'topics-operators': 'operatorsSetTopic',
+} as const;
+
+/** A line of the kind `room` in the reader's language. An event of a later version keeps the node's words. */
+export function roomEventText(name: string, text: string, shown: (account: string) => string): string {
+  const event = roomEventIn(text);
+  if (event === null) return `${name} ${text}`;
+  if (event.kind === 'renamed') return say('renamed', { name, from: event.from, to: event.to });
+  return say(TEXTS[event.kind], { name, other: 'name' in event ? shown(event.name) : '' });
+}

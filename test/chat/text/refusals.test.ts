@@ -1,0 +1,40 @@
+import { expect, it } from 'vitest';
+import { conversationReply, invalidReply, mayStillHappen, tooMuch } from '../../../src/chat/pipe/replies.ts';
+import { refused } from '../../../src/chat/state/result.ts';
+import { REFUSALS, refusalIn, refusalText, type Refusal } from '../../../src/chat/text/refusals.ts';
+import { nameFault } from '../../../src/chat/text/visible-text.ts';
+
+it('every refusal of the rules is read back with its reason, subject and limit', () => {
+  for (const reason of Object.keys(REFUSALS) as readonly Refusal[]) {
+    const [, sentence, withoutSubject]: readonly [string, string, string?] = REFUSALS[reason];
+    expect(refusalIn(conversationReply(refused(reason, '#den', 12)).text)).toEqual({
+      reason,
+      subject: sentence.includes('{subject}') ? '#den' : '',
+      limit: sentence.includes('{limit}') ? '12' : '',
+    });
+    if (withoutSubject !== undefined)
+      expect(refusalIn(conversationReply(refused(reason, '', 12)).text)).toMatchObject({
+        reason,
+        subject: '',
+      });
+  }
+});
+
+it.each([
+  [invalidReply(nameFault('büro', 'bad-room-name') ?? '').text, { reason: 'bad-room-name', subject: 'büro' }],
+  [tooMuch(refusalText('guessed-too-often', { limit: 8 })).text, { reason: 'guessed-too-often', limit: '8' }],
+  [
+    `127.0.0.1:8001: ${mayStillHappen(refusalText('no-majority', { limit: 5 })).text}`,
+    { reason: 'no-majority' },
+  ],
+  [
+    '[an operator has closed this account: ann owns the room]',
+    { reason: 'banned', subject: 'ann owns the room' },
+  ],
+])('the reason is read from "%s"', (text, expected) => {
+  expect(refusalIn(text)).toMatchObject(expected);
+});
+
+it('a sentence that is not declared has no reason', () => {
+  expect(refusalIn('[you are in #general]')).toBeNull();
+});
