@@ -282,6 +282,11 @@ export class ConversationViews {
     return lines.length > max || upTo < this.last;
   }
 
+  /** The IDs of all direct messages that the account has not received yet, in order. */
+  unreceived(account: AccountIndex): readonly MessageId[] {
+    return unreceivedBy(this.#state, account);
+  }
+
   /** Direct messages that were not received yet, above one ID and up to another, in order, `max` at most. */
   waiting(account: AccountIndex, after: number, upTo: number, max: number): readonly Line[] {
     const waiting = unreceivedBy(this.#state, account).filter((id) => id > after && id <= upTo);

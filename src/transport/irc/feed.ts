@@ -5,6 +5,7 @@ import type { Line } from '../../chat/views/conversation-views.ts';
 import { awayText, cardOf, conversationLines } from './conversation-lines.ts';
 import type { ServerLine } from './irc-line.ts';
 import type { Steps } from './commands/command.ts';
+import { Receipts } from './receipts.ts';
 import type { IrcSession } from './session.ts';
 
 /** The size of a page when a client gets what it missed. */
@@ -19,6 +20,9 @@ const MAX_LOOKED_AT = 100_000;
 const LOOKS_AT_A_LINE = 10;
 /** Characters that are held back at a time. */
 const MAX_HELD = 64 * 1_024;
+
+/** How long a client with `chathistory` has to fetch the messages in its mailbox. */
+const FETCH_WITHIN_MS = 10_000;
 
 /** Lines above one ID and up to another. */
 interface Range {
@@ -38,8 +42,8 @@ export class Feed {
   /** Lines that were sent on this connection. The answer shows them, if anything does. */
   readonly #own = new Set<number>();
   #shownUpTo = 0;
-  /** Not looked through for what was missed, as it is long ago. The chat sends the private messages in it that nobody has received. */
-  #longAgo: Range = { after: 0, upTo: 0 };
+  /** Messages in the mailbox that a client with `chathistory` has not fetched yet, and when they are sent anyway. */
+  #unfetched: { readonly ids: Set<MessageId>; readonly dueAtMs: number } | null = null;
   readonly receipts: Receipts;
 
   constructor(session: IrcSession) {
@@ -53,12 +57,44 @@ export class Feed {
     // It requests missed messages itself. Sending them, too, would show them twice.
     const fetchesMissed = capabilities.has('draft/chathistory');
     const after = fetchesMissed ? views.last : registration.after;
-    if (fetchesMissed) this.#session.tell(`6|${after}`);
     this.#shownUpTo = after;
     this.receipts.begin(after);
+    if (fetchesMissed) this.#awaitFetch(after);
     const upTo = this.#session.views.last;
     if (upTo > after) this.#session.begin(this.#showMissed({ after, upTo }));
     this.release();
+  }
+
+  #awaitFetch(upTo: number): void {
+    const session = this.#session;
+    const ids = session.views.unreceived(session.account).filter((id) => id <= upTo);
+    const [first] = ids;
+    if (first === undefined) return session.tell(`6|${upTo}`);
+    this.#unfetched = { ids: new Set(ids), dueAtMs: session.context.clock.nowMs() + FETCH_WITHIN_MS };
+    this.receipts.holdFrom(first);
+  }
+
+  /** The client was sent these lines in reply to `CHATHISTORY`. */
+  fetched(ids: readonly MessageId[]): void {
+    for (const id of ids) this.#unfetched?.ids.delete(id);
+  }
+
+  tick(nowMs: number): void {
+    const unfetched = this.#unfetched;
+    if (unfetched !== null && (unfetched.ids.size === 0 || nowMs >= unfetched.dueAtMs)) {
+      this.#unfetched = null;
+      this.#session.begin(this.#showUnfetched([...unfetched.ids]));
+    }
+    this.receipts.tick(nowMs);
+  }
+
+  *#showUnfetched(ids: readonly MessageId[]): Steps {
+    for (const id of ids) {
+      const line = this.#find(id);
+      if (line !== null) this.#write(line);
+      yield;
+    }
+    this.receipts.release();
   }
 
   /** Something is under way that the client sees as a whole. */
@@ -143,11 +179,17 @@ export class Feed {
   #show(text: string): void {
     const line = lineOf(text);
     const isOwn = this.#own.delete(line.id);
-    const isOfLongAgo = line.id > this.#longAgo.after && line.id <= this.#longAgo.upTo;
-    if (line.id <= this.#shownUpTo && !isOfLongAgo) return;
-    this.#shownUpTo = Math.max(this.#shownUpTo, line.id);
+    if (line.id <= this.#shownUpTo) return;
+    this.#shownUpTo = line.id;
     if (!isOwn) this.#write(line);
-    this.receipts.shown(this.#shownUpTo, this.#session.isMe(line.from) ? 'own' : 'others');
+    const whose = line.conversation.startsWith('#') ? 'others' : 'direct';
+    this.receipts.shown(line.id, this.#session.isMe(line.from) ? 'own' : whose);
+  }
+
+  /** A message from before version 2 of the rules is only in the mailbox. */
+  #find(id: MessageId): Line | null {
+    const { views, account } = this.#session;
+    return views.line(account, id) ?? views.waiting(account, id - 1, id, 1)[0] ?? null;
   }
 
   #write(line: Line): void {
@@ -219,29 +261,38 @@ export class Feed {
     const missed = new Map<string, MessageId[]>();
     const invitations: MessageId[] = [];
     let count = 0;
+    const add = (conversation: string, id: MessageId): void => {
+      const ids = missed.get(conversation) ?? [];
+      missed.set(conversation, ids);
+      ids.push(id);
+      count += 1;
+    };
+    // The receipt removes messages from the mailbox, so none of these may be left out.
+    const unreceived = new Set(views.unreceived(account));
+    for (const id of unreceived) {
+      const line = id > seen && id <= start ? this.#find(id) : null;
+      if (line === null) continue;
+      add(line.conversation, id);
+      yield;
+    }
     for (let from = start; from < upTo; yield) {
       const lines = views.linesAfter(account, from, PAGE, 'all');
       session.looked(LOOKS_AT_A_LINE * lines.length);
       for (const { id, conversation, kind, about } of lines)
         if (id <= upTo && kind === 'invitation') invitations.push(id);
         // A changed message is shown as it reads now.
-        else if (id <= upTo && (isSaid(kind) || (kind === 'edit' && about <= start))) {
-          const ids = missed.get(conversation) ?? [];
-          missed.set(conversation, ids);
-          ids.push(id);
-          count += 1;
-        }
+        else if (id <= upTo && (isSaid(kind) || (kind === 'edit' && about <= start))) add(conversation, id);
       from = lines.length < PAGE ? upTo : (lines.at(-1)?.id ?? upTo);
     }
     const most = Math.max(FEWEST_OF_ONE, Math.floor(MAX_MISSED / Math.max(1, missed.size)));
     const isAll = start === seen && count <= MAX_MISSED;
     for (const [conversation, ids] of missed) {
       const batch = capabilities.has('batch') ? responses.newBatch() : null;
-      const shown = isAll ? ids : ids.slice(-most);
+      const shown = ids.filter((id, at) => isAll || at >= ids.length - most || unreceived.has(id));
       if (batch !== null)
         session.write({ command: 'BATCH', params: [`+${batch}`, 'chathistory', conversation] });
       for (const id of shown) {
-        const line = this.#own.delete(id) ? null : views.line(account, id);
+        const line = this.#own.delete(id) ? null : this.#find(id);
         for (const it of line === null ? [] : this.#linesOf(line))
           session.write(batch === null ? it : { ...it, tags: { batch, ...it.tags } });
         yield;
@@ -252,9 +303,8 @@ export class Feed {
       const line = views.line(account, id);
       if (line !== null) this.#write(line);
     }
-    if (start > seen) this.#longAgo = { after: seen, upTo: start };
     this.#shownUpTo = Math.max(this.#shownUpTo, upTo);
-    this.receipts.shown(this.#shownUpTo, 'others');
+    this.receipts.shown(this.#shownUpTo, 'direct');
     if (isAll) return;
     session.write({
       command: 'NOTICE',
@@ -278,103 +328,4 @@ function lineOf(text: string): Line {
     about: Number(about) as Line['about'],
     text: fromDevice(fields.slice(6).join('|')),
   };
-}
-
-/** The shortest interval between two questions. */
-const ASK_EVERY_MS = 300;
-/** The same for clients that limit how much they send, such as irssi and HexChat: their answers would delay what their user says. */
-const ASK_RARELY_MS = 3_000;
-/** Even these are asked so many times in a row without a break, as long as there was a rest before. */
-const QUICK_QUESTIONS = 3;
-const REST_MS = 30_000;
-/** An answer that takes longer has waited in the client. */
-const PROMPT_MS = 1_000;
-const MARK = 'upto-';
-
-/**
- * Finds out up to which line a client has read. IRC has no receipts, so a `PING` follows the lines, and its `PONG` proves that they have arrived. Only then they
- * are acknowledged. If the connection breaks before, the next one gets the lines again.
- */
-class Receipts {
-  readonly #session: IrcSession;
-  #shownUpTo = 0;
-  #confirmedUpTo = 0;
-  /** The last line of somebody else. */
-  #othersUpTo = 0;
-  #unconfirmedSinceMs = 0;
-  #asking: number | null = null;
-  /** When the last questions were asked, the newest first. */
-  #askedAtMs: readonly number[] = [];
-  #answers: 'at-once' | 'limited' = 'at-once';
-
-  constructor(session: IrcSession) {
-    this.#session = session;
-  }
-
-  /** The client has had all lines up to this one before it connected. */
-  begin(after: number): void {
-    this.#shownUpTo = after;
-    this.#confirmedUpTo = after;
-    this.#othersUpTo = after;
-    // It concerned what the client was sent as a guest.
-    this.#asking = null;
-  }
-
-  /** The client was sent all lines up to this one. What its user has said or done can wait to be confirmed. */
-  shown(upTo: number, whose: 'own' | 'others'): void {
-    this.#shownUpTo = Math.max(this.#shownUpTo, upTo);
-    if (whose === 'others') this.#othersUpTo = this.#shownUpTo;
-  }
-
-  /** Whether the client has confirmed everything. */
-  get areAll(): boolean {
-    return this.#shownUpTo <= this.#confirmedUpTo;
-  }
-
-  get isAsking(): boolean {
-    return this.#asking !== null;
-  }
-
-  tick(nowMs: number): void {
-    if (this.areAll) this.#unconfirmedSinceMs = nowMs;
-    else if (this.#needsNone) {
-      this.#confirm(this.#shownUpTo);
-      return;
-    }
-    if (this.#asking === null && !this.areAll && nowMs >= this.#dueAtMs) this.ask(nowMs);
-  }
-
-  /** A guest does not come back, and who knows history fetches what is missing: nothing would be sent to them again. */
-  get #needsNone(): boolean {
-    const { person, capabilities } = this.#session;
-    return person?.isGuest === true || capabilities.has('draft/chathistory');
-  }
-
-  #confirm(upTo: number): void {
-    this.#confirmedUpTo = upTo;
-    this.#session.tell(`6|${upTo}`);
-  }
-
-  get #dueAtMs(): number {
-    const [last = Number.NEGATIVE_INFINITY] = this.#askedAtMs;
-    if (this.#othersUpTo <= this.#confirmedUpTo) return this.#unconfirmedSinceMs + ASK_RARELY_MS;
-    const oldest = this.#askedAtMs[QUICK_QUESTIONS - 1] ?? Number.NEGATIVE_INFINITY;
-    const isTired = this.#answers === 'limited' && last - oldest < REST_MS;
-    return last + (isTired ? ASK_RARELY_MS : ASK_EVERY_MS);
-  }
-
-  ask(nowMs: number): void {
-    this.#asking = this.#shownUpTo;
-    this.#askedAtMs = [nowMs, ...this.#askedAtMs].slice(0, QUICK_QUESTIONS);
-    this.#session.write({ command: 'PING', params: [`${MARK}${this.#asking}`] });
-  }
-
-  /** The client has answered a `PING`. */
-  answered(text: string, nowMs: number): void {
-    if (this.#asking === null || text !== `${MARK}${this.#asking}`) return;
-    const confirmed = this.#asking;
-    this.#asking = null;
-    if (nowMs - (this.#askedAtMs[0] ?? nowMs) > PROMPT_MS) this.#answers = 'limited';
-    this.#confirm(confirmed);
-  }
 }

@@ -159,7 +159,7 @@ export class IrcSession {
     // While a guest becomes somebody else, nothing else may be said on the new connection to the chat: its numbers would be taken.
     if (!this.feed.isHeld) {
       if (this.state === 'open') this.rooms.tick(nowMs);
-      this.feed.receipts.tick(nowMs);
+      this.feed.tick(nowMs);
     }
     this.watch.tick();
   }

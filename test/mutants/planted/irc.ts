@@ -8,7 +8,7 @@ export const ircBugs: readonly Mutant[] = [
     name: 'irc-receipt-for-unread-lines',
     origin: plantedByUs,
     breaks: 'A client confirms some lines, and those that were sent since count as received, too.',
-    file: 'src/transport/irc/feed.ts',
+    file: 'src/transport/irc/receipts.ts',
     find: 'const confirmed = this.#asking;',
     replace: 'const confirmed = this.#shownUpTo;',
     heldBy: LINES,

@@ -87,3 +87,60 @@ test('a client that limits how much it sends, like irssi, can still speak in a b
   expect(Math.max(...waits)).toBeLessThanOrEqual(2_200);
   expect(room.most.unconfirmed).toBeLessThanOrEqual(12);
 });
+
+/** An account with a message in its mailbox, and an IRC client that has just logged in to it. */
+function withMail(capability: string, texts: readonly string[]) {
+  const harness = new PipeHarness({ commandBurst: 100_000 }, { mailboxMessages: 100_000 });
+  harness.connect().says('1|ann|secret', 'bye');
+  const bob = harness.person('bob');
+  bob.says(...texts.map((text) => `3|ann|${text}`));
+  const client = new IrcMachine(harness);
+  client.says(`CAP REQ ${capability}`);
+  const pass = (ms: number): void => {
+    for (let left = ms; left > 0; left -= STEP_MS) {
+      harness.pass(STEP_MS);
+      client.turn();
+    }
+  };
+  client.logsIn('ann');
+  pass(1_000);
+  return {
+    client,
+    bob,
+    pass,
+    unreceived: () => harness.cluster.machine.conversations()?.unreceived(client.session.account).length,
+    answerPing: () => {
+      client.confirms(`PONG ${[...client.heard.matchAll(/^PING :?(\S+)\r$/gm)].at(-1)?.[1]}`);
+      pass(500);
+    },
+  };
+}
+
+test('a direct message to a client with chathistory counts as received only when the client confirms it', () => {
+  const { client, bob, pass, unreceived, answerPing } = withMail('draft/chathistory', ['old']);
+  expect([client.heard.includes('old'), unreceived()]).toEqual([false, 1]);
+  client.says('CHATHISTORY LATEST bob * 10');
+  pass(1_000);
+  expect([client.heard.includes('old'), unreceived()]).toEqual([true, 1]);
+  answerPing();
+  expect(unreceived()).toBe(0);
+  bob.says('3|ann|new');
+  pass(1_000);
+  expect(unreceived()).toBe(1);
+  answerPing();
+  expect(unreceived()).toBe(0);
+});
+
+test('a client with chathistory is sent the mailbox if it does not fetch it', () => {
+  const { client, pass, unreceived, answerPing } = withMail('draft/chathistory', ['old']);
+  pass(11_000);
+  expect(client.heard).toMatch(/PRIVMSG ann :?old/);
+  answerPing();
+  expect(unreceived()).toBe(0);
+});
+
+test('the limit on missed lines does not apply to the mailbox', () => {
+  const texts = Array.from({ length: 5_100 }, (_, at) => `m${at}`);
+  const { client } = withMail('batch', texts);
+  expect(Array.from(client.heard.matchAll(/PRIVMSG ann :?(m\d+)/g), ([, text]) => text)).toEqual(texts);
+});

@@ -323,6 +323,7 @@ function* history(session: IrcSession, params: readonly string[]): Steps {
     const line = session.views.line(session.account, id);
     return line === null ? [] : conversationLines(session, line);
   });
+  session.feed.fetched(ids);
 }
 
 /** History leaves out deleted lines and those about others. Joins and parts are only for clients that asked for them. */
