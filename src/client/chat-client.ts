@@ -20,7 +20,8 @@ import {
   type KeptMessage,
   type SentMessage,
 } from './requests.ts';
-import { readReactions, type FileClient, type MessageClient, type Reaction } from './messages.ts';
+import type { FileClient, MessageClient } from './messages.ts';
+import { readChange, whyLoggedOut, type Change } from './notices.ts';
 import type { PeopleClient } from './people.ts';
 import type { RoomClient } from './room-methods.ts';
 import {
@@ -29,7 +30,7 @@ import {
   type ConversationLine,
   type PushedMessage,
 } from './server-line.ts';
-import { escapeText, visibleText } from '../chat/text/visible-text.ts';
+import { escapeText } from '../chat/text/visible-text.ts';
 import { loginMeaning } from './outbox.ts';
 import { Inbox } from './inbox.ts';
 
@@ -122,7 +123,7 @@ export interface ClientCallbacks {
   readonly onStatus?: (status: ClientStatus) => void;
   /** The cluster has forgotten this client; see `ClientEvent`. Log in again. */
   readonly onExpired?: (event: Extract<ClientEvent, { kind: 'expired' }>) => void;
-  /** Reactions, pins, and people who come and go: how things stand now. A reconnect may leave changes out. */
+  /** The new state of reactions, pins, read marks, receipts and presence. Changes during a reconnect are not repeated. */
   readonly onChange?: (change: Change) => void;
   /** `!name|text` of a node: `logged-out` with why, and others. */
   readonly onNotice?: (name: string, text: string) => void;
@@ -151,50 +152,6 @@ export function tellCallbacks(callbacks: ClientCallbacks, event: ClientEvent): v
       return;
     default:
       return event satisfies never;
-  }
-}
-
-/** A change, with the new state. Later versions may add kinds: ignore those that you do not know. */
-export type Change =
-  /** All reactions that a message has now. */
-  | {
-      readonly kind: 'reactions';
-      readonly conversation: string;
-      /** The ID of the message. */
-      readonly message: number;
-      readonly reactions: readonly Reaction[];
-    }
-  /** The IDs of all messages that are pinned there now. */
-  | { readonly kind: 'pins'; readonly conversation: string; readonly messages: readonly number[] }
-  /** The account has read this conversation up to this message, on any device. */
-  | { readonly kind: 'read'; readonly conversation: string; readonly upTo: number }
-  /** Ask for `chats` and `rooms` again: they may have changed. */
-  | { readonly kind: 'chats' }
-  /** This person came online, went offline, or changed their profile: see `profile`. */
-  | { readonly kind: 'online' | 'offline' | 'profile'; readonly name: string };
-
-/** What a notice says has changed, such as `!pins|#lobby|17,20`; null if it is about something else. */
-export function readChange(name: string, text: string): Change | null {
-  const [first = '', second = ''] = text.split('|', 2);
-  switch (name) {
-    case 'reactions': {
-      const reactions = readReactions(text.slice(first.length + second.length + 2));
-      return { kind: 'reactions', conversation: first, message: Number(second), reactions };
-    }
-    case 'pins': {
-      const messages = second.split(',').filter((id) => id !== '');
-      return { kind: 'pins', conversation: first, messages: messages.map(Number) };
-    }
-    case 'read':
-      return { kind: 'read', conversation: first, upTo: Number(second) };
-    case 'changed':
-      return { kind: 'chats' };
-    case 'online':
-    case 'offline':
-    case 'profile':
-      return { kind: name, name: first };
-    default:
-      return null;
   }
 }
 
@@ -230,7 +187,9 @@ export class ChatShell implements AccountClient {
     this.#marks = bot ? 'as-bot' : 'nothing';
     this.#as = options.as ?? 'program';
     const acknowledge = callbacks.onMessage === undefined ? 'when-read' : 'when-shown';
-    this.#shell = new ClientShell({ ...options, acknowledge }, platform, (event) => this.#told(event));
+    this.#shell = new ClientShell({ ...options, acknowledge, catchUp: 'all' }, platform, (event) =>
+      this.#told(event),
+    );
     this.#shell.start();
   }
 
@@ -371,6 +330,7 @@ export class ChatShell implements AccountClient {
       this.#acknowledgeLeft();
       const message = await this.#inbox.next(signal);
       if (message === null) return;
+      this.#shell.backlog(this.#inbox.size);
       let asked = false;
       try {
         yield message;
@@ -418,6 +378,7 @@ export class ChatShell implements AccountClient {
       default:
         break;
     }
+    if (event.kind === 'message' || event.kind === 'withdrawn') this.#shell.backlog(this.#inbox.size);
     tellCallbacks(this.#callbacks, event);
   }
 
@@ -436,21 +397,3 @@ const isBy = (account: string | null, message: PushedMessage): boolean =>
   isConversationLine(message) &&
   `${message.from}123`.toLowerCase() === account?.toLowerCase() &&
   (message.kind !== 'left' || message.text === '');
-
-/** Why a client is logged in as nobody any more, in words for its owner. `said`: by the notice `logged-out`. */
-export function whyLoggedOut(said: string): string {
-  switch (said) {
-    case 'elsewhere':
-      return 'the account logged in elsewhere';
-    case 'deleted':
-      return 'the account has been deleted';
-    case 'password':
-      return 'the password was changed, or this app password has ended';
-    case 'operator':
-      return 'an operator has ended the login';
-    case 'lapsed':
-      return 'its owner has to sign in with the company again';
-    default:
-      return `the cluster has ended the login (${visibleText(said)})`;
-  }
-}

@@ -6,6 +6,7 @@ import type {
   ClientStatus,
 } from './client-types.ts';
 import { ClientSession, type Demand } from './client-session.ts';
+import { LineCredit } from './line-credit.ts';
 import {
   FailedNodes,
   NodeRotation,
@@ -27,6 +28,7 @@ export class ClientMachine {
   readonly #rotation: NodeRotation;
   readonly #session: ClientSession;
   readonly #failed = new FailedNodes();
+  readonly #credit = new LineCredit();
   #clientId: string;
   #as: 'program' | 'device';
   #link: Link = { kind: 'resting' };
@@ -110,6 +112,9 @@ export class ClientMachine {
         return this.#obey(this.#session.giveUp(input.ticket, this.#nowMs));
       case 'read':
         return this.#session.shown.read(input.id, this.#nowMs);
+      case 'backlog':
+        this.#credit.backlog = input.messages;
+        return;
       case 'connected':
         if (this.#link.kind === 'connecting' && this.#link.attempt === input.attempt)
           this.#sayFirstHello(this.#link);
@@ -159,7 +164,16 @@ export class ClientMachine {
       splitter,
       untilMs: this.#nowMs + this.#options.silenceMs,
     };
+    if (this.#usesCredit) {
+      const isNew = this.#options.saved === null && !this.#session.shown.hasLoggedIn;
+      this.#actions.push({ kind: 'write', attempt, text: this.#credit.open(isNew ? 'new' : 'returning') });
+    }
     this.#sayHello(attempt);
+  }
+
+  /** A node of 0.5.1 or earlier rejects `credit` with a line that a client ignores. */
+  get #usesCredit(): boolean {
+    return this.#options.catchUp === 'all' && this.#options.as === 'device';
   }
 
   #sayHello(attempt: number): void {
@@ -190,6 +204,7 @@ export class ClientMachine {
         this.#answered();
         return this.#obey(this.#session.replyEnd(line.number, line.code, line.text, this.#nowMs));
       case 'message':
+        this.#credit.received();
         return this.#session.pushed(line.message, this.#nowMs);
       case 'hello-answer':
         this.#answered();
@@ -369,10 +384,8 @@ export class ClientMachine {
     }
     if (this.#session.helloIsDue(this.#nowMs)) this.#sayHelloAgain(link);
     if (link.helloPending === 'yes') return;
-    const text = this.#session
-      .linesToSend(this.#nowMs)
-      .map((line) => `${line}\n`)
-      .join('');
+    const commands = this.#session.linesToSend(this.#nowMs).map((line) => `${line}\n`);
+    const text = commands.join('') + (this.#usesCredit ? this.#credit.renew() : '');
     if (text !== '') this.#actions.push({ kind: 'write', attempt: link.attempt, text });
   }
 

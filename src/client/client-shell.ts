@@ -54,6 +54,7 @@ export interface ShellOptions {
   readonly learnNodes?: 'from-notices' | 'never';
   readonly begin?: 'anywhere' | 'with-the-first';
   readonly passwords?: ClientMachineOptions['passwords'];
+  readonly catchUp?: ClientMachineOptions['catchUp'];
 }
 
 export interface RequestOptions {
@@ -105,6 +106,7 @@ export class ClientShell {
       learnNodes: options.learnNodes ?? 'from-notices',
       begin: options.begin ?? 'anywhere',
       passwords: options.passwords ?? 'again-and-again',
+      catchUp: options.catchUp ?? 'with-gap',
     });
   }
 
@@ -150,6 +152,11 @@ export class ClientShell {
   /** The user has handled this message. */
   read(id: number): void {
     this.#handle({ kind: 'read', id });
+  }
+
+  /** This many messages wait for the user to take them. */
+  backlog(messages: number): void {
+    this.#handle({ kind: 'backlog', messages });
   }
 
   /** Where the nodes are now, for a client that does not learn it from their notices. */

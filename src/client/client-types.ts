@@ -32,6 +32,11 @@ export interface ClientMachineOptions extends ClientLimits {
   readonly learnNodes?: 'from-notices' | 'never';
   /** `in-queue`: a busy node lets passwords wait for their turn, and tells their place by the notice `place`. Otherwise they are sent again until they have one. */
   readonly passwords?: 'again-and-again' | 'in-queue';
+  /**
+   * For a device that does not load history itself. `all`: it gets every line that it missed instead of the notice `gap`, and no faster than the input
+   * `backlog` allows.
+   */
+  readonly catchUp?: 'all' | 'with-gap';
   /** The saved state of an earlier run; null for a new client. */
   readonly saved: SavedState | null;
   /** Whether unanswered commands are given up at the end, or kept for a later run by the caller, who carries out `save`. */
@@ -115,6 +120,8 @@ export type ClientInput =
   | { readonly kind: 'give-up'; readonly ticket: number }
   /** The user has handled this message: it may be acknowledged. */
   | { readonly kind: 'read'; readonly id: number }
+  /** This many messages wait for the user to take them. */
+  | { readonly kind: 'backlog'; readonly messages: number }
   | { readonly kind: 'connected'; readonly attempt: number }
   | { readonly kind: 'bytes'; readonly attempt: number; readonly bytes: Uint8Array }
   /** The connection failed or ended. `why` is for people: `connection refused`. */

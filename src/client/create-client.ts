@@ -11,6 +11,7 @@ import {
 import { ClientError } from './requests.ts';
 import type { ClientLimits, ClientNode, ClientReply } from './client-types.ts';
 import { parseNodeList, refuseMixture } from './nodes.ts';
+import { explain } from './connection-errors.ts';
 import { fileMethods } from './file-methods.ts';
 import { messageMethods } from './messages.ts';
 import { peopleMethods } from './people.ts';
@@ -109,6 +110,8 @@ export interface CommandClient {
    * @throws {ClientError} if the command was not taken: `INVALID_COMMAND`, `OUTBOX_FULL`, `CLOSED`, `STATE_FILE`.
    */
   send(command: string): Promise<ClientReply>;
+  /** With `acknowledge: 'when-read'`: this message has reached the user. */
+  read(id: number): void;
   /** Commands without a final reply. */
   readonly unanswered: number;
   /** ID of the account that the client is logged in as, as far as it knows. */
@@ -137,15 +140,18 @@ export interface CommandClient {
  *
  * @throws {RangeError} without nodes. @throws {ClientError} `STATE_FILE` if the state file cannot be read.
  */
-export function createCommandClient(options: ClientOptions & Pick<ShellOptions, 'begin'>): CommandClient {
+export function createCommandClient(
+  options: ClientOptions & Partial<Pick<ShellOptions, 'begin' | 'acknowledge'>>,
+): CommandClient {
   const shell = new ClientShell(
-    { ...options, acknowledge: 'when-shown' },
+    { acknowledge: 'when-shown', ...options, catchUp: 'all' },
     nodePlatform(options.stateFile),
     (event) => tellCallbacks(options, event),
   );
   shell.start();
   return {
     send: (command) => shell.request(command),
+    read: (id) => shell.read(id),
     get unanswered() {
       return shell.unanswered;
     },
@@ -214,37 +220,6 @@ function explainEnd(first: Uint8Array | null): string {
   return Buffer.from(first.subarray(0, 5)).toString('latin1') === 'HTTP/'
     ? 'that is an HTTP port; name the port for clients'
     : 'it closed the connection';
-}
-
-function explain(error: NodeJS.ErrnoException): string {
-  switch (error.code ?? '') {
-    case 'ECONNREFUSED':
-      return 'nobody listens there';
-    case 'ECONNRESET':
-    case 'EPIPE':
-      return 'the connection broke';
-    case 'ENOTFOUND':
-    case 'EAI_AGAIN':
-      return 'its host name is not known';
-    case 'ETIMEDOUT':
-    case 'EHOSTUNREACH':
-    case 'ENETUNREACH':
-      return 'it cannot be reached';
-    case 'ERR_SSL_WRONG_VERSION_NUMBER':
-    case 'ERR_SSL_PACKET_LENGTH_TOO_LONG':
-      return 'it does not speak TLS there; name its port for clients with TLS';
-    case 'ERR_TLS_CERT_ALTNAME_INVALID':
-      return 'its certificate is for another name than this';
-    case 'CERT_HAS_EXPIRED':
-      return 'its certificate has expired; the operator of the server must renew it';
-    case 'DEPTH_ZERO_SELF_SIGNED_CERT':
-    case 'SELF_SIGNED_CERT_IN_CHAIN':
-    case 'UNABLE_TO_GET_ISSUER_CERT_LOCALLY':
-    case 'UNABLE_TO_VERIFY_LEAF_SIGNATURE':
-      return 'its certificate is of an authority that is not known here; name a file with that in NODE_EXTRA_CA_CERTS';
-    default:
-      return error.code ?? error.message;
-  }
 }
 
 /**

@@ -3,6 +3,7 @@ import { stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathOf } from '../chat/text/file-address.ts';
+import { explain, kindOfError } from './connection-errors.ts';
 import {
   ClientError,
   assertConversation,
@@ -18,16 +19,6 @@ const TRIES = 5;
 const PAUSE_MS = 1_000;
 /** Then the file itself may be what ends the nodes, and it is not for a client to carry it to the last one. */
 const MAX_BREAKS = 2;
-/** The node was not reached, so the file has done nothing to it. */
-const UNREACHED = new Set([
-  'ECONNREFUSED',
-  'ENOTFOUND',
-  'EAI_AGAIN',
-  'EHOSTUNREACH',
-  'ENETUNREACH',
-  'ETIMEDOUT',
-  'UND_ERR_CONNECT_TIMEOUT',
-]);
 const CODES: Readonly<Record<number, ClientErrorCode>> = { 404: 'NOT_FOUND', 413: 'REFUSED', 507: 'FULL' };
 
 /** Gives the bytes from the beginning each time it is called, as an upload may have to restart. */
@@ -75,11 +66,13 @@ export function fileMethods({ done, written }: Carrier): FileClient {
   };
 }
 
-/** Whether a connection to a node broke: `fetch` says so with a `TypeError`. */
+/** `fetch` rejects with a `TypeError` whose cause is the error of the connection. */
+const connectionErrorOf = (error: unknown): NodeJS.ErrnoException | null =>
+  error instanceof TypeError ? ((error.cause ?? error) as NodeJS.ErrnoException) : null;
+
 function hasBroken(error: unknown): boolean {
-  if (!(error instanceof TypeError)) return false;
-  const { code = '' } = (error.cause ?? {}) as { readonly code?: string };
-  return !UNREACHED.has(code);
+  const failure = connectionErrorOf(error);
+  return failure !== null && kindOfError(failure) === 'broken';
 }
 
 const brokenBy = (name: string): string =>
@@ -99,7 +92,13 @@ async function sourceOf(file: string | FileContent): Promise<Source> {
 
 /** Sends a request to a node. Rejects with a `ClientError` if no other node would accept it either. */
 async function ask(url: URL, { signal }: CommandOptions, init: object): Promise<Response> {
-  const answer = await fetch(url, { ...init, ...(signal && { signal: signal as AbortSignal }) });
+  const answer = await fetch(url, { ...init, ...(signal && { signal: signal as AbortSignal }) }).catch(
+    (cause: unknown) => {
+      const failure = connectionErrorOf(cause);
+      if (failure === null || kindOfError(failure) !== 'tls') throw cause;
+      throw new ClientError('NOT_DONE', `Cannot connect to ${url.origin}: ${explain(failure)}.`, { cause });
+    },
+  );
   if (answer.ok) return answer;
   const { message = `The node answered with status ${answer.status}.` } = (await answer
     .json()
@@ -116,8 +115,11 @@ async function again<Value>({ signal }: CommandOptions, work: () => Promise<Valu
       return await work();
     } catch (cause) {
       if (cause instanceof ClientError) throw cause;
-      if (tries === TRIES || signal?.aborted === true)
-        throw new ClientError('NOT_DONE', `Nothing was sent: ${(cause as Error).message}`, { cause });
+      if (tries === TRIES || signal?.aborted === true) {
+        const failure = connectionErrorOf(cause);
+        const why = failure === null ? (cause as Error).message : explain(failure);
+        throw new ClientError('NOT_DONE', `The file was not transferred: ${why}`, { cause });
+      }
       await sleep(PAUSE_MS);
     }
   }

@@ -20,6 +20,11 @@ export class Inbox {
   readonly #readers = new Set<Reader>();
   #state: State = { kind: 'open' };
 
+  /** Messages that no reader has taken yet. */
+  get size(): number {
+    return this.#waiting.size;
+  }
+
   add(message: PushedMessage): void {
     if (this.#inHand.has(message.id) || this.#waiting.has(message.id) || this.#state.kind === 'closed')
       return;

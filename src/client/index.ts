@@ -3,12 +3,12 @@ export { createClient } from './create-client.ts';
 export type { ChatClientOptions, ClientOptions } from './create-client.ts';
 export type {
   AccountClient,
-  Change,
   ChatClient,
   ClientCallbacks,
   DeviceClient,
   MessagesOptions,
 } from './chat-client.ts';
+export type { Change } from './notices.ts';
 export { ClientError } from './requests.ts';
 export type { Account, ClientErrorCode, CommandOptions, KeptMessage, SentMessage } from './requests.ts';
 export type { Chat, Hook, Member, NotifyLevel, Outsider, Room, RoomWriters } from './rooms.ts';

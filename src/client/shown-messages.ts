@@ -61,6 +61,10 @@ export class ShownMessages {
     return this.#login;
   }
 
+  get hasLoggedIn(): boolean {
+    return this.#place.login !== null;
+  }
+
   /** Whether an unanswered command may have changed the login. */
   get isLoginUncertain(): boolean {
     return this.#uncertain !== null;
@@ -217,10 +221,10 @@ export class ShownMessages {
 
   #forgetOldest(): void {
     for (const oldest of this.#shown) {
-      if (this.#shown.size <= MAX_REMEMBERED) return;
+      // An acknowledgement must never pass an unread message.
+      if (this.#shown.size <= MAX_REMEMBERED || this.#unread.has(oldest)) return;
       this.#shown.delete(oldest);
       this.#acknowledgeable.delete(oldest);
-      this.#unread.delete(oldest);
     }
   }
 }

@@ -153,7 +153,7 @@ describe('sending', () => {
     controller.abort(reason);
     await expect(sending).rejects.toMatchObject({ code: 'NOT_DONE', cause: reason });
     const impatient = createClient({ nodes, giveUpAfterMs: 300 });
-    await expect(impatient.send('ann', 'hello')).rejects.toThrow(`${nodes[0]}: nobody listens there`);
+    await expect(impatient.send('ann', 'hello')).rejects.toThrow(`${nodes[0]}: connection refused`);
     await impatient.close(0);
     await expect(client.listAccounts('', { signal: controller.signal })).rejects.toMatchObject({
       cause: reason,

@@ -103,7 +103,7 @@ describe('a chat for a script', () => {
     expect(await pipedChat({ nodes: nodes() }, { input, output, errors })).toBe(true);
     expect(cluster.sends).toEqual(['ann123: raw', 'ann123: plain']);
     expect(await readAll(output.end())).toBe(
-      'logged in\nmessage has been delivered\nzoe is away: kept in the mailbox\n',
+      'logged in\nmessage has been delivered\nzoe is offline: saved in their mailbox\n',
     );
     expect(await readAll(errors.end())).toContain('connected to');
   });

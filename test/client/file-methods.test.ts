@@ -1,4 +1,6 @@
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { createServer as createTlsServer } from 'node:https';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -44,6 +46,21 @@ describe('an upload that the client repeats', () => {
       message: expect.stringContaining('the connection broke 2 times while photo.jpg was uploaded'),
     });
     expect(ended).toBe(2);
+  });
+
+  it('names the fix if the certificate is from an unknown authority', async () => {
+    const [cert, key] = ['first.pem', 'first.key.pem'].map((name) =>
+      readFileSync(new URL(`../support/certificates/${name}`, import.meta.url)),
+    );
+    const server = createTlsServer({ cert, key }).listen(0, '127.0.0.1');
+    servers.push(server);
+    await once(server, 'listening');
+    const text = `https://127.0.0.1:${(server.address() as AddressInfo).port}/files?ticket=t`;
+    const carrier = { done: async () => ({ text }) } as unknown as Carrier;
+    await expect(fileMethods(carrier).sendFile('#hall', FILE)).rejects.toMatchObject({
+      code: 'NOT_DONE',
+      message: expect.stringContaining('unknown authority; set NODE_EXTRA_CA_CERTS'),
+    });
   });
 
   it('goes on after one, and after nodes that are not there', async () => {

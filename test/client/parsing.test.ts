@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import * as fc from 'fast-check';
-import { whyLoggedOut } from '../../src/client/chat-client.ts';
+import { whyLoggedOut } from '../../src/client/notices.ts';
 import { LineSplitter, parseServerLine } from '../../src/client/server-line.ts';
 import { parseNodeList } from '../../src/client/nodes.ts';
 

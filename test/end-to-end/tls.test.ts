@@ -106,7 +106,7 @@ describe('people who connect with TLS', () => {
       }
     };
     expect(await chat(portOf('n1', 'clientTls'))).toContain('NODE_EXTRA_CA_CERTS');
-    expect(await chat(raised.node('n1').client.port, trusting)).toContain('does not speak TLS there');
+    expect(await chat(raised.node('n1').client.port, trusting)).toContain('does not use TLS');
   });
 
   it('read the pages over HTTPS, and chat in them', async () => {

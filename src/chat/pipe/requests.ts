@@ -19,6 +19,8 @@ export type Request =
   | { readonly kind: 'help' }
   /** The client lets its passwords wait for their turn, and wants to be told its place. */
   | { readonly kind: 'queue' }
+  /** A device accepts this many more lines. `all`: it wants no gap, however far behind it is. */
+  | { readonly kind: 'credit'; readonly lines: number; readonly all: boolean }
   /** A login on a device that the node keeps for the account, as IRC clients cannot keep a client ID. */
   | {
       readonly kind: 'attach';
@@ -58,6 +60,7 @@ const NO_COMMAND = 'is no command: type help to see the commands';
 const IRC = /^(?:CAP (?:LS|REQ)\b|NICK \S+$|PASS \S+$|USER \S+ \S+ \S+ )/i;
 
 const TAG = /^[A-Za-z0-9_-]{1,64}$/;
+const CREDIT = /^(\d{1,9})(\|all)?$/;
 const WHOLE_NUMBER = /^[1-9][0-9]*$/;
 
 /** How to read a line, by the word that it begins with. */
@@ -158,6 +161,12 @@ const parseOther = (word: string, rest: string | null): Request => {
       return { kind: 'help' };
     case 'queue':
       return rest?.trim() === 'on' ? { kind: 'queue' } : invalid('queue is written queue|on');
+    case 'credit': {
+      const [, lines, all] = CREDIT.exec(rest ?? '') ?? [];
+      return lines === undefined
+        ? invalid('credit takes a number of lines, as in credit|1000 or credit|1000|all')
+        : { kind: 'credit', lines: Number(lines), all: all !== undefined };
+    }
     default:
       return rest === null && IRC.test(word) ? { kind: 'irc' } : noCommand(word);
   }

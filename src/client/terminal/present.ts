@@ -28,8 +28,8 @@ export function presentReply(reply: ClientReply): string {
 export function presentDelivery(reply: ClientReply, partner: string): string {
   const state = reply.lines.map((line) => SEND_FACTS.exec(line)?.[2]).find((found) => found !== undefined);
   if (reply.code !== 'ok' || state === undefined) return presentReply(reply);
-  if (state === 'said') return `sent to ${partner}`;
-  return state === 'pushed' ? `delivered to ${partner}` : `${partner} is away: kept in the mailbox`;
+  // `pushed` only means that the recipient is online, not that the message has arrived.
+  return state === 'kept' ? `${partner} is offline: saved in their mailbox` : `sent to ${partner}`;
 }
 
 /** ID of the line that a command has added to a conversation; 0: none. */

@@ -16,10 +16,12 @@ const SAID: ReadonlySet<string> = new Set(['text', 'edited', 'notice']);
 /** What the terminal knows about conversations: the current one, unread messages, and the person's last message. */
 export class Talks {
   partner: string | null = null;
-  readonly #unread = new Map<string, number>();
-  /** The newest line that was shown of each conversation, and the oldest. */
-  readonly #newest = new Map<string, number>();
-  readonly #oldest = new Map<string, number>();
+  /** By conversation: how many messages are unread, and the last of them. */
+  readonly #unread = new Map<string, { readonly count: number; readonly last: number }>();
+  /** By conversation in lowercase: all lines from `oldest` to `newest` were on the screen. */
+  readonly #onScreen = new Map<string, { readonly oldest: number; readonly newest: number }>();
+  /** By conversation in lowercase: the first line that was unread when the user opened it. */
+  readonly #firstUnread = new Map<string, number>();
   /** The last message that was typed here. `id`: 0 if it was not sent. */
   last: { readonly id: number; readonly text: string } | null = null;
   /** The account's name with its capitals. */
@@ -35,16 +37,17 @@ export class Talks {
 
   /** Names of conversations with their unread lines, those with the most first. */
   get unread(): readonly (readonly [name: string, count: number])[] {
-    return [...this.#unread].sort(([, a], [, b]) => b - a);
+    return Array.from(this.#unread, ([name, { count }]) => [name, count] as const).sort(
+      ([, a], [, b]) => b - a,
+    );
   }
 
   /** A line has come. Returns whether it belongs to the current conversation. */
   came({ id, conversation, kind, from }: ConversationLine, me: string | null): 'here' | 'elsewhere' {
-    this.#newest.set(conversation, id);
-    if (!this.#oldest.has(conversation)) this.#oldest.set(conversation, id);
     if (isSame(conversation, this.partner)) return 'here';
     const isText = ['text', 'notice'].includes(kind) && !isSame(from, me) && !this.isMuted(conversation);
-    if (isText) this.#unread.set(conversation, (this.#unread.get(conversation) ?? 0) + 1);
+    const { count = 0 } = this.#unread.get(conversation) ?? {};
+    if (isText) this.#unread.set(conversation, { count: count + 1, last: id });
     return 'elsewhere';
   }
 
@@ -126,31 +129,45 @@ export class Talks {
     return this.#muted.has(conversation.toLowerCase());
   }
 
-  /** Read on another device, or by going there. */
-  read(conversation: string): void {
-    for (const name of this.#unread.keys()) if (isSame(name, conversation)) this.#unread.delete(name);
+  /** The conversation was read up to this line, here or on another device. */
+  read(conversation: string, upTo = Infinity): void {
+    for (const [name, { last }] of this.#unread)
+      if (isSame(name, conversation) && last <= upTo) this.#unread.delete(name);
   }
 
-  /** The unread count that the cluster gives at the beginning. */
-  counted(conversation: string, unread: number): void {
-    if (unread > 0) this.#unread.set(conversation, unread);
+  /** The user has opened a conversation. `firstUnread`: 0 if all of it is read. */
+  opened(conversation: string, firstUnread: number): void {
+    this.#firstUnread.set(conversation.toLowerCase(), firstUnread);
   }
 
-  /** The newest line of a conversation that was shown; 0: none was. */
-  newestOf(conversation: string): number {
-    return this.#newest.get(conversation) ?? 0;
+  /** The line up to which a conversation may be marked as read; 0 while an unread line has not been on the screen. */
+  seenUpTo(conversation: string): number {
+    const { oldest = 0, newest = 0 } = this.#onScreen.get(conversation.toLowerCase()) ?? {};
+    return oldest <= (this.#firstUnread.get(conversation.toLowerCase()) || Infinity) ? newest : 0;
   }
 
   /** The line from which older history continues; 0: from the newest. */
   oldestOf(conversation: string): number {
-    return this.#oldest.get(conversation) ?? 0;
+    return this.#onScreen.get(conversation.toLowerCase())?.oldest ?? 0;
   }
 
-  /** Lines of a page were shown. */
+  wasOnScreen({ conversation, id }: ConversationLine): boolean {
+    const { oldest = 0, newest = 0 } = this.#onScreen.get(conversation.toLowerCase()) ?? {};
+    return id >= oldest && id <= newest;
+  }
+
+  /** These lines were shown, and adjoin those that were shown before. */
   paged(conversation: string, ids: readonly number[]): void {
     if (ids.length === 0) return;
-    this.#oldest.set(conversation, Math.min(...ids, this.oldestOf(conversation) || Infinity));
-    this.#newest.set(conversation, Math.max(...ids, this.newestOf(conversation)));
+    const key = conversation.toLowerCase();
+    const { oldest = Infinity, newest = 0 } = this.#onScreen.get(key) ?? {};
+    this.#onScreen.set(key, { oldest: Math.min(oldest, ...ids), newest: Math.max(newest, ...ids) });
+  }
+
+  /** Lines of this conversation were not shown; null: of any conversation. */
+  skipped(conversation: string | null): void {
+    if (conversation === null) this.#onScreen.clear();
+    else this.#onScreen.delete(conversation.toLowerCase());
   }
 
   /** `anna → #lobby (unread: bert, #den)> ` */

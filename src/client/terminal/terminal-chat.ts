@@ -4,7 +4,7 @@ import type { ReadStream, WriteStream } from 'node:tty';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import { createCommandClient, type ClientOptions } from '../create-client.ts';
-import { readChange, whyLoggedOut } from '../chat-client.ts';
+import { readChange, whyLoggedOut } from '../notices.ts';
 import { isConversationLine, type ConversationLine, type PushedMessage } from '../server-line.ts';
 import { WELCOME, completions } from './slash-commands.ts';
 import { TypedChat, type Audience, type LineOutcome } from './typed-chat.ts';
@@ -36,8 +36,9 @@ export async function interactiveChat(
 ): Promise<boolean> {
   const leaving = new AbortController();
   const talks = new Talks();
-  /** The account's own lines, which wait until it is known whether they were typed here. */
+  /** The account's own lines that arrive while a typed line is unanswered. Only the reply tells whether they were typed here. */
   const echoes: (() => void)[] = [];
+  let typedUnanswered = 0;
   let before: Promise<unknown> = Promise.resolve();
   let password: string | null = null;
   let typedBefore = '';
@@ -67,6 +68,11 @@ export async function interactiveChat(
       if (change !== null) chat.changed(change);
       showPrompt();
     },
+    onStatus(status) {
+      news.onStatus?.(status);
+      // Nodes do not repeat the notices that a client missed.
+      if (status.kind === 'connected' && client.login !== null) chat.changed({ kind: 'chats' });
+    },
     onMessage: (message) => hear(message),
   });
   const chat = new TypedChat(client, audience, talks);
@@ -78,7 +84,8 @@ export async function interactiveChat(
 
   /** The meaning of a line depends on the outcome of earlier lines, so they are processed in order. */
   function inTurn(act: () => Promise<LineOutcome>): Promise<LineOutcome> {
-    const outcome = before.then(act);
+    typedUnanswered += 1;
+    const outcome = before.then(act).finally(() => (typedUnanswered -= 1));
     before = outcome.catch(() => undefined);
     return outcome;
   }
@@ -116,12 +123,10 @@ export async function interactiveChat(
     const isOwn = isSame(line.from, me());
     if (line.kind === 'removal' && !isOwn && isSame(line.text, talks.partner)) talks.partner = null;
     const where = talks.came(line, me());
-    if (isOwn) echoes.push(() => showLine(line, where));
+    if (isOwn && typedUnanswered > 0) echoes.push(() => showLine(line, where));
     else showLine(line, where);
     if (where === 'here' && !isOwn) chat.markRead(line.conversation);
     if (line.kind === 'room') void chat.followRoom().then(showPrompt);
-    // By then the reply, which tells that the line was typed here, has been read, or the client still waits for it.
-    setImmediate(showEchoes);
     showPrompt();
   }
 
@@ -131,15 +136,17 @@ export async function interactiveChat(
     const isTold = ['removal', 'joined'].includes(line.kind) && isSame(line.from, me());
     const isKnown = talks.wasSaidHere(line.id) || isTold;
     const isUnwanted = where === 'elsewhere' && talks.isMuted(line.conversation);
-    if (!isKnown && !isUnwanted) {
+    if (isUnwanted) return talks.skipped(line.conversation);
+    if (!isKnown) {
       const shown = presentSaid(line, where === 'here' ? 'here' : 'anywhere', talks.textOf(line.about));
       keyboard.print(talks.calls(line, me()) ? bold(shown) : shown);
     }
     talks.shown(line);
+    talks.paged(line.conversation, [line.id]);
   }
 
   function showEchoes(): void {
-    if (client.unanswered === 0) for (const show of echoes.splice(0)) show();
+    if (typedUnanswered === 0) for (const show of echoes.splice(0)) show();
   }
 
   await new Promise<void>((resolve) =>
@@ -202,7 +209,13 @@ export async function pipedChat(
       if (status.kind === 'connected') served.add(status.node.id);
       news.onStatus?.(status);
     },
-    onMessage: (message) => audience.print(presentMessage(message)),
+    // A message that cannot be written, as after `| head -1`, stays in the mailbox.
+    acknowledge: 'when-read',
+    onMessage(message) {
+      output.write(`${presentMessage(message)}\n`, (error) => {
+        if (!error) client.read(message.id);
+      });
+    },
   });
   const chat = new TypedChat(client, audience);
   const enter = async (line: string): Promise<LineOutcome> => {

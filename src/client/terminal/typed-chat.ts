@@ -4,9 +4,10 @@ import type { ClientReply } from '../client-types.ts';
 import type { CommandClient } from '../create-client.ts';
 import { ClientError, assertDone } from '../requests.ts';
 import { fileMethods } from '../file-methods.ts';
-import type { Change } from '../chat-client.ts';
+import type { Change } from '../notices.ts';
 import { factsIn, readChat, readRoom, type Chat } from '../rooms.ts';
 import { parseConversationLine } from '../server-line.ts';
+import { Coalescer } from './coalescer.ts';
 import { fileToSend, pathsMeant } from './file-to-send.ts';
 import { asDevice, helpFor, isAboutConversations } from './slash-commands.ts';
 import { isAnswered, presentFields, presentReply, quoted, sentId, type Known } from './present.ts';
@@ -42,6 +43,8 @@ export type Speaker = Pick<CommandClient, 'send' | 'login'> & { readonly as?: Co
 
 /** How many recent lines to show when the person turns to a conversation. */
 const CONTEXT_LINES = 10;
+/** The same if some are unread. */
+const UNREAD_LINES = 100;
 const NAME = /^[\w.-]{1,35}$/;
 /** Questions that are answered with lines of conversations, or with their numbers. */
 const SHOWS_LINES = /^(?:search|pins|reactions)\|/;
@@ -51,6 +54,7 @@ export class TypedChat {
   readonly talks: Talks;
   readonly #client: Speaker;
   readonly #audience: Audience;
+  readonly #background = new Coalescer();
   /** The account that is deleted if the next line says so again. */
   #toDelete: string | null = null;
   #typedBefore = '';
@@ -192,38 +196,62 @@ export class TypedChat {
     return reply?.code === 'not-found' ? 'no' : 'yes';
   }
 
-  /** Shows the latest lines that are not on the screen yet, for context. Returns the refusal, if the person is not in the room. */
+  /** Shows the latest lines and the unread ones, unless they are on the screen. Returns the refusal if the user is not in the room. */
   async #showContext(name: string): Promise<ClientReply | null> {
-    const reply = await this.#ask(`history|${name}|${CONTEXT_LINES}`);
+    const firstUnread = await this.#firstUnread(name);
+    const reply = await this.#ask(`history|${name}|${firstUnread === 0 ? CONTEXT_LINES : UNREAD_LINES}`);
     if (reply !== null && reply.code !== 'ok' && name.startsWith('#')) return reply;
-    if (reply?.code !== 'ok' || reply.lines.length === 0) return null;
-    const lines = withoutChanges(reply).lines.filter(
-      (fields) => this.talks.textOf(parseConversationLine(fields)?.id ?? 0) === undefined,
-    );
-    const known = await this.#known(reply, 'hidden');
-    if (lines.length > 0) this.#audience.print(presentFields({ ...reply, lines }, known) ?? '');
-    this.#paged(name, reply);
+    if (reply?.code !== 'ok') return null;
+    const unreadAt = linesIn(reply).findIndex(({ id }) => id >= firstUnread);
+    const from = Math.min(Math.max(0, unreadAt), Math.max(0, reply.lines.length - CONTEXT_LINES));
+    const page = { ...reply, lines: reply.lines.slice(from) };
+    const [first] = linesIn(page);
+    if (first === undefined) return null;
+    const known = await this.#known(page, 'hidden');
+    const lines = withoutChanges(page).lines.filter((fields) => {
+      const line = parseConversationLine(fields);
+      return line === undefined || !this.talks.wasOnScreen(line);
+    });
+    if (lines.length > 0) this.#audience.print(presentFields({ ...page, lines }, known) ?? '');
+    // The name may be an ID, or the former name of a room.
+    for (const called of new Set([name, first.conversation])) {
+      this.#paged(called, page);
+      this.talks.opened(called, firstUnread);
+    }
+    if (this.talks.seenUpTo(name) === 0)
+      this.#audience.whisper('earlier messages are still unread; /history shows them');
     this.markRead(name, 'opened');
     return null;
   }
 
-  /** Tells the account's other devices how far it has read. */
+  /** The first line after the account's read mark; 0 if no message is unread. */
+  async #firstUnread(name: string): Promise<number> {
+    const chat = (await this.#chats()).find((it) => isSame(it.name, name) || isSame(`${it.name}123`, name));
+    if (chat === undefined || chat.unread === 0) return 0;
+    if (chat.unreadFrom !== 0) return chat.unreadFrom;
+    const reply = await this.#ask(`history|${name}|after|${chat.readUpTo}|1`);
+    return (reply?.code === 'ok' ? linesIn(reply)[0]?.id : undefined) ?? 0;
+  }
+
+  /** Moves the account's read mark, but never past a line that was not on the screen. */
   markRead(name: string, why: 'opened' | 'heard' = 'heard'): void {
-    const newest = this.talks.newestOf(name);
-    if (newest > 0) void this.#ask(`read|${name}|${newest}${why === 'opened' ? '|seen' : ''}`);
+    void this.#background.run(`${why} ${name}`, async () => {
+      const upTo = this.talks.seenUpTo(name);
+      if (upTo > 0) await this.#ask(`read|${name}|${upTo}${why === 'opened' ? '|seen' : ''}`);
+    });
   }
 
   async #history(name: string, count: number): Promise<LineOutcome> {
     const oldest = this.talks.oldestOf(name);
     const from = oldest === 0 ? '' : `before|${oldest}|`;
     const reply = await this.#ask(`history|${name}|${from}${count}`);
-    if (reply !== null) this.#paged(name, reply);
     const known = await this.#known(reply, 'shown');
-    return this.#answered(
-      known === undefined || reply === null ? reply : withoutChanges(reply),
-      'reply',
-      known,
-    );
+    const shown = known === undefined || reply === null ? reply : withoutChanges(reply);
+    const outcome = this.#answered(shown, 'reply', known);
+    const hadUnread = oldest !== 0 && this.talks.seenUpTo(name) === 0;
+    if (reply !== null) this.#paged(name, reply);
+    if (hadUnread) this.markRead(name, 'opened');
+    return outcome;
   }
 
   #paged(name: string, reply: ClientReply): void {
@@ -242,8 +270,14 @@ export class TypedChat {
 
   /** Handles a change of reactions, read marks or notification levels. */
   changed(change: Change): void {
-    if (change.kind === 'read') this.talks.read(change.conversation);
-    if (change.kind === 'chats') void this.#learnMuted();
+    if (change.kind === 'read') this.talks.read(change.conversation, change.upTo);
+    if (change.kind === 'chats') void this.#background.run('chats', () => this.#chats());
+    if (change.kind === 'gap') {
+      this.talks.skipped(null);
+      this.#audience.whisper(
+        'older room messages were skipped; /chats lists unread ones, /history shows them',
+      );
+    }
     if (change.kind !== 'reactions') return;
     const { message, reactions, conversation } = change;
     const text = this.talks.textOf(message);
@@ -253,7 +287,11 @@ export class TypedChat {
   }
 
   /** A room was renamed. If the person is in it, they stay there under its new name. */
-  async followRoom(): Promise<void> {
+  followRoom(): Promise<void> {
+    return this.#background.run('room', () => this.#followRoom());
+  }
+
+  async #followRoom(): Promise<void> {
     const name = this.partner;
     if (name?.startsWith('#') !== true) return;
     const reply = await this.#ask(`history|${name}|1`);
@@ -323,13 +361,14 @@ export class TypedChat {
 
   /** Includes messages that another device has received but the account has not read. */
   async #tellUnread(): Promise<void> {
-    const unread = (await this.#learnMuted())
+    const unread = (await this.#chats())
       .filter((it) => it.unread > 0 && it.notify !== 'none')
       .map(({ name, unread }) => `${name} ${unread}`);
     if (unread.length > 0) this.#audience.whisper(`unread: ${unread.join(', ')}`);
   }
 
-  async #learnMuted(): Promise<readonly Chat[]> {
+  /** Also notes which conversations are muted. */
+  async #chats(): Promise<readonly Chat[]> {
     const reply = await this.#ask('chats');
     if (reply?.code !== 'ok') return [];
     const chats = reply.lines.map(readChat);

@@ -84,6 +84,10 @@ export class Connection {
   app = '';
   /** How far the lines of its account's conversations were written. */
   feed: Feed | null = null;
+  /** How many more of these lines its device accepts; null: any number. */
+  lineCredit: number | null = null;
+  /** Whether its device wants all lines instead of a gap. */
+  wantsAllLines = false;
   /** Set once a person has typed a command about rooms here: they get what is said in rooms after this message. */
   readsRoomsFrom: number | null = null;
   /** Whether it is told who comes and goes. */

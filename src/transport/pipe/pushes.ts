@@ -8,13 +8,16 @@ import {
   historyNotice,
   loggedOutNotice,
   marksNotices,
+  oneLine,
   pinsNotice,
   presenceLine,
   presenceNotice,
   profileNotice,
   pushLine,
   reactionsNotice,
+  type Reply,
 } from '../../chat/pipe/replies.ts';
+import type { Request } from '../../chat/pipe/requests.ts';
 import type { News } from '../../chat/state/presence.ts';
 import type { ConnectionView, InFlight } from '../../chat/views/chat-views.ts';
 import type { ConversationViews, Line } from '../../chat/views/conversation-views.ts';
@@ -87,6 +90,14 @@ export class Pushes {
       });
     }
     return replaced;
+  }
+
+  /** Flow control for devices, which cannot stop reading the socket while they wait for a reply. */
+  credit(connection: Connection, { lines, all }: Extract<Request, { readonly kind: 'credit' }>): Reply {
+    connection.lineCredit = (connection.lineCredit ?? 0) + lines;
+    connection.wantsAllLines ||= all;
+    this.roomAgain(connection);
+    return oneLine('ok', `[credit for ${connection.lineCredit} lines]`);
   }
 
   /** The socket has taken bytes: held back messages may continue. */
@@ -224,17 +235,19 @@ class Feeds {
       feed = { account: account.index, upTo: receivedUpTo, gap: null };
       connection.feed = feed;
       this.#service.writes.write(connection, historyNotice(views.limits));
-      if (views.isBehind(account.index, receivedUpTo, this.#service.context.options.mostLinesBehind)) {
+      const { mostLinesBehind } = this.#service.context.options;
+      if (!connection.wantsAllLines && views.isBehind(account.index, receivedUpTo, mostLinesBehind)) {
         feed.gap = { from: receivedUpTo, end: views.last };
         this.#service.writes.write(connection, gapNotice(receivedUpTo, views.last));
       }
     }
     for (let { gap } = feed; gap !== null; gap = feed.gap) {
       if (this.#isFull(connection)) return 'held';
-      const lines = views.waiting(account.index, gap.from, gap.end, BATCH);
+      const max = batchFor(connection);
+      const lines = views.waiting(account.index, gap.from, gap.end, max);
       this.#writeAll(connection, lines, this.#forDevice);
       gap.from = lines.at(-1)?.id ?? gap.end;
-      if (lines.length === BATCH) continue;
+      if (lines.length === max) continue;
       feed.gap = null;
       feed.upTo = gap.end;
     }
@@ -276,7 +289,8 @@ class Feeds {
     for (let batches = 0; feed.upTo < views.last; batches += 1) {
       if (this.#isFull(connection)) return 'held';
       if (batches === BATCHES_PER_TURN) return 'more';
-      const { lines, upTo } = views.nextLines(account, feed.upTo, { max: BATCH, of, looks: 4 * BATCH });
+      const max = batchFor(connection);
+      const { lines, upTo } = views.nextLines(account, feed.upTo, { max, of, looks: 4 * BATCH });
       this.#writeAll(connection, lines, format);
       feed.upTo = upTo;
     }
@@ -286,13 +300,16 @@ class Feeds {
   #writeAll(connection: Connection, lines: readonly Line[], format: (line: Line) => string): void {
     let text = '';
     for (const line of lines) text += format(line);
+    if (connection.lineCredit !== null) connection.lineCredit -= lines.length;
     if (text !== '') this.#service.writes.write(connection, text);
   }
 
-  #isFull({ outbox }: Connection): boolean {
-    return outbox.bufferedBytes >= this.#service.context.options.maxBufferedBytes;
+  #isFull({ outbox, lineCredit }: Connection): boolean {
+    return lineCredit === 0 || outbox.bufferedBytes >= this.#service.context.options.maxBufferedBytes;
   }
 }
+
+const batchFor = ({ lineCredit }: Connection): number => Math.min(BATCH, lineCredit ?? BATCH);
 
 /** How many notices wait for a connection. A slower one must ask again for what it shows. */
 const MAX_MISSED = 100;

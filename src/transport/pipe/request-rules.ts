@@ -37,6 +37,7 @@ const OTHERS: Readonly<Record<Exclude<Request['kind'], TypedCommand['kind']>, Tr
   irc: ALONE,
   help: AT_ONCE,
   queue: AT_ONCE,
+  credit: AT_ONCE,
   invalid: AT_ONCE,
 };
 
@@ -76,6 +77,7 @@ export const objection = (
   if (newer !== undefined && newer.since > version && newer.isIn(request) && typeof newer.until === 'string')
     return invalidReply(newer.until);
   if (request.kind === 'hello' || request.kind === 'bye' || request.kind === 'irc') return null;
+  if (request.kind === 'credit') return null;
   if (request.kind === 'help') return helpFor(version);
   if (connection.role.kind === 'refused-client') return connection.role.reply;
   if (request.kind === 'queue')

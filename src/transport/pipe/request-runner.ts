@@ -207,6 +207,9 @@ export class RequestRunner {
         connection.wantsPlace = true;
         item.answer(oneLine('ok', 'Your passwords wait for their turn'));
         return;
+      case 'credit':
+        item.answer(this.#service.pushes.credit(connection, request));
+        return;
       case 'help':
       case 'invalid':
         return;

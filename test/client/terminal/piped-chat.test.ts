@@ -18,7 +18,7 @@ it('a script ends when no node can serve, and is told where nobody listens, what
   expect(complete).toBe(false);
   expect(await text(output)).toBe('Given up: the service is unavailable, nothing was done.\n');
   expect(await text(errors)).toBe(
-    `no node can serve just now (127.0.0.1:${port}: nobody listens there); trying again, what you send is kept
+    `no node can serve just now (127.0.0.1:${port}: connection refused); trying again, what you send is kept
 No node could serve this one within 0.3 s: the lines after it were not sent.
 `,
   );

@@ -41,8 +41,8 @@ describe('what is printed', () => {
   });
 
   it('says in few words what became of a text, and a refusal in full', () => {
-    expect(presentDelivery(sent('pushed'), 'wayne')).toBe('delivered to wayne');
-    expect(presentDelivery(sent('kept'), 'wayne')).toBe('wayne is away: kept in the mailbox');
+    expect(presentDelivery(sent('pushed'), 'wayne')).toBe('sent to wayne');
+    expect(presentDelivery(sent('kept'), 'wayne')).toBe('wayne is offline: saved in their mailbox');
     const refused = reply({ line: '3|nobody|hi', code: 'not-found', text: "Receiver: nobody doesn't exist" });
     expect(presentDelivery(refused, 'nobody')).toBe("Receiver: nobody doesn't exist");
   });
@@ -76,7 +76,7 @@ describe('the state of the connection', () => {
   const node = (id: string): ClientNode => ({ id, host: 'h', port: 1 });
   const connected = (id: string): ClientStatus => ({ kind: 'connected', node: node(id), resent: 0 });
   const lost = (id: string): ClientStatus => ({ kind: 'lost', node: node(id), why: 'it broke' });
-  const waiting: ClientStatus = { kind: 'waiting', delayMs: 5, why: 'nobody listens there' };
+  const waiting: ClientStatus = { kind: 'waiting', delayMs: 5, why: 'connection refused' };
   const told = (...statuses: readonly ClientStatus[]): readonly string[] => {
     const teller = new StatusTeller();
     return statuses.map((status) => teller.tell(status)).filter((line) => line !== null);
@@ -99,7 +99,7 @@ describe('the state of the connection', () => {
 
   it('says once that nobody can be reached, and when somebody is', () => {
     expect(told(connected('n1'), lost('n1'), waiting, waiting, waiting, connected('n1')).slice(1)).toEqual([
-      'no node can serve just now (nobody listens there); trying again, what you send is kept',
+      'no node can serve just now (connection refused); trying again, what you send is kept',
       'n1 is back, nothing was lost',
     ]);
   });

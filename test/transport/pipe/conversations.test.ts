@@ -170,6 +170,22 @@ describe('devices', () => {
     expect(pushed(again.read())).toEqual(['@7|#hall|bob|AT|text|0|four']);
   });
 
+  it('get as many lines as they have credit for, and with all no gap', () => {
+    const chat = new PipeHarness({ mostLinesBehind: 1 });
+    chat.pass(10);
+    const phone = device(chat, 'phone', 'ann');
+    phone.says('#3|create|#hall', '#4|6|1');
+    phone.vanishes();
+    chat.person('bob').says('join|#hall', '3|#hall|one', '3|#hall|two');
+    const again = chat.n2.connect();
+    expect(pushed(again.says('credit|2|all', `hello|${secret('phone')}|5|device`))).toEqual([
+      '@2|#hall|bob|AT|joined|0|',
+      '@3|#hall|bob|AT|text|0|one',
+    ]);
+    expect(pushed(again.says('credit|5'))).toEqual(['@4|#hall|bob|AT|text|0|two']);
+    expect(again.says('credit|-1')[0]).toContain('credit takes a number of lines');
+  });
+
   it('take texts of several lines, with tabs', () => {
     const chat = harness();
     const phone = device(chat, 'phone', 'ann');

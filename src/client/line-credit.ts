@@ -1,0 +1,34 @@
+/** The lines that may wait for the user or be on their way, together. */
+const WINDOW = 1_000;
+
+/**
+ * Flow control for a device's lines (`credit` in docs/protocol.md). A client cannot slow a node down by not reading the socket, because replies arrive on the
+ * same one.
+ */
+export class LineCredit {
+  /** Lines that wait for the user. */
+  backlog = 0;
+  /** Lines that the node may still send on this connection. */
+  #granted = 0;
+
+  /**
+   * The line to send before the first hello of a connection.
+   * @param client a `new` one has missed nothing, and accepts a gap. Otherwise one old message in the mailbox would bring every room line since then.
+   */
+  open(client: 'new' | 'returning'): string {
+    this.#granted = Math.max(0, WINDOW - this.backlog);
+    return `credit|${this.#granted}${client === 'new' ? '' : '|all'}\n`;
+  }
+
+  received(): void {
+    this.#granted -= 1;
+  }
+
+  /** The line that grants more; empty until half of the window is free. */
+  renew(): string {
+    const free = WINDOW - this.backlog - this.#granted;
+    if (free < WINDOW / 2) return '';
+    this.#granted += free;
+    return `credit|${free}\n`;
+  }
+}

@@ -1,0 +1,74 @@
+import { visibleText } from '../chat/text/visible-text.ts';
+import { readReactions, type Reaction } from './messages.ts';
+
+/** A change, with the new state. Later versions may add kinds: ignore those that you do not know. */
+export type Change =
+  /** All reactions that a message has now. */
+  | {
+      readonly kind: 'reactions';
+      readonly conversation: string;
+      /** The ID of the message. */
+      readonly message: number;
+      readonly reactions: readonly Reaction[];
+    }
+  /** The IDs of all messages that are pinned there now. */
+  | { readonly kind: 'pins'; readonly conversation: string; readonly messages: readonly number[] }
+  /** The account has read this conversation up to this message, on any device. */
+  | { readonly kind: 'read'; readonly conversation: string; readonly upTo: number }
+  /** Everything that the account wrote in this conversation has been received, up to this message. */
+  | { readonly kind: 'received'; readonly conversation: string; readonly upTo: number }
+  /**
+   * Lines with IDs above `after` and up to `upTo` are skipped, except direct messages that no device has received. `history` has them. This happens only at
+   * the first login of a new client, or at a node of version 0.5.1 or earlier.
+   */
+  | { readonly kind: 'gap'; readonly after: number; readonly upTo: number }
+  /** Ask for `chats` and `rooms` again: they may have changed. */
+  | { readonly kind: 'chats' }
+  /** This person came online, went offline, or changed their profile: see `profile`. */
+  | { readonly kind: 'online' | 'offline' | 'profile'; readonly name: string };
+
+/** What a notice says has changed, such as `!pins|#lobby|17,20`; null if it is about something else. */
+export function readChange(name: string, text: string): Change | null {
+  const [first = '', second = ''] = text.split('|', 2);
+  switch (name) {
+    case 'reactions': {
+      const reactions = readReactions(text.slice(first.length + second.length + 2));
+      return { kind: 'reactions', conversation: first, message: Number(second), reactions };
+    }
+    case 'pins': {
+      const messages = second.split(',').filter((id) => id !== '');
+      return { kind: 'pins', conversation: first, messages: messages.map(Number) };
+    }
+    case 'read':
+    case 'received':
+      return { kind: name, conversation: first, upTo: Number(second) };
+    case 'gap':
+      return { kind: 'gap', after: Number(first), upTo: Number(second) };
+    case 'changed':
+      return { kind: 'chats' };
+    case 'online':
+    case 'offline':
+    case 'profile':
+      return { kind: name, name: first };
+    default:
+      return null;
+  }
+}
+
+/** Why a client is logged in as nobody any more, in words for its owner. `said`: by the notice `logged-out`. */
+export function whyLoggedOut(said: string): string {
+  switch (said) {
+    case 'elsewhere':
+      return 'the account logged in elsewhere';
+    case 'deleted':
+      return 'the account has been deleted';
+    case 'password':
+      return 'the password was changed, or this app password has ended';
+    case 'operator':
+      return 'an operator has ended the login';
+    case 'lapsed':
+      return 'its owner has to sign in with the company again';
+    default:
+      return `the cluster has ended the login (${visibleText(said)})`;
+  }
+}

@@ -1,0 +1,192 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { PassThrough, Writable } from 'node:stream';
+import type { ReadStream, WriteStream } from 'node:tty';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { createClient, type Change, type ChatClient } from '../../src/client/index.ts';
+import { interactiveChat, pipedChat } from '../../src/client/terminal/terminal-chat.ts';
+import { serveChat, type ServedChat } from '../support/served-chat.ts';
+import { until } from '../support/until.ts';
+
+let chat: ServedChat;
+let ann: ChatClient;
+const folder = mkdtempSync(join(tmpdir(), 'conclave-catching-up-'));
+const nodes = () => [{ id: 'n1', host: '127.0.0.1', port: chat.port }];
+
+beforeAll(async () => {
+  chat = await serveChat();
+  ann = createClient({ nodes: nodes(), as: 'device', onMessage: () => undefined });
+  await ann.createAccount('ann');
+});
+
+afterAll(async () => {
+  await ann.close();
+  await chat.stop();
+  rmSync(folder, { recursive: true });
+});
+
+/** Ann writes this many numbered messages. */
+async function write(to: string, count: number): Promise<readonly string[]> {
+  const texts = Array.from({ length: count }, (_, at) => `<${at}>`);
+  for (let at = 0; at < count; at += 500)
+    await Promise.all(texts.slice(at, at + 500).map((text) => ann.send(to, text)));
+  return texts;
+}
+
+/** An account that has joined a new room. */
+async function member(name: string, room: string, options: { readonly stateFile?: string } = {}) {
+  await ann.createRoom(room);
+  const client = createClient({ nodes: nodes(), as: 'device', ...options });
+  await client.createAccount(name);
+  await client.joinRoom(room);
+  await client.close();
+}
+
+function chatOf(name: string, conversation: string) {
+  const account = chat.machine.credentialById(`${name}123`)!.account;
+  return chat.machine.conversations()!.chatCalled(account, conversation)!;
+}
+
+function terminal(options: { readonly stateFile?: string } = {}) {
+  const input = Object.assign(new PassThrough(), { setRawMode: () => undefined });
+  let screen = '';
+  const output = Object.assign(new PassThrough(), { columns: 120 }).on('data', (it) => (screen += it));
+  const ended = interactiveChat(
+    { nodes: nodes(), ...options },
+    {
+      input: input as unknown as ReadStream,
+      output: output as unknown as WriteStream,
+      dim: String,
+      bold: String,
+    },
+  );
+  const shows = (text: string) => until(`the screen shows ${text}`, () => screen.includes(text));
+  const type = async (line: string, expected: string): Promise<void> => {
+    input.write(`${line}\r`);
+    await shows(expected);
+  };
+  return {
+    type,
+    shows,
+    screen: () => screen,
+    texts: () => screen.match(/<\d+>/g) ?? [],
+    async logIn(name: string): Promise<void> {
+      await type(`/login ${name}`, 'Password');
+      await type('', `${name}> `);
+    },
+    quit(): Promise<boolean> {
+      input.write('/quit\r');
+      return ended;
+    },
+  };
+}
+
+describe('a bot', () => {
+  it('gets every missed line once and in order, and holds a bounded number of them', async () => {
+    const stateFile = join(folder, 'bot.json');
+    await member('bot', '#busy', { stateFile });
+    const texts = await write('#busy', 3_500);
+    const bot = createClient({ nodes: nodes(), as: 'device', stateFile });
+    // Each reply comes behind the lines that the node has sent.
+    for (let round = 0; round < 5; round += 1) await bot.rooms();
+    const sentUpTo = Math.max(
+      ...Array.from(chat.service.all, (it) => (it.wantsAllLines ? it.feed!.upTo : 0)),
+    );
+    expect(sentUpTo).toBeLessThan(2_100);
+    const heard: string[] = [];
+    // Saving the state after each message would take most of this test's time.
+    for await (const { kind, text } of bot.messages({ acknowledge: 'by-hand' })) {
+      if (kind === 'text') heard.push(text);
+      if (text === texts.at(-1)) break;
+    }
+    await bot.close();
+    expect(heard).toEqual(texts);
+  });
+
+  it('is told of a gap at its first login, and the sender is told of the receipt', async () => {
+    await member('fresh', '#old');
+    const changes: Change[] = [];
+    const onChange = (change: Change) => void changes.push(change);
+    const sender = createClient({ nodes: nodes(), as: 'device', onChange });
+    await sender.createAccount('sender');
+    const { id } = await sender.send('fresh', 'psst');
+    await write('#old', 1_100);
+    const heard: string[] = [];
+    const fresh = createClient({
+      nodes: nodes(),
+      as: 'device',
+      onChange,
+      onMessage: (it) => heard.push(it.text),
+    });
+    await fresh.login('fresh');
+    await until('the receipt arrives', () => changes.some((it) => it.kind === 'received' && it.upTo === id));
+    await Promise.all([fresh.close(), sender.close()]);
+    expect(heard).toEqual(['psst']);
+    expect(changes).toContainEqual({ kind: 'gap', after: id - 1, upTo: id + 1_100 });
+  });
+});
+
+describe('the terminal', () => {
+  it('shows every missed line once and in order, and marks them as read without errors', async () => {
+    await member('tom', '#loud');
+    const tom = terminal();
+    await tom.logIn('tom');
+    await tom.type('/to #loud', 'tom → #loud');
+    // The node holds the lines back and then drops the connection, as it does with a suspended terminal.
+    const connection = [...chat.service.all].at(-1)!;
+    connection.lineCredit = 0;
+    const texts = await write('#loud', 1_700);
+    chat.service.dropSlowReader(connection);
+    await until('all is read', () => chatOf('tom', '#loud').unread === 0);
+    expect(await tom.quit()).toBe(true);
+    expect(tom.texts()).toEqual(texts);
+    expect(tom.screen()).not.toContain('Nothing was done');
+  });
+
+  it('marks a room as read only when its unread lines have been on the screen', async () => {
+    await member('una', '#long');
+    const texts = await write('#long', 110);
+    const una = terminal();
+    await una.logIn('una');
+    await una.type('/to #long', 'still unread');
+    await ann.send('#long', 'one more');
+    await una.shows('one more');
+    await una.type('/members', 'owner');
+    expect(chatOf('una', '#long').unread).toBe(100);
+    await una.type('/history', '<0>');
+    await until('all is read', () => chatOf('una', '#long').unread === 0);
+    await una.quit();
+    expect(una.texts().toSorted()).toEqual(texts.toSorted());
+  });
+
+  it('shows the lines of a muted room when it is opened', async () => {
+    await member('max', '#muted');
+    const phone = createClient({ nodes: nodes(), as: 'device' });
+    await phone.login('max');
+    await phone.setNotify('#muted', 'none');
+    await phone.close();
+    const max = terminal();
+    await max.logIn('max');
+    await max.type('/chats', 'muted,');
+    await ann.send('#muted', 'hidden so far');
+    await ann.send('max', 'direct');
+    await max.shows('direct');
+    await max.type('/to #muted', 'hidden so far');
+    await max.quit();
+    expect(max.screen().split('hidden so far')).toHaveLength(2);
+  });
+
+  it('leaves a message in the mailbox if the output of a script is closed', async () => {
+    await member('sam', '#script');
+    await ann.send('sam', 'psst');
+    const output = new Writable({
+      write: (text, _, done) => done(String(text).includes('psst') ? new Error('EPIPE') : null),
+    });
+    const input = new PassThrough();
+    input.write('0|sam123\n');
+    await pipedChat({ nodes: nodes() }, { input, output, errors: new PassThrough() });
+    const account = chat.machine.credentialById('sam123')!.account;
+    expect(chat.machine.conversations()!.unreceived(account)).toHaveLength(1);
+  });
+});
