@@ -93,6 +93,9 @@ function refused(reply: FastifyReply, result: ChatResult): FastifyReply {
       reply,
       'Nothing was posted: the chat was restored from a backup, and its webhooks are still off.',
     );
+  // The caller may have left the room, and must not learn its current name.
+  if (result.kind === 'refused' && result.why === 'nobody-writes')
+    return say(reply, 403, 'Nothing was posted: the room is archived.');
   const why = `Nothing was posted: ${text.replace(/^\[(.*)\]$/su, '$1')}.`;
   if (result.kind !== 'refused' || result.why === 'hook-busy') return later(reply, why);
   return say(reply, result.why === 'no-hook' ? 404 : 403, why);

@@ -14,7 +14,7 @@ import {
 } from '../../chat/pipe/replies.ts';
 import { commandNumber, helpFor, noCommand, type Request } from '../../chat/pipe/requests.ts';
 import { endsAsServices, isService, looksOf, looksOfficial } from '../../chat/pipe/names-and-passwords.ts';
-import { refused } from '../../chat/state/result.ts';
+import { refused, type Refusal } from '../../chat/state/result.ts';
 import { fromDevice } from '../../chat/text/visible-text.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { Connection, PendingRequest } from './connection.ts';
@@ -250,9 +250,12 @@ function banOf(views: ChatViews, id: string): string | null {
   return views.people()?.at(credential.account)?.ban ?? null;
 }
 
+/** Refusals for people outside a room. Their subject is the room's current name. */
+const FOR_OUTSIDERS: ReadonlySet<Refusal> = new Set(['not-a-member', 'not-invited', 'banned-from']);
+
 /**
- * The refusal as the caller may see it. The rules say "you are not in it" about a private room, and "it is not yours" about a hidden message. Here both are
- * answered as if they did not exist.
+ * The refusal as the caller may see it. The rules name private rooms and hidden messages, and cannot change. An outsider is told that they do not exist. A
+ * user who was removed or banned knows the room, and gets the name that they typed, because the room may have been renamed since.
  */
 export function discreet(
   { node, views }: PipeContext,
@@ -260,26 +263,29 @@ export function discreet(
   request: Request,
   result: ShortResult,
 ): ShortResult {
-  const account = result.kind === 'refused' ? views.connection(node, connection.number)?.account : null;
   const conversations = views.conversations();
-  if (result.kind !== 'refused' || account === undefined || account === null || conversations === null)
-    return result;
-  if (result.why === 'not-a-member' || result.why === 'not-invited') {
+  if (result.kind !== 'refused' || conversations === null) return result;
+  // A client can fetch a remembered result after it was logged out.
+  const account = views.connection(node, connection.number)?.account?.index;
+  if (FOR_OUTSIDERS.has(result.why)) {
+    if (account !== undefined && conversations.room(account, result.subject) !== null) return result;
     const room = roomIn(request);
-    return room === null || conversations.knowsRoom(account.index, room) ? result : refused('no-room', room);
+    if (room === null) return refused('no-message', 'message' in request ? `${request.message}` : '');
+    const isKnown = account === undefined || conversations.knowsRoom(account, room);
+    return refused(isKnown ? result.why : 'no-room', room);
   }
-  if (result.why === 'not-your-message') {
+  if (result.why === 'not-your-message' && account !== undefined) {
     const id = messageId(Number(result.subject));
-    return conversations.seesLine(account.index, id) ? result : refused('no-message', result.subject);
+    return conversations.seesLine(account, id) ? result : refused('no-message', result.subject);
   }
   return result;
 }
 
 /** The room that a request names, as it was typed. */
 function roomIn(request: Request): string | null {
-  if (request.kind === 'send' || request.kind === 'file') return request.to;
-  if (request.kind === 'read') return request.conversation;
-  return 'room' in request ? request.room : null;
+  if ('room' in request) return request.room;
+  if ('conversation' in request) return request.conversation;
+  return 'to' in request ? request.to : null;
 }
 
 /** Names that are looked at in a turn: a millisecond's work or two. */

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { StrangersSchema } from '../../../src/config/limits-schema.ts';
+import { SPOKEN } from '../../../src/chat/commands/index.ts';
 import type { Order } from '../../../src/chat/orders/index.ts';
 import { invitationKeyOf } from '../../../src/transport/pipe/client-identity.ts';
 import { PipeHarness, type Person } from './pipe-harness.ts';
@@ -111,6 +112,35 @@ describe('a private room', () => {
     expect(answers(bob, '#den', COMMANDS)).toEqual(none);
     const tagged = COMMANDS.map((it) => `#x|${it}`);
     expect(answers(bob, '#den', tagged)).toEqual(answers(bob, '#nil', tagged));
+  });
+
+  it.each([
+    ['was banned', 'rank|#den|bob|banned', []],
+    ['was removed', 'remove|#den|bob', []],
+    ['left', 'topic|#den|', ['leave|#den']],
+  ])('does not reveal its new name to a user who %s', (_, byOwner, byUser) => {
+    const chat = new PipeHarness();
+    const [ann, bob] = [chat.person('ann'), chat.connect()];
+    bob.says('hello|a-client-id-of-22-to-64_chars|1|device', '#1|1|bob');
+    ann.says('create|#den|invited', 'invite|#den|bob');
+    let number = 1;
+    const say = (line: string): string => bob.says(`#${(number += 1)}|${line}`).join('\n');
+    say('join|#den');
+    const [, id = ''] = /id=(\d+)/.exec(say('3|#den|mine')) ?? [];
+    byUser.forEach(say);
+    ann.says(byOwner, 'room|#den|name|#layoffs');
+    // Every command and question, about the room by its old name and about the user's old message.
+    const lines = SPOKEN.map(({ spoken }) => spoken.line)
+      .filter((line) => !/^(?:[015]|hello|register|password)\b/.test(line))
+      .flatMap((line) => [line.replace(/#room|\b(?:with|to)\b/, '#den'), line.replace('|name', '|#den')])
+      .map((line) => line.replace('17', id).replace('#room', '#den'));
+    const heard = [...lines, 'people|bob', 'search|mine'].map(say).join('\n');
+    expect(heard).toContain(`[you have no message ${id}]`);
+    expect(heard).not.toContain('layoffs');
+    // The remembered result, after a logout.
+    say(`edit|${id}|x`);
+    order(chat, { kind: 'log-out', name: 'bob' });
+    expect(bob.says(`#${number}|edit|${id}|x`).join()).toContain(`[you have no message ${id}]`);
   });
 
   it('is known to who was invited, and an open one to everybody', () => {
