@@ -1,5 +1,5 @@
 /*
- * Many programs can post to Slack. Their messages are turned into plain text, with all that people read there.
+ * Reads the text, blocks and attachments of a Slack message as lines of text. Webhooks and imports share it.
  */
 
 /** An object of JSON. */
@@ -7,6 +7,8 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /** Slack takes some hundred. What is behind them in a large body is not read, however little it says. */
 const MAX_PARTS = 2_000;
+/** More fields than any block of Slack has. */
+const MAX_KEYS = 50;
 /** Deeper than any block of Slack. */
 const MAX_LEVELS = 12;
 
@@ -33,20 +35,53 @@ const NO_WORDS = new Set(['confirm', 'placeholder', 'options', 'option_groups', 
 const SETTINGS =
   /^(?:text|blocks|attachments|channel|username|icon_\w+|as_user|parse|link_names|mrkdwn\w*|unfurl_\w+|thread_ts|reply_broadcast|response_type|replace_original|delete_original|type|ts|color)$/;
 
-/** The text of a message for Slack; empty: there is none in it. @param most characters: it may end anywhere behind them. */
-export function slackText(message: Fields, most: number): string {
-  const reader = new SlackReader(most);
-  const lines = reader.upTo(reader.message(message));
-  return (lines.length > 0 ? lines : reader.upTo(new SlackReader(most).others(message))).join('\n');
+/** Slack's own fallback for a message that has only blocks. */
+const PLACEHOLDER = /^This (?:content|message) (?:can.t be displayed|contains interactive elements)\.?$/;
+/** A `text` that begins with so many characters of the blocks is taken for a copy of them. */
+const GENERATED_PREFIX = 40;
+/** Markup and repetition make the input longer than the result, but rarely by more than this factor. */
+const INPUT_FACTOR = 5;
+
+/** What an import knows beyond the message itself. A webhook knows none of it. */
+export interface SlackContext {
+  /** Converts a text with Slack's markup, mentions and emoji names. */
+  convert(text: string): string;
 }
 
-/** Gives line after line, until there are as many as a text can hold. */
+/**
+ * The text of a Slack message. Empty if it has none.
+ * @param most the number of characters after which the text may be cut.
+ */
+export function slackText(message: Fields, most: number, context?: SlackContext): string {
+  return slackTexts([message], most, context);
+}
+
+/** The texts of several messages, which share one budget. */
+export function slackTexts(messages: readonly unknown[], most: number, context?: SlackContext): string {
+  const reader = new SlackReader(most, context);
+  return reader.upTo(reader.messages(messages)).join('\n');
+}
+
+/** Yields lines. Budgets for parts and characters bound its work, whatever the shape of the message. */
 class SlackReader {
   readonly #most: number;
+  readonly #context: SlackContext | undefined;
   #partsLeft = MAX_PARTS;
+  #charactersLeft: number;
 
-  constructor(most: number) {
+  constructor(most: number, context: SlackContext | undefined) {
     this.#most = most;
+    this.#context = context;
+    this.#charactersLeft = INPUT_FACTOR * most;
+  }
+
+  *messages(messages: readonly unknown[]): Lines {
+    for (const message of this.#objects(messages)) {
+      const lines = this.upTo(this.#message(message));
+      // The other fields of an exported message are IDs and times.
+      const isPosted = this.#context === undefined;
+      yield* lines.length > 0 ? lines : this.#others(message, isPosted);
+    }
   }
 
   upTo(lines: Iterable<string>): readonly string[] {
@@ -60,12 +95,8 @@ class SlackReader {
     return taken;
   }
 
-  *message({ text, blocks, attachments, username }: Fields): Lines {
-    const laidOut = this.upTo(this.#blocks(blocks, 0));
-    // With blocks, Slack shows `text` in notifications only: mostly it repeats them.
-    const known = new Set(laidOut.map(withoutMarks));
-    const words = this.upTo(wordsOf(text));
-    const before = words.every((line) => known.has(withoutMarks(line))) ? laidOut : [...words, ...laidOut];
+  *#message({ text, blocks, attachments, username }: Fields): Lines {
+    const before = this.#body(text, blocks);
     yield* before;
     // Many programs begin the first attachment with what they have just said.
     const repeated = new Set(before);
@@ -77,44 +108,61 @@ class SlackReader {
       }
   }
 
+  /** With blocks, Slack shows `text` only in notifications. It is kept if it says something else. */
+  #body(text: unknown, blocks: unknown): readonly string[] {
+    const words = this.upTo(this.#words(text));
+    const isExported = this.#context !== undefined;
+    // Slack stores what a person typed twice: as `text`, and as `rich_text` blocks.
+    const isTyped = isExported && Array.isArray(blocks) && blocks.every((it) => it?.type === 'rich_text');
+    if (isTyped && words.length > 0) return words;
+    const laidOut = this.upTo(this.#blocks(blocks, 0));
+    if (laidOut.length === 0) return words;
+    const known = new Set(laidOut.map(withoutMarks));
+    if (words.every((line) => known.has(withoutMarks(line)) || PLACEHOLDER.test(line))) return laidOut;
+    // If a bot sends no `text`, Slack generates one from the blocks.
+    const start = [...known].join('').slice(0, GENERATED_PREFIX);
+    const isGenerated = isExported && start !== '' && withoutMarks(words.join('')).startsWith(start);
+    return isGenerated && known.size > 1 ? laidOut : [...words, ...laidOut];
+  }
+
   /** What is left to say when there is nothing where Slack looks. A lost alert is worse than an odd one, so what was written for other programs is posted, too. */
-  *others(message: Fields): Lines {
+  *#others(message: Fields, withUnknownFields: boolean): Lines {
     yield* this.#controls(message['blocks'], 0);
     for (const attachment of this.#objects(message['attachments'])) {
       yield* this.#controls(attachment['blocks'], 0);
       yield* this.#controls(attachment['actions'], 0);
     }
-    const others = Object.entries(message).filter(
-      ([name, value]) => !SETTINGS.test(name) && said(value) !== '',
-    );
-    for (const [title, value] of others)
-      yield* fieldLines({ title: others.length === 1 ? '' : title, value });
+    if (!withUnknownFields) return;
+    const others = this.#keys(message).filter((name) => !SETTINGS.test(name) && said(message[name]) !== '');
+    for (const name of others)
+      yield* this.#field({ title: others.length === 1 ? '' : name, value: message[name] });
   }
 
   *#attachment(attachment: Fields, username: string): Lines {
+    const quote = attachment['is_share'] === true || attachment['is_msg_unfurl'] === true ? '> ' : '';
     let isEmpty = true;
     for (const line of this.#parts(attachment, username)) {
       isEmpty = false;
-      yield line;
+      yield `${quote}${line}`;
     }
-    if (isEmpty) yield* wordsOf(attachment['fallback']);
+    if (isEmpty) yield* this.#words(attachment['fallback']);
   }
 
   *#parts(attachment: Fields, username: string): Lines {
     const { pretext, title, title_link: link, text, footer } = attachment;
-    yield* wordsOf(pretext);
-    yield* wordsOf(attachment['author_name']);
+    yield* this.#words(pretext);
+    yield* this.#words(attachment['author_name']);
     yield* addressIn(attachment['author_link']);
-    if (![link, pretext].includes(title)) yield* wordsOf(title);
+    if (![link, pretext].includes(title)) yield* this.#words(title);
     const links = new Set<string>();
-    if (text !== title) yield* wordsOf(text, links);
-    for (const field of this.#objects(attachment['fields'])) yield* fieldLines(field);
+    if (text !== title) yield* this.#words(text, links);
+    for (const field of this.#objects(attachment['fields'])) yield* this.#field(field);
     yield* this.#blocks(attachment['blocks'], 0);
     if (!links.has(said(link)) && !isBeginning(said(link), links)) yield* addressIn(link);
     yield* this.#blocks(attachment['actions'], 0);
     yield* addressIn(attachment['image_url']);
     // Programs sign with their name and version. The bot has a name of its own.
-    if (username === '' || !said(footer).startsWith(username)) yield* wordsOf(footer);
+    if (username === '' || !said(footer).startsWith(username)) yield* this.#words(footer);
   }
 
   /** The lines of all blocks, or parts of one. */
@@ -129,7 +177,7 @@ class SlackReader {
         for (const part of this.#objects(block['elements'])) yield* this.#rich(part, 0);
         return;
       case 'markdown':
-        yield* linesIn(said(block['text']));
+        yield* linesIn(this.#read(block['text']));
         return;
       case 'table':
       case 'data_table':
@@ -145,7 +193,7 @@ class SlackReader {
       }
       case 'button':
         // Nobody can press it here, but its address can be opened.
-        if (said(block['url']) !== '') yield `${wordsIn(block['text'])} ${said(block['url'])}`.trim();
+        if (said(block['url']) !== '') yield `${this.#label(block['text'])} ${said(block['url'])}`.trim();
         return;
       default:
         yield* this.#named(block, level);
@@ -153,12 +201,13 @@ class SlackReader {
   }
 
   *#named(block: Fields, level: number): Lines {
-    for (const [name, value] of Object.entries(block)) {
+    for (const name of Object.keys(block).slice(0, MAX_KEYS)) {
+      const value = block[name];
       if (NO_WORDS.has(name)) continue;
       if (name === 'fields')
         for (const field of this.#objects(value)) yield lineOf(this.#blocks([field], level + 1));
       else if (ADDRESSES.has(name)) yield* addressIn(value);
-      else if (WORDS.has(name) && !isObject(value)) yield* wordsOf(value);
+      else if (WORDS.has(name) && !isObject(value)) yield* this.#words(value);
       // A picture beside a text adorns it.
       else if (isObject(value) && !(name === 'accessory' && value['type'] === 'image'))
         yield* this.#blocks(Array.isArray(value) ? value : [value], level + 1);
@@ -180,7 +229,7 @@ class SlackReader {
       }
       return;
     }
-    const lines = linesIn(Array.from(this.#objects(elements), richWords).join(''));
+    const lines = linesIn(Array.from(this.#objects(elements), (it) => this.#richWords(it)).join(''));
     if (type === 'rich_text_preformatted') yield* ['```', ...lines, '```'];
     else for (const line of lines) yield type === 'rich_text_quote' ? `> ${line}` : line;
   }
@@ -188,11 +237,52 @@ class SlackReader {
   *#controls(parts: unknown, level: number): Lines {
     if (level > MAX_LEVELS) return;
     for (const part of this.#objects(parts)) {
-      yield* wordsOf(wordsIn(part['text']));
-      yield* wordsOf(part['alt_text']);
+      yield* this.#words(this.#label(part['text']));
+      yield* this.#words(part['alt_text']);
       yield* this.#controls(part['elements'], level + 1);
       yield* this.#controls([part['accessory']], level + 1);
     }
+  }
+
+  *#field({ title, value }: Fields): Lines {
+    const name = lineOf(this.#words(title));
+    const [first = '', ...others] = this.#words(value);
+    if (name !== '' && first !== '') yield `${name}${name.endsWith(':') ? '' : ':'} ${first}`;
+    else if (name !== first) yield `${name}${first}`;
+    yield* others;
+  }
+
+  /** The text of a string, or of an object with a `text`, in one line. */
+  #label(text: unknown): string {
+    return lineOf(this.#words(isObject(text) ? text['text'] : text));
+  }
+
+  /** The lines of a text with Slack's markup. @param links collects the addresses that they show. */
+  *#words(value: unknown, links?: Set<string>): Lines {
+    const text = this.#read(value);
+    if (this.#context !== undefined) yield* linesIn(this.#context.convert(text));
+    else for (const line of linesIn(text)) yield plainLine(line, links);
+  }
+
+  #richWords(element: Fields): string {
+    const words = this.#read(richWords(element));
+    const { type } = element;
+    if (this.#context === undefined) return words;
+    if (type === 'user' || type === 'channel') return this.#context.convert(`<${words}>`);
+    return type === 'emoji' ? this.#context.convert(words) : words;
+  }
+
+  /** A string or number, as far as the budget allows. */
+  #read(value: unknown): string {
+    const text = (typeof value === 'string' ? value : said(value)).slice(0, this.#charactersLeft);
+    this.#charactersLeft -= text.length;
+    return text;
+  }
+
+  #keys(object: Fields): readonly string[] {
+    const keys = Object.keys(object).slice(0, Math.max(0, this.#partsLeft));
+    this.#partsLeft -= keys.length;
+    return keys;
   }
 
   *#objects(value: unknown): Generator<Fields, void> {
@@ -204,17 +294,6 @@ class SlackReader {
     }
   }
 }
-
-function* fieldLines({ title, value }: Fields): Lines {
-  const name = lineOf(wordsOf(title));
-  const [first = '', ...others] = wordsOf(value);
-  if (name !== '' && first !== '') yield `${name}${name.endsWith(':') ? '' : ':'} ${first}`;
-  else if (name !== first) yield `${name}${first}`;
-  yield* others;
-}
-
-/** The text of a string, or of an object with a `text`, in one line. */
-const wordsIn = (text: unknown): string => lineOf(wordsOf(isObject(text) ? text['text'] : text));
 
 const lineOf = (lines: Lines): string => [...lines].join(' ');
 
@@ -239,18 +318,17 @@ const SIGNS =
   /<((?:[@#](?=\w)|!(?=(?:here|channel|everyone|group|subteam|date)\b)|[a-z][a-z0-9+.-]{0,20}:\/\/|mailto:|tel:)[^<>\n]*)>|&(?:lt|gt|amp);/gi;
 const ENTITIES: Readonly<Record<string, string>> = { '&lt;': '<', '&gt;': '>', '&amp;': '&' };
 
-/** The lines of a text with such marks. A line ends with the addresses behind its words. @param all some of these addresses are added to it. */
-function* wordsOf(text: unknown, all = new Set<string>()): Lines {
-  for (const line of linesIn(said(text))) {
-    const links = new Set<string>();
-    const words = line.replace(
-      SIGNS,
-      (sign, inside: string | undefined) => ENTITIES[sign] ?? partOf(inside ?? sign, links),
-    );
-    const shown = [...links].filter((link) => !isBeginning(link, links));
-    for (const link of shown) if (all.size < MAX_LINKS) all.add(link);
-    yield [words, ...shown].join(' ');
-  }
+/** A line without Slack's marks, followed by the addresses of its links. @param all collects some of these addresses. */
+function plainLine(line: string, all: Set<string> | undefined): string {
+  if (!/[<&]/.test(line)) return line;
+  const links = new Set<string>();
+  const words = line.replace(
+    SIGNS,
+    (sign, inside: string | undefined) => ENTITIES[sign] ?? partOf(inside ?? sign, links),
+  );
+  const shown = [...links].filter((link) => !isBeginning(link, links));
+  for (const link of shown) if (all !== undefined && all.size < MAX_LINKS) all.add(link);
+  return [words, ...shown].join(' ');
 }
 
 /** Programs also link to the project of what they link to. */
@@ -259,19 +337,35 @@ const isBeginning = (link: string, links: ReadonlySet<string>): boolean =>
 
 /** `https://…|words` gives the words, and `!channel` mentions everyone. */
 function partOf(inside: string, links: Set<string>): string {
-  const bar = inside.indexOf('|');
-  const target = unescaped(bar === -1 ? inside : inside.slice(0, bar)).trim();
-  const words = unescaped(bar === -1 ? '' : inside.slice(bar + 1)).trim();
-  if (target.startsWith('!')) {
-    if (isForAll(target.slice(1))) return '@all';
-    return words === '' ? target.slice(1).replace(/^subteam\^/, '@') : words;
-  }
-  if (target.startsWith('@')) return words === '' ? target : `@${words.replace(/^@/, '')}`;
-  if (target.startsWith('#')) return words === '' ? target.slice(1) : words;
-  const address = target.replace(/^(?:mailto|tel):/i, '');
-  if (words === '' || words === address) return address;
-  if (links.size < MAX_LINKS) links.add(address);
+  const { kind, target, words } = referenceIn(inside);
+  if (kind === 'person') return `@${words}`;
+  if (kind === 'link' && links.size < MAX_LINKS) links.add(target);
   return words;
+}
+
+/** What stands between `<` and `>`. `target` is an ID or an address, and `words` is what Slack shows. */
+interface Reference {
+  readonly kind: 'person' | 'room' | 'link' | 'text';
+  readonly target: string;
+  readonly words: string;
+}
+
+export function referenceIn(inside: string): Reference {
+  const bar = inside.indexOf('|');
+  const whole = unescaped(bar === -1 ? inside : inside.slice(0, bar)).trim();
+  const words = unescaped(bar === -1 ? '' : inside.slice(bar + 1)).trim();
+  const target = whole.replace(/^(?:[!@#]|mailto:|tel:)/i, '');
+  if (whole.startsWith('@')) return { kind: 'person', target, words: words.replace(/^@/, '') || target };
+  if (whole.startsWith('#')) return { kind: 'room', target, words: words || target };
+  // A user group, a date, or everybody.
+  if (whole.startsWith('!'))
+    return {
+      kind: 'text',
+      target,
+      words: isForAll(target) ? '@all' : words || target.replace(/^subteam\^/, '@'),
+    };
+  const isBare = ['', target, whole].includes(words);
+  return isBare ? { kind: 'text', target, words: target } : { kind: 'link', target, words };
 }
 
 /** A piece of formatted text. */
@@ -310,7 +404,8 @@ function dateOf(seconds: number): string {
   return Number.isNaN(date.getTime()) ? '' : date.toISOString();
 }
 
-const unescaped = (text: string): string => text.replace(/&(?:lt|gt|amp);/g, (it) => ENTITIES[it] ?? it);
+export const unescaped = (text: string): string =>
+  text.replace(/&(?:lt|gt|amp);/g, (it) => ENTITIES[it] ?? it);
 
 const isForAll = (range: string): boolean => /^(?:channel|here|everyone|group)\b/.test(range);
 
@@ -319,8 +414,8 @@ function* addressIn(value: unknown): Lines {
 }
 
 function linesIn(text: string): readonly string[] {
-  const trimmed = text.replaceAll(/\r\n?/g, '\n').trim();
-  return trimmed === '' ? [] : trimmed.split('\n');
+  const trimmed = text.trim();
+  return trimmed === '' ? [] : trimmed.split(/\r\n?|\n/);
 }
 
 export const said = (value: unknown): string => {

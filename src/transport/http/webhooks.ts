@@ -1,3 +1,5 @@
+import { setImmediate } from 'node:timers/promises';
+import { Busboy } from '@fastify/busboy';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { OutsideViews } from '../../chat/views/outside-views.ts';
 import { MAX_AT_ONCE, RESTORED } from '../../chat/state/settings-and-hooks.ts';
@@ -10,12 +12,14 @@ import type { ClientAddresses } from './http-gate.ts';
 import { admits } from './admin-guard.ts';
 import { CURRENT_WITHIN_MS, answerWithin } from './admin-answers.ts';
 import { Paces } from './http-limits.ts';
-import { isObject, said, slackText } from './slack-text.ts';
+import { isObject, said, slackText, slackTexts } from './slack-text.ts';
 
 /** Alerts of many machines may come in one body. */
 const MAX_BODY_BYTES = 256 * 1_024;
 /** Alertmanager waits longer. Gitea waits for 5 s and repeats nothing, but what it has sent is posted all the same. */
 const ANSWER_WITHIN_MS = 6_000;
+/** Larger bodies are parsed one per turn of the event loop. */
+const SMALL_BODY_CHARACTERS = 2_000;
 const URL = '/hooks/:code';
 
 /** A path that carries the code of a webhook. */
@@ -34,6 +38,7 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
   const wrongCodes = new Paces(20, 1);
   // Twice what the chat takes: it refuses the others itself, but reading them takes time.
   const posts = new Paces(2 * MAX_AT_ONCE, 2);
+  let lastTurn = Promise.resolve();
 
   /** Before the body is read. */
   async function judge(
@@ -66,6 +71,7 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
     hooks.post<Coded & { Body?: string }>(URL, options, async (request, reply) => {
       const { body = '', headers } = request;
       const type = headers['content-type'];
+      if (body.length > SMALL_BODY_CHARACTERS) await (lastTurn = lastTurn.then(() => setImmediate()));
       const text = postedText(await withoutParts(body, type), type);
       if (text === '')
         return say(reply, 400, 'There is no text in it. Send {"text": "…"}, or the text alone.');
@@ -124,6 +130,15 @@ const MAX_BYTES = 8_000;
 const CUT = '…';
 /** Larger forms are posted as they came: to unpack many parts would keep the node busy. */
 const MAX_FORM_CHARACTERS = 32_000;
+const MAX_FORM_PARTS = 100;
+
+const [SPACE, QUOTE, PERCENT, PLUS, BACKSLASH, LETTER_U] = [0x20, 0x22, 0x25, 0x2b, 0x5c, 0x75];
+/** The characters that JSON allows after a backslash, besides `u`. */
+const ESCAPES = new Set(Buffer.from('"\\/bfnrt'));
+const HEX = '0123456789abcdef';
+const HEX_DIGITS = Array.from({ length: 256 }, (_, byte) => Number.parseInt(String.fromCharCode(byte), 16));
+/** NaN if the byte is not a hex digit. */
+const hexDigit = (byte = 0): number => HEX_DIGITS[byte] ?? NaN;
 
 /**
  * The text of a posted body: JSON as for Slack, the same in a form field `payload`, or plain text. `curl -d` labels any text as a form, so the format is
@@ -134,23 +149,39 @@ export function postedText(body: unknown, type = ''): string {
   let text = '';
   if (typeof body === 'string') text = textIn(payloadIn(body) ?? body, type);
   else if (isObject(body)) text = slackText(body, MAX_BYTES);
-  return cut(text.replaceAll(/\r\n?/g, '\n').trim());
+  // A character takes at least a byte, and CRLF becomes one.
+  const start = text.trim().slice(0, 2 * MAX_BYTES + 2);
+  return cut(start.replaceAll(/\r\n?/g, '\n'));
 }
 
-const payloadIn = (body: string): string | null =>
-  /^(?:token=[^&]*&)?payload=/.test(body) ? new URLSearchParams(body).get('payload') : null;
+/** The form field `payload`, decoded in one pass. The other fields are not parsed. Null if the body is no such form. */
+function payloadIn(body: string): string | null {
+  const [, encoded] = /^(?:token=[^&]*&)?payload=([^&]*)/.exec(body) ?? [];
+  if (encoded === undefined) return null;
+  const bytes = Buffer.from(encoded);
+  let length = 0;
+  for (let at = 0; at < bytes.length; at += 1) {
+    const byte = bytes[at] ?? 0;
+    const code = byte === PERCENT ? 16 * hexDigit(bytes[at + 1]) + hexDigit(bytes[at + 2]) : NaN;
+    if (code >= 0) at += 2;
+    bytes[length++] = code >= 0 ? code : byte === PLUS ? SPACE : byte;
+  }
+  return bytes.toString('utf8', 0, length);
+}
 
-/** What is in a form with parts, as `curl -F payload=…` or `-F text=…` sends it. Any other body stays as it is. */
+/** The content of a multipart form, as `curl -F payload=…` or `-F text=…` sends it. Any other body is returned as it is. */
 export async function withoutParts(body: string, type = ''): Promise<string> {
   if (!/^multipart\/form-data/i.test(type) || body.length > MAX_FORM_CHARACTERS) return body;
-  try {
-    const form = await new Response(body, { headers: { 'content-type': type } }).formData();
-    const payload = form.get('payload');
-    const texts = [...form.values()].filter((it) => typeof it === 'string');
-    return typeof payload === 'string' ? payload : texts.join('\n');
-  } catch {
-    return body;
-  }
+  const fields = await new Promise<readonly (readonly [string, string])[]>((resolve, reject) => {
+    const found: [name: string, value: string][] = [];
+    new Busboy({ headers: { 'content-type': type }, limits: { parts: MAX_FORM_PARTS, files: 0 } })
+      .on('field', (name, value) => found.push([name, value]))
+      .on('finish', () => resolve(found))
+      .on('error', reject)
+      .end(body);
+  }).catch(() => null);
+  if (fields === null) return body;
+  return fields.find(([name]) => name === 'payload')?.[1] ?? fields.map(([, value]) => value).join('\n');
 }
 
 function textIn(body: string, type: string): string {
@@ -160,30 +191,44 @@ function textIn(body: string, type: string): string {
   // Plain text may begin with a brace, too.
   if (message === undefined) return body;
   if (!isObject(message)) return said(message);
-  const messages = [message].flat().filter(isObject);
-  return messages.map((one) => slackText(one, MAX_BYTES)).join('\n');
+  return slackTexts(Array.isArray(message) ? message : [message], MAX_BYTES);
 }
 
+/** Undefined if the text is not JSON. Scripts put raw line breaks and Windows paths between the quotes, which is accepted. */
 function valueIn(text: string): unknown {
-  for (const written of [text, escaped(text)])
-    try {
-      return JSON.parse(written.trim());
-    } catch {
-      // Scripts put texts of several lines between the quotes, and paths of Windows.
-    }
-  return undefined;
+  try {
+    return JSON.parse(escaped(text.trim()));
+  } catch {
+    return undefined;
+  }
 }
 
-/** JSON whose texts contain line breaks and single backslashes as they are. */
+/** Escapes control characters and stray backslashes in the strings of a JSON text, in one pass over its bytes. Valid JSON stays as it is. */
 function escaped(json: string): string {
-  let isText = false;
-  return json.replace(
-    /\\(?:["\\/bfnrt]|u[0-9a-f]{4})|"|(\\|\p{Cc}+)/giu,
-    (signs, broken: string | undefined) => {
-      if (signs === '"') isText = !isText;
-      return broken !== undefined && isText ? JSON.stringify(broken).slice(1, -1) : signs;
-    },
-  );
+  const bytes = Buffer.from(json);
+  const out = Buffer.allocUnsafe(6 * bytes.length);
+  let length = 0;
+  let isInString = false;
+  for (let at = 0; at < bytes.length; at += 1) {
+    const byte = bytes[at] ?? 0;
+    if (isInString && byte < SPACE) {
+      length = out.writeUInt32BE(0x5c753030, length); // \u00
+      out[length++] = HEX.charCodeAt(byte >> 4);
+      out[length++] = HEX.charCodeAt(byte & 0xf);
+      continue;
+    }
+    out[length++] = byte;
+    if (byte === QUOTE) isInString = !isInString;
+    else if (byte === BACKSLASH && isInString)
+      out[length++] = beginsEscape(bytes, at) ? (bytes[++at] ?? 0) : BACKSLASH;
+  }
+  return out.toString('utf8', 0, length);
+}
+
+function beginsEscape(bytes: Buffer, at: number): boolean {
+  if (bytes[at + 1] !== LETTER_U) return ESCAPES.has(bytes[at + 1] ?? 0);
+  for (let digit = at + 2; digit < at + 6; digit += 1) if (Number.isNaN(hexDigit(bytes[digit]))) return false;
+  return true;
 }
 
 function cut(text: string): string {

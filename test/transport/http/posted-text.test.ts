@@ -184,6 +184,22 @@ describe('what a program posts', () => {
     expect(read).toBeLessThan(10_000);
   });
 
+  it('shares one budget among all messages and texts of a body', () => {
+    const messages = Array.from({ length: 20_000 }, () => ({}));
+    expect(postedText(JSON.stringify([...messages, { text: 'late' }]))).toBe('');
+    const padding = { text: `${' '.repeat(39_000)}x` };
+    expect(postedText({ attachments: [padding, padding, { text: 'late' }] })).toBe('x');
+  });
+
+  it('repairs a large body of stray backslashes, and keeps valid escapes', () => {
+    expect(postedText(`{"text": "${'\\ '.repeat(130_000)}"}`)).toMatch(/^(?:\\ ){3998}/);
+    expect(postedText(String.raw`{"text": "\u00e9 \u00 \\ \q \B é"}`)).toBe(String.raw`é \u00 \ \q \B é`);
+  });
+
+  it('decodes a form whose payload has stray percent signs', () => {
+    expect(postedText('payload=50%+of+d%C3%A9j%c3%a0%2&other=1')).toBe('50% of déjà%2');
+  });
+
   it('names people and rooms as Slack does', () => {
     expect(postedText({ text: '<@ann> and <@U1|bob>: <#C1|ops>, <!here>, <https://a.example>' })).toBe(
       '@ann and @bob: ops, @all, https://a.example',
