@@ -90,7 +90,7 @@ async function moveIn(
     const ms = performance.now() - beganMs;
     const meanwhileMs = taken();
     if (command.exitCode !== 0) throw new Error(`the import of ${made} messages failed:\n${said}`);
-    if (!said.includes(`${made.toLocaleString('en')} messages came`))
+    if (!said.includes(`Imported ${made.toLocaleString('en')} messages`))
       throw new Error(`not all ${made} messages came:\n${said}`);
     say(`${made.toLocaleString('en')} messages came in ${(ms / 1_000).toFixed(1)} s`);
     const nodesCpu = usedByNodes() - nodesUs;

@@ -5,7 +5,7 @@ import type { Readable } from 'node:stream';
 import type { Entry, ZipFile } from 'yauzl';
 import yauzl from 'yauzl';
 import { visibleText } from '../chat/text/visible-text.ts';
-import { ArchiveError } from './archive.ts';
+import { ArchiveError, type ArchiveNotes } from './archive.ts';
 
 /**
  * The files of an archive: a zip, the folder into which somebody has unpacked one, or a single file. They are only read. Their names are keys and lead nowhere, so
@@ -36,8 +36,19 @@ export async function openFiles(path: string): Promise<ArchiveFiles> {
   if (found.isDirectory()) return folderFiles(path);
   if (/\.(?:z\d\d|zip\.\d{3}|\d{3})$/i.test(path)) throw splitArchive(path);
   if (/\.(?:jsonl?|txt)$/i.test(path)) return singleFile(path, found.size);
+  if (/\.(?:sqlite|db)$/i.test(path)) throw slackdumpArchive(path);
+  if (/\.(?:tar|t?gz|bz2|xz|zst|7z|rar)$/i.test(path))
+    throw new ArchiveError(`${path} is not a zip file. Unpack it, and import the folder. ${CONVERT_OTHERS}`);
   return zipFiles(path);
 }
+
+export const CONVERT_OTHERS =
+  "Exports of Zulip, Rocket.Chat and other chats must be converted to Mattermost's bulk format first.";
+
+export const slackdumpArchive = (path: string): ArchiveError =>
+  new ArchiveError(
+    `${path} is in one of slackdump's own formats. Convert it with "slackdump convert -f export -o slack.zip", followed by its path, and import slack.zip.`,
+  );
 
 const splitArchive = (path: string): ArchiveError => {
   const whole = path.replace(/\.(?:z\d\d|\d{3})$/i, '').replace(/\.zip$/i, '');
@@ -92,14 +103,14 @@ async function folderFiles(folder: string): Promise<ArchiveFiles> {
 function notThere({ path = '', code }: NodeJS.ErrnoException): never {
   throw new ArchiveError(
     code === 'ENOENT'
-      ? `the name of ${visibleText(path)} is not written in UTF-8. Import the zip file, and not the folder that was unpacked from it.`
+      ? `the name of ${visibleText(path)} is not written in UTF-8. Import the zip file instead of the unpacked folder.`
       : `${visibleText(path)} cannot be read (${code}).`,
   );
 }
 
 const tooMany = (path: string): ArchiveError =>
   new ArchiveError(
-    `${path} has more than ${MAX_FILES.toLocaleString('en')} files, which no export has. Is it the right one?`,
+    `${path} has more than ${MAX_FILES.toLocaleString('en')} files, which is too many for an export. Check the path.`,
   );
 
 /** Of an entry, what is needed to read it: an export may have some hundred thousand. */
@@ -112,6 +123,15 @@ type Place = Pick<
   | 'generalPurposeBitFlag'
 >;
 
+const [STORED, DEFLATE] = [0, 8];
+const METHODS: Readonly<Record<number, string>> = {
+  9: 'Deflate64',
+  12: 'BZip2',
+  14: 'LZMA',
+  93: 'Zstandard',
+  95: 'XZ',
+};
+
 async function zipFiles(path: string): Promise<ArchiveFiles> {
   const zip = await openZip(path);
   const places = new Map<string, Place>();
@@ -120,7 +140,11 @@ async function zipFiles(path: string): Promise<ArchiveFiles> {
       const name = nameOf(entry);
       if (name.endsWith('/') || CLUTTER.test(name)) continue;
       if (entry.isEncrypted())
-        throw new ArchiveError(`${path} has a password. Unpack it, and import the folder that comes of it.`);
+        throw new ArchiveError(`${path} is encrypted. Unpack it, and import the folder.`);
+      if (entry.compressionMethod !== STORED && entry.compressionMethod !== DEFLATE)
+        throw new ArchiveError(
+          `${path} is compressed with ${METHODS[entry.compressionMethod] ?? 'a method'}, which is not supported. Unpack it, and import the folder.`,
+        );
       if (places.size >= MAX_FILES) throw tooMany(path);
       places.set(name, placeOf(entry));
     }
@@ -153,7 +177,7 @@ async function openZip(path: string): Promise<ZipFile> {
 
 const damaged = (path: string, cause: unknown): ArchiveError =>
   new ArchiveError(
-    `${path} is no zip file, or is damaged: ${(cause as Error).message}. If it was downloaded, compare its size with the original, and download it again.`,
+    `${path} is not a zip file, or is damaged: ${(cause as Error).message}. If it was downloaded, compare its size with the original, and download it again.`,
     { cause },
   );
 
@@ -178,6 +202,31 @@ function nameOf({ fileNameRaw, generalPurposeBitFlag, extraFields }: Entry): str
   return name.replaceAll('\\', '/').normalize('NFC');
 }
 
+/** Code page 437, which zip readers assume for names without a declared encoding. */
+const CP437 = yauzl.getFileNameLowLevel(0, Buffer.from(Array.from({ length: 256 }, (_, at) => at)), [], true);
+/** What zip programs write in its place. */
+const ENCODINGS = [
+  'utf-8',
+  'shift_jis',
+  'gbk',
+  'big5',
+  'euc-kr',
+  'ibm866',
+  'windows-1250',
+  'windows-1251',
+  'windows-1252',
+];
+
+/** What a garbled file name can have been before it was decoded with the wrong code page. */
+export function otherSpellings(name: string): readonly string[] {
+  const readings = [Array.from(name, (it) => CP437.indexOf(it)), Array.from(name, (it) => it.charCodeAt(0))];
+  return readings
+    .filter((bytes) => bytes.every((byte) => byte >= 0 && byte < 256))
+    .flatMap((bytes) =>
+      ENCODINGS.map((it) => new TextDecoder(it).decode(Uint8Array.from(bytes)).normalize('NFC')),
+    );
+}
+
 /** Reads a whole file. @throws {ArchiveError} if it has more than `most` bytes. */
 export async function readWhole(files: ArchiveFiles, name: string, most: number): Promise<string> {
   const size = files.sizeOf(name) ?? 0;
@@ -192,6 +241,23 @@ export async function readWhole(files: ArchiveFiles, name: string, most: number)
   return withoutMark(Buffer.concat(parts, bytes).toString());
 }
 
+/** Parses a JSON file. Null, with a note, if it cannot be read. */
+export async function readJson(
+  files: ArchiveFiles,
+  name: string,
+  most: number,
+  notes: ArchiveNotes,
+): Promise<unknown> {
+  try {
+    const text = await readWhole(files, name, most);
+    return text.trim() === '' ? null : JSON.parse(text);
+  } catch (error) {
+    const why = error instanceof SyntaxError ? 'is not valid JSON' : (error as Error).message;
+    notes.odd(name, why);
+    return null;
+  }
+}
+
 const MEGABYTE = 2 ** 20;
 
 /** A part of an archive that is not read into memory. The message ends a sentence that begins with its name. */
@@ -199,7 +265,7 @@ export class TooLargeError extends Error {
   constructor(bytes: number, most: number) {
     const needed = Math.ceil(bytes / MEGABYTE);
     super(
-      `has ${needed} MB, and ${Math.floor(most / MEGABYTE)} MB are read at once: add --read-mb ${needed} to read it`,
+      `is larger than the read limit of ${Math.floor(most / MEGABYTE)} MB: add --read-mb ${needed} to read it`,
     );
   }
 }

@@ -1,5 +1,3 @@
-import iamcal from 'emojibase-data/en/shortcodes/iamcal.json' with { type: 'json' };
-
 /*
  * What archives of other chats have in common. Each format has a reader, which gives people and rooms, and then line after line.
  */
@@ -19,8 +17,15 @@ export interface ArchivePerson {
   readonly displayName: string;
   /** Empty: none. */
   readonly mail: string;
-  /** Only who is `here` gets an account. */
-  readonly standing: 'here' | 'left' | 'bot';
+  /** People who are `here` get an account. A `guest` or `external` person gets one only if the operator names them. */
+  readonly standing: 'here' | 'guest' | 'external' | 'left' | 'bot';
+}
+
+/** A Mattermost team, or a workspace of Slack's Enterprise Grid. */
+export interface ArchiveTeam {
+  readonly name: string;
+  /** The people who can join its public channels. Null: everybody can. */
+  readonly members: ReadonlySet<string> | null;
 }
 
 export interface ArchiveRoom {
@@ -29,9 +34,14 @@ export interface ArchiveRoom {
   readonly kind: 'open' | 'invited' | 'direct' | 'group';
   /** Without `#`; empty for the last two kinds. */
   readonly name: string;
+  /** The display name, if it has one besides its name. */
+  readonly title?: string;
   readonly topic: string;
+  readonly team?: ArchiveTeam;
   /** People, by their IDs: the owner first. */
   readonly members: readonly string[];
+  /** The people who may own it, best first: its creator or admins, then those of its workspace. */
+  readonly owners?: readonly string[];
   /** Members who may do more than others. */
   readonly ranks: ReadonlyMap<string, 'operator' | 'speaker'>;
   /** `nobody`: it is archived. */
@@ -95,6 +105,8 @@ export interface Archive {
   readonly format: 'Slack' | 'Mattermost' | 'Conclave';
   /** Tells one workspace from another. A later export of the same one has the same. */
   readonly origin: string;
+  /** Whether an earlier import of the same workspace can have used this origin. */
+  couldHaveOrigin(origin: string): boolean;
   readonly people: readonly ArchivePerson[];
   readonly rooms: readonly ArchiveRoom[];
   /** What is odd or does not come, as far as it was read. */
@@ -114,6 +126,9 @@ interface ArchiveMessage extends Omit<ArchiveLine, 'text' | 'file'> {
   readonly fileKind: ArchiveLine['kind'];
 }
 
+/** Leaves space in the line for the address of the file. */
+const MAX_CAPTION_BYTES = 6_500;
+
 /** The lines of a message. Its reactions and its pin belong to the first one, and a single file carries the text that came with it. */
 export function linesOfMessage({
   texts,
@@ -121,7 +136,8 @@ export function linesOfMessage({
   fileKind,
   ...message
 }: ArchiveMessage): readonly ArchiveLine[] {
-  const hasCaption = files.length === 1 && texts.length === 1;
+  const hasCaption =
+    files.length === 1 && texts.length === 1 && Buffer.byteLength(texts[0] ?? '') <= MAX_CAPTION_BYTES;
   const caption = hasCaption ? (texts[0] ?? '') : '';
   const lines: readonly ArchiveLine[] = [
     ...(hasCaption ? [] : texts).map((text) => ({ ...message, text, file: null })),
@@ -159,9 +175,9 @@ export class ArchiveNotes {
     if (this.#odd.length < MAX_NAMED) this.#odd.push(`${where} ${what}`);
   }
 
-  /** Something that has no place here. @param what in the plural: `canvases`. */
-  lose(what: string): void {
-    this.#lost.set(what, (this.#lost.get(what) ?? 0) + 1);
+  /** Counts something that cannot be imported. @param what in the plural: `canvases`. */
+  lose(what: string, count = 1): void {
+    if (count > 0) this.#lost.set(what, (this.#lost.get(what) ?? 0) + count);
   }
 
   get oddCount(): number {
@@ -220,15 +236,20 @@ export function rewritten(
 /** What a line can hold here, in bytes. A few are left for what surrounds it. */
 const MAX_TEXT_BYTES = 8_000;
 
-/** Cuts a text that is too long for one line, at the end of a line or of a word if there is one in the last quarter. */
+const FENCE = '```';
+
+/** Splits a text that is too long for one line, at a line or word boundary in the last quarter if there is one. A code block continues in the next part. */
 export function* partsOf(text: string): Generator<string> {
   let rest = text.replaceAll(UNSEEN, '');
   let most = charactersInLine(rest);
   while (most < rest.length) {
-    const gap = Math.max(rest.lastIndexOf('\n', most), rest.lastIndexOf(' ', most));
-    const end = gap > (most * 3) / 4 ? gap : most;
-    yield rest.slice(0, end);
+    const gaps = [rest.lastIndexOf('\n', most), rest.lastIndexOf(' ', most)];
+    const end = gaps.find((gap) => gap > (most * 3) / 4) ?? most;
+    const part = rest.slice(0, end);
     rest = rest.slice(/[ \n]/.test(rest.charAt(end)) ? end + 1 : end);
+    const isInCode = part.split(FENCE).length % 2 === 0 && rest.includes(FENCE);
+    yield isInCode ? `${part}\n${FENCE}` : part;
+    if (isInCode) rest = `${FENCE}\n${rest}`;
     most = charactersInLine(rest);
   }
   yield rest;
@@ -242,41 +263,3 @@ const room = new Uint8Array(MAX_TEXT_BYTES);
 
 /** How much of the text fits, whole characters only. */
 const charactersInLine = (text: string): number => encoder.encodeInto(text, room).read;
-
-/* Slack and Mattermost call emoji by the same names. */
-
-/** How a tone is called, and its character: `skin-tone-2` is the lightest. */
-const TONE = /^skin-tone-([2-6])$/;
-const FIRST_TONE = 0x1f3fb;
-const TONES = /[\u{1f3fb}-\u{1f3ff}]/gu;
-/** Makes a picture of a character that is a letter by itself, such as ☀. */
-const AS_PICTURE = '\ufe0f';
-
-const byName = new Map<string, string>();
-const names = new Map<string, string>();
-
-for (const [codes, called] of Object.entries(iamcal)) {
-  const characters = String.fromCodePoint(...codes.split('-').map((code) => Number.parseInt(code, 16)));
-  const isLetter = !/\p{Emoji_Presentation}/u.test(characters) && !codes.includes('-');
-  const emoji = isLetter ? `${characters}${AS_PICTURE}` : characters;
-  const [first = '', ...others] = [called].flat();
-  names.set(bare(emoji), first);
-  for (const name of [first, ...others]) byName.set(name, emoji);
-}
-
-/** `tada`, or `clap::skin-tone-2`; undefined: a team's own emoji, or none at all. */
-export function emojiCalled(name: string): string | undefined {
-  const [base = '', toned = ''] = name.split('::', 2);
-  const emoji = byName.get(base);
-  const [, tone] = TONE.exec(toned) ?? [];
-  if (emoji === undefined || tone === undefined) return emoji;
-  const [first = '', ...others] = Array.from(emoji);
-  return `${first}${String.fromCodePoint(FIRST_TONE + Number(tone) - 2)}${others.filter((it) => it !== AS_PICTURE).join('')}`;
-}
-
-/** The name of an emoji without its tone; undefined: it has none. */
-export const nameOfEmoji = (emoji: string): string | undefined => names.get(bare(emoji));
-
-function bare(emoji: string): string {
-  return emoji.replaceAll(AS_PICTURE, '').replace(TONES, '');
-}

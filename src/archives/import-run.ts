@@ -1,53 +1,27 @@
 import { accountName } from '../chat/text/visible-text.ts';
-import { fileNameOf, textWithFile } from '../chat/text/file-address.ts';
 import type { ImportFacts, KnownRoom } from '../chat/views/whole-views.ts';
-import type { Archive, ArchiveFile, ArchivePerson, ArchiveRoom } from './archive.ts';
+import type { Archive, ArchiveFile, ArchiveRoom } from './archive.ts';
 import type { PlacedLine, Stretch, Survey } from './survey.ts';
-import { originOf, type Planned, type Plan } from './plan.ts';
+import {
+  BatchMaker,
+  type Batch,
+  type BatchLine,
+  type Beginning,
+  type Opening,
+  type UploadedFile,
+} from './batch.ts';
+import { leaks, reviewAccess } from './access.ts';
+import {
+  authorName,
+  authorNames,
+  originOf,
+  topicOf,
+  type Plan,
+  type PlannedPerson,
+  type PlannedRoom,
+} from './plan.ts';
 
-/** A file that the nodes have, as messages bring it. */
-export interface UploadedFile {
-  readonly id: string;
-  readonly name: string;
-  readonly type: string;
-  readonly bytes: number;
-  readonly checksum: string;
-  readonly width: number | null;
-  readonly height: number | null;
-}
-
-/** A line as the cluster takes it: see the command `bring`. */
-interface BatchLine {
-  readonly by: number;
-  readonly laterMs: number;
-  readonly answersBeforeMs: number;
-  readonly kind: 'text' | 'edited' | 'notice';
-  readonly text: string;
-  readonly reactions: { emoji: string; by: number[] }[];
-  readonly file: Omit<UploadedFile, 'width' | 'height'> | null;
-  readonly isPinned: boolean;
-}
-
-type Beginning =
-  | { readonly kind: 'room'; readonly name: string; readonly topic: string; readonly aside: string }
-  | { readonly kind: 'pair'; readonly one: number; readonly other: number }
-  | { readonly kind: 'talk'; readonly people: number[]; readonly names: string[]; readonly topic: string };
-
-interface Opening extends Pick<ArchiveRoom, 'shows' | 'writes' | 'topics'> {
-  readonly members: { account: number; rank: 'member' | 'speaker' | 'operator' }[];
-  readonly entry: 'open' | 'invited';
-}
-
-/** Some lines of one conversation. */
-export interface Batch {
-  readonly origin: string;
-  readonly beginning: Beginning;
-  /** The time of the conversation's last line. If it has another, nothing is done. */
-  readonly after: number;
-  readonly authors: { account: number; name: string }[];
-  readonly lines: BatchLine[];
-  readonly opening: Opening | null;
-}
+export type { Batch, UploadedFile };
 
 export type BatchAnswer =
   /** `lastMs`: the time of the conversation's last line. */
@@ -60,11 +34,7 @@ export type BatchAnswer =
 export interface ImportTarget {
   facts(): Promise<ImportFacts>;
   /** Makes accounts, and remembers for whom. */
-  welcome(
-    people: readonly Planned<ArchivePerson>[],
-    from: string,
-    tell: (people: number) => void,
-  ): Promise<void>;
+  welcome(people: readonly PlannedPerson[], from: string, tell: (people: number) => void): Promise<void>;
   bring(batch: Batch): Promise<BatchAnswer>;
   /** Null if there is no such file any more. */
   upload(file: ArchiveFile, account: number): Promise<UploadedFile | null>;
@@ -76,7 +46,7 @@ export type Progress = { readonly people: number } | { readonly lines: number };
 /** What became of an import. */
 export interface Imported {
   readonly lines: number;
-  /** How many the cluster had already. */
+  /** Lines that are not newer than the last imported line of their conversation. */
   readonly known: number;
   /** Oldest lines for which there was no space. */
   readonly leftBehind: number;
@@ -87,8 +57,6 @@ export interface Imported {
   readonly missingFiles: number;
 }
 
-const MAX_LINES = 500;
-const MAX_CHARACTERS = 64 * 1_024;
 /** Conversations that are brought at the same time. */
 const AT_ONCE = 6;
 /** History takes so much of what a cluster can hold. */
@@ -96,19 +64,17 @@ export const HISTORY_SHARE = 1 / 2;
 
 /** What is known of a conversation while it is brought. */
 interface RoomProgress {
-  readonly room: ArchiveRoom;
+  readonly planned: PlannedRoom;
   readonly origin: string;
   beginning: Beginning;
   /** People of the archive, by their accounts here. */
   readonly members: ReadonlyMap<number, string>;
-  /** Whether people were in it before. */
-  readonly isOpen: boolean;
+  /** The room, if people were in it before. */
+  readonly opened: KnownRoom | null;
   /** The time of its last line that came from there. */
   lastMs: number;
-  /** The time of its last line, whoever wrote it, when the import began. */
-  readonly latestMs: number;
-  /** `written`: somebody has written behind that one, so nothing can come there. `changed`: and something would have. */
-  standing: 'open' | 'written' | 'changed' | 'deserted';
+  /** `written`: somebody has written behind that one, so nothing can come there. `changed`: and something would have. `exposed`: the wrong people can read it. */
+  standing: 'open' | 'written' | 'changed' | 'deserted' | 'exposed';
   /** How many of its oldest lines would not be kept. */
   toSkip: number;
   isToOpen: boolean;
@@ -124,6 +90,7 @@ export class ImportRun {
   readonly #target: ImportTarget;
   readonly #tell: (done: Progress) => void;
   readonly #accounts = new Map<string, number>();
+  #authorNames: ReadonlyMap<string, string> = new Map();
   #rooms: readonly RoomProgress[] = [];
   #lines = 0;
   #known = 0;
@@ -156,16 +123,17 @@ export class ImportRun {
       if (account !== undefined) this.#accounts.set(person.id, account);
     }
     const known = new Map(facts.rooms.map((room) => [room.origin, room]));
-    this.#rooms = this.#archive.rooms.map((room, at) => this.#progressOf(room, at, known, facts));
+    this.#authorNames = authorNames(this.#archive.people.filter(({ id }) => !this.#accounts.has(id)));
+    this.#rooms = this.#plan.rooms.map((room, at) => this.#progressOf(room, at, known, facts));
+    const { exposures } = reviewAccess(this.#archive, this.#plan, facts);
+    const exposed = new Set(exposures.filter(leaks).map(({ room }) => room.origin));
+    for (const progress of this.#rooms) if (exposed.has(progress.origin)) progress.standing = 'exposed';
     await this.#letIn(newcomers);
     await this.#bringAll(tooMany(this.#found.lines.size, this.#archive.origin, facts));
     // Nobody is in a room before all are complete.
     for (const progress of this.#rooms)
       if (progress.isToOpen)
-        await this.#send(
-          progress,
-          new BatchMaker(progress).made(this.#openingOf(progress, progress.members)),
-        );
+        await this.#send(progress, new BatchMaker(progress).made(this.#openingOf(progress)));
     return {
       lines: this.#lines,
       known: this.#known,
@@ -179,38 +147,36 @@ export class ImportRun {
   }
 
   #progressOf(
-    room: ArchiveRoom,
+    planned: PlannedRoom,
     at: number,
     known: ReadonlyMap<string, KnownRoom>,
     facts: ImportFacts,
   ): RoomProgress {
+    const { what: room, name, as, entry } = planned;
     const origin = originOf(this.#archive, room);
     const there = known.get(origin);
-    const name = this.#plan.rooms[at]?.name ?? '';
     const members = new Map(
-      room.members.flatMap((id) => {
+      planned.members.flatMap((id) => {
         const account = this.#accounts.get(id);
         return account === undefined ? [] : [[account, id]];
       }),
     );
     const [one = 0, other = one] = members.keys();
     const aside = [...this.#plan.aside].find(([old]) => old.toLowerCase() === name.toLowerCase())?.[1] ?? '';
-    const isDeserted = members.size === 0 && room.kind !== 'open';
+    const isDeserted = members.size === 0 && entry !== 'open';
     const lines = this.#found.linesOf[at] ?? 0;
-    const as = this.#plan.rooms[at]?.as ?? 'room';
     return {
-      room,
+      planned,
       origin,
       beginning:
         as === 'pair'
           ? { kind: 'pair', one, other }
           : as === 'talk'
             ? this.#talkOf(room, members)
-            : { kind: 'room', name, topic: topicOf(room), aside },
+            : { kind: 'room', name, topic: topicOf(planned), aside },
       members,
-      isOpen: there?.isComing === false,
+      opened: there?.isComing === false ? there : null,
       lastMs: there?.broughtMs ?? 0,
-      latestMs: there?.lastMs ?? 0,
       standing: isDeserted ? 'deserted' : there?.lastMs === there?.broughtMs ? 'open' : 'written',
       toSkip: lines - facts.limits.historyLines,
       // Archives list conversations in which nobody ever said a word.
@@ -236,19 +202,16 @@ export class ImportRun {
   }
 
   /** Who came with this export is put into the rooms that an earlier one has brought. */
-  async #letIn(newcomers: readonly Planned<ArchivePerson>[]): Promise<void> {
+  async #letIn(newcomers: readonly PlannedPerson[]): Promise<void> {
     const coming = new Set(newcomers.map(({ what }) => what.id));
     for (const progress of this.#rooms) {
       const some = [...progress.members].filter(([, id]) => coming.has(id));
-      if (!progress.isOpen || some.length === 0) continue;
-      let after = progress.latestMs;
-      for (let tries = 0; tries < TRIES; tries += 1) {
-        const opening = this.#openingOf(progress, new Map(some));
-        const answer = await this.#target.bring({ ...new BatchMaker(progress).made(opening), after });
-        if (answer.kind !== 'done' || answer.lastMs === after) break;
-        // Somebody has just written there.
-        after = answer.lastMs;
-      }
+      if (progress.opened !== null && some.length > 0)
+        await letInto(
+          this.#target,
+          progress.opened,
+          some.map(([account]) => ranked(progress, account)),
+        );
     }
   }
 
@@ -287,16 +250,14 @@ export class ImportRun {
       const atMs = lines.timeAt(at);
       progress.toSkip -= 1;
       if (atMs <= progress.lastMs) this.#known += 1;
+      else if (progress.standing === 'exposed') continue;
       else if (progress.standing !== 'open') progress.standing = 'changed';
       else if (progress.toSkip >= 0 || at < toSkip) this.#leftBehind += 1;
       else {
         const line = lines.lineAt(at);
-        batch.add(
-          line,
-          this.#authorOf(line),
-          await this.#fileOf(line, progress.room),
-          this.#reactionsTo(line),
-        );
+        const author = this.#authorOf(line);
+        if (author.account !== 0 && this.#plan.admitted.has(line.by)) progress.wrote.add(author.account);
+        batch.add(line, author, await this.#fileOf(line, progress.planned.what), this.#reactionsTo(line));
         if (batch.isFull) await send();
       }
     }
@@ -316,7 +277,7 @@ export class ImportRun {
         // Somebody was quicker. It gets another name, and the two a room of their own.
         progress.beginning =
           progress.beginning.kind === 'pair'
-            ? this.#talkOf(progress.room, progress.members)
+            ? this.#talkOf(progress.planned.what, progress.members)
             : anotherName(progress, this.#plan);
         progress.isToOpen = true;
         return this.#send(progress, { ...batch, beginning: progress.beginning });
@@ -327,24 +288,29 @@ export class ImportRun {
     }
   }
 
-  #openingOf({ room, wrote }: RoomProgress, members: RoomProgress['members']): Opening {
-    const [anybody] = this.#accounts.values();
-    const all = members.size > 0 ? [...members.keys()] : wrote.size > 0 ? [...wrote] : [anybody ?? 0];
+  /** An open room without listed members gets its authors, or else any one account. */
+  #openingOf(progress: RoomProgress): Opening {
+    const { planned, members, wrote } = progress;
+    const { what, entry } = planned;
+    const isListed = what.members.length > 0 || entry !== 'open';
+    const all = new Set([...members.keys(), ...(isListed && members.size > 0 ? [] : wrote)]);
+    if (all.size === 0)
+      all.add([...this.#plan.admitted].flatMap((id) => this.#accounts.get(id) ?? [])[0] ?? 0);
+    const { shows, writes, topics } = what;
     return {
-      members: all.slice(0, MAX_MEMBERS).map((account) => {
-        return { account, rank: room.ranks.get(members.get(account) ?? '') ?? 'member' };
-      }),
-      entry: room.kind === 'open' ? 'open' : 'invited',
-      shows: room.shows,
-      writes: room.writes,
-      topics: room.topics,
+      members: [...all].slice(0, MAX_MEMBERS).map((it) => ranked(progress, it)),
+      entry,
+      shows,
+      writes,
+      topics,
     };
   }
 
   #authorOf({ by, from }: PlacedLine): { readonly account: number; readonly name: string } {
     const account = this.#accounts.get(by);
     if (account !== undefined) return { account, name: 'somebody' };
-    return { account: 0, name: `${accountName([from, 'somebody'], () => false).slice(0, MAX_NAME)}~` };
+    const listed = this.#archive.format === 'Conclave' ? undefined : this.#authorNames.get(by);
+    return { account: 0, name: listed ?? authorName(from) };
   }
 
   #reactionsTo({ reactions }: PlacedLine): BatchLine['reactions'] {
@@ -368,6 +334,32 @@ export class ImportRun {
   }
 }
 
+const ranked = ({ planned, members }: RoomProgress, account: number): Opening['members'][number] => ({
+  account,
+  rank: planned.what.ranks.get(members.get(account) ?? '') ?? 'member',
+});
+
+/** Adds members to an imported room that is in use. The room keeps its settings. */
+export async function letInto(
+  target: ImportTarget,
+  room: KnownRoom,
+  members: Opening['members'],
+): Promise<void> {
+  const batch = {
+    origin: room.origin,
+    // The cluster ignores the beginning and the settings for a room that it has.
+    beginning: { kind: 'talk', people: [] as number[], names: [] as string[], topic: '' },
+    opening: { members, entry: 'invited', shows: 'all', writes: 'all', topics: 'all' },
+  } as const;
+  let after = room.lastMs;
+  for (let tries = 0; tries < TRIES; tries += 1) {
+    const answer = await target.bring({ ...batch, after, authors: [], lines: [] });
+    if (answer.kind !== 'done' || answer.lastMs === after) return;
+    // Somebody has just posted there.
+    after = answer.lastMs;
+  }
+}
+
 /** The cluster has no space for more history. */
 export class FullError extends Error {
   override readonly name = 'FullError';
@@ -376,18 +368,14 @@ export class FullError extends Error {
 const MAX_MEMBERS = 10_000;
 /** People may write just then. */
 const TRIES = 10;
-/** Without the `~`. */
-const MAX_NAME = 31;
 const MAX_EMOJI = 20;
 const MAX_REACTIONS = 50;
 
-const topicOf = ({ topic }: ArchiveRoom): string => topic.replaceAll(/\s+/g, ' ').trim().slice(0, 500);
-
-function anotherName({ beginning, room }: RoomProgress, plan: Plan): Beginning {
+function anotherName({ beginning, planned }: RoomProgress, plan: Plan): Beginning {
   const before = beginning.kind === 'room' ? beginning.name.slice(1) : '';
-  const people = room.members.map((id) => plan.person(id) ?? '').join('-');
+  const people = planned.what.members.map((id) => plan.person(id) ?? '').join('-');
   const name = accountName([before, people, 'room'], (it) => it === before);
-  return { kind: 'room', name: `#${name}`, topic: topicOf(room), aside: '' };
+  return { kind: 'room', name: `#${name}`, topic: topicOf(planned), aside: '' };
 }
 
 /** How many of the oldest lines have no space, given what the cluster has, and what of it came from there. */
@@ -399,79 +387,3 @@ export function otherLines(origin: string, { history, rooms }: ImportFacts): num
   const own = rooms.filter((room) => room.origin.startsWith(`${origin} `));
   return Math.max(0, history - own.reduce((sum, room) => sum + room.lines, 0));
 }
-
-/** Gathers lines for one command. */
-class BatchMaker {
-  readonly #progress: RoomProgress;
-  readonly #authors = new Map<string, number>();
-  readonly #people: { account: number; name: string }[] = [];
-  readonly #lines: BatchLine[] = [];
-  #lastMs: number;
-  #characters = 0;
-
-  constructor(progress: RoomProgress) {
-    this.#progress = progress;
-    this.#lastMs = progress.lastMs;
-  }
-
-  get size(): number {
-    return this.#lines.length;
-  }
-
-  get isFull(): boolean {
-    return this.size >= MAX_LINES || this.#characters >= MAX_CHARACTERS;
-  }
-
-  add(
-    line: PlacedLine,
-    author: { readonly account: number; readonly name: string },
-    file: UploadedFile | ArchiveFile | null,
-    reactions: BatchLine['reactions'],
-  ): void {
-    if (author.account !== 0) this.#progress.wrote.add(author.account);
-    const key = `${author.account} ${author.name}`;
-    const by = this.#authors.get(key) ?? this.#people.push({ ...author }) - 1;
-    this.#authors.set(key, by);
-    const uploaded = file !== null && 'checksum' in file ? file : null;
-    const text =
-      file === null
-        ? line.text
-        : textWithFile(line.text, uploaded === null ? goneFile(file) : { ...uploaded, isGone: false });
-    this.#lines.push({
-      by,
-      laterMs: line.atMs - this.#lastMs,
-      answersBeforeMs: line.answersMs === 0 ? 0 : line.atMs - line.answersMs,
-      kind: line.kind,
-      text,
-      reactions,
-      file: uploaded && storedOf(uploaded),
-      isPinned: line.isPinned,
-    });
-    this.#lastMs = line.atMs;
-    this.#characters += text.length;
-  }
-
-  made(opening: Opening | null): Batch {
-    const { origin, beginning, lastMs } = this.#progress;
-    return { origin, beginning, after: lastMs, authors: this.#people, lines: this.#lines, opening };
-  }
-}
-
-const storedOf = ({ id, name, type, bytes, checksum }: UploadedFile): BatchLine['file'] => ({
-  id,
-  name,
-  type,
-  bytes,
-  checksum,
-});
-
-/** The address of a file that nobody has any more. */
-const goneFile = ({ name, bytes }: Pick<ArchiveFile, 'name' | 'bytes'>) => ({
-  id: '0'.repeat(32),
-  name: fileNameOf(name),
-  bytes,
-  type: 'application/octet-stream',
-  width: null,
-  height: null,
-  isGone: true,
-});

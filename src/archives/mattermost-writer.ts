@@ -7,9 +7,10 @@ import yazl from 'yazl';
 import type { AccountIndex, ConversationIndex, MessageId } from '../chat/ids.ts';
 import { memberOf, type Pair, type Room } from '../chat/state/conversation.ts';
 import { fileIn } from '../chat/text/file-address.ts';
-import type { WholeLine, WholeViews } from '../chat/views/whole-views.ts';
+import type { WholeLine, WholePerson, WholeViews } from '../chat/views/whole-views.ts';
 import { publishFile } from '../files/durable-files.ts';
-import { ArchiveError, emojiCalled, nameOfEmoji } from './archive.ts';
+import { ArchiveError } from './archive.ts';
+import { emojiCalled, nameOfEmoji } from './emoji-names.ts';
 import { GENERATOR, NOWHERE } from './mattermost-export.ts';
 
 /** What an export holds, and what it lacks. */
@@ -20,6 +21,12 @@ export interface Exported {
   readonly files: number;
   /** Files that did not lie beside the backup. */
   readonly missing: number;
+  /** Open rooms that were written as private channels, because Mattermost cannot ban people from a public one. */
+  readonly closed: readonly string[];
+  /** Rooms that hide older messages from people who joined later. The format cannot express that. */
+  readonly withHiddenHistory: readonly string[];
+  /** Rooms in which only operators post. Mattermost ignores that. */
+  readonly moderated: readonly string[];
 }
 
 export interface ExportSource {
@@ -40,7 +47,9 @@ export async function writeMattermost(source: ExportSource, path: string): Promi
   const writer = new RecordWriter(source);
   const out = zip.outputStream as Readable;
   zip.on('error', ({ message }: Error) =>
-    out.destroy(new ArchiveError(`nothing was written, as a file of the chat cannot be read: ${message}.`)),
+    out.destroy(
+      new ArchiveError(`the export failed, because a file of the chat cannot be read: ${message}.`),
+    ),
   );
   try {
     const into = createWriteStream(part, { mode: 0o600 });
@@ -89,15 +98,40 @@ interface Post {
   readonly attachments: readonly object[];
 }
 
+/** Mattermost creates this channel in every team. A user who is in no channel is rejected as a guest. */
+const DEFAULT_CHANNEL = 'town-square';
+const MAX_MAIL = 128;
+const MAX_HEADER = 1_024;
+const RESERVED_CHANNELS = [DEFAULT_CHANNEL, 'off-topic'];
+const RESERVED_USERNAMES = ['all', 'channel', 'here', 'matterbot', 'system', 'system-bot'];
+
+/** Takes a name that is not in `taken` yet. */
+function takeName(wanted: string, taken: Set<string>): string {
+  let name = wanted;
+  for (let number = 2; taken.has(name); number += 1) name = `${wanted}-${number}`;
+  taken.add(name);
+  return name;
+}
+
+/** An account, or an author who has none. */
+interface User {
+  readonly username: string;
+  readonly name: string;
+  readonly person: WholePerson | null;
+}
+
+/** Imported authors without an account all have the account 0, and differ only by name. */
+const userKey = (account: AccountIndex, name: string): number | string => (account === 0 ? name : account);
+
 class RecordWriter {
   readonly #source: ExportSource;
   readonly #chat: WholeViews;
   readonly #team: string;
-  /** How rooms are called there: in addresses. */
+  readonly #rooms: readonly Readonly<Room>[];
+  /** The channel names, which Mattermost uses in URLs. */
   readonly #channels = new Map<ConversationIndex, string>();
-  /** Who wrote here and has no account any more, by their numbers. */
-  readonly #gone = new Map<AccountIndex, string>();
-  readonly #names = new Map<AccountIndex, string>();
+  readonly #users = new Map<number | string, User>();
+  readonly #usernames = new Set(RESERVED_USERNAMES);
   #messages = 0;
   #files = 0;
   #missing = 0;
@@ -106,50 +140,69 @@ class RecordWriter {
     this.#source = source;
     this.#chat = source.chat;
     this.#team = `conclave-${source.identity.slice(0, 12)}`;
-    const taken = new Set<string>();
-    for (const { index, name } of this.#chat.rooms()) {
+    this.#rooms = this.#chat.rooms();
+    const taken = new Set(RESERVED_CHANNELS);
+    for (const { index, name } of this.#rooms) {
       const plain = name
         .slice(1)
         .toLowerCase()
         .replaceAll(/[^a-z0-9_-]+/g, '-')
         .replaceAll(/^[-_]+|[-_]+$/g, '');
-      // Its names have two characters or more.
-      const called = plain.length < 2 || taken.has(plain) ? `${plain || 'room'}-${index}` : plain;
-      taken.add(called);
-      this.#channels.set(index, called);
+      // A channel name has at least two characters. The index keeps it the same in later exports.
+      const wanted = plain.length < 2 || taken.has(plain) ? `${plain || 'room'}-${index}` : plain;
+      this.#channels.set(index, takeName(wanted, taken));
     }
-    for (const { account, name } of this.#chat.people()) this.#names.set(account, name);
-    this.#findGone();
+    for (const person of this.#chat.people()) this.#addUser(person.account, person.name, person);
+    this.#addFormerUsers();
   }
 
   get exported(): Exported {
+    const named = this.#rooms.filter(({ talk }) => talk === null);
+    const namesOf = (test: (room: Readonly<Room>) => boolean): readonly string[] =>
+      named.filter(test).map(({ name }) => name);
     return {
-      people: this.#names.size,
+      people: [...this.#users.values()].filter(({ person }) => person !== null).length,
       rooms: this.#channels.size,
       messages: this.#messages,
       files: this.#files,
       missing: this.#missing,
+      closed: namesOf((room) => room.entry === 'open' && !this.#isPublic(room)),
+      withHiddenHistory: namesOf(({ shows, opensFrom }) => shows === 'joining' || opensFrom > 0),
+      moderated: namesOf(({ writes }) => writes === 'operators'),
     };
   }
 
-  /** Who was deleted is still named by what they wrote. Another account may have the name by now. */
-  #findGone(): void {
-    const taken = new Set(Array.from(this.#names.values(), (name) => name.toLowerCase()));
-    const add = (account: AccountIndex, from: string): void => {
-      if (this.#names.has(account) || this.#gone.has(account)) return;
-      const name = from.replaceAll(/[^A-Za-z0-9_.-]/g, '');
-      const free = name === '' || taken.has(name.toLowerCase()) ? `${name}-${account}` : name;
-      taken.add(free.toLowerCase());
-      this.#gone.set(account, free);
-    };
+  #addUser(account: AccountIndex, name: string, person: WholePerson | null = null): void {
+    const key = userKey(account, name);
+    if (this.#users.has(key)) return;
+    const plain = name.replaceAll(/[^A-Za-z0-9_.-]/g, '') || `account-${account}`;
+    this.#users.set(key, { username: takeName(plain.toLowerCase(), this.#usernames), name: plain, person });
+  }
+
+  /** Mattermost rejects a post or reaction whose user is not in the export. */
+  #addFormerUsers(): void {
     for (const { first, second } of this.#chat.pairs())
-      for (const side of [first, second]) add(side.account, side.name);
-    for (const { index } of [...this.#chat.rooms(), ...this.#chat.pairs()])
-      for (const { sender, from } of this.#chat.textsIn(index)) add(sender, from);
+      for (const side of [first, second]) this.#addUser(side.account, side.name);
+    const reacting = new Set<AccountIndex>();
+    for (const { index } of [...this.#rooms, ...this.#chat.pairs()])
+      for (const { sender, from, margin } of this.#chat.textsIn(index)) {
+        this.#addUser(sender, from);
+        for (const account of margin?.reactions.flatMap(({ by }) => by) ?? []) reacting.add(account);
+      }
+    for (const account of reacting) this.#addUser(account, '');
   }
 
-  #nameOf(account: AccountIndex): string {
-    return this.#names.get(account) ?? this.#gone.get(account) ?? `account-${account}`;
+  #nameOf(account: AccountIndex, name = ''): string {
+    return this.#users.get(userKey(account, name))?.username ?? '';
+  }
+
+  /** Whether every active user may join the room. */
+  #isPublic({ entry, places }: Readonly<Room>): boolean {
+    const isActive = (account: AccountIndex): boolean => this.#users.get(account)?.person?.isBanned === false;
+    const keepsOut = [...places].some(
+      ([it, { kind }]) => (kind === 'banned' || kind === 'barred') && isActive(it),
+    );
+    return entry === 'open' && !keepsOut;
   }
 
   /** In the order that Mattermost wants. */
@@ -158,10 +211,9 @@ class RecordWriter {
     const created = new Date().toISOString();
     yield { type: 'version', version: 1, info: { generator: GENERATOR, version, created } };
     yield { type: 'team', team: { name: this.#team, display_name: 'Conclave', type: 'I' } };
-    const rooms = this.#chat.rooms();
-    for (const room of rooms) yield this.#channel(room);
-    yield* this.#users(rooms);
-    for (const { index } of rooms)
+    for (const room of this.#rooms) yield this.#channel(room);
+    yield* this.#userRecords();
+    for (const { index } of this.#rooms)
       for (const post of this.#posts(index))
         yield { type: 'post', post: { team: this.#team, channel: this.#channels.get(index), ...post } };
     const pairs = this.#chat.pairs();
@@ -176,7 +228,8 @@ class RecordWriter {
     return [this.#nameOf(first.account), this.#nameOf(second.account)];
   }
 
-  #channel({ index, name, entry, topic, writes, topics, shows, talk }: Readonly<Room>): object {
+  #channel(room: Readonly<Room>): object {
+    const { index, name, topic, writes, topics, shows, talk } = room;
     const own = {
       ...(talk !== null && { talk: true }),
       ...(writes === 'operators' && { writes }),
@@ -187,8 +240,8 @@ class RecordWriter {
       team: this.#team,
       name: this.#channels.get(index),
       display_name: name.slice(1),
-      type: entry === 'open' ? 'O' : 'P',
-      header: topic,
+      type: this.#isPublic(room) ? 'O' : 'P',
+      header: Array.from(topic).slice(0, MAX_HEADER).join(''),
       purpose: '',
       ...(writes === 'nobody' && { deleted_at: Date.now() }),
       ...(Object.keys(own).length > 0 && { conclave: own }),
@@ -196,9 +249,9 @@ class RecordWriter {
     return { type: 'channel', channel };
   }
 
-  *#users(rooms: readonly Readonly<Room>[]): Generator<object> {
-    const channels = new Map<AccountIndex, object[]>();
-    for (const room of rooms)
+  *#userRecords(): Generator<object> {
+    const channels = new Map<number | string, object[]>();
+    for (const room of this.#rooms)
       for (const account of this.#chat.membersOf(room)) {
         const roles = this.#chat.isOperator(room, account) ? 'channel_user channel_admin' : 'channel_user';
         const owns =
@@ -209,25 +262,29 @@ class RecordWriter {
         known.push({ name: this.#channels.get(room.index), roles, ...owns });
         channels.set(account, known);
       }
-    const user = (name: string, displayName: string, account: AccountIndex, deletedMs: number): object => ({
-      type: 'user',
-      user: {
-        username: name,
-        email: `${name.toLowerCase()}${NOWHERE}`,
+    const mails = new Set<string>();
+    for (const [key, { username, name, person }] of this.#users) {
+      const mail = person?.givenMail.toLowerCase() ?? '';
+      const isUsable = mail !== '' && mail.length <= MAX_MAIL && !mails.has(mail);
+      mails.add(mail);
+      const own = { ...(name !== username && { name }), ...(person?.isWebhook === true && { bot: true }) };
+      const memberships = [{ name: DEFAULT_CHANNEL, roles: 'channel_user' }, ...(channels.get(key) ?? [])];
+      const user = {
+        username,
+        email: isUsable ? mail : `${username}${NOWHERE}`,
         auth_service: null,
-        nickname: displayName,
+        nickname: person?.displayName ?? '',
         first_name: '',
         last_name: '',
         position: '',
         roles: 'system_user',
         locale: null,
-        delete_at: deletedMs,
-        teams: [{ name: this.#team, roles: 'team_user', channels: channels.get(account) ?? [] }],
-      },
-    });
-    for (const { account, name, displayName } of this.#chat.people())
-      yield user(name, displayName, account, 0);
-    for (const [account, name] of this.#gone) yield user(name, '', account, Date.now());
+        delete_at: person === null || person.isBanned || person.isWebhook ? Date.now() : 0,
+        teams: [{ name: this.#team, roles: 'team_user', channels: memberships }],
+        ...(Object.keys(own).length > 0 && { conclave: own }),
+      };
+      yield { type: 'user', user };
+    }
   }
 
   /** The messages of a conversation, each with all its answers. */
@@ -249,11 +306,11 @@ class RecordWriter {
     const file = margin?.file ?? null;
     const isThere = file !== null && this.#source.there.has(file.id);
     const message = isThere ? (fileIn(text)?.caption ?? text) : text;
-    const name = this.#nameOf(sender);
+    const name = this.#nameOf(sender, from);
     const reactions = (margin?.reactions ?? []).map(({ emoji, by }) => {
       return { emoji, by: by.map((account) => this.#nameOf(account)) };
     });
-    // Names have no tones, and not every emoji has a name.
+    // Not every emoji has a name.
     const isNamed = reactions.every(({ emoji }) => emojiCalled(nameOfEmoji(emoji) ?? '') === emoji);
     return {
       user: name,
@@ -283,7 +340,7 @@ class RecordWriter {
 
   /** Those of all messages, with their places in the archive. */
   *files(): Generator<{ readonly id: string; readonly at: string }> {
-    for (const { index } of [...this.#chat.rooms(), ...this.#chat.pairs()])
+    for (const { index } of [...this.#rooms, ...this.#chat.pairs()])
       for (const { margin } of this.#chat.textsIn(index)) {
         const file = margin?.file ?? null;
         if (file === null) continue;

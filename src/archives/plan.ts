@@ -1,4 +1,5 @@
 import { accountName } from '../chat/text/visible-text.ts';
+import { mailKey } from '../chat/state/people.ts';
 import type { ImportFacts, KnownPerson, KnownRoom } from '../chat/views/whole-views.ts';
 import type { Archive, ArchivePerson, ArchiveRoom, Names } from './archive.ts';
 
@@ -8,6 +9,8 @@ export interface Choices {
   readonly same: readonly string[] | null;
   /** Rooms of the archive get their names, and those that have them now get others. */
   readonly takeNames: boolean;
+  /** Guests and external people who get an account, by their names in the export. `all` admits every one. */
+  readonly guests?: readonly string[];
 }
 
 /** What becomes of a person or a room. `new`: made. `known`: an earlier import made it. `same`: somebody has said so. */
@@ -20,10 +23,30 @@ export interface Planned<What> {
 /** `pair`: the conversation of two people, or notes to oneself. A talk has no name of its own, either. */
 export type RoomForm = 'room' | 'pair' | 'talk';
 
+export interface PlannedPerson extends Planned<ArchivePerson> {
+  /** Another person has the same address. It is not stored, because password links and single sign-on find accounts by it. */
+  readonly hasSharedMail?: boolean;
+}
+
+/** Who is in a room, and who can join it. */
+interface Membership {
+  readonly entry: 'open' | 'invited';
+  /** The IDs of admitted people, the owner first. */
+  readonly members: readonly string[];
+  /** Neither its creator nor an admin can own it. */
+  readonly hasFallbackOwner: boolean;
+}
+
+/** `name` begins with `#`, and is empty for a conversation without a name of its own. */
+export interface PlannedRoom extends Planned<ArchiveRoom>, Membership {
+  readonly as: RoomForm;
+}
+
 export interface Plan extends Names {
-  readonly people: readonly Planned<ArchivePerson>[];
-  /** With `#`; empty for what has no name of its own. */
-  readonly rooms: readonly (Planned<ArchiveRoom> & { readonly as: RoomForm })[];
+  readonly people: readonly PlannedPerson[];
+  /** The IDs of the people who are put into rooms. Others may still have an account from an earlier import. */
+  readonly admitted: ReadonlySet<string>;
+  readonly rooms: readonly PlannedRoom[];
   /** People of the archive whose names others have here, or the same people. */
   readonly doubtful: readonly string[];
   /** Rooms that have a name of the archive here. */
@@ -42,7 +65,15 @@ export function planFor(
   facts: Pick<ImportFacts, 'people' | 'rooms'>,
   choices: Choices,
 ): Plan {
-  const { people, doubtful } = planPeople(archive, facts.people, choices.same ?? []);
+  const guests = new Set(choices.guests?.map((name) => name.toLowerCase()));
+  const isInvited = ({ name, standing }: ArchivePerson): boolean =>
+    (standing === 'guest' || standing === 'external') &&
+    (guests.has('all') || guests.has(name.toLowerCase()));
+  const regulars = archive.people.filter(({ standing }) => standing === 'here').map(({ id }) => id);
+  const admitted = new Set([...regulars, ...archive.people.filter(isInvited).map(({ id }) => id)]);
+  const banned = new Set(facts.people.filter(({ isBanned }) => isBanned).map(({ origin }) => origin));
+  const trusted = new Set(regulars.filter((id) => !banned.has(originOf(archive, { id }))));
+  const { people, doubtful } = planPeople(archive, facts.people, choices.same ?? [], admitted);
   const accounts = new Map(people.map(({ what, name }) => [what.id, name]));
   // Who gets no account is mentioned, too.
   const personNames = new Map([
@@ -53,12 +84,13 @@ export function planFor(
     archive,
     facts.rooms,
     choices.takeNames,
-    (room) => formOf(room, accounts),
+    (room) => ({ as: formOf(room, admitted), ...membershipOf(room, regulars, admitted, trusted) }),
     ({ members }) => members.map((id) => personNames.get(id) ?? '').join('-'),
   );
   const roomNames = new Map(rooms.map(({ what, name }) => [what.id, name.slice(1)]));
   return {
-    people,
+    people: withSharedMail(people, facts.people),
+    admitted,
     rooms,
     doubtful,
     met,
@@ -68,11 +100,47 @@ export function planFor(
   };
 }
 
+/**
+ * A public channel stays open only if every regular member of the export could join it there. Nobody is added to a private room to own it.
+ * @param trusted the people who may own a room.
+ */
+function membershipOf(
+  { kind, team, members, owners = [] }: ArchiveRoom,
+  regulars: readonly string[],
+  admitted: ReadonlySet<string>,
+  trusted: ReadonlySet<string>,
+): Membership {
+  const couldJoin = (id: string): boolean => kind === 'open' && team?.members?.has(id) !== false;
+  const present = new Set(members.filter((id) => admitted.has(id)));
+  const candidates = owners.filter((id) => trusted.has(id));
+  const rightful = candidates.find((id) => present.has(id)) ?? candidates.find(couldJoin);
+  const owner = rightful ?? [...present].find((id) => trusted.has(id));
+  return {
+    entry: kind === 'open' && regulars.every(couldJoin) ? 'open' : 'invited',
+    members: [...new Set([...(owner === undefined ? [] : [owner]), ...present])],
+    hasFallbackOwner: rightful === undefined,
+  };
+}
+
+function withSharedMail(
+  people: readonly Planned<ArchivePerson>[],
+  known: readonly KnownPerson[],
+): readonly PlannedPerson[] {
+  const holders = new Map<string, Set<string>>();
+  const coming = people
+    .filter(({ is }) => is !== 'known')
+    .map(({ name, what }) => ({ name, mail: what.mail }));
+  for (const { name, mail = '' } of [...known, ...coming])
+    if (mail !== '') holders.set(mailKey(mail), (holders.get(mailKey(mail)) ?? new Set<string>()).add(name));
+  const isShared = ({ mail }: ArchivePerson): boolean => (holders.get(mailKey(mail))?.size ?? 0) > 1;
+  return people.map((it) => (isShared(it.what) ? { ...it, hasSharedMail: true } : it));
+}
+
 /** As many can be in a talk. */
 const MAX_TALKERS = 20;
 
 /** Two who both have accounts have a conversation. Who has none cannot be in one: so the other has a talk. */
-function formOf({ kind, members }: ArchiveRoom, accounts: ReadonlyMap<string, unknown>): RoomForm {
+function formOf({ kind, members }: ArchiveRoom, accounts: ReadonlySet<string>): RoomForm {
   if (kind === 'open' || kind === 'invited' || members.length > MAX_TALKERS) return 'room';
   return kind === 'direct' && members.length <= 2 && members.every((id) => accounts.has(id))
     ? 'pair'
@@ -133,6 +201,7 @@ function planPeople(
   archive: Pick<Archive, 'origin' | 'people'>,
   known: readonly KnownPerson[],
   same: readonly string[],
+  admitted: ReadonlySet<string>,
 ): Pick<Plan, 'people' | 'doubtful'> {
   const there = new NamesInUse(known, '', archive.origin);
   const isSame = new Set(same.map((name) => name.toLowerCase()));
@@ -141,7 +210,7 @@ function planPeople(
     const brought = there.broughtFor(originOf(archive, what));
     // Also who has left there since.
     if (brought !== undefined) return [{ what, name: brought.name, is: 'known' }];
-    if (what.standing !== 'here') return [];
+    if (!admitted.has(what.id)) return [];
     const wanted = [what.name, what.mail.split('@')[0] ?? '', what.displayName, 'person'];
     const other = there.called(wanted);
     if (other !== undefined && isSame.has(other.name.toLowerCase()))
@@ -157,30 +226,72 @@ function planRooms(
   archive: Pick<Archive, 'origin' | 'rooms'>,
   known: readonly KnownRoom[],
   takeNames: boolean,
-  formOf: (room: ArchiveRoom) => RoomForm,
+  shapeOf: (room: ArchiveRoom) => Membership & { readonly as: RoomForm },
   membersOf: (room: ArchiveRoom) => string,
 ): Pick<Plan, 'rooms' | 'met' | 'aside'> {
   const there = new NamesInUse(known, '#', archive.origin);
   const met: KnownRoom[] = [];
   const aside = new Map<string, string>();
-  const rooms = archive.rooms.map((what): Plan['rooms'][number] => {
-    const as = formOf(what);
+  const uses = new Map<string, number>();
+  for (const { name } of archive.rooms) uses.set(name, (uses.get(name) ?? 0) + 1);
+  const rooms = archive.rooms.map((what): PlannedRoom => {
+    const shape = { what, ...shapeOf(what) };
     const brought = there.broughtFor(originOf(archive, what));
-    if (brought !== undefined) return { what, as, name: brought.name, is: 'known' };
-    if (as !== 'room') return { what, as, name: '', is: 'new' };
+    if (brought !== undefined) {
+      // It keeps its form, even if a member has got or lost an account since.
+      const as = brought.name === '' ? 'pair' : shape.as === 'pair' ? 'talk' : shape.as;
+      return { ...shape, as, name: brought.name, is: 'known' };
+    }
+    if (shape.as !== 'room') return { ...shape, name: '', is: 'new' };
     const members = what.name === '' ? membersOf(what) : '';
-    const wanted = [what.name, members, 'room'];
-    if (members !== '') return { what, as, name: there.take(wanted), is: 'new' };
+    if (members !== '') return { ...shape, name: there.take([members, 'room']), is: 'new' };
+    const team = (uses.get(what.name) ?? 0) > 1 ? (what.team?.name ?? '') : '';
+    const wanted = [team === '' ? what.name : `${what.name}-${team}`, 'room'];
     const other = there.called(wanted);
     if (other !== undefined) met.push(other);
     if (other !== undefined && takeNames) {
       aside.set(other.name, there.take([`${other.name.slice(1, MAX_BEFORE_OLD)}.old`]));
       there.giveUp(other);
     }
-    return { what, as, name: there.take(wanted), is: 'new' };
+    return { ...shape, name: there.take(wanted), is: 'new' };
   });
   return { rooms, met, aside };
 }
 
 /** So much of a name leaves space for `.old`, behind its `#`. */
 const MAX_BEFORE_OLD = 29;
+
+const lettersOf = (name: string): string =>
+  name
+    .normalize('NFKD')
+    .toLowerCase()
+    .replaceAll(/[^\p{L}\p{N}]/gu, '');
+
+/** The topic of a room. It begins with the original name if the name here does not show it. */
+export function topicOf({ what: { name, title = name, topic }, name: here }: PlannedRoom): string {
+  const parts = lettersOf(here).includes(lettersOf(title)) ? [topic] : [title, topic];
+  const text = parts.filter((it) => it.trim() !== '').join(': ');
+  return text.replaceAll(/\s+/g, ' ').trim().slice(0, MAX_TOPIC);
+}
+
+const MAX_TOPIC = 500;
+/** Without the `~`. */
+const MAX_AUTHOR = 31;
+
+/** The name under which an author without an account appears. Nobody can register a name that ends in `~`. */
+export const authorName = (...wanted: readonly string[]): string =>
+  `${accountName([...wanted, 'somebody'], () => false).slice(0, MAX_AUTHOR)}~`;
+
+/** Such names for people of the export, by ID. No two people get the same one. */
+export function authorNames(people: readonly ArchivePerson[]): ReadonlyMap<string, string> {
+  const names = new NamesInUse([], '', '');
+  return new Map(
+    people.map(({ id, name, mail, displayName }) => {
+      // Leaves space for a number.
+      const wanted = authorName(name, mail.split('@')[0] ?? '', displayName)
+        .slice(0, -1)
+        .slice(0, MAX_AUTHOR - 5);
+      return [id, `${names.take([wanted, 'somebody'])}~`];
+    }),
+  );
+}

@@ -7,10 +7,20 @@ import type { Plan } from './plan.ts';
 import type { Survey } from './survey.ts';
 
 /*
- * What `conclave import` says before it does anything. Each line begins with its subject, so people find again what they read yesterday.
+ * What a dry run of `conclave import` prints about the contents of an export, its names, and the limits of the cluster.
  */
 
-const COLUMN = 11;
+/** Writes commands with the options that the operator passed, so that they work as printed. */
+export interface Commands {
+  /** A command for the same cluster. */
+  readonly cluster: (words: string, argument?: string) => string;
+  /** `conclave import` for the same export. */
+  readonly again: (options: string) => string;
+}
+
+const PLAIN: Pick<Commands, 'cluster'> = { cluster: (words) => `npx --no conclave ${words}` };
+
+const COLUMN = 16;
 /** Names in one sentence. */
 const MAX_NAMES = 12;
 const DAY_MS = 86_400_000;
@@ -28,36 +38,42 @@ export function reportOn(
   plan: Plan,
   facts: ImportFacts | null,
   nowMs: number,
+  { cluster }: Pick<Commands, 'cluster'> = PLAIN,
 ): readonly string[] {
   return [
-    `${headOf(archive, found)}.`,
+    `${headOf(archive, found, plan)}.`,
     '',
-    ...section('comes', [whatComes(archive, found)]),
+    ...section('new', [whatComes(archive, found)]),
     ...section('changes', whatChanges(archive, found, plan)),
-    ...section('is lost', whatIsLost(archive)),
-    ...section('too much', facts === null ? [] : tooMuch(archive, found, plan, facts, nowMs)),
-    ...section('to decide', toDecide(plan)),
-    ...section('odd', whatIsOdd(archive)),
+    ...lossesIn(archive, found, plan),
+    ...section('over the limit', facts === null ? [] : tooMuch(archive, found, plan, facts, nowMs, cluster)),
+    ...section('conflicts', toDecide(plan)),
   ];
 }
 
-function section(title: string, sentences: readonly string[]): readonly string[] {
+/** The part of the report that is repeated after an import. */
+export const lossesIn = (archive: Archive, found: Survey, plan: Plan): readonly string[] => [
+  ...section('not imported', whatIsLost(archive, found, plan)),
+  ...section('unreadable', whatIsOdd(archive)),
+];
+
+export function section(title: string, sentences: readonly string[]): readonly string[] {
   return sentences.map((sentence, at) => `  ${(at === 0 ? title : '').padEnd(COLUMN)}${sentence}`);
 }
 
 export const counted = (count: number, one: string, many = `${one}s`): string =>
   `${count.toLocaleString('en')} ${count === 1 ? one : many}`;
 
-const dayOf = (ms: number): string => new Date(ms).toISOString().slice(0, 10);
+export const dayOf = (ms: number): string => new Date(ms).toISOString().slice(0, 10);
 
 function headOf(
-  { format, people, rooms }: Archive,
+  { format, rooms }: Archive,
   { lines, firstMs, lastMs, files, fileBytes }: Survey,
+  { admitted }: Plan,
 ): string {
-  const here = people.filter(({ standing }) => standing === 'here').length;
   const named = rooms.filter(({ name }) => name !== '').length;
   const parts = [
-    counted(here, 'person', 'people'),
+    counted(admitted.size, 'person', 'people'),
     counted(named, 'room'),
     ...(rooms.length > named ? [counted(rooms.length - named, 'private conversation')] : []),
     counted(lines.size, 'message'),
@@ -69,7 +85,7 @@ function headOf(
 
 function whatComes({ rooms }: Archive, { answers, files }: Survey): string {
   return [
-    `messages with their times and authors${answers > 0 ? ', answers' : ''}, reactions and pins`,
+    `messages with their times and authors${answers > 0 ? ', replies' : ''}, reactions and pins`,
     ...(rooms.some(({ topic }) => topic !== '') ? ['topics'] : []),
     'members',
     ...(files > 0 ? ['files'] : []),
@@ -78,23 +94,26 @@ function whatComes({ rooms }: Archive, { answers, files }: Survey): string {
 
 function whatChanges({ format, people }: Archive, { answers }: Survey, plan: Plan): readonly string[] {
   const talks = plan.rooms.filter(({ as, is }) => as === 'talk' && is === 'new').length;
-  const left = people.filter(({ standing }) => standing === 'left').length;
+  const planned = new Set(plan.people.map(({ what }) => what.id));
+  const left = people.filter(({ id, standing }) => standing === 'left' && !planned.has(id)).length;
   const renamed = [...plan.rooms, ...plan.people].flatMap(({ what, name, is }) =>
-    is !== 'new' || name === '' || sameName(what.name, name) ? [] : [`${visibleText(what.name)} is ${name}`],
+    is !== 'new' || name === '' || what.name === '' || sameName(what.name, name)
+      ? []
+      : [`${visibleText(what.name)} becomes ${name}`],
   );
   return [
-    ...(answers > 0 && format !== 'Conclave' ? ['threads become answers in the room'] : []),
+    ...(answers > 0 && format !== 'Conclave' ? ['Threads become replies in the room.'] : []),
     ...(talks > 0
       ? [
-          `${counted(talks, 'conversation')} of several people, or with somebody who has left, ${talks === 1 ? 'becomes a talk' : 'become talks'}`,
+          `${counted(talks, 'conversation')} with several people, or with a person without an account, ${talks === 1 ? 'becomes a group conversation' : 'become group conversations'}.`,
         ]
       : []),
     ...(left > 0
       ? [
-          `${counted(left, 'person who has left gets', 'people who have left get')} no account; their messages keep their names`,
+          `${counted(left, 'deactivated person gets', 'deactivated people get')} no account. Their messages keep their names.`,
         ]
       : []),
-    ...(renamed.length > 0 ? [`names: ${someOf(renamed)}`] : []),
+    ...(renamed.length > 0 ? [`Names: ${someOf(renamed)}`] : []),
   ];
 }
 
@@ -107,11 +126,12 @@ export function someOf(names: readonly string[]): string {
   return `${names.slice(0, MAX_NAMES).join(', ')}${more > 0 ? `, and ${more.toLocaleString('en')} more` : ''}`;
 }
 
-function whatIsLost({ format, notes }: Archive): readonly string[] {
-  const known = format === 'Conclave' ? [] : ['own emoji (:party-parrot: stays as text)'];
-  const counts = Array.from(notes.lost, ([what, count]) => `${count.toLocaleString('en')} ${what}`);
-  const all = [...known, ...counts];
-  return all.length === 0 ? [] : [all.join(', ')];
+function whatIsLost({ notes }: Archive, { reactions }: Survey, { people }: Plan): readonly string[] {
+  const accounts = new Set(people.map(({ what }) => what.id));
+  const orphans = [...reactions].reduce((sum, [id, count]) => sum + (accounts.has(id) ? 0 : count), 0);
+  return [...notes.lost, ['reactions by people without an account', orphans] as const]
+    .filter(([, count]) => count > 0)
+    .map(([what, count]) => `${what}: ${count.toLocaleString('en')}`);
 }
 
 function whatIsOdd({ notes }: Archive): readonly string[] {
@@ -119,7 +139,7 @@ function whatIsOdd({ notes }: Archive): readonly string[] {
   if (oddCount === 0) return [];
   const first = oddCount > oddities.length ? ` The first ${oddities.length}:` : '';
   return [
-    `${counted(oddCount, 'record does', 'records do')} not come.${first}`,
+    `${counted(oddCount, 'record is', 'records are')} skipped.${first}`,
     ...oddities.map((it) => `- ${visibleText(it)}`),
   ];
 }
@@ -131,61 +151,70 @@ function tooMuch(
   plan: Plan,
   facts: ImportFacts,
   nowMs: number,
+  cluster: Commands['cluster'],
 ): readonly string[] {
   const { limits, people, rooms, takes, fileBytes: fileBytesHere } = facts;
   const found: string[] = [];
-  /** These can be raised since there are imports. */
-  const raised = (limit: string, to: number): string =>
-    takes ? `, unless you raise the limit: npx conclave limits ${limit}=${to}` : '';
+  const exceeds = (problem: string, limit: string, needed: number, canRaise = true): void =>
+    void found.push(problem, ...(canRaise ? [`  ${cluster(`limits ${limit}=${Math.ceil(needed)}`)}`] : []));
+  const number = (count: number): string => Math.max(0, Math.floor(count)).toLocaleString('en');
+
   const most = linesOf.reduce((largest, count) => Math.max(largest, count), 0);
-  const longest = linesOf.indexOf(most);
   if (most > limits.historyLines) {
-    const called = plan.rooms[longest]?.name || archive.rooms[longest]?.name || 'a private conversation';
-    found.push(
-      `${called} has ${counted(most, 'message')}, and ${limits.historyLines.toLocaleString('en')} are kept of each conversation: npx conclave limits historyLines=${most}`,
-    );
+    const name = plan.rooms[linesOf.indexOf(most)]?.name || 'A private conversation';
+    const problem = `${name} has ${counted(most, 'message')}, but each conversation keeps only ${number(limits.historyLines)}.`;
+    exceeds(problem, 'historyLines', most);
   }
   const kept = Math.floor(limits.storedMessages * HISTORY_SHARE);
-  const inAll = lines.size + otherLines(archive.origin, facts);
-  if (inAll > kept / NEARLY_FULL)
-    found.push(
-      `${counted(lines.size, 'message')}, and the cluster has space for ${Math.max(0, kept - inAll + lines.size).toLocaleString('en')}: ${inAll > kept ? 'the oldest stay behind' : 'soon, the first ones that people wrote here make way'}${raised('storedMessages', Math.ceil((SPARE * inAll) / HISTORY_SHARE))}`,
-    );
-  const neededBytes = textBytes + lines.size * LINE_BYTES;
-  if (neededBytes > limits.stateBytes * HISTORY_SHARE)
-    found.push(
-      `the messages need about ${Math.ceil(neededBytes / MEGABYTE)} MB of memory on each node, and history has ${Math.floor((limits.stateBytes * HISTORY_SHARE) / MEGABYTE)} MB: the oldest stay behind${raised('memoryMB', Math.ceil((SPARE * neededBytes) / HISTORY_SHARE / MEGABYTE))}`,
-    );
-  const comers = plan.people.filter(({ is }) => is === 'new').length;
-  if (people.length + comers > limits.accounts)
-    found.push(
-      `${counted(comers, 'new account')}, and the cluster has space for ${Math.max(0, limits.accounts - people.length)}${raised('accounts', people.length + comers)}`,
-    );
-  const founded = plan.rooms.filter(({ as, is }) => as === 'room' && is === 'new').length;
+  const others = otherLines(archive.origin, facts);
+  const inAll = lines.size + others;
+  if (inAll > kept / NEARLY_FULL) {
+    const effect =
+      inAll > kept ? 'The oldest are skipped.' : 'New messages will soon displace the oldest ones.';
+    const problem = `The export has ${counted(lines.size, 'message')}, and the cluster has space for ${number(kept - others)}. ${effect}`;
+    exceeds(problem, 'storedMessages', (SPARE * inAll) / HISTORY_SHARE, takes);
+  }
+  const neededMb = (textBytes + lines.size * LINE_BYTES) / MEGABYTE;
+  const historyMb = (limits.stateBytes * HISTORY_SHARE) / MEGABYTE;
+  if (neededMb > historyMb) {
+    const problem = `The messages need about ${number(Math.ceil(neededMb))} MB of memory on each node, but history may use only ${number(historyMb)} MB.`;
+    exceeds(problem, 'memoryMB', (SPARE * neededMb) / HISTORY_SHARE, takes);
+  }
+  const newAccounts = plan.people.filter(({ is }) => is === 'new').length;
+  if (people.length + newAccounts > limits.accounts) {
+    const problem = `The import adds ${counted(newAccounts, 'account')}, but the cluster has space for ${number(limits.accounts - people.length)}.`;
+    exceeds(problem, 'accounts', people.length + newAccounts, takes);
+  }
+  const newRooms = plan.rooms.filter(({ as, is }) => as === 'room' && is === 'new');
   const roomsHere = rooms.filter(({ name }) => name !== '' && !name.includes('~')).length;
-  if (roomsHere + founded > limits.rooms)
-    found.push(
-      `${counted(founded, 'new room')}, and the cluster has space for ${Math.max(0, limits.rooms - roomsHere)}: npx conclave limits rooms=${roomsHere + founded}`,
-    );
-  if (largestFile > limits.file)
-    found.push(
-      `the largest file has ${sizeInWords(largestFile)}, and ${sizeInWords(limits.file)} are taken: npx conclave limits fileMB=${Math.ceil(largestFile / MEGABYTE)}`,
-    );
-  // Of an import that goes on, files are among those that are here.
+  if (roomsHere + newRooms.length > limits.rooms) {
+    const problem = `The import adds ${counted(newRooms.length, 'room')}, but the cluster has space for ${number(limits.rooms - roomsHere)}.`;
+    exceeds(problem, 'rooms', roomsHere + newRooms.length);
+  }
+  const [largest] = newRooms.toSorted((a, b) => b.members.length - a.members.length);
+  if (largest !== undefined && largest.members.length > (limits.roomMembers ?? Infinity)) {
+    const problem = `${largest.name} has ${counted(largest.members.length, 'member')}, but a room can have only ${number(limits.roomMembers ?? 0)}.`;
+    exceeds(problem, 'roomMembers', largest.members.length);
+  }
+  if (largestFile > limits.file) {
+    const problem = `The largest file has ${sizeInWords(largestFile)}, but the limit is ${sizeInWords(limits.file)}.`;
+    exceeds(problem, 'fileMB', largestFile / MEGABYTE);
+  }
+  // After an earlier import, the cluster's files include those of the export.
   const isFirst = rooms.every(({ origin }) => !origin.startsWith(`${archive.origin} `));
-  const filesInAll = fileBytes + (isFirst ? fileBytesHere : 0);
-  if (filesInAll > limits.files)
-    found.push(
-      `the files have ${sizeInWords(fileBytes)}, and there is space for ${sizeInWords(Math.max(0, limits.files - filesInAll + fileBytes))}: npx conclave limits filesMB=${Math.ceil(filesInAll / MEGABYTE)}`,
-    );
-  if (largestShare > limits.filesOfSender)
-    found.push(
-      `somebody's files have ${sizeInWords(largestShare)}, and ${sizeInWords(limits.filesOfSender)} are kept of each person, so the oldest go when they send another one: npx conclave limits filesOfSenderMB=${Math.ceil(largestShare / MEGABYTE)}`,
-    );
-  if (limits.historyDays < LONG_DAYS && lines.size > 0)
-    found.push(
-      `messages are kept for ${counted(limits.historyDays, 'day')}, so what comes today is deleted on ${dayOf(nowMs + limits.historyDays * DAY_MS)}: npx conclave limits historyDays=36500 keeps it`,
-    );
+  const otherFiles = isFirst ? fileBytesHere : 0;
+  if (fileBytes + otherFiles > limits.files) {
+    const problem = `The files have ${sizeInWords(fileBytes)}, but the cluster has space for ${sizeInWords(Math.max(0, limits.files - otherFiles))}.`;
+    exceeds(problem, 'filesMB', (fileBytes + otherFiles) / MEGABYTE);
+  }
+  if (largestShare > limits.filesOfSender) {
+    const problem = `One person has ${sizeInWords(largestShare)} of files, but the limit is ${sizeInWords(limits.filesOfSender)}. Their next upload deletes the oldest.`;
+    exceeds(problem, 'filesOfSenderMB', largestShare / MEGABYTE);
+  }
+  if (limits.historyDays < LONG_DAYS && lines.size > 0) {
+    const problem = `Messages are kept for ${counted(limits.historyDays, 'day')}, so those imported today are deleted on ${dayOf(nowMs + limits.historyDays * DAY_MS)}.`;
+    exceeds(problem, 'historyDays', 10 * LONG_DAYS);
+  }
   return found;
 }
 
@@ -194,7 +223,7 @@ const LONG_DAYS = 3_650;
 
 /** Asks about accounts that have the names of people in the archive. */
 export const whoIsWho = (names: readonly string[]): string =>
-  `${someOf(names)} ${names.length === 1 ? 'exists' : 'exist'} here. Are they the same people? --same ${names.join(',')}, or --same nobody`;
+  `Accounts here have the same names as people in the export: ${someOf(names)}. If they are the same people, add --same ${names.join(',')}. Otherwise add --same nobody.`;
 
 function toDecide({ doubtful, met, aside }: Plan): readonly string[] {
   const rooms = met.filter(({ name }) => !aside.has(name));
@@ -202,7 +231,7 @@ function toDecide({ doubtful, met, aside }: Plan): readonly string[] {
     ...(doubtful.length > 0 ? [whoIsWho(doubtful)] : []),
     ...rooms.map(
       ({ name, lines }) =>
-        `${name} exists here, with ${counted(lines, 'message')}. --take-names gives its name to the room that comes, and calls it ${name}.old`,
+        `${name} exists here, with ${counted(lines, 'message')}. With --take-names, it becomes ${name}.old, and the imported room gets the name.`,
     ),
   ];
 }

@@ -1,415 +1,249 @@
+import { visibleText } from '../chat/text/visible-text.ts';
 import {
   ArchiveError,
   ArchiveNotes,
-  MAX_CHARACTERS,
   USUAL,
-  addMessage,
-  emojiCalled,
   fieldsOf,
-  linesOfMessage,
   listOf,
-  nameOf,
-  partsOf,
-  rewritten,
   textOf,
   textsOf,
   type Archive,
-  type ArchiveFile,
-  type ArchiveLine,
   type ArchivePerson,
-  type ArchiveReaction,
   type ArchiveRoom,
+  type ArchiveTeam,
   type Fields,
-  type LineTaker,
-  type Names,
 } from './archive.ts';
-import { isObject, slackText } from '../transport/http/slack-text.ts';
-import { readWhole, type ArchiveFiles } from './archive-files.ts';
+import { otherSpellings, readJson, type ArchiveFiles } from './archive-files.ts';
+import { HIDDEN, SlackMessages, wordsOfSlack, type RoomDays } from './slack-messages.ts';
+import { SlackHome, adminsAmong, hasFlag, isGuest, teamOf } from './slack-people.ts';
 
 /*
- * Slack's marks in texts, and what they are here: `*bold*` is `**bold**`, `<https://…|words>` is `[words](https://…)`, and people are mentioned by their names.
+ * The lists of people and rooms in an export of Slack or slackdump. Enterprise Grid adds a folder below `teams/` for each workspace, with lists of its own.
  */
 
-const LINK = /<([^<>\n]{1,8000})>/g;
-const BOLD = /(?<![\w*])\*(?=[^\s*])([^*\n]{1,2000})(?<=\S)\*(?![\w*])/g;
-const STRUCK = /(?<![\w~])~(?=[^\s~])([^~\n]{1,2000})(?<=\S)~(?![\w~])/g;
-const EMOJI = /:([a-z0-9_+'-]{1,100}(?:::skin-tone-[2-6])?):/g;
-const ENTITIES: Readonly<Record<string, string>> = { '&lt;': '<', '&gt;': '>', '&amp;': '&' };
-
-/** A message of Slack as it is written here. */
-const wordsOfSlack = (text: string, names: Names): string =>
-  rewritten(
-    text,
-    (part) => marked(part, names),
-    // Slack escapes links and a few signs everywhere.
-    (code) => unescaped(code.replace(LINK, linkInCode)),
-  );
-
-const unescaped = (text: string): string => text.replace(/&(?:lt|gt|amp);/g, (it) => ENTITIES[it] ?? it);
-
-const linkInCode = (_: string, inside: string): string => inside.split('|').at(-1) ?? '';
-
-/** Links are taken out while marks are read: an address may have the same signs. */
-function marked(text: string, names: Names): string {
-  const links: string[] = [];
-  const held = text.replaceAll('\0', '').replace(LINK, (_, inside: string) => {
-    links.push(linkOf(inside, names));
-    return '\0';
-  });
-  const plain = unescaped(
-    held
-      .replace(BOLD, '**$1**')
-      .replace(STRUCK, '~~$1~~')
-      .replace(EMOJI, (all, name: string) => emojiCalled(name) ?? all),
-  );
-  let next = 0;
-  return plain.replaceAll('\0', () => links[next++] ?? '');
-}
-
-const FOR_ALL = /^!(?:channel|here|everyone|group)\b/;
-
-function linkOf(inside: string, names: Names): string {
-  const bar = inside.indexOf('|');
-  const target = unescaped(bar === -1 ? inside : inside.slice(0, bar));
-  const words = unescaped(bar === -1 ? '' : inside.slice(bar + 1)).trim();
-  if (target.startsWith('@'))
-    return `@${names.person(target.slice(1)) ?? (words.replace(/^@/, '') || target.slice(1))}`;
-  if (target.startsWith('#'))
-    return `#${names.room(target.slice(1)) ?? (words.replace(/^#/, '') || target.slice(1))}`;
-  if (FOR_ALL.test(target)) return '@all';
-  // A group of people, or a date.
-  if (target.startsWith('!')) return words === '' ? target.slice(1).replace(/^subteam\^/, '@') : words;
-  const address = target.replace(/^(?:mailto|tel):/i, '');
-  if (words === '' || words === address || words === target) return address;
-  // Where its words have such signs, a named link would be read as something else.
-  const isNamed = /^https?:/i.test(address) && !/[[\]\n]/.test(words) && !/[()\s]/.test(address);
-  return isNamed ? `[${words}](${address})` : `${words} ${address}`;
-}
-
-/*
- * Slack's export: lists of people and rooms, and a folder for each room with a file for each day.
- */
-
-/** The lists of rooms, and what is in each. Without Slack's consent, an export has the first one only. */
+/** The lists of rooms, and the kind of room in each. A standard export has only the first. */
 const LISTS: Readonly<Record<string, ArchiveRoom['kind']>> = {
   'channels.json': 'open',
   'groups.json': 'invited',
   'mpims.json': 'group',
   'dms.json': 'direct',
 };
+const WORKSPACE = /(?<=^|\/)teams\/([^/]+)\/$/;
 
-/** The folder in which the lists are; null: this is no export of Slack. */
-export function slackFolder(files: ArchiveFiles): string | null {
-  const found = [...files.names]
-    .map((name) => /^(.*\/)?([^/]+)$/.exec(name) ?? [])
-    .filter(([, , name = '']) => Object.hasOwn(LISTS, name))
-    .map(([, folder = '']) => folder);
-  return found.toSorted((a, b) => a.length - b.length)[0] ?? null;
+/** The folders that hold a list of rooms, shortest first. */
+function listFolders(files: ArchiveFiles): readonly string[] {
+  const found = new Set<string>();
+  for (const name of files.names) {
+    const start = name.lastIndexOf('/') + 1;
+    if (Object.hasOwn(LISTS, name.slice(start))) found.add(name.slice(0, start));
+  }
+  return [...found].sort((a, b) => a.length - b.length || (a < b ? -1 : 1));
 }
 
-/** A room with what its reader must know of it. */
-interface SlackRoom extends ArchiveRoom {
+/** The top folder of the export. Null if this is not a Slack export. */
+export const slackFolder = (files: ArchiveFiles): string | null =>
+  listFolders(files)[0]?.replace(WORKSPACE, '') ?? null;
+
+/** A folder with lists: the top folder, or a workspace of Enterprise Grid. */
+interface Workspace {
   readonly folder: string;
-  /** The times of its pinned messages. */
-  readonly pinned: ReadonlySet<string>;
+  readonly users: readonly Fields[];
+  readonly admins: readonly string[];
+  /** Null for the top folder. */
+  readonly team: ArchiveTeam | null;
 }
 
-/** What Slack says of rooms by messages. Here, lines of their own say it from now on. */
-const NEWS =
-  /^(?:channel_|group_|im_|mpim_|bot_(?:add|remove|enable|disable)|(?:un)?pinned_item|app_conversation|joiner_notification|reminder_(?:add|delete)|sh_room_|huddle_|tombstone$)/;
-/** So many files are read at once, if they are small. */
-const AHEAD = 8;
-const SMALL_BYTES = 262_144;
-/** Nobody is behind it: Slack hides those whom the exporter may not see. */
-const HIDDEN = 'U00';
+interface SlackRoom extends ArchiveRoom, Pick<RoomDays, 'pinned'> {
+  /** The folders that can hold its messages. Direct conversations, and all rooms of some tools, are filed by ID. */
+  readonly folders: readonly string[];
+}
 
-/** @param most how many bytes of the archive are read at once. */
-export async function openSlack(files: ArchiveFiles, folder: string, most: number): Promise<Archive> {
+/** @param most how many bytes of the export are read at once. */
+export async function openSlack(files: ArchiveFiles, root: string, most: number): Promise<Archive> {
   const notes = new ArchiveNotes();
-  const list = async (name: string): Promise<readonly unknown[]> => {
-    if (files.sizeOf(folder + name) === undefined) return [];
-    return listOf(await readJson(files, folder + name, most, notes));
-  };
-  const users = [...(await list('users.json')), ...(await list('org_users.json'))];
+  const list = async (name: string): Promise<readonly Fields[]> =>
+    files.sizeOf(name) === undefined ? [] : listOf(await readJson(files, name, most, notes)).map(fieldsOf);
+
+  const [topUsers, orgUsers] = [await list(`${root}users.json`), await list(`${root}org_users.json`)];
+  const admins = adminsAmong([...topUsers, ...orgUsers]);
+  const grid: Workspace[] = [];
+  for (const folder of listFolders(files)) {
+    const [, name] = WORKSPACE.exec(folder) ?? [];
+    if (name !== undefined && folder === `${root}teams/${name}/`) {
+      const users = await list(`${folder}users.json`);
+      const members = users.filter((user) => !isGuest(user) && !hasFlag(user, 'deleted'));
+      const team = { name, members: new Set(members.map((user) => textOf(user['id']))) };
+      grid.push({ folder, users, admins: [...adminsAmong(users), ...admins], team });
+    } else if (folder !== root && !/(?:^|\/)(?:__uploads|attachments)\//.test(folder))
+      notes.odd(`the folder ${folder}`, 'holds another export: import it separately');
+  }
+
+  const isOrganization = grid.length > 0 || topUsers.length === 0;
+  const users = [...topUsers, ...orgUsers, ...grid.flatMap((it) => it.users)];
+  const gridUsers = grid.map((it) => it.users);
+  const home = new SlackHome(isOrganization ? users : topUsers, gridUsers, isOrganization);
   const people = new Map<string, ArchivePerson>();
   for (const [at, user] of users.entries()) {
-    const person = personIn(fieldsOf(user));
+    const person = home.personOf(user);
     if (person === null) notes.odd(`users.json, person ${at + 1}`, 'has no ID or no name');
-    else if (person.id !== HIDDEN) people.set(person.id, person);
-  }
-  const folders = foldersIn(files, folder);
-  const rooms: SlackRoom[] = [];
-  for (const [name, kind] of Object.entries(LISTS))
-    for (const [at, channel] of (await list(name)).entries()) {
-      const room = roomIn(fieldsOf(channel), kind, folders);
-      if (room === null) notes.odd(`${name}, room ${at + 1}`, 'has no ID');
-      else rooms.push(room);
+    else if (person.id !== HIDDEN && !people.has(person.id)) {
+      // The export of one workspace also lists the rest of its organization.
+      const isElsewhere = !isOrganization && at >= topUsers.length && person.standing === 'here';
+      people.set(person.id, isElsewhere ? { ...person, standing: 'external' } : person);
     }
-  if (rooms.length === 0) throw new ArchiveError('the export lists no rooms. Export it from Slack again.');
-  const known = new Set(rooms.map((room) => room.folder));
-  for (const name of folders.keys())
-    if (!known.has(name)) notes.odd(`the folder ${name}`, 'belongs to no room of the export');
-  const [team = ''] = users.map((user) => textOf(fieldsOf(user)['team_id'])).filter((id) => id !== '');
-  const reader = new SlackReader(files, folder, most, people, notes);
+  }
+
+  const rooms = new Map<string, SlackRoom>();
+  for (const workspace of [{ folder: root, users, admins, team: null }, ...grid])
+    for (const [name, kind] of Object.entries(LISTS))
+      for (const [at, channel] of (await list(workspace.folder + name)).entries()) {
+        const room = roomIn(channel, kind, workspace, workspace.team ?? sharedTeam(channel, grid));
+        if (room === null) notes.odd(`${name}, room ${at + 1}`, 'has no ID');
+        else rooms.set(room.id, merged(rooms.get(room.id), room));
+      }
+  if (rooms.size === 0) {
+    const [reason = 'Export it from Slack again'] = notes.oddities;
+    throw new ArchiveError(`the export lists no rooms. ${visibleText(reason)}.`);
+  }
+
+  const days = daysOfRooms([...rooms.values()], daysByFolder(files, root), root, notes);
+  const messages = new SlackMessages(files, root, most, people, notes);
+  const origins = new Set([...users.map(teamOf), ...rooms.keys()].map((id) => `slack ${id}`));
+  const [firstRoom = ''] = rooms.keys();
   return {
     format: 'Slack',
-    origin: `slack ${team === '' ? (rooms[0]?.id ?? '') : team}`,
+    origin: `slack ${home.team || firstRoom}`,
+    couldHaveOrigin: (origin) => origins.has(origin),
     people: [...people.values()],
-    rooms,
+    rooms: [...rooms.values()],
     notes,
     async readLines(into, names) {
-      for (const [at, room] of rooms.entries())
-        await reader.readRoom(at, room, folders.get(room.folder) ?? [], into, names);
+      for (const [at, { id, pinned }] of [...rooms.values()].entries())
+        await messages.readRoom(at, { days: days.get(id) ?? [], pinned }, into, names);
     },
     openFile: (file) => files.open(file.at),
     close: () => Promise.resolve(files.close()),
   };
 }
 
-/** Null, with a note, for what cannot be read. */
-async function readJson(
-  files: ArchiveFiles,
-  name: string,
-  most: number,
-  notes: ArchiveNotes,
-): Promise<unknown> {
-  try {
-    const text = await readWhole(files, name, most);
-    return text.trim() === '' ? null : JSON.parse(text);
-  } catch (error) {
-    const why = error instanceof SyntaxError ? 'is no JSON' : (error as Error).message;
-    notes.odd(name, why);
-    return null;
-  }
+/** The list decides, unless a flag restricts the room further: slackdump puts private channels into `channels.json`. */
+function kindOf(channel: Fields, listed: ArchiveRoom['kind']): ArchiveRoom['kind'] {
+  if (listed === 'direct' || hasFlag(channel, 'is_im')) return 'direct';
+  if (listed === 'group' || hasFlag(channel, 'is_mpim')) return 'group';
+  // The IDs of direct conversations and of older private channels begin with D and G.
+  const hasPrivateId = channel['is_private'] !== false && /^[DG][A-Z0-9]+$/.test(textOf(channel['id']));
+  return hasPrivateId || hasFlag(channel, 'is_private', 'is_group') ? 'invited' : listed;
 }
 
-/** The files of each folder, one for each day, in their order. */
-function foldersIn(files: ArchiveFiles, root: string): ReadonlyMap<string, readonly string[]> {
-  const days = new Map<string, string[]>();
-  for (const name of files.names) {
-    if (!name.startsWith(root) || !/\d{4}-\d\d-\d\d\.json$/.test(name)) continue;
-    const folder = name.slice(root.length, name.lastIndexOf('/'));
-    const known = days.get(folder);
-    if (known === undefined) days.set(folder, [name]);
-    else known.push(name);
-  }
-  for (const names of days.values()) names.sort();
-  return days;
-}
-
-function personIn(user: Fields): ArchivePerson | null {
-  const id = textOf(user['id']);
-  const profile = fieldsOf(user['profile']);
-  const shown = [profile['display_name'], profile['real_name'], user['real_name']];
-  const displayName = shown.map(nameOf).find((it) => it.trim() !== '') ?? '';
-  const name = nameOf(user['name']) || displayName;
-  if (id === '' || name === '') return null;
-  const isBot = user['is_bot'] === true || user['is_app_user'] === true || id === 'USLACKBOT';
-  const standing = isBot ? 'bot' : user['deleted'] === true ? 'left' : 'here';
-  return { id, name, displayName, mail: textOf(profile['email']), standing };
-}
+const NO_NAMES = { person: () => undefined, room: () => undefined };
 
 function roomIn(
   channel: Fields,
-  kind: ArchiveRoom['kind'],
-  folders: ReadonlyMap<string, unknown>,
+  listed: ArchiveRoom['kind'],
+  { folder, admins }: Workspace,
+  team: ArchiveTeam | null,
 ): SlackRoom | null {
   const id = textOf(channel['id']);
   if (id === '') return null;
+  const kind = kindOf(channel, listed);
   const name = textOf(channel['name']).normalize('NFC');
   const hasName = kind === 'open' || kind === 'invited';
   const topic = textOf(fieldsOf(channel['topic'])['value']) || textOf(fieldsOf(channel['purpose'])['value']);
+  const members = textsOf(channel['members']);
+  const creator = members.filter((member) => member === channel['creator']);
+  const writers = writersOf(channel, admins);
   return {
+    ...USUAL,
     id,
     kind,
     name: hasName ? name || id : '',
-    topic: hasName ? topic : '',
-    members: ownerFirst(textsOf(channel['members']), channel['creator']),
-    ...USUAL,
-    writes: channel['is_archived'] === true ? 'nobody' : 'all',
-    // Direct conversations have their ID for a name, and so has what some programs export.
-    folder: name !== '' && folders.has(name) ? name : id,
+    topic: hasName ? wordsOfSlack(topic, NO_NAMES) : '',
+    ...(team !== null && { team }),
+    members: [...new Set([...creator, ...members])],
+    owners: hasName ? [...creator, ...admins] : [],
+    ...(writers !== null && { writes: 'operators', ranks: new Map(writers.map((it) => [it, 'speaker'])) }),
+    ...(hasFlag(channel, 'is_archived') && { writes: 'nobody' }),
+    folders: (name === '' ? [id] : [name, id]).map((it) => folder + it),
     pinned: new Set(listOf(channel['pins']).map((pin) => textOf(fieldsOf(pin)['id']))),
   };
 }
 
-const ownerFirst = (members: readonly string[], owner: unknown): readonly string[] =>
-  members.toSorted((a, b) => Number(b === owner) - Number(a === owner));
-
-class SlackReader {
-  readonly #files: ArchiveFiles;
-  readonly #root: string;
-  readonly #most: number;
-  readonly #people: ReadonlyMap<string, ArchivePerson>;
-  readonly #notes: ArchiveNotes;
-  /** Files that are in the archive, by their IDs: some programs put them there. */
-  readonly #attached = new Map<string, string>();
-
-  constructor(
-    files: ArchiveFiles,
-    root: string,
-    most: number,
-    people: ReadonlyMap<string, ArchivePerson>,
-    notes: ArchiveNotes,
-  ) {
-    this.#files = files;
-    this.#root = root;
-    this.#most = most;
-    this.#people = people;
-    this.#notes = notes;
-    for (const name of files.names) {
-      const [, id] = /(?:__uploads\/|attachments\/)(F[A-Z0-9]{5,20})[/-]/.exec(name) ?? [];
-      if (id !== undefined) this.#attached.set(id, name);
-    }
-  }
-
-  async readRoom(
-    at: number,
-    room: SlackRoom,
-    days: readonly string[],
-    into: LineTaker,
-    names: Names,
-  ): Promise<void> {
-    /** Messages that have answers, by their times. */
-    const answered = new Map<string, number>();
-    for await (const { day, content } of this.#read(days)) {
-      const messages = listOf(content);
-      let before = '';
-      for (const { message, time, place } of this.#sorted(messages, day)) {
-        // Some days are in an export twice.
-        if (time === before) continue;
-        before = time;
-        const thread = textOf(message['thread_ts']);
-        const answers = thread === '' || thread === time ? -1 : (answered.get(thread) ?? -1);
-        const lines = this.#linesOf(message, time, room, names, `${day}, message ${place}`);
-        const first = addMessage(into, at, lines, answers);
-        if (thread === time && first !== -1) answered.set(time, first);
-      }
-    }
-  }
-
-  /** Reads small files ahead: an export has some ten thousand, and each takes several turns of the disk. */
-  async *#read(days: readonly string[]): AsyncGenerator<{ readonly day: string; readonly content: unknown }> {
-    const coming: Promise<unknown>[] = [];
-    let next = 0;
-    const isSmall = (at: number): boolean => (this.#files.sizeOf(days[at] ?? '') ?? 0) < SMALL_BYTES;
-    for (const [at, day] of days.entries()) {
-      for (; next < days.length && next < at + AHEAD && (next === at || isSmall(next)); next += 1)
-        coming.push(readJson(this.#files, days[next] ?? '', this.#most, this.#notes));
-      yield { day, content: await coming.shift() };
-    }
-  }
-
-  *#sorted(
-    messages: readonly unknown[],
-    day: string,
-  ): Iterable<{ readonly message: Fields; readonly time: string; readonly place: number }> {
-    const found = messages.flatMap((it, at) => {
-      const message = fieldsOf(it);
-      const time = textOf(message['ts']);
-      if (/^\d{1,11}(?:\.\d{1,9})?$/.test(time)) return [{ message, time, place: at + 1 }];
-      this.#notes.odd(`${day.slice(this.#root.length)}, message ${at + 1}`, 'has no time');
-      return [];
-    });
-    yield* found.sort((a, b) => Number(a.time) - Number(b.time) || a.place - b.place);
-  }
-
-  /** A message becomes several lines if it is very long, or has several files. */
-  #linesOf(
-    message: Fields,
-    time: string,
-    room: SlackRoom,
-    names: Names,
-    where: string,
-  ): readonly ArchiveLine[] {
-    const { type, subtype, hidden } = message;
-    // Until 2018, what somebody said of a file was a comment.
-    const user = message['user'] ?? fieldsOf(message['comment'])['user'];
-    if ((type !== undefined && type !== 'message') || NEWS.test(textOf(subtype))) return [];
-    if (hidden === true || user === HIDDEN) return [];
-    const files: ArchiveFile[] = [];
-    const links: string[] = [];
-    for (const file of this.#filesOf(message))
-      if (typeof file === 'string') links.push(file);
-      else files.push(file);
-    const words = [this.#textOf(message, names), ...links].filter((text) => text.trim() !== '');
-    const texts = words.length === 0 ? [] : [...partsOf(words.join('\n'))];
-    if (texts.length === 0 && files.length === 0) {
-      if (listOf(message['files']).length === 0) this.#notes.odd(where.slice(this.#root.length), 'is empty');
-      return [];
-    }
-    const person = this.#people.get(textOf(user));
-    const isBot =
-      subtype === 'bot_message' || (message['bot_id'] !== undefined && person?.standing !== 'here');
-    return linesOfMessage({
-      atMs: Math.floor(Number(time) * 1_000),
-      by: isBot ? '' : textOf(user),
-      from: isBot ? botName(message, person) : (person?.name ?? authorOf(message)),
-      kind: isBot ? 'notice' : isObject(message['edited']) ? 'edited' : 'text',
-      fileKind: isBot ? 'notice' : 'text',
-      texts,
-      files,
-      reactions: this.#reactionsTo(message),
-      isPinned: room.pinned.has(time),
-    });
-  }
-
-  #textOf(message: Fields, names: Names): string {
-    const text = textOf(message['text']).slice(0, MAX_CHARACTERS);
-    const isMe = message['subtype'] === 'me_message';
-    if (text.trim() !== '') return `${isMe ? '/me ' : ''}${wordsOfSlack(text, names)}`;
-    // What programs write may stand in its blocks only.
-    const { blocks, attachments, username } = message;
-    return slackText({ blocks, attachments, username }, MAX_CHARACTERS);
-  }
-
-  /** A file that lies elsewhere is a link: a text. */
-  *#filesOf(message: Fields): Generator<ArchiveFile | string> {
-    for (const one of [...listOf(message['files']), message['file']]) {
-      if (!isObject(one)) continue;
-      const id = textOf(one['id']);
-      const mode = textOf(one['mode']);
-      const access = textOf(one['file_access']);
-      const url = textOf(one['url_private_download']) || textOf(one['url_private']);
-      const inArchive = this.#attached.get(id);
-      if (['canvas', 'quip', 'list'].includes(mode)) this.#notes.lose('canvases');
-      else if (inArchive !== undefined) yield { ...fileIn(one, id), from: 'archive', at: inArchive };
-      else if (
-        ['tombstone', 'hidden_by_limit'].includes(mode) ||
-        ['access_denied', 'file_not_found'].includes(access)
-      )
-        this.#notes.lose('files that Slack no longer has');
-      else if (!url.startsWith('https://')) this.#notes.lose('files without an address');
-      else if (mode === 'external') yield `${textOf(one['title'])} ${url}`.trim();
-      else yield { ...fileIn(one, id), from: 'web', at: url };
-    }
-  }
-
-  #reactionsTo(message: Fields): readonly ArchiveReaction[] {
-    return listOf(message['reactions']).flatMap((it) => {
-      const { name, users } = fieldsOf(it);
-      const emoji = emojiCalled(textOf(name));
-      if (emoji !== undefined) return [{ emoji, by: textsOf(users) }];
-      this.#notes.lose('reactions with own emoji');
-      return [];
-    });
-  }
+/** Who can post in an announcement channel. Null if every member can. */
+function writersOf(channel: Fields, admins: readonly string[]): readonly string[] | null {
+  const { type, user } = fieldsOf(fieldsOf(channel['properties'])['posting_restricted_to']);
+  const [roles, users] = [textsOf(type), textsOf(user)];
+  const isRestricted = roles.length + users.length > 0 && roles.every((role) => /admin|owner/.test(role));
+  return isRestricted || hasFlag(channel, 'is_read_only') ? [...admins, ...users] : null;
 }
 
-const fileIn = (file: Fields, id: string): Pick<ArchiveFile, 'id' | 'name' | 'bytes'> => ({
-  id,
-  name: textOf(file['name']) || textOf(file['title']) || 'file',
-  bytes: Number(file['size']) || 0,
-});
-
-function botName(message: Fields, person: ArchivePerson | undefined): string {
-  const profile = fieldsOf(message['bot_profile']);
-  return textOf(message['username']) || textOf(profile['name']) || person?.name || 'bot';
+/** The export does not say which workspaces share a channel. A workspace counts only if a member of the channel is in no other. */
+function sharedTeam(channel: Fields, grid: readonly Workspace[]): ArchiveTeam | null {
+  if (grid.length === 0 || channel['is_global_shared'] === true) return null;
+  const members = textsOf(channel['members']);
+  const sharing = new Set(
+    members.flatMap((id) => {
+      const homes = grid.filter(({ team }) => team?.members?.has(id));
+      return homes.length === 1 ? homes : [];
+    }),
+  );
+  const others = [...sharing].flatMap(({ team }) => [...(team?.members ?? [])]);
+  return { name: '', members: new Set([...members, ...others]) };
 }
 
-/** Messages say a little of who wrote them: it is all that there is when the export lists no people. */
-function authorOf(message: Fields): string {
-  const profile = fieldsOf(message['user_profile']);
-  const names = [profile['name'], profile['display_name'], profile['real_name'], message['user']];
-  return names.map(textOf).find((it) => it !== '') ?? 'somebody';
+/** A room can be in several lists. The private entry wins, and several workspaces add up. */
+function merged(first: SlackRoom | undefined, second: SlackRoom): SlackRoom {
+  if (first === undefined) return second;
+  const [one, other] = [first.team?.members, second.team?.members];
+  return {
+    ...(first.kind === 'open' && second.kind !== 'open' ? second : first),
+    ...(one && other && { team: { name: '', members: new Set([...one, ...other]) } }),
+    folders: [...new Set([...first.folders, ...second.folders])],
+  };
+}
+
+/** The day files in each folder. */
+function daysByFolder(files: ArchiveFiles, root: string): ReadonlyMap<string, readonly string[]> {
+  const days = new Map<string, string[]>();
+  for (const name of files.names) {
+    if (!name.startsWith(root) || !/\/\d{4}-\d\d-\d\d\.json$/.test(name)) continue;
+    const folder = name.slice(0, name.lastIndexOf('/'));
+    const known = days.get(folder);
+    if (known === undefined) days.set(folder, [name]);
+    else known.push(name);
+  }
+  return days;
+}
+
+/** The day files of each room by its ID, oldest first. */
+function daysOfRooms(
+  rooms: readonly SlackRoom[],
+  days: ReadonlyMap<string, readonly string[]>,
+  root: string,
+  notes: ArchiveNotes,
+): ReadonlyMap<string, readonly string[]> {
+  const claims = new Map<string, readonly SlackRoom[]>();
+  for (const room of rooms)
+    for (const folder of room.folders) claims.set(folder, [...(claims.get(folder) ?? []), room]);
+  const found = new Map<string, readonly string[]>();
+  for (const [folder, names] of days) {
+    const start = folder.lastIndexOf('/') + 1;
+    const spellings = claims.has(folder) ? [] : otherSpellings(folder.slice(start));
+    const paths = new Set([folder, ...spellings.map((name) => folder.slice(0, start) + name)]);
+    const claimants = [...paths].flatMap((path) => claims.get(path) ?? []);
+    // Two rooms with one name share a folder. Its messages must not reach the more public one.
+    const restricted = claimants.filter(({ kind }) => kind !== 'open');
+    const room = restricted.length > 1 ? undefined : (restricted[0] ?? claimants[0]);
+    const where = `the folder ${folder.slice(root.length)}`;
+    if (room !== undefined) found.set(room.id, [...(found.get(room.id) ?? []), ...names]);
+    else {
+      notes.odd(
+        where,
+        `belongs to ${claimants.length > 0 ? 'several private rooms' : 'no room'} of the export`,
+      );
+      notes.lose('days of messages in folders without a room', names.length);
+    }
+  }
+  const dateOf = (name: string): string => name.slice(name.lastIndexOf('/'));
+  const byDate = (a: string, b: string): number => (dateOf(a) < dateOf(b) ? -1 : 1);
+  return new Map(Array.from(found, ([id, names]) => [id, names.toSorted(byDate)]));
 }

@@ -2,7 +2,7 @@ import { closeSync, mkdtempSync, openSync, readSync, rmSync, writeSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ArchiveError, type Archive, type ArchiveLine, type LineTaker, type Names } from './archive.ts';
-import { openFiles } from './archive-files.ts';
+import { CONVERT_OTHERS, openFiles, slackdumpArchive } from './archive-files.ts';
 import { mattermostFile, openMattermost } from './mattermost-export.ts';
 import { openSlack, slackFolder } from './slack-export.ts';
 import { grown } from '../memory/memory.ts';
@@ -16,22 +16,28 @@ import { visibleText } from '../chat/text/visible-text.ts';
 export async function openArchive(path: string, mostBytes: number): Promise<Archive> {
   const files = await openFiles(path);
   try {
+    const names = [...files.names];
+    const hasDays = names.some((name) => /\d{4}-\d\d-\d\d\.json$|\.jsonl$/.test(name));
+    if (!hasDays && names.some((name) => SLACKDUMP.test(name))) throw slackdumpArchive(path);
     const [folder, file] = [slackFolder(files), mattermostFile(files)];
     // Further below lies what somebody has sent, which may be called like a part of the other format.
     if (folder !== null && (file === null || levelsIn(folder) <= levelsIn(file)))
       return await openSlack(files, folder, mostBytes);
     if (file !== null) return await openMattermost(files, file, mostBytes);
-    const [inner] = [...files.names].filter((name) => /\.(?:zip|tar|t?gz)$/i.test(name));
+    const [inner] = names.filter((name) => /\.(?:zip|tar|t?gz)$/i.test(name));
     throw new ArchiveError(
       inner === undefined
-        ? `${path} is no export of Slack or Mattermost: it has neither channels.json nor a file that ends with .jsonl.`
-        : `${path} has another archive in it: unpack ${path}, and import ${visibleText(inner)}.`,
+        ? `${path} is not a Slack or Mattermost export: it has neither channels.json nor a file that ends with .jsonl. ${CONVERT_OTHERS}`
+        : `${path} contains another archive. Unpack ${path}, and import ${visibleText(inner)}.`,
     );
   } catch (error) {
     files.close();
     throw error;
   }
 }
+
+/** slackdump's database, or a conversation in its `dump` or `chunk` format. */
+const SLACKDUMP = /(?:^|\/)(?:slackdump\.sqlite|[CDG][A-Z0-9]{6,}(?:-[\d.]+)?\.json(?:\.gz)?)$/;
 
 const levelsIn = (name: string): number => name.split('/').length;
 
@@ -230,12 +236,12 @@ export class LineStore implements LineTaker {
     this.#unwritten.length = 0;
     this.#unwrittenBytes = 0;
     if (this.#written > MAX_BYTES)
-      throw new ArchiveError('the texts of this archive have more than 64 GB, which no cluster can hold.');
+      throw new ArchiveError('the export has more than 64 GB of text, which no cluster can hold.');
     try {
       for (let done = 0; done < bytes.length;) done += writeSync(this.#file, bytes, done);
     } catch (error) {
       throw new ArchiveError(
-        `the texts of the archive do not fit on the disk of ${tmpdir()}, where they are sorted (${(error as NodeJS.ErrnoException).code}). Make room there, or name another folder in the variable TMPDIR.`,
+        `cannot sort the messages in ${tmpdir()} (${(error as NodeJS.ErrnoException).code}). Free up space there, or set TMPDIR to another folder.`,
         { cause: error },
       );
     }
@@ -272,6 +278,8 @@ export interface Survey {
   /** Bytes of the files of whoever has sent most. */
   readonly largestShare: number;
   readonly answers: number;
+  /** The number of reactions by each person. */
+  readonly reactions: ReadonlyMap<string, number>;
 }
 
 /** How often somebody is told how far it is. */
@@ -305,6 +313,7 @@ class Counter implements LineTaker, Survey {
   /** Bytes of files, by who sent them. */
   readonly #shares = new Map<string, number>();
   answers = 0;
+  readonly reactions = new Map<string, number>();
 
   constructor(rooms: number, tell: (lines: number) => void) {
     this.#tell = tell;
@@ -322,6 +331,8 @@ class Counter implements LineTaker, Survey {
     this.linesOf[room] = (this.linesOf[room] ?? 0) + 1;
     this.textBytes += text.length;
     if (answers !== -1) this.answers += 1;
+    for (const reaction of line.reactions)
+      for (const id of reaction.by) this.reactions.set(id, (this.reactions.get(id) ?? 0) + 1);
     if (file !== null && !this.#files.has(file.id)) {
       this.#files.add(file.id);
       this.fileBytes += file.bytes;

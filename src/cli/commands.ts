@@ -278,17 +278,22 @@ function addBackupCommands(program: Command, ends: Ends): void {
 function addMoving(program: Command, ends: Ends): void {
   program
     .command('import')
-    .description('look at an export of Slack or Mattermost: what would come, change and be lost')
-    .argument('<file>', 'the export: a zip file, or the folder into which it was unpacked')
-    .option('--yes', 'import it; without this, only look')
+    .description('import a Slack or Mattermost export (a dry run without --yes)')
+    .argument('<file>', 'the export: a zip file, an unpacked folder, or a .jsonl file')
+    .option('--yes', 'run the import or the undo')
     .option(
       '--same <names>',
-      'accounts here that belong to the people of that name there, with commas between them',
+      'existing accounts that belong to the same people as in the export, comma-separated',
     )
-    .option('--take-names', 'give rooms their names, and others to the rooms that have them here')
-    .option('--no-files', 'fetch no files that the export only links: messages name them')
-    .option('--undo', 'end what an earlier import has brought; with --yes, too')
-    .option('--read-mb <n>', 'the largest part of the export that is read at once', wholeNumber, 100)
+    .option('--guests <names>', 'guests and external people who get an account, comma-separated, or "all"')
+    .option('--take-names', 'keep the names of imported rooms; rename existing rooms to NAME.old')
+    .option('--no-files', 'do not download linked files; messages show their names instead')
+    .option(
+      '--restrict <rooms>',
+      'close imported rooms and remove their members as the export says, comma-separated',
+    )
+    .option('--undo', 'remove the rooms of an earlier import (a dry run without --yes)')
+    .option('--read-mb <n>', 'size limit for one JSON file or line of the export, in MB', wholeNumber, 100)
     .option(...CONFIG_OPTION)
     .option(...NODES_DATA_OPTION)
     .option(...ASK_OPTION)
@@ -297,8 +302,8 @@ function addMoving(program: Command, ends: Ends): void {
     );
   program
     .command('export')
-    .description('write the chat of a backup as a file that Mattermost and other chats can import')
-    .argument('<backup>', 'the backup, with its files beside it')
+    .description("convert a backup to Mattermost's bulk import format")
+    .argument('<backup>', 'the backup file; its files folder must be next to it')
     .argument('<file>', 'the zip file to write')
     .action(async (backup: string, file: string) =>
       ends((await import('./moving/export-command.ts')).exportCommand(backup, file)),

@@ -1,4 +1,4 @@
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, symlinkSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { linesOf, openFiles } from '../../src/archives/archive-files.ts';
@@ -86,8 +86,24 @@ describe('an archive', () => {
     const odd = await place.zip('odd.zip', { '\u{1b}[2Jslack.zip': 'PK' });
     await expect(textsIn(odd)).rejects.toThrow('and import \\u{1b}[2Jslack.zip');
     writeFileSync(join(place.folder, 'half.zip'), 'PK but not really');
-    await expect(textsIn(join(place.folder, 'half.zip'))).rejects.toThrow('is no zip file, or is damaged');
+    await expect(textsIn(join(place.folder, 'half.zip'))).rejects.toThrow('is not a zip file, or is damaged');
     await expect(textsIn(join(place.folder, 'none.zip'))).rejects.toThrow('there is no file');
+  });
+
+  it('says how to convert other formats', async () => {
+    const dump = place.unpacked('dump', { 'channels.json': [], 'C012ABCDE.json': {} });
+    await expect(textsIn(dump)).rejects.toThrow('slackdump convert -f export');
+    writeFileSync(join(place.folder, 'zulip.tar.gz'), '');
+    await expect(textsIn(join(place.folder, 'zulip.tar.gz'))).rejects.toThrow(/Unpack it.*Zulip/);
+  });
+
+  it('names a compression method that it cannot read', async () => {
+    const path = await place.zip('slack.zip', { 'channels.json': [] });
+    const bytes = readFileSync(path);
+    // The method in the central directory.
+    bytes.writeUInt16LE(9, bytes.indexOf('PK\x01\x02') + 10);
+    writeFileSync(path, bytes);
+    await expect(textsIn(path)).rejects.toThrow(/Deflate64.*Unpack it, and import the folder/);
   });
 
   it('is read a part at a time, and names the option for a larger one', async () => {
@@ -100,7 +116,7 @@ describe('an archive', () => {
     const archive = await openArchive(path, READ_BYTES);
     expect((await linesIn(archive)).map(({ text }) => text)).toEqual(HELLO);
     expect(archive.notes.oddities).toEqual([
-      'general/2020-09-14.json has 1 MB, and 0 MB are read at once: add --read-mb 1 to read it',
+      'general/2020-09-14.json is larger than the read limit of 0 MB: add --read-mb 1 to read it',
     ]);
     await archive.close();
   });

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { ImportRun, type Batch, type Imported, type ImportTarget } from '../../src/archives/import-run.ts';
+import { withEarlierOrigin } from '../../src/archives/earlier-import.ts';
 import { planFor } from '../../src/archives/plan.ts';
 import { openArchive, survey } from '../../src/archives/survey.ts';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
@@ -11,6 +12,7 @@ const NODE: Seat = { node: n1, number: 0 };
 
 export interface ImportChoices {
   readonly same?: readonly string[] | null;
+  readonly guests?: readonly string[];
   /** It stops taking lines after so many batches. */
   readonly mostBatches?: number;
   /** Is given the IDs of files. */
@@ -23,7 +25,7 @@ const clusterOf = (chat: Chat, { mostBatches = Infinity, uploaded = [] }: Import
   return {
     facts: async () => chat.machine.whole().facts(),
     async welcome(people, from) {
-      const coming = people.map(({ what, name, is }) => ({
+      const coming = people.map(({ what, name, is, hasSharedMail }) => ({
         origin: `${from} ${what.id}`,
         account: accountIndex(
           is === 'same'
@@ -35,7 +37,7 @@ const clusterOf = (chat: Chat, { mostBatches = Infinity, uploaded = [] }: Import
         ),
         name,
         displayName: what.displayName,
-        mail: what.mail,
+        mail: hasSharedMail === true ? '' : what.mail,
         passwordHash: 'x',
         forMs: 1,
       }));
@@ -58,9 +60,9 @@ const clusterOf = (chat: Chat, { mostBatches = Infinity, uploaded = [] }: Import
 
 /** Brings an archive into a chat. */
 export async function importInto(chat: Chat, path: string, choices: ImportChoices = {}): Promise<Imported> {
-  const archive = await openArchive(path, READ_BYTES);
-  const { same = null } = choices;
-  const plan = planFor(archive, chat.machine.whole().facts(), { same, takeNames: false });
+  const archive = withEarlierOrigin(await openArchive(path, READ_BYTES), chat.machine.whole().facts());
+  const { same = null, guests = [] } = choices;
+  const plan = planFor(archive, chat.machine.whole().facts(), { same, guests, takeNames: false });
   const found = await survey(archive, plan, () => undefined);
   try {
     return await new ImportRun(archive, found, plan, clusterOf(chat, choices), () => undefined).run();

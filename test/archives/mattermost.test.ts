@@ -104,7 +104,7 @@ describe("Mattermost's export", () => {
       { text: '/me waves' },
       { text: 'a dog', file: { name: 'dog.png', bytes: 0, at: '' } },
     ]);
-    expect(archive.notes.lost).toEqual(new Map([['files that are not in the archive', 1]]));
+    expect(archive.notes.lost).toEqual(new Map([['files that are not in the export', 1]]));
   });
 
   it('mentions people and rooms as they are called here', async () => {
@@ -131,12 +131,36 @@ describe("Mattermost's export", () => {
     );
     expect((await linesIn(archive)).map(({ text }) => text)).toEqual(['fine']);
     expect(archive.notes.oddities).toEqual([
-      'import.jsonl, line 7 is no JSON',
+      'import.jsonl, line 7 is not valid JSON',
       'import.jsonl, line 8 has no time',
-      'import.jsonl, line 9 is for a room that is not in the archive',
+      'import.jsonl, line 9 is for a room that is not in the export',
       'import.jsonl, line 10 is empty',
       'import.jsonl, line 13 has no time',
     ]);
+  });
+
+  it('knows the emoji names and skin tones of Mattermost', async () => {
+    const archive = await opened(
+      post(':thinking: :rofl: :+1_light_skin_tone: :v_medium_dark_skin_tone: :man-running_dark_skin_tone:'),
+    );
+    expect(await linesIn(archive)).toMatchObject([{ text: '🤔 🤣 👍🏻 ✌🏾 🏃🏿‍♂️' }]);
+  });
+
+  it('rejects times in seconds, and ignores our properties in a foreign export', async () => {
+    const props = { conclave: { from: 'boss', kind: 'notice' } };
+    const archive = await opened(post('seconds', { create_at: AT / 1_000 }), post('hi', { props }));
+    expect(await linesIn(archive)).toMatchObject([{ from: 'ann', kind: 'text' }]);
+    expect(archive.notes.oddities).toEqual([expect.stringContaining('create_at must be in milliseconds')]);
+  });
+
+  it('finds files if the zip has a folder around the export', async () => {
+    const records = [channel('town-square'), post('', { attachments: [{ path: 'a/cat.png' }] })];
+    const path = await place.zip('export.zip', {
+      'export/import.jsonl': records.map((it) => JSON.stringify(it)).join('\n'),
+      'export/data/a/cat.png': 'a cat',
+    });
+    open = await openArchive(path, READ_BYTES);
+    expect(await linesIn(open)).toMatchObject([{ file: { from: 'archive', bytes: 5 } }]);
   });
 
   it('may have as many reactions to one post as fit into a line', async () => {

@@ -25,8 +25,8 @@ async function reportFor(storedMessages: number): Promise<string> {
 
 it('names a limit that leaves space for what people will write, once the old one is reached', async () => {
   expect(await reportFor(2)).toMatch(
-    /2 messages, and the cluster has space for 1: the oldest stay behind.*storedMessages=6/,
+    /2 messages, and the cluster has space for 1\. The oldest are skipped\.\n.*storedMessages=6/,
   );
-  expect(await reportFor(4)).toContain('the first ones that people wrote here make way');
+  expect(await reportFor(4)).toContain('will soon displace the oldest');
   expect(await reportFor(6)).not.toContain('storedMessages');
 });

@@ -113,7 +113,7 @@ describe("Slack's export", () => {
       { emoji: '👍', by: users },
       { emoji: '👏🏻', by: ['U2'] },
     ]);
-    expect(open?.notes.lost).toEqual(new Map([['reactions with own emoji', 1]]));
+    expect(open?.notes.lost).toEqual(new Map([['reactions with custom emoji', 1]]));
   });
 
   it('has files on its server or in the archive, and says which it no longer has', async () => {
@@ -209,11 +209,119 @@ describe("Slack's export", () => {
       'users.json, person 5 has no ID or no name',
       'users.json, person 6 has no ID or no name',
       'the folder old-name belongs to no room of the export',
-      'general/2020-09-12.json is no JSON',
+      'general/2020-09-12.json is not valid JSON',
       'general/2020-09-13.json, message 1 has no time',
       'general/2020-09-13.json, message 2 has no time',
       'general/2020-09-13.json, message 3 is empty',
     ]);
+  });
+
+  const section = (text: string): object => ({ type: 'section', text: { type: 'mrkdwn', text } });
+  const rich = (...elements: readonly object[]): object => ({
+    type: 'rich_text',
+    elements: [{ type: 'rich_text_section', elements }],
+  });
+
+  it.each([
+    [
+      'a placeholder',
+      { text: "This content can't be displayed.", blocks: [section('*Disk* full')] },
+      '**Disk** full',
+    ],
+    ['a summary', { text: 'Alert', blocks: [section('Disk full')] }, 'Alert\nDisk full'],
+    [
+      'a generated text',
+      { text: 'Disk full on db7 OK button', blocks: [section('Disk full'), section('on db7')] },
+      'Disk full\non db7',
+    ],
+    [
+      'typed text',
+      { text: '*hi*', blocks: [rich({ type: 'text', text: 'hi', style: { bold: true } })] },
+      '**hi**',
+    ],
+    [
+      'an attachment',
+      { text: 'New ticket', attachments: [{ title: '#441', text: 'The door' }] },
+      'New ticket\n#441\nThe door',
+    ],
+    [
+      'a forwarded message',
+      {
+        text: 'see',
+        attachments: [{ is_share: true, from_url: 'https://a.example', author_name: 'Ben', text: 'Friday' }],
+      },
+      'see\n> Ben\n> Friday',
+    ],
+    [
+      'a link preview',
+      { text: '<https://a.example>', attachments: [{ from_url: 'https://a.example', title: 'Ad' }] },
+      'https://a.example',
+    ],
+  ])('reads blocks and attachments beside %s', async (_, message, text) => {
+    expect(await textsOf(message)).toEqual([text]);
+  });
+
+  it('resolves mentions and emoji in blocks', async () => {
+    const blocks = [
+      rich(
+        { type: 'user', user_id: 'U2' },
+        { type: 'channel', channel_id: 'C1' },
+        { type: 'emoji', name: 'tada' },
+      ),
+    ];
+    const archive = await opened({ 'general/2020-09-13.json': [{ user: 'U1', ts: '1600000000.1', blocks }] });
+    expect(await linesIn(archive, { person: () => 'ben', room: () => 'lobby' })).toMatchObject([
+      { text: '@ben#lobby🎉' },
+    ]);
+  });
+
+  it('imports a file from before 2018 once, with its comments as replies', async () => {
+    const file = { id: 'F1', name: 'plan.txt', url_private: 'https://files.example/plan.txt' };
+    const lines = await linesOf(
+      {
+        subtype: 'file_share',
+        file,
+        text: '<@U1> uploaded a file: <https://a.example|plan.txt> and commented: here',
+      },
+      {
+        subtype: 'file_comment',
+        file,
+        user: undefined,
+        text: '<@U2> commented…',
+        comment: { user: 'U2', comment: 'nice' },
+      },
+    );
+    expect(lines).toMatchObject([
+      { text: 'here', file: { id: 'F1' } },
+      { text: 'nice', by: 'U2', file: null, answersMs: lines[0]?.atMs },
+    ]);
+  });
+
+  it('keeps different messages of one second, and names Slackbot', async () => {
+    const ts = '1600000000';
+    const lines = await linesOf(
+      { ts, text: 'one' },
+      { ts, text: 'two' },
+      { ts, text: 'two', user: 'USLACKBOT' },
+    );
+    expect(lines.map(({ from, text }) => `${from} ${text}`)).toEqual(['ann one', 'ann two', 'slackbot two']);
+  });
+
+  it('continues a long code block in the next line', async () => {
+    const texts = await textsOf({ text: `\`\`\`\n${'let a = 1;\n'.repeat(1_000)}\`\`\`` });
+    expect(texts.map((text) => /^```\n(?:let a = 1;\n)+```$/.test(text))).toEqual([true, true]);
+  });
+
+  it.each([
+    ['営業', 'ëcï╞'],
+    ['büro', 'b├╝ro'],
+    ['büro', 'bÃ¼ro'],
+  ])('finds the folder of %s under the garbled name %s', async (name, folder) => {
+    const archive = await opened({
+      'channels.json': [{ id: 'C9', name }],
+      [`${folder}/2020-09-13.json`]: [{ user: 'U1', text: 'found', ts: '1600000000.1' }],
+    });
+    expect(await linesIn(archive)).toMatchObject([{ room: name, text: 'found' }]);
   });
 
   it('may have a day twice', async () => {

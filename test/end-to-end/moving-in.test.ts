@@ -34,11 +34,15 @@ const day = (text: string): Contents => ({
 it.runIf(IS_DEEP)('a chat moves in, more of it later, out again, and is taken back', async () => {
   const path = await place.zip('slack.zip', slackWith());
   expect(await type('import', path)).toMatch(/2 messages[^]*Nothing was changed/);
-  expect(await type('import', path, '--yes')).toMatch(/2 messages came\.\n2 people have an account now/);
-  expect(readFileSync(join(cluster.folder, 'welcome.csv'), 'utf8')).toMatch(/\nann@example\.org,.*,ann,/);
+  expect(await type('import', path, '--yes')).toMatch(/Imported 2 messages\.\nCreated 2 accounts/);
+  expect(readFileSync(join(cluster.folder, 'welcome.csv'), 'utf8')).toMatch(
+    /^\ufeffmail,.*\nann@example\.org,.*,ann,/,
+  );
 
   const later = await place.zip('later.zip', slackWith(day('a week later')));
-  expect(await type('import', later, '--yes')).toMatch(/^2 messages came; 2 were there already\./);
+  expect(await type('import', later, '--yes')).toMatch(
+    /^Imported 2 messages\.\n2 messages were already here\./,
+  );
 
   const [backup, out] = [join(place.folder, 'a.backup'), join(place.folder, 'out.zip')];
   await type('backup', backup);
@@ -46,10 +50,37 @@ it.runIf(IS_DEEP)('a chat moves in, more of it later, out again, and is taken ba
   expect(await type('import', out, '--same', 'ann,ben')).toMatch(/^Conclave, .*: 2 people, 1 room/);
 
   expect(await type('import', later, '--undo')).toMatch(
-    /ends {4}#general, and 1 private conversation, with 4/,
+    /removes +#general, and 1 private conversation, with 4/,
   );
   // The export is gone by now.
   rmSync(path);
-  expect(await type('import', 'slack T0001', '--undo', '--yes')).toMatch(/^2 conversations .* have ended/);
-  expect(await type('import', later, '--yes')).toMatch(/^4 messages came\./);
+  expect(await type('import', 'slack T0001', '--undo', '--yes')).toMatch(/^Removed 2 imported conversations/);
+  expect(await type('import', later, '--yes')).toMatch(/^Imported 4 messages\./);
 });
+
+it.runIf(IS_DEEP)(
+  'the printed commands take away the access that a newer export does not grant',
+  async () => {
+    const workspace = (channel: object, zoe: object = {}): Contents => ({
+      'users.json': ['uma', 'vic', 'zoe'].map((name) => ({
+        id: name,
+        team_id: 'T0002',
+        name,
+        ...(name === 'zoe' && zoe),
+      })),
+      'channels.json': [{ id: 'C7', name: 'layoffs', creator: 'uma', ...channel }],
+    });
+    await type('import', await place.zip('open.zip', workspace({ members: ['uma', 'vic'] })), '--yes');
+    const path = await place.zip(
+      'closed.zip',
+      workspace({ members: ['uma'], is_private: true }, { deleted: true }),
+    );
+    const report = await type('import', path);
+    expect(report).toContain('#layoffs is private in Slack and open here.');
+    const commands = [...report.matchAll(/ (people ban .*|import .*--restrict.*)/g)];
+    expect(commands).toHaveLength(2);
+    for (const [, command = ''] of commands) await type(...command.split(' '));
+    expect(await type('import', path)).not.toContain('fix access');
+    expect(await type('people', 'list')).not.toContain('import-');
+  },
+);

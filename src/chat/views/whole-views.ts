@@ -21,11 +21,15 @@ import type { StoredLine } from '../state/message-codec.ts';
 import { isText } from './who-sees.ts';
 
 /** An account, for those who move the whole chat elsewhere. */
-interface WholePerson {
+export interface WholePerson {
   readonly account: AccountIndex;
   readonly name: string;
   readonly displayName: string;
   readonly isBot: boolean;
+  readonly isWebhook: boolean;
+  readonly isBanned: boolean;
+  /** The address that an operator or an import gave. Empty if there is none, or if the user entered it. */
+  readonly givenMail: string;
 }
 
 /** A text, with all that was added to it. */
@@ -55,6 +59,8 @@ export interface ImportFacts {
     readonly accounts: number;
     /** Talks have a limit of their own, which is ten times as high. */
     readonly rooms: number;
+    /** Nodes before 0.5.2 omit it. */
+    readonly roomMembers?: number;
     /** Bytes of one file, of all, and of those that one person has sent. */
     readonly file: number;
     readonly files: number;
@@ -68,7 +74,30 @@ export interface KnownPerson {
   readonly name: string;
   /** What an import brought them for: where it came from, and the ID there. Empty: they came otherwise. */
   readonly origin: string;
+  /** Nodes before 0.5.2 omit this and the next field. */
+  readonly mail?: string;
+  readonly isBanned?: boolean;
 }
+
+/** Who can read and write an imported room. */
+export interface RoomAccess extends Pick<Room, 'entry' | 'writes'> {
+  readonly owner: number;
+  /** Without webhooks, which only post. */
+  readonly members: readonly number[];
+  readonly invited: readonly number[];
+}
+
+/** A page of the lines of an imported conversation. */
+export interface ImportedLines {
+  /** The times of the imported messages. */
+  readonly times: readonly number[];
+  /** The names of the people who joined after the import. */
+  readonly joined: readonly string[];
+  /** The `after` of the next page. Null on the last one. */
+  readonly next: number | null;
+}
+
+const LINES_PER_PAGE = 2_000;
 
 /** A conversation that an import may go on with. */
 export interface KnownRoom {
@@ -83,6 +112,8 @@ export interface KnownRoom {
   readonly isComing: boolean;
   /** What an import brought it for, as of a person. */
   readonly origin: string;
+  /** Only for an imported room with a name of its own. Nodes before 0.5.2 omit it. */
+  readonly access?: RoomAccess;
 }
 
 /** Everything that is stored, and not what one account may see of it. For an export, and for what an import must know. */
@@ -99,10 +130,11 @@ export class WholeViews {
   }
 
   *people(): Generator<WholePerson> {
-    const { accounts, people } = this.#state;
+    const { accounts, people, hooks } = this.#state;
     for (const { index, name } of accounts.values()) {
-      const { displayName, isBot } = people.personOf(index);
-      yield { account: index, name, displayName, isBot };
+      const { displayName, isBot, ban, mail, isMailGiven } = people.personOf(index);
+      const rights = { isWebhook: hooks.has(index), isBanned: ban !== null };
+      yield { account: index, name, displayName, isBot, ...rights, givenMail: isMailGiven ? mail : '' };
     }
   }
 
@@ -117,7 +149,10 @@ export class WholeViews {
   }
 
   #all(): readonly Readonly<Conversation>[] {
-    return [...this.#state.conversations.table.values()].sort((a, b) => a.index - b.index);
+    const { table, ended } = this.#state.conversations;
+    return [...table.values()]
+      .filter(({ index }) => !ended.includes(index))
+      .sort((a, b) => a.index - b.index);
   }
 
   /** The members of a room: the owner first, then its operators. */
@@ -188,7 +223,7 @@ export class WholeViews {
   /** The same without people and rooms, of which there may be many. */
   bounds(): Omit<ImportFacts, 'people' | 'rooms'> {
     const { limits, conversations } = this.#state;
-    const { historyLines, historyDays, rooms } = conversations.limits;
+    const { historyLines, historyDays, rooms, roomMembers } = conversations.limits;
     const { storedMessages, stateBytes, accounts } = limits;
     const { file, inAll: files, ofSender: filesOfSender } = fileLimits(this.#state);
     return {
@@ -202,6 +237,7 @@ export class WholeViews {
         stateBytes,
         accounts,
         rooms,
+        roomMembers,
         file,
         files,
         filesOfSender,
@@ -214,7 +250,8 @@ export class WholeViews {
     const { accounts, people } = this.#state;
     for (let index = 1; index < this.#state.nextAccount; index += 1) {
       const it = accounts.get(accountIndex(index));
-      yield it && { account: it.index, name: it.name, origin: people.personOf(it.index).origin };
+      const { origin, mail, ban } = people.personOf(accountIndex(index));
+      yield it && { account: it.index, name: it.name, origin, mail, isBanned: ban !== null };
     }
   }
 
@@ -241,6 +278,32 @@ export class WholeViews {
       broughtMs,
       isComing: isRoom && isComing(it),
       origin: it.origin,
+      ...(isRoom && it.origin !== '' && it.talk === null && { access: this.#accessTo(it) }),
+    };
+  }
+
+  #accessTo({ entry, writes, owner, places }: Readonly<Room>): RoomAccess {
+    const [members, invited]: [number[], number[]] = [[], []];
+    for (const [account, { kind }] of places)
+      if (kind === 'invited') invited.push(account);
+      else if (kind === 'member' && !this.#state.hooks.has(account)) members.push(account);
+    return { entry, writes, owner, members, invited };
+  }
+
+  /** The lines after a message ID in the conversation with this origin. */
+  importedLines(origin: string, after: number): ImportedLines {
+    const { conversations, messages, hooks } = this.#state;
+    const index = conversations.broughtFrom(origin);
+    if (index === undefined) return { times: [], joined: [], next: null };
+    const { shownFrom = 0 } = conversations.table.get(index) ?? {};
+    const ids = conversations.lines.of(index).after(after, LINES_PER_PAGE);
+    const lines = ids.flatMap((id) => messages.line(id) ?? []);
+    return {
+      times: lines.filter(({ id }) => id < shownFrom).map(({ wallTimeMs }) => wallTimeMs),
+      joined: lines
+        .filter(({ kind, sender }) => kind === 'joined' && !hooks.has(sender))
+        .map(({ from }) => from),
+      next: ids.length < LINES_PER_PAGE ? null : (ids.at(-1) ?? null),
     };
   }
 

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { writeMattermost } from '../../archives/mattermost-writer.ts';
-import { counted } from '../../archives/report.ts';
+import { counted, someOf } from '../../archives/report.ts';
 import { readBackup } from '../../node/backups.ts';
 import { THIS_RELEASE } from '../../node/release.ts';
 import { backupFilesFolder } from '../backup.ts';
@@ -15,12 +15,13 @@ import { CliError, EXIT, complain, say, shellPath } from '../output.ts';
  */
 export async function exportCommand(backup: string, file: string): Promise<number> {
   const path = resolve(file);
-  if (!existsSync(dirname(path))) throw new CliError(`there is no folder ${dirname(path)}; make it first.`);
-  if (existsSync(path)) throw new CliError(`${file} exists. Nothing was changed; name another file.`);
+  if (!existsSync(dirname(path)))
+    throw new CliError(`the folder ${dirname(path)} does not exist. Create it first.`);
+  if (existsSync(path)) throw new CliError(`${file} already exists. Choose another file name.`);
   const { machine } = await readBackup(backup);
   const chat = machine.whole();
   const folder = backupFilesFolder(resolve(backup));
-  const { people, rooms, messages, files, missing } = await writeMattermost(
+  const exported = await writeMattermost(
     {
       chat,
       identity: createHash('sha256').update(`export ${chat.secret}`).digest('hex'),
@@ -30,14 +31,22 @@ export async function exportCommand(backup: string, file: string): Promise<numbe
     },
     path,
   );
+  const { people, rooms, messages, files, missing } = exported;
   const shown = shellPath(path, process.cwd());
   say(
-    `${shown}: ${counted(people, 'person', 'people')}, ${counted(rooms, 'room')}, ${counted(messages, 'message')}, ${counted(files, 'file')}, in the format of Mattermost's bulk import.`,
-    'It has what everybody wrote, also in private. Keep it as safe as a backup.',
+    `${shown}: ${counted(people, 'person', 'people')}, ${counted(rooms, 'room')}, ${counted(messages, 'message')}, ${counted(files, 'file')}, in Mattermost's bulk import format.`,
+    'The file includes private messages. Protect it like a backup.',
   );
   if (missing > 0)
     complain(
-      `warning: ${counted(missing, 'file is', 'files are')} not in it: ${missing === 1 ? 'it does' : 'they do'} not lie in ${shellPath(folder, process.cwd())}. Their messages are there.`,
+      `warning: ${counted(missing, 'file is', 'files are')} missing from ${shellPath(folder, process.cwd())}. Their messages were exported without them.`,
     );
+  const rights = [
+    [exported.closed, 'exported as private channels, because the format has no bans or removals'],
+    [exported.withHiddenHistory, 'after an import, members can read messages from before they joined'],
+    [exported.moderated, 'in Mattermost, every member can post until you moderate the channel'],
+  ] as const;
+  for (const [names, effect] of rights)
+    if (names.length > 0) complain(`warning: ${someOf(names)}: ${effect}.`);
   return EXIT.ok;
 }

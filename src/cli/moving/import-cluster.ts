@@ -5,14 +5,14 @@ import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Archive, ArchiveFile, ArchivePerson } from '../../archives/archive.ts';
 import type { Batch, BatchAnswer, ImportTarget, UploadedFile } from '../../archives/import-run.ts';
-import { originOf, type Planned } from '../../archives/plan.ts';
-import { profileFault, saidText } from '../../chat/text/visible-text.ts';
-import type { ImportFacts } from '../../chat/views/whole-views.ts';
+import { originOf, type PlannedPerson } from '../../archives/plan.ts';
+import { profileFault, saidText, visibleText } from '../../chat/text/visible-text.ts';
+import type { ImportFacts, ImportedLines } from '../../chat/views/whole-views.ts';
 import type { Way } from '../../keys/cluster-keys.ts';
 import type { BringAnswer } from '../../transport/http/import-routes.ts';
 import { oneTimeSecret } from '../../transport/http/people-routes.ts';
 import { hashed } from '../../transport/pipe/password-hasher.ts';
-import { operatorWays, type ClusterOptions } from '../ask-cluster.ts';
+import { administer, operatorWays, type ClusterOptions } from '../ask-cluster.ts';
 import { KeptConnections, RequestError, askHttp, type HttpReply } from '../ask-node.ts';
 import { CliError } from '../output.ts';
 import { nodesToAsk } from '../people.ts';
@@ -27,6 +27,8 @@ const DAY_MS = 86_400_000;
 const TIMEOUT_MS = 15_000;
 /** A cluster without a leader is asked again for so long. */
 const RETRY_FOR_MS = 120_000;
+const RESUME =
+  'Nothing imported so far is lost. Once "npx --no conclave status" shows a leader, run the same command to resume.';
 const REST_MS = 250;
 const MAX_MAIL = 254;
 /** How often a file may break off. */
@@ -83,7 +85,7 @@ export class ImportCluster implements ImportTarget {
 
   /** The passwords are in the file before the accounts are made, so none is lost. */
   async welcome(
-    people: readonly Planned<ArchivePerson>[],
+    people: readonly PlannedPerson[],
     from: string,
     tell: (people: number) => void,
   ): Promise<void> {
@@ -92,14 +94,14 @@ export class ImportCluster implements ImportTarget {
     for (let at = 0; at < people.length; at += AT_ONCE) {
       const coming: object[] = [];
       const rows: string[] = [];
-      for (const { what, name, is } of people.slice(at, at + AT_ONCE)) {
+      for (const { what, name, is, hasSharedMail } of people.slice(at, at + AT_ONCE)) {
         const secret = oneTimeSecret();
         coming.push({
           origin: originOf({ origin: this.#from }, what),
           account: is === 'same' ? (accounts.get(name) ?? 0) : 0,
           name,
           displayName: displayNameOf(what),
-          mail: what.mail.slice(0, MAX_MAIL),
+          mail: hasSharedMail === true ? '' : what.mail.slice(0, MAX_MAIL),
           // One after the other: each takes 32 MB while it is made.
           passwordHash: is === 'same' ? '' : await hashed(secret),
           forMs: WELCOME_DAYS * DAY_MS,
@@ -114,11 +116,53 @@ export class ImportCluster implements ImportTarget {
     }
   }
 
+  /** Creates an account that can choose its password within an hour. It is not written to `welcome.csv`. */
+  async addTemporary(
+    name: string,
+    origin: string,
+  ): Promise<{ readonly account: number; readonly password: string }> {
+    const password = oneTimeSecret();
+    const person = {
+      origin,
+      account: 0,
+      name,
+      displayName: '',
+      mail: '',
+      passwordHash: await hashed(password),
+    };
+    await this.#ask('/import/people', { from: this.#from, people: [{ ...person, forMs: DAY_MS / 24 }] });
+    const { account } = (await this.facts()).people.find((it) => it.origin === origin) ?? {};
+    if (account === undefined)
+      throw new CliError(
+        'the cluster has no space for a temporary account. Raise the limit "accounts" with npx --no conclave limits.',
+      );
+    return { account, password };
+  }
+
+  async deleteAccount(name: string): Promise<void> {
+    const { code, message } = await administer(
+      this.#node,
+      { method: 'DELETE', path: `/people/${name}` },
+      this.#ways,
+    );
+    if (code !== 'done') throw new CliError(`the temporary account ${name} was not deleted: ${message}`);
+  }
+
+  /** All pages of `GET /import/lines`. */
+  async linesOf(origin: string): Promise<Omit<ImportedLines, 'next'>> {
+    const pages: ImportedLines[] = [];
+    for (let after: number | null = 0; after !== null; after = pages.at(-1)?.next ?? null) {
+      const query = new URLSearchParams({ origin, after: `${after}` });
+      pages.push((await this.#ask(`/import/lines?${query.toString()}`)) as ImportedLines);
+    }
+    return { times: pages.flatMap(({ times }) => times), joined: pages.flatMap(({ joined }) => joined) };
+  }
+
   async bring(batch: Batch): Promise<BatchAnswer> {
     const answer = (await this.#ask('/import', { ...batch })) as BringAnswer;
     if (answer.code === 'done') return { kind: 'done', lastMs: answer.lastMs };
     if (answer.why === 'taken' || answer.why === 'full') return { kind: answer.why };
-    throw new CliError(`the cluster does not take a part of the import: ${answer.message}`);
+    throw new CliError(`the cluster rejected a part of the import: ${answer.message}`);
   }
 
   /** Ends what came from there, unless somebody has written in it since. Gives how many conversations have ended. */
@@ -142,9 +186,7 @@ export class ImportCluster implements ImportTarget {
       // Either the file broke off on its way here, or the node did.
       if (body.errored !== null) breaks += 1;
       else if (performance.now() > untilMs)
-        throw new CliError(
-          'the cluster has taken no file for two minutes. What came is there: type the same command again when "npx conclave status" has a leader, and it goes on where it was.',
-        );
+        throw new CliError(`the cluster has accepted no file for two minutes. ${RESUME}`);
       this.#next += 1;
       await sleep(REST_MS);
     }
@@ -173,7 +215,7 @@ export class ImportCluster implements ImportTarget {
       }
       if (performance.now() > untilMs)
         throw new CliError(
-          `the cluster has taken nothing for two minutes${typeof why === 'string' ? `: ${why}` : ''}. What came is there: type the same command again when "npx conclave status" has a leader, and it goes on where it was.`,
+          `the cluster has accepted nothing for two minutes${typeof why === 'string' ? ` (${why})` : ''}. ${RESUME}`,
         );
       this.#next += 1;
       await sleep(REST_MS);
@@ -240,12 +282,15 @@ function send(at: string, path: string, body: Readable): Promise<Sent> {
 /** The letter for each person whom an import has brought: their name here, and how they get in. */
 export const WELCOME_FILE = 'welcome.csv';
 const PART = `${WELCOME_FILE}.part`;
+/** Without it, Excel does not read the file as UTF-8. */
+const BYTE_ORDER_MARK = '\ufeff';
 const HEADINGS = 'mail,name,account,one-time password,page';
 
 /** Adds these lines. They are on the disk when it resolves. */
 export async function writeWelcome(rows: readonly string[]): Promise<void> {
   const before = await readFile(WELCOME_FILE, 'utf8').catch(() => '');
-  await writeFile(PART, welcomeText(before, rows), { mode: 0o600, flush: true });
+  const text = welcomeText(before.replace(BYTE_ORDER_MARK, ''), rows);
+  await writeFile(PART, BYTE_ORDER_MARK + text, { mode: 0o600, flush: true });
   publishFile(PART, WELCOME_FILE);
 }
 
@@ -257,13 +302,13 @@ export function welcomeText(before: string, rows: readonly string[]): string {
   const accountIn = (row: string): string | undefined => ACCOUNT.exec(row)?.[1];
   const accounts = new Set(rows.map(accountIn));
   const kept = before
-    .split('\n')
+    .split(/\r?\n/)
     .filter((row) => row !== '' && row !== HEADINGS && !accounts.has(accountIn(row)));
   return `${[HEADINGS, ...kept, ...rows].join('\n')}\n`;
 }
 
-/** As spreadsheets read it. None of it is taken for a formula. */
+/** A CSV field without control characters. No spreadsheet takes it for a formula, whether it splits at commas or at semicolons. */
 export function cell(text: string): string {
-  const plain = /^[=+@-]/.test(text) ? `'${text}` : text;
-  return /[",\n]/.test(plain) ? `"${plain.replaceAll('"', '""')}"` : plain;
+  const plain = visibleText(text).replaceAll(/(^|;)(?=[ "]*[=+@-])/g, "$1'");
+  return /[",;]/.test(plain) ? `"${plain.replaceAll('"', '""')}"` : plain;
 }

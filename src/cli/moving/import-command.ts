@@ -1,133 +1,281 @@
+import { accessReport, type Differences } from '../../archives/access-report.ts';
+import { reviewAccess, type AccessReview } from '../../archives/access.ts';
 import type { Archive } from '../../archives/archive.ts';
+import { findGaps, withEarlierOrigin, type Gap } from '../../archives/earlier-import.ts';
 import { FullError, ImportRun, type Imported } from '../../archives/import-run.ts';
-import { planFor, type Plan } from '../../archives/plan.ts';
-import { counted, reportOn, whoIsWho, someOf } from '../../archives/report.ts';
+import { planFor, type Choices, type Plan } from '../../archives/plan.ts';
+import { counted, lossesIn, reportOn, whoIsWho, type Commands } from '../../archives/report.ts';
 import { openArchive, survey, type Survey } from '../../archives/survey.ts';
-import type { ImportFacts, KnownRoom } from '../../chat/views/whole-views.ts';
+import type { ImportFacts } from '../../chat/views/whole-views.ts';
 import { ConfigError } from '../../config/config-error.ts';
 import type { ClusterOptions } from '../ask-cluster.ts';
 import { RequestError } from '../ask-node.ts';
 import { CliError, EXIT, complain, say, shellQuote } from '../output.ts';
 import { read } from '../people.ts';
 import { ImportCluster, WELCOME_DAYS, WELCOME_FILE } from './import-cluster.ts';
-import { existsSync } from 'node:fs';
+import { restrictRooms } from './restrict-rooms.ts';
+import { undoImport } from './undo-import.ts';
 
+/** `same`, `guests` and `restrict` are comma-separated names. */
 export interface ImportOptions extends ClusterOptions {
   readonly yes?: boolean;
-  /** Names with commas between them. */
   readonly same?: string;
+  readonly guests?: string;
+  readonly restrict?: string;
   readonly takeNames?: boolean;
-  /** False: files that the export only links are not fetched. */
+  /** False: files that the export only links to are not downloaded. */
   readonly files?: boolean;
   readonly undo?: boolean;
-  /** How many megabytes of the archive are read at once. */
+  /** How many megabytes of the export are read at once. */
   readonly readMb: number;
 }
 
 const MEGABYTE = 2 ** 20;
+const USUAL_READ_MB = 100;
+const NO_FACTS = { people: [], rooms: [] };
+const NOT_YET =
+  'this cluster does not support imports yet. Once all nodes run this version, run npx --no conclave upgrade.';
 
 /**
- * `conclave import FILE`: says what an import would bring, change and lose. With `--yes`, it brings it.
- * @throws {CliError} or {ArchiveError} if it cannot be read, or something is to be decided first.
+ * `conclave import FILE`: a dry run, or with `--yes` an import.
+ * @throws {CliError} or {ArchiveError} if the export cannot be read, or the operator has to decide something first.
  */
 export async function importCommand(file: string, options: ImportOptions): Promise<number> {
-  if (options.undo === true) return undoImport(file, options);
-  const cluster = await askFacts(options);
-  const facts = typeof cluster === 'string' ? null : cluster;
-  if (options.yes === true && facts?.takes !== true)
-    throw new CliError(`nothing was imported: ${typeof cluster === 'string' ? cluster : NOT_YET}`);
-  const archive = await openArchive(file, options.readMb * MEGABYTE);
-  const progress = new Progress();
+  if (options.undo === true && options.restrict !== undefined)
+    throw new CliError('--undo and --restrict cannot be combined. Pass one of them.');
+  if (options.undo === true)
+    return undoImport(file, options, options.readMb * MEGABYTE, commandsFor(file, options));
+  const answer = await askFacts(options);
+  const facts = typeof answer === 'string' ? null : answer;
+  const reason = typeof answer === 'string' ? answer.replace(/^nothing was done: /, '') : NOT_YET;
+  if ((options.yes === true || options.restrict !== undefined) && facts?.takes !== true)
+    throw new CliError(`nothing was imported: ${reason}`);
+  const archive = withEarlierOrigin(await openArchive(file, options.readMb * MEGABYTE), facts ?? NO_FACTS);
+  let cluster: ImportCluster | null = null;
   try {
-    const choices = {
-      same: options.same?.split(',').map((name) => name.trim()) ?? null,
-      takeNames: options.takeNames === true,
-    };
-    const plan = planFor(archive, facts ?? { people: [], rooms: [] }, choices);
-    if (options.yes === true && plan.doubtful.length > 0 && choices.same === null)
-      throw new CliError(`nothing was imported: say first who is who. ${whoIsWho(plan.doubtful)}`);
-    const found = await survey(archive, plan, (lines) => progress.show(`${counted(lines, 'message')} read`));
-    try {
-      progress.end();
-      if (options.yes === true) return await bringIn(archive, found, plan, options, progress);
-      say(...reportOn(archive, found, plan, facts, Date.now()));
-    } finally {
-      found.lines.close();
+    const plan = planFor(archive, facts ?? NO_FACTS, choicesOf(archive, options));
+    const job = { archive, plan, options, commands: commandsFor(file, options) };
+    if (facts === null) {
+      await withSurvey(job, async (found) =>
+        say(...dryRun(job, found, null, null), '', 'This was a dry run.'),
+      );
+      complain(`warning: names, limits and access were not compared with a cluster: ${reason}`);
+      return EXIT.ok;
     }
+    cluster = await ImportCluster.of(archive, options);
+    if (options.restrict !== undefined) return await restrict(job, cluster, facts);
+    await importOrDryRun(job, cluster, facts);
+    return EXIT.ok;
   } finally {
-    progress.end();
+    cluster?.close();
     await archive.close();
   }
-  if (typeof cluster === 'string')
-    complain(
-      `warning: names and limits were not compared with those of a cluster: ${cluster.replace(/^nothing was done: /, '')}`,
-    );
-  say(
-    '',
-    facts?.takes === true
-      ? `Nothing was changed. To import it: npx conclave import ${shellQuote(file)} --yes`
-      : `Nothing was changed.${facts === null ? '' : ` This was a look only: ${NOT_YET}`}`,
-  );
-  return EXIT.ok;
 }
 
-const NOT_YET =
-  'this cluster cannot take imports yet. When all nodes run this version, type npx conclave upgrade.';
+/** One run of the command. */
+interface Job {
+  readonly archive: Archive;
+  readonly plan: Plan;
+  readonly options: ImportOptions;
+  readonly commands: Commands;
+}
+
+const namesIn = (list: string): readonly string[] =>
+  list
+    .split(',')
+    .map((name) => name.trim())
+    .filter((name) => name !== '');
+
+function choicesOf({ people }: Archive, { same, guests = '', takeNames }: ImportOptions): Choices {
+  const known = new Set(['all', ...people.map(({ name }) => name.toLowerCase())]);
+  const unknown = namesIn(guests).filter((name) => !known.has(name.toLowerCase()));
+  if (unknown.length > 0) throw new CliError(`--guests: the export has nobody called ${unknown.join(', ')}.`);
+  return {
+    same: same === undefined ? null : namesIn(same),
+    guests: namesIn(guests),
+    takeNames: takeNames === true,
+  };
+}
+
+function commandsFor(file: string, options: ImportOptions): Commands {
+  const passed = (...names: readonly ('config' | 'data' | 'ask' | 'same' | 'guests')[]): string =>
+    names
+      .map((name) => (options[name] === undefined ? '' : ` --${name} ${shellQuote(options[name])}`))
+      .join('');
+  const target = passed('config', 'data', 'ask');
+  const choices = [
+    passed('same', 'guests'),
+    options.takeNames === true ? ' --take-names' : '',
+    options.files === false ? ' --no-files' : '',
+    options.readMb === USUAL_READ_MB ? '' : ` --read-mb ${options.readMb}`,
+  ].join('');
+  const path = shellQuote(file.startsWith('-') ? `./${file}` : file);
+  return {
+    cluster: (words, argument) =>
+      argument?.startsWith('-') === true
+        ? `npx --no conclave ${words}${target} -- ${argument}`
+        : `npx --no conclave ${words}${argument === undefined ? '' : ` ${argument}`}${target}`,
+    again: (more) => `npx --no conclave import ${path}${target}${choices} ${more}`,
+  };
+}
+
+async function withSurvey({ archive, plan }: Job, use: (found: Survey) => Promise<void>): Promise<void> {
+  const progress = new Progress();
+  const found = await survey(archive, plan, (lines) =>
+    progress.show(`${counted(lines, 'message')} read`),
+  ).finally(() => progress.end());
+  try {
+    await use(found);
+  } finally {
+    found.lines.close();
+  }
+}
+
+const dryRun = (
+  { archive, plan, commands }: Job,
+  found: Survey,
+  facts: ImportFacts | null,
+  differences: Differences | null,
+): readonly string[] => [
+  ...reportOn(archive, found, plan, facts, Date.now(), commands),
+  ...accessReport(archive, plan, differences, commands),
+];
+
+async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFacts): Promise<void> {
+  const { archive, plan, options, commands } = job;
+  const isUndecided = plan.doubtful.length > 0 && options.same === undefined;
+  if (options.yes === true && isUndecided)
+    throw new CliError(`nothing was imported. ${whoIsWho(plan.doubtful)}`);
+  await withSurvey(job, async (found) => {
+    const review = reviewAccess(archive, plan, facts);
+    const gaps = await findGaps(archive, found, facts, review, async (origin) =>
+      review.isIncomplete ? null : cluster.linesOf(origin),
+    );
+    const differences = { review, gaps, joined: await whoJoined(cluster, review) };
+    if (options.yes !== true) {
+      const next = facts.takes
+        ? `To import${isUndecided ? ' them as different people' : ''}: ${commands.again(`${isUndecided ? '--same nobody ' : ''}--yes`)}`
+        : `Note that ${NOT_YET}`;
+      say(...dryRun(job, found, facts, differences), '', `Nothing was changed. ${next}`);
+      return;
+    }
+    say(...summaryOf(await bringIn(job, found, cluster), gaps, cluster.welcomed));
+    const notes = [...lossesIn(archive, found, plan), ...accessReport(archive, plan, differences, commands)];
+    if (notes.length > 0) say('', ...notes, '');
+    say('The export may include private messages. Delete it when you no longer need it.');
+  });
+}
+
+async function whoJoined(
+  cluster: ImportCluster,
+  { exposures }: AccessReview,
+): Promise<Differences['joined']> {
+  const joined = new Map<string, readonly string[]>();
+  for (const { room, isOpen } of exposures)
+    if (isOpen) joined.set(room.origin, [...new Set((await cluster.linesOf(room.origin)).joined)]);
+  return joined;
+}
 
 async function bringIn(
-  archive: Archive,
+  { archive, plan, commands }: Job,
   found: Survey,
-  plan: Plan,
-  options: ImportOptions,
-  progress: Progress,
-): Promise<number> {
-  const cluster = await ImportCluster.of(archive, options);
-  const all = found.lines.size;
+  cluster: ImportCluster,
+): Promise<Imported> {
+  const progress = new Progress();
   const run = new ImportRun(archive, found, plan, cluster, (done) =>
     progress.show(
       'people' in done
         ? counted(done.people, 'account')
-        : `${done.lines.toLocaleString('en')} of ${counted(all, 'message')}`,
+        : `${done.lines.toLocaleString('en')} of ${counted(found.lines.size, 'message')}`,
     ),
   );
-  let done: Imported;
   try {
-    done = await run.run();
+    return await run.run();
   } catch (error) {
-    progress.end();
     if (!(error instanceof FullError)) throw error;
     throw new CliError(
-      'the cluster has no space for more history. What came is there. Raise the limits (npx conclave limits), and type the same command again: it goes on where it was.',
+      `the cluster has no space for more history. Nothing imported so far is lost. Raise the limits that "${commands.cluster('limits')}" shows, then run the same command to resume.`,
       { cause: error },
     );
+  } finally {
+    progress.end();
   }
-  cluster.close();
-  progress.end();
-  say(
-    `${counted(done.lines, 'message')} came${done.known > 0 ? `; ${done.known.toLocaleString('en')} were there already` : ''}.`,
-  );
-  if (done.leftBehind > 0)
-    say(
-      `The oldest ${done.leftBehind.toLocaleString('en')} stayed behind: the limits leave no space for them.`,
+}
+
+function summaryOf(done: Imported, gaps: readonly Gap[], accounts: number): readonly string[] {
+  const sum = (some: readonly Gap[]): number => some.reduce((all, { count }) => all + count, 0);
+  const present = done.known - sum(gaps.filter(({ reason }) => reason === 'older'));
+  const reported = new Set(gaps.map(({ room }) => (/^#[^~]+$/.test(room) ? room : 'a private conversation')));
+  const lines: readonly (readonly [count: number, text: string])[] = [
+    [1, `Imported ${counted(done.lines, 'message')}.`],
+    [present, `${counted(present, 'message was', 'messages were')} already here.`],
+    [sum(gaps), `${counted(sum(gaps), 'message')} could not be added.`],
+    [
+      done.leftBehind,
+      `Skipped the oldest ${counted(done.leftBehind, 'message')}, because of the cluster's limits.`,
+    ],
+    [
+      done.missingFiles,
+      `${counted(done.missingFiles, 'file was', 'files were')} not imported. Messages show their names instead.`,
+    ],
+    [
+      done.deserted,
+      `Skipped ${counted(done.deserted, 'private conversation')} in which nobody has an account.`,
+    ],
+    [
+      accounts,
+      `Created ${counted(accounts, 'account')}. ${WELCOME_FILE} has their one-time passwords, valid for ${WELCOME_DAYS} days. Send them out, then delete the file.`,
+    ],
+  ];
+  return [
+    ...lines.filter(([count]) => count > 0).map(([, text]) => text),
+    ...done.changed
+      .filter((room) => !reported.has(room))
+      .map(
+        (room) =>
+          `Some messages were not added to ${room}: somebody posted there during the import, or their times are in the future.`,
+      ),
+  ];
+}
+
+/** `conclave import FILE --restrict ROOMS`: takes away the access that the export does not grant. */
+async function restrict(
+  { archive, plan, options, commands }: Job,
+  cluster: ImportCluster,
+  facts: ImportFacts,
+): Promise<number> {
+  const names = namesIn(options.restrict ?? '').map((name) => `#${name.replace(/^#/, '')}`.toLowerCase());
+  const imported = facts.rooms.filter(({ origin }) => origin.startsWith(`${archive.origin} `));
+  const unknown = names.filter((name) => !imported.some((room) => room.name.toLowerCase() === name));
+  if (names.length === 0 || unknown.length > 0)
+    throw new CliError(
+      `--restrict takes rooms that were imported from this export${unknown.length > 0 ? `, which ${unknown.join(', ')} was not` : ''}.`,
     );
-  if (done.missingFiles > 0)
-    say(
-      `${counted(done.missingFiles, 'file is', 'files are')} gone from where the export says; their messages name them.`,
-    );
-  if (done.deserted > 0)
-    say(
-      `${counted(done.deserted, 'private conversation has', 'private conversations have')} nobody left to read, and did not come.`,
-    );
-  for (const room of done.changed)
-    complain(
-      `warning: somebody has written in ${room} since the last import, so newer messages of the export did not come there.`,
-    );
-  if (cluster.welcomed > 0)
-    say(
-      `${counted(cluster.welcomed, 'person has', 'people have')} an account now. ${WELCOME_FILE} has a one-time password for each, good for ${WELCOME_DAYS} days: send them, and then delete the file.`,
-    );
-  say('The export has what everybody wrote, also in private. Delete it when you do not need it any more.');
-  return EXIT.ok;
+  const exposedIn = (now: ImportFacts) => {
+    const { exposures, vanished, isIncomplete } = reviewAccess(archive, plan, now);
+    if (isIncomplete) throw new CliError('--restrict needs this version on all nodes. Upgrade them first.');
+    return [...exposures, ...vanished].filter(({ room }) => names.includes(room.name.toLowerCase()));
+  };
+  const before = exposedIn(facts);
+  if (before.length === 0) say('These rooms already allow no more than the export does.');
+  else await restrictRooms(cluster, before, options);
+  const after = new Map(exposedIn(await cluster.facts()).map((it) => [it.room.origin, it]));
+  for (const { room, isOpen, isWritable, outsiders } of before) {
+    const left = after.get(room.origin);
+    const removed = outsiders.filter(({ name }) => left?.outsiders.some((it) => it.name === name) !== true);
+    if (isOpen && left?.isOpen !== true) say(`${room.name} is by invitation now.`);
+    if (removed.length > 0) say(`Removed ${removed.map(({ name }) => name).join(', ')} from ${room.name}.`);
+    if (isWritable && left?.isWritable !== true) say(`Archived ${room.name}.`);
+  }
+  for (const { room, isOpen, isWritable, outsiders } of after.values()) {
+    if (isOpen || isWritable)
+      complain(`warning: ${room.name} could not be changed. Its owner can change it in the room's menu.`);
+    for (const { name } of outsiders)
+      complain(
+        `warning: ${name} is still in ${room.name}. Only the owner can remove a room operator, and the owner has to leave. To lock the account instead: ${commands.cluster('people ban', name)}`,
+      );
+  }
+  return after.size === 0 ? EXIT.ok : EXIT.unusable;
 }
 
 /** What the cluster says, or why it says nothing, as the end of a sentence. */
@@ -155,99 +303,4 @@ class Progress {
     if (this.#shown > 0) process.stderr.write(`\r${' '.repeat(this.#shown)}\r`);
     this.#shown = 0;
   }
-}
-
-/** Conversations that end at once. */
-const AT_ONCE = 100;
-
-/**
- * `conclave import FILE --undo`: says which rooms of an import would end; with `--yes`, ends them. Those stay in which somebody has written since. `file`: the
- * export, or what the journal names as its origin, for who has deleted it.
- * @throws {CliError} if nothing came from there.
- */
-export async function undoImport(file: string, options: ImportOptions): Promise<number> {
-  const from = existsSync(file) ? await originIn(file, options) : file;
-  const cluster = await ImportCluster.of(from, options);
-  try {
-    const facts = await cluster.facts();
-    const { ending, staying } = broughtFrom(from, facts);
-    if (ending.length + staying.length === 0) throw nothingFrom(file, facts);
-    const lines = ending.reduce((sum, room) => sum + room.lines, 0);
-    const stays =
-      staying.length === 0
-        ? []
-        : [`${inWords(staying)}: somebody has written there since. The owner can leave, or archive a room.`];
-    if (options.yes !== true) {
-      say(
-        `${from} was imported here.`,
-        '',
-        `  ends    ${ending.length === 0 ? 'nothing' : `${inWords(ending)}, with ${counted(lines, 'message')}`}`,
-        ...stays.map((it) => `  stays   ${it}`),
-        `  stays   accounts: "npx conclave people delete NAME" deletes one`,
-        '',
-        ending.length === 0
-          ? 'Nothing was changed.'
-          : `Nothing was changed. To end them: npx conclave import ${shellQuote(file)} --undo --yes`,
-      );
-      return EXIT.ok;
-    }
-    const count = await endAll(cluster, from, ending);
-    say(`${counted(count, 'conversation')} of the import ${count === 1 ? 'has' : 'have'} ended.`);
-    for (const it of stays) say(`This stays: ${it}`);
-    return EXIT.ok;
-  } finally {
-    cluster.close();
-  }
-}
-
-async function originIn(file: string, { readMb }: ImportOptions): Promise<string> {
-  const archive = await openArchive(file, readMb * MEGABYTE);
-  await archive.close();
-  return archive.origin;
-}
-
-/** Long conversations end in parts. Somebody may write in one meanwhile: it stays. */
-async function endAll(cluster: ImportCluster, from: string, ending: readonly KnownRoom[]): Promise<number> {
-  let count = 0;
-  let left = ending;
-  for (let lines = Infinity; left.length > 0;) {
-    for (let at = 0; at < left.length; at += AT_ONCE)
-      count += await cluster.undo(
-        from,
-        left.slice(at, at + AT_ONCE).map(({ origin }) => origin),
-      );
-    left = broughtFrom(from, await cluster.facts()).ending;
-    const now = left.reduce((sum, room) => sum + room.lines, 0);
-    if (now >= lines) break;
-    lines = now;
-  }
-  return count;
-}
-
-interface Brought {
-  readonly ending: readonly KnownRoom[];
-  readonly staying: readonly KnownRoom[];
-}
-
-function broughtFrom(from: string, { rooms }: ImportFacts): Brought {
-  const brought = rooms.filter(({ origin }) => origin.startsWith(`${from} `));
-  const isQuiet = ({ lastMs, broughtMs }: KnownRoom): boolean => lastMs === broughtMs;
-  return { ending: brought.filter(isQuiet), staying: brought.filter((room) => !isQuiet(room)) };
-}
-
-function nothingFrom(file: string, { rooms }: ImportFacts): CliError {
-  const all = new Set(rooms.flatMap(({ origin }) => (origin === '' ? [] : [origin.split(' ', 2).join(' ')])));
-  const known = Array.from(all, (it) => `"${it}"`).join(' and ');
-  return new CliError(
-    `nothing of ${file} was imported here.${all.size === 0 ? '' : ` There are rooms from ${known}: name that instead, if the export is gone.`}`,
-  );
-}
-
-function inWords(rooms: readonly KnownRoom[]): string {
-  const named = rooms.flatMap(({ name }) => (name === '' || name.includes('~') ? [] : [name]));
-  const others = rooms.length - named.length;
-  return [
-    ...(named.length > 0 ? [someOf(named)] : []),
-    ...(others > 0 ? [counted(others, 'private conversation')] : []),
-  ].join(', and ');
 }

@@ -52,7 +52,7 @@ export class LinkedFiles {
         const why =
           answer instanceof Error ? whyNot(answer) : `answers with status ${answer.response.status}`;
         throw new CliError(
-          `${new URL(link).host} ${why}, so files of the export cannot be fetched. What came is there: type the same command again when it can be reached, and it goes on where it was. With --no-files, messages only name their files.`,
+          `${new URL(link).host} ${why}, so the files of the export cannot be downloaded. Nothing imported so far is lost. Run the same command later to resume, or add --no-files to import only the names of the files.`,
         );
       }
       const wantedMs =

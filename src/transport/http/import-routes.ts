@@ -122,20 +122,22 @@ const PeopleBody = z.strictObject({
 
 const UndoBody = z.strictObject({ from: short, origins: z.array(short.min(1)).max(500) });
 
+const LinesQuery = z.strictObject({ origin: short.min(1), after: z.coerce.number().pipe(whole).default(0) });
+
 const TicketBody = z.strictObject({ id: fileId, account: whole.min(1) });
 
 const NO_KEY = {
   code: 'no-leader',
-  message: 'This node takes no files yet. Ask again in a moment.',
+  message: 'This node does not accept files yet. Try again in a moment.',
 } as const;
 const BEHIND = {
   code: 'no-leader',
-  message: 'This node could not reach the others, and may lack what they have. Ask again in a moment.',
+  message: 'This node cannot reach the other nodes, so its data may be out of date. Try again in a moment.',
 } as const;
 const NOT_YET = {
   code: 'refused',
   message:
-    'This cluster cannot take imports yet. When all nodes run this version, type npx --no conclave upgrade.',
+    'This cluster does not support imports yet. Once all nodes run this version, run npx --no conclave upgrade.',
 } as const;
 
 /** `GET /import`: what an import must know of the cluster before it begins. `POST` to it and below it brings lines, people and files. */
@@ -150,6 +152,12 @@ export function addImportRoutes(
     return reply
       .type('application/json; charset=utf-8')
       .send(Readable.from(factsInPieces(source.whole(), source.page())));
+  });
+  app.get('/import/lines', admits('operators'), async (request, reply) => {
+    const query = LinesQuery.safeParse(request.query);
+    if (!query.success) return send(reply, misunderstood(query.error));
+    if (!(await source.isCurrentWithin(CURRENT_WITHIN_MS))) return send(reply, BEHIND);
+    return reply.send(source.whole().importedLines(query.data.origin, query.data.after));
   });
   const options = { ...admits('operators'), bodyLimit: MAX_BODY_BYTES };
 
@@ -189,7 +197,7 @@ export function addImportRoutes(
     const result = await submit(reply, { kind: 'bring-people', by, ...body });
     if (result === null) return reply;
     const count = result.kind === 'ordered' ? result.count : 0;
-    return reply.send({ code: 'done', message: `${count} came.`, count });
+    return reply.send({ code: 'done', message: `Imported ${count}.`, count });
   });
   app.post('/import/undo', options, async (request, reply) => {
     const body = read(request, reply, UndoBody);
@@ -199,7 +207,7 @@ export function addImportRoutes(
     const result = await submit(reply, { kind: 'unbring', by, ...body });
     if (result === null) return reply;
     const count = result.kind === 'ordered' ? result.count : 0;
-    return reply.send({ code: 'done', message: `${count} ended.`, count });
+    return reply.send({ code: 'done', message: `Removed ${count}.`, count });
   });
   app.post('/import/ticket', options, async (request, reply) => {
     const body = read(request, reply, TicketBody);
@@ -213,6 +221,8 @@ export function addImportRoutes(
 
 /** People and rooms of a large chat are many: others have their turn in between. */
 const PIECE = 250;
+/** Rooms with many members fill a piece sooner. */
+const PIECE_CHARACTERS = 65_536;
 
 async function* factsInPieces(chat: WholeViews, page: string | null): AsyncGenerator<string> {
   yield JSON.stringify({ ...chat.bounds(), page }).slice(0, -1);
@@ -230,7 +240,7 @@ async function* listInPieces(name: string, all: Iterable<object | undefined>): A
       piece += comma + JSON.stringify(one);
       comma = ',';
     }
-    if (looks % PIECE !== 0) continue;
+    if (looks % PIECE !== 0 && piece.length < PIECE_CHARACTERS) continue;
     yield piece;
     piece = '';
     await setImmediate();
@@ -241,14 +251,14 @@ async function* listInPieces(name: string, all: Iterable<object | undefined>): A
 function answerOf(result: ChatResult): BringAnswer {
   switch (result.kind) {
     case 'done':
-      return { code: 'done', message: 'These lines are there.', lastMs: result.wallTimeMs };
+      return { code: 'done', message: 'The lines are imported.', lastMs: result.wallTimeMs };
     case 'full':
       return { code: 'refused', message: 'There is no space for more history.', why: 'full' };
     case 'refused': {
       const why = result.why === 'room-taken' ? 'taken' : 'other';
-      return { code: 'refused', message: `Nothing was brought: ${result.why}.`, why };
+      return { code: 'refused', message: `Nothing was imported: ${result.why}.`, why };
     }
     default:
-      return { code: 'refused', message: `Nothing was brought: ${result.kind}.`, why: 'other' };
+      return { code: 'refused', message: `Nothing was imported: ${result.kind}.`, why: 'other' };
   }
 }

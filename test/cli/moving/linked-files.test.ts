@@ -78,7 +78,9 @@ describe('a file that an export links', () => {
 
   it('ends the import if nobody answers: it is not the file that is missing', async () => {
     answer = (_, response) => response.destroy();
-    await expect(fetched('/cat')).rejects.toThrow(/so files of the export cannot be fetched.*--no-files/);
+    await expect(fetched('/cat')).rejects.toThrow(
+      /so the files of the export cannot be downloaded.*--no-files/,
+    );
   });
 
   it.each([

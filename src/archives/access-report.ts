@@ -1,0 +1,204 @@
+import { visibleText } from '../chat/text/visible-text.ts';
+import type { AccessReview, Exposure, StaleAccount } from './access.ts';
+import type { Archive, ArchivePerson } from './archive.ts';
+import type { Gap } from './earlier-import.ts';
+import type { Plan } from './plan.ts';
+import { counted, dayOf, section, someOf, type Commands } from './report.ts';
+
+/* What `conclave import` prints about access and about an earlier import, in a dry run and after an import. */
+
+/** How the cluster differs from the export. */
+export interface Differences {
+  readonly review: AccessReview;
+  readonly gaps: readonly Gap[];
+  /** By the origin of a room that should not be open: who joined it, including people who have left it again. */
+  readonly joined: ReadonlyMap<string, readonly string[]>;
+}
+
+export function accessReport(
+  archive: Archive,
+  plan: Plan,
+  differences: Differences | null,
+  commands: Commands,
+): readonly string[] {
+  return [
+    ...section('access', [
+      ...withoutAccount(archive, plan),
+      ...roomAccess(plan),
+      ...sharedMail(plan, commands),
+    ]),
+    ...section('fix access', differences === null ? [] : toFix(archive, differences, commands)),
+    ...section('cannot add', cannotAdd(differences?.gaps ?? [], commands)),
+  ];
+}
+
+const typed = (command: string): string => `  ${command}`;
+
+function withoutAccount({ people }: Archive, plan: Plan): readonly string[] {
+  const planned = new Set(plan.people.map(({ what }) => what.id));
+  const named = (standing: ArchivePerson['standing'], title: string): readonly string[] => {
+    const names = people
+      .filter((it) => it.standing === standing && !planned.has(it.id))
+      .map(({ name }) => name);
+    // The operator chooses among them, so the list is complete.
+    return names.length === 0 ? [] : [`${title}: ${visibleText(names.join(', '))}`];
+  };
+  const lines = [
+    ...named('guest', 'Guests get no account'),
+    ...named('external', 'People from outside the workspace get no account'),
+  ];
+  return lines.length === 0
+    ? []
+    : [
+        ...lines,
+        'With an account, they could join every open room. To allow that, add --guests NAME,NAME or --guests all.',
+      ];
+}
+
+function roomAccess(plan: Plan): readonly string[] {
+  const rooms = plan.rooms.filter(({ as, is }) => as === 'room' && is === 'new');
+  const open = rooms.filter(({ entry }) => entry === 'open');
+  const filled = rooms.filter(({ entry, members }) => entry === 'open' || members.length > 0);
+  const list = (title: string, names: readonly string[]): readonly string[] =>
+    names.length === 0 ? [] : [`${title}: ${someOf(names)}`];
+  return [
+    ...list(
+      'Open to every account here',
+      open.map(({ name }) => name),
+    ),
+    ...list(
+      'By invitation, because not everybody is in their team or workspace',
+      filled.filter(({ what, entry }) => what.kind === 'open' && entry !== 'open').map(({ name }) => name),
+    ),
+    ...list(
+      'Not imported, because they are private and no member gets an account',
+      rooms.filter(({ entry, members }) => entry !== 'open' && members.length === 0).map(({ name }) => name),
+    ),
+    ...list(
+      'Owned by an ordinary member, because no creator or admin can own them',
+      filled
+        .filter(
+          ({ what, hasFallbackOwner, members }) => hasFallbackOwner && what.name !== '' && members.length > 0,
+        )
+        .map(({ name, members }) => `${name} (${plan.person(members[0] ?? '')})`),
+    ),
+  ];
+}
+
+function sharedMail({ people }: Plan, { cluster }: Commands): readonly string[] {
+  const shared = people.filter(({ is, hasSharedMail }) => is !== 'known' && hasSharedMail === true);
+  if (shared.length === 0) return [];
+  const names = shared.map(({ name, what }) => `${name} (${visibleText(what.mail)})`);
+  return [
+    `No email address is stored for people who share theirs with another account: ${someOf(names)}`,
+    `After the import, set one with: ${cluster('people address NAME ADDRESS')}`,
+  ];
+}
+
+const STALE: Readonly<Record<StaleAccount['standing'], string>> = {
+  left: 'is deactivated in the export, but can log in here',
+  guest: 'is a guest in the export, but can join every open room here',
+  external: 'is from outside the workspace, but can join every open room here',
+  missing: 'is not in the export any more, but can log in here',
+  bot: 'is a bot in the export, but can log in here',
+  here: '',
+};
+
+function toFix({ format }: Archive, { review, joined }: Differences, commands: Commands): readonly string[] {
+  const { exposures, vanished, accounts, owners, isIncomplete } = review;
+  const restrict = (rooms: readonly Exposure[]): string =>
+    typed(commands.again(`--restrict=${rooms.map(({ room }) => room.name.slice(1)).join(',')}`));
+  return [
+    ...(isIncomplete
+      ? ['Access was not checked. Upgrade all nodes to this version, then run this command again.']
+      : []),
+    ...accounts.flatMap(({ name, standing }) => [
+      `${name} ${STALE[standing]}:`,
+      typed(commands.cluster('people ban', name)),
+    ]),
+    ...(accounts.some(({ standing }) => standing === 'guest' || standing === 'external')
+      ? ['To keep such an account instead, add --guests NAME.']
+      : []),
+    ...exposures.flatMap((it) => describe(it, format, joined.get(it.room.origin) ?? [])),
+    ...(exposures.length === 0
+      ? []
+      : ['To apply the access of the export to these rooms:', restrict(exposures)]),
+    ...(vanished.length === 0
+      ? []
+      : [
+          `Open here, but not in this export: ${someOf(vanished.map(({ room }) => room.name))}. If they were made private:`,
+          restrict(vanished),
+        ]),
+    ...owners.map(
+      ({ room, owner, rightful }) =>
+        `${owner} owns ${room} here, but is an ordinary member in ${format}. ${owner} can transfer it to ${rightful} in the room's member list.`,
+    ),
+  ];
+}
+
+function describe(
+  { room, isOpen, isWritable, outsiders }: Exposure,
+  format: string,
+  joined: readonly string[],
+): readonly string[] {
+  const names = outsiders.map(({ name }) => name);
+  const since =
+    joined.length === 0
+      ? 'Its history shows no joins since the import.'
+      : `Joined since the import: ${joined.join(', ')}`;
+  return [
+    ...(isOpen ? [`${room.name} is private in ${format} and open here. ${since}`] : []),
+    ...(names.length > 0
+      ? [`${room.name} has members here who have no access in ${format}: ${names.join(', ')}`]
+      : []),
+    ...(isWritable ? [`${room.name} is archived in ${format}, but not here.`] : []),
+  ];
+}
+
+/** Direct conversations and group conversations are summed up, because their names would say who talks to whom. */
+function gapLines(gaps: readonly Gap[], adjective: string): readonly string[] {
+  const line = (where: string, some: readonly Gap[]): string => {
+    const count = some.reduce((sum, gap) => sum + gap.count, 0);
+    const first = dayOf(some.reduce((ms, gap) => Math.min(ms, gap.firstMs), Infinity));
+    const last = dayOf(some.reduce((ms, gap) => Math.max(ms, gap.lastMs), 0));
+    return `${where}: ${counted(count, `${adjective} message`)} (${first === last ? first : `${first} to ${last}`})`;
+  };
+  const isNamed = ({ room }: Gap): boolean => room !== '' && !room.includes('~');
+  const others = gaps.filter((gap) => !isNamed(gap));
+  return [
+    ...gaps.filter(isNamed).map((gap) => line(gap.room, [gap])),
+    ...(others.length > 0 ? [line(counted(others.length, 'private conversation'), others)] : []),
+  ];
+}
+
+function cannotAdd(gaps: readonly Gap[], { again }: Commands): readonly string[] {
+  const group = (some: readonly Gap[], adjective: string, ...advice: readonly string[]): readonly string[] =>
+    some.length === 0 ? [] : [...gapLines(some, adjective), ...advice];
+  const older = gaps.filter(({ reason }) => reason === 'older');
+  return [
+    ...group(
+      older.filter(({ isRemovable }) => isRemovable),
+      'older',
+      'Messages can only be added at the end of a room.',
+      'If this export has the entire history and fits the limits, remove the earlier import and start again:',
+      typed(again('--undo --yes')),
+      typed(again('--yes')),
+    ),
+    ...group(
+      older.filter(({ isRemovable }) => !isRemovable),
+      'older',
+      'Messages can only be added at the end of a room, and --undo keeps rooms in which somebody has posted.',
+    ),
+    ...group(
+      gaps.filter(({ reason }) => reason === 'written'),
+      'newer',
+      'Somebody has posted there since the last import, and messages cannot be inserted before those posts.',
+    ),
+    ...group(
+      gaps.filter(({ reason }) => reason === 'exposed'),
+      'newer',
+      'The wrong people could read them. Fix access first, then import again:',
+      typed(again('--yes')),
+    ),
+  ];
+}

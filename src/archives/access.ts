@@ -1,0 +1,107 @@
+import type { ImportFacts, KnownPerson, KnownRoom, RoomAccess } from '../chat/views/whole-views.ts';
+import type { Archive, ArchivePerson } from './archive.ts';
+import { originOf, type Plan, type PlannedRoom } from './plan.ts';
+
+/*
+ * Compares the access that an earlier import granted with the access that an export grants. An import never takes access away by itself.
+ */
+
+/** An imported room that allows more here than in the export. */
+export interface Exposure {
+  readonly room: KnownRoom;
+  readonly access: RoomAccess;
+  /** Anybody can join it here, but not there. */
+  readonly isOpen: boolean;
+  /** It is archived there, but not here. */
+  readonly isWritable: boolean;
+  /** Members and invited people who cannot read it there. Banned accounts are left out. */
+  readonly outsiders: readonly KnownPerson[];
+}
+
+/** An account whose owner would get none from this export. */
+export interface StaleAccount {
+  readonly name: string;
+  /** `missing`: the export does not list them. */
+  readonly standing: ArchivePerson['standing'] | 'missing';
+}
+
+export interface AccessReview {
+  readonly exposures: readonly Exposure[];
+  readonly accounts: readonly StaleAccount[];
+  /** Open rooms of an earlier import that this export lacks. A channel that became private disappears from a standard export. */
+  readonly vanished: readonly Exposure[];
+  /** Rooms whose owner here is an ordinary member there. */
+  readonly owners: readonly { readonly room: string; readonly owner: string; readonly rightful: string }[];
+  /** The node that answered is too old to report access. */
+  readonly isIncomplete: boolean;
+}
+
+/** Whether people can read the room who should not. It gets no new messages until that is fixed. */
+export const leaks = ({ isOpen, outsiders }: Exposure): boolean => isOpen || outsiders.length > 0;
+
+export function reviewAccess(
+  archive: Pick<Archive, 'origin' | 'people' | 'rooms'>,
+  plan: Plan,
+  facts: Pick<ImportFacts, 'people' | 'rooms'>,
+): AccessReview {
+  const isOurs = ({ origin }: KnownPerson | KnownRoom): boolean => origin.startsWith(`${archive.origin} `);
+  const accounts = new Map(facts.people.map((person) => [person.account, person]));
+  const exported = new Map(archive.people.map((person) => [originOf(archive, person), person]));
+  const planned = new Map(plan.rooms.map((room) => [originOf(archive, room.what), room]));
+  const rooms = facts.rooms.flatMap((room) =>
+    isOurs(room) && room.access !== undefined && !room.isComing
+      ? [{ room, access: room.access, there: planned.get(room.origin) }]
+      : [],
+  );
+
+  function outsidersOf(
+    { members, invited }: RoomAccess,
+    { what, entry }: PlannedRoom,
+  ): readonly KnownPerson[] {
+    // Some exports list no members, which says nothing about who belongs.
+    if (entry === 'open' || what.members.length === 0 || exported.size === 0) return [];
+    const listed = new Set(what.members);
+    const mayRead = (person: ArchivePerson | undefined): boolean =>
+      person !== undefined &&
+      person.standing !== 'left' &&
+      (listed.has(person.id) || (what.kind === 'open' && what.team?.members?.has(person.id) === true));
+    return [...members, ...invited]
+      .flatMap((account) => accounts.get(account) ?? [])
+      .filter(({ origin, isBanned }) => isBanned !== true && !mayRead(exported.get(origin)));
+  }
+
+  return {
+    exposures: rooms.flatMap(({ room, access, there }) => {
+      if (there === undefined) return [];
+      const exposure = {
+        room,
+        access,
+        isOpen: access.entry === 'open' && there.entry !== 'open',
+        isWritable: access.writes !== 'nobody' && there.what.writes === 'nobody',
+        outsiders: outsidersOf(access, there),
+      };
+      return leaks(exposure) || exposure.isWritable ? [exposure] : [];
+    }),
+    accounts: facts.people.flatMap((account) => {
+      if (!isOurs(account) || account.isBanned === true || exported.size === 0) return [];
+      const person = exported.get(account.origin);
+      if (person !== undefined && plan.admitted.has(person.id)) return [];
+      return [{ name: account.name, standing: person?.standing ?? 'missing' }];
+    }),
+    vanished: rooms
+      .filter(({ access, there }) => there === undefined && access.entry === 'open')
+      .map(({ room, access }) => ({ room, access, isOpen: true, isWritable: false, outsiders: [] })),
+    owners: rooms.flatMap(({ room, access, there }) => {
+      const owner = accounts.get(access.owner);
+      const id = exported.get(owner?.origin ?? '')?.id;
+      if (owner === undefined || id === undefined || there === undefined || there.hasFallbackOwner) return [];
+      // Anybody but the first member got the room by a transfer here.
+      const isArbitrary =
+        there.what.owners?.includes(id) === false &&
+        there.what.members.find((it) => plan.admitted.has(it)) === id;
+      const rightful = plan.person(there.members[0] ?? '');
+      return isArbitrary && rightful !== undefined ? [{ room: room.name, owner: owner.name, rightful }] : [];
+    }),
+    isIncomplete: facts.people.some((person) => isOurs(person) && person.isBanned === undefined),
+  };
+}

@@ -1,0 +1,127 @@
+import { fileNameOf, sizeInWords, textWithFile } from '../chat/text/file-address.ts';
+import type { ArchiveFile, ArchiveRoom } from './archive.ts';
+import type { PlacedLine } from './survey.ts';
+
+/* The body of `POST /import`: some lines of one conversation. */
+
+/** A file that the nodes have, as messages bring it. */
+export interface UploadedFile {
+  readonly id: string;
+  readonly name: string;
+  readonly type: string;
+  readonly bytes: number;
+  readonly checksum: string;
+  readonly width: number | null;
+  readonly height: number | null;
+}
+
+/** A line as the cluster takes it: see the command `bring`. */
+export interface BatchLine {
+  readonly by: number;
+  readonly laterMs: number;
+  readonly answersBeforeMs: number;
+  readonly kind: 'text' | 'edited' | 'notice';
+  readonly text: string;
+  readonly reactions: { emoji: string; by: number[] }[];
+  readonly file: Omit<UploadedFile, 'width' | 'height'> | null;
+  readonly isPinned: boolean;
+}
+
+export type Beginning =
+  | { readonly kind: 'room'; readonly name: string; readonly topic: string; readonly aside: string }
+  | { readonly kind: 'pair'; readonly one: number; readonly other: number }
+  | { readonly kind: 'talk'; readonly people: number[]; readonly names: string[]; readonly topic: string };
+
+export interface Opening extends Pick<ArchiveRoom, 'shows' | 'writes' | 'topics'> {
+  readonly members: { account: number; rank: 'member' | 'speaker' | 'operator' }[];
+  readonly entry: 'open' | 'invited';
+}
+
+/** Some lines of one conversation. */
+export interface Batch {
+  readonly origin: string;
+  readonly beginning: Beginning;
+  /** The time of the conversation's last line. If it has another, nothing is done. */
+  readonly after: number;
+  readonly authors: { account: number; name: string }[];
+  readonly lines: BatchLine[];
+  readonly opening: Opening | null;
+}
+
+const MAX_LINES = 500;
+const MAX_CHARACTERS = 64 * 1_024;
+
+/** Where the next batch of a conversation goes. */
+interface Destination {
+  readonly origin: string;
+  readonly beginning: Beginning;
+  /** The time of its last imported line. */
+  readonly lastMs: number;
+}
+
+/** Gathers lines for one command. */
+export class BatchMaker {
+  readonly #destination: Destination;
+  readonly #authors = new Map<string, number>();
+  readonly #people: { account: number; name: string }[] = [];
+  readonly #lines: BatchLine[] = [];
+  #lastMs: number;
+  #characters = 0;
+
+  constructor(destination: Destination) {
+    this.#destination = destination;
+    this.#lastMs = destination.lastMs;
+  }
+
+  get size(): number {
+    return this.#lines.length;
+  }
+
+  get isFull(): boolean {
+    return this.size >= MAX_LINES || this.#characters >= MAX_CHARACTERS;
+  }
+
+  add(
+    line: PlacedLine,
+    author: { readonly account: number; readonly name: string },
+    file: UploadedFile | ArchiveFile | null,
+    reactions: BatchLine['reactions'],
+  ): void {
+    const key = `${author.account} ${author.name}`;
+    const by = this.#authors.get(key) ?? this.#people.push({ ...author }) - 1;
+    this.#authors.set(key, by);
+    const uploaded = file !== null && 'checksum' in file ? file : null;
+    const text =
+      uploaded !== null
+        ? textWithFile(line.text, { ...uploaded, isGone: false })
+        : `${line.text}${file === null ? '' : `${line.text === '' ? '' : '\n'}${missingFile(file)}`}`;
+    this.#lines.push({
+      by,
+      laterMs: line.atMs - this.#lastMs,
+      answersBeforeMs: line.answersMs === 0 ? 0 : line.atMs - line.answersMs,
+      kind: line.kind,
+      text,
+      reactions,
+      file: uploaded && storedOf(uploaded),
+      isPinned: line.isPinned,
+    });
+    this.#lastMs = line.atMs;
+    this.#characters += text.length;
+  }
+
+  made(opening: Opening | null): Batch {
+    const { origin, beginning, lastMs } = this.#destination;
+    return { origin, beginning, after: lastMs, authors: this.#people, lines: this.#lines, opening };
+  }
+}
+
+const storedOf = ({ id, name, type, bytes, checksum }: UploadedFile): BatchLine['file'] => ({
+  id,
+  name,
+  type,
+  bytes,
+  checksum,
+});
+
+const missingFile = ({ name, bytes }: Pick<ArchiveFile, 'name' | 'bytes'>): string =>
+  `(file not imported: ${fileNameOf(name)}${bytes > 0 ? `, ${sizeInWords(bytes)}` : ''})`;

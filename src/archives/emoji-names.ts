@@ -1,0 +1,57 @@
+import github from 'emojibase-data/en/shortcodes/github.json' with { type: 'json' };
+import iamcal from 'emojibase-data/en/shortcodes/iamcal.json' with { type: 'json' };
+
+/* Slack and Mattermost both use the `iamcal` shortcodes. Mattermost also accepts GitHub's. */
+
+/** Mattermost's skin tones, in the order of their code points. Slack numbers them from 2. */
+const TONE_NAMES = ['light', 'medium_light', 'medium', 'medium_dark', 'dark'];
+const TONE_SUFFIX =
+  /::skin-tone-([2-6])(?:-([2-6]))?$|(?:_(?:medium_)?(?:light|medium|dark)_skin_tone){1,2}$/;
+const FIRST_TONE = 0x1f3fb;
+const TONES = /[\u{1f3fb}-\u{1f3ff}]/gu;
+/** Selects the emoji form of a character that is text by default, such as ☀. */
+const EMOJI_FORM = '\ufe0f';
+/** A person or hand in a sequence. The 🤝 between two people takes no tone. */
+const TONE_BASE = /(?!(?<=\u200d)\u{1f91d})(\p{Emoji_Modifier_Base})\ufe0f?/gu;
+
+const bare = (emoji: string): string => emoji.replaceAll(EMOJI_FORM, '').replace(TONES, '');
+
+const byName = new Map<string, string>();
+const names = new Map<string, string>();
+
+for (const shortcodes of [github, iamcal])
+  for (const [codes, aliases] of Object.entries(shortcodes)) {
+    const characters = String.fromCodePoint(...codes.split('-').map((code) => Number.parseInt(code, 16)));
+    const isText = !/\p{Emoji_Presentation}/u.test(characters) && !codes.includes('-');
+    const emoji = isText ? `${characters}${EMOJI_FORM}` : characters;
+    const [first = '', ...others] = [aliases].flat();
+    if (shortcodes === iamcal) names.set(bare(emoji), first);
+    for (const name of [first, ...others]) byName.set(name, emoji);
+  }
+
+/** The emoji for `tada`, `clap::skin-tone-2` or `clap_light_skin_tone`. Undefined for a custom emoji. */
+export function emojiCalled(name: string): string | undefined {
+  const suffix = TONE_SUFFIX.exec(name);
+  if (suffix === null) return byName.get(name);
+  const [text, first, second = first] = suffix;
+  const tones =
+    first === undefined
+      ? text
+          .split('_skin_tone', 2)
+          .filter((tone) => tone !== '')
+          .map((tone) => TONE_NAMES.indexOf(tone.slice(1)))
+      : [Number(first) - 2, Number(second) - 2];
+  if (tones.includes(-1)) return undefined;
+  let person = 0;
+  return byName.get(name.slice(0, suffix.index))?.replace(TONE_BASE, (_, base: string) => {
+    const tone = tones[Math.min(person++, tones.length - 1)] ?? 0;
+    return `${base}${String.fromCodePoint(FIRST_TONE + tone)}`;
+  });
+}
+
+/** Mattermost's name of an emoji, with its first skin tone. Undefined if it has no name. */
+export function nameOfEmoji(emoji: string): string | undefined {
+  const name = names.get(bare(emoji));
+  const tone = TONE_NAMES[(emoji.match(TONES)?.[0].codePointAt(0) ?? 0) - FIRST_TONE];
+  return name === undefined || tone === undefined ? name : `${name}_${tone}_skin_tone`;
+}

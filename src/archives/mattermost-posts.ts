@@ -1,0 +1,198 @@
+import { emojiOf } from '../chat/text/letters.ts';
+import { slackText } from '../transport/http/slack-text.ts';
+import {
+  MAX_CHARACTERS,
+  addMessage,
+  fieldsOf,
+  linesOfMessage,
+  listOf,
+  partsOf,
+  rewritten,
+  textOf,
+  textsOf,
+  type ArchiveFile,
+  type ArchiveLine,
+  type ArchiveNotes,
+  type ArchivePerson,
+  type ArchiveReaction,
+  type Fields,
+  type LineTaker,
+  type Names,
+} from './archive.ts';
+import type { ArchiveFiles } from './archive-files.ts';
+import { emojiCalled } from './emoji-names.ts';
+
+/* The posts of a Mattermost bulk export. */
+
+/** What the posts refer to. */
+interface PostSource {
+  readonly people: ReadonlyMap<string, ArchivePerson>;
+  /** Whether `conclave export` wrote it. */
+  readonly isOurs: boolean;
+  /** The folder of the file with the records. */
+  readonly folder: string;
+}
+
+const NAMED =
+  /(?<![\w@./])@([a-z0-9._-]{1,64})|(?<![\w~])~([a-z0-9_-]{1,64})(?![\w~])|:([a-z0-9_+-]{1,100}):/gi;
+
+/** A text of Mattermost as it is written here: names, rooms and emoji are written otherwise. */
+const wordsOfMattermost = (text: string, names: Names, team: string): string =>
+  rewritten(text, (part) =>
+    part.replace(NAMED, (all: string, person = '', room?: string, emoji?: string) => {
+      if (emoji !== undefined) return emojiCalled(emoji) ?? all;
+      if (room !== undefined) {
+        const called = names.room(`${team}/${room}`.toLowerCase());
+        return called === undefined ? all : `#${called}`;
+      }
+      const [name, end] = mentioned(person);
+      const called = /^(?:channel|here|all)$/i.test(name) ? 'all' : names.person(name.toLowerCase());
+      return called === undefined ? all : `@${called}${end}`;
+    }),
+  );
+
+/** A text of our own export is as it was, but for people who are called otherwise here. */
+const wordsOfOurs = (text: string, names: Names): string =>
+  text.replace(NAMED, (all: string, person = '') => {
+    const [name, end] = mentioned(person);
+    const called = name === '' ? undefined : names.person(name.toLowerCase());
+    return called === undefined || called.toLowerCase() === name.toLowerCase() ? all : `@${called}${end}`;
+  });
+
+/** The name in a mention, and the signs behind it that end a sentence: `ann` and `.` of `ann.` */
+function mentioned(person: string): readonly [name: string, end: string] {
+  const name = person.replace(/[._-]+$/, '');
+  return [name, person.slice(name.length)];
+}
+
+const START_OF_TIME_MS = Date.UTC(1990, 0);
+/** No year has five digits. Some programs write nanoseconds. */
+const END_OF_TIME_MS = Date.UTC(10_000, 0);
+
+export class PostReader {
+  readonly #files: ArchiveFiles;
+  readonly #source: PostSource;
+  readonly #notes: ArchiveNotes;
+  readonly #into: LineTaker;
+  readonly #names: Names;
+
+  constructor(files: ArchiveFiles, source: PostSource, notes: ArchiveNotes, into: LineTaker, names: Names) {
+    this.#files = files;
+    this.#source = source;
+    this.#notes = notes;
+    this.#into = into;
+    this.#names = names;
+  }
+
+  /** A post with its answers. */
+  take(room: number, post: Fields, where: string): void {
+    /** Lines by their numbers in the chat that wrote them: an answer may answer another one. */
+    const known = new Map<unknown, number>();
+    const team = textOf(post['team']);
+    const first = this.#add(room, post, team, where, -1);
+    known.set(this.#ours(post)['number'], first);
+    for (const [at, it] of listOf(post['replies']).entries()) {
+      const reply = fieldsOf(it);
+      const answers = known.get(this.#ours(reply)['answers'] ?? null) ?? first;
+      known.set(
+        this.#ours(reply)['number'],
+        this.#add(room, reply, team, `${where}, reply ${at + 1}`, answers),
+      );
+    }
+  }
+
+  /** @returns the number of its first line; -1: it has none. */
+  #add(room: number, post: Fields, team: string, where: string, answers: number): number {
+    const atMs = Math.floor(Number(post['create_at']));
+    if (!(atMs > 0 && atMs < END_OF_TIME_MS)) {
+      this.#notes.odd(where, 'has no time');
+      return -1;
+    }
+    if (atMs < START_OF_TIME_MS && !this.#source.isOurs) {
+      this.#notes.odd(where, 'has a time before 1990: create_at must be in milliseconds');
+      return -1;
+    }
+    if (textOf(post['type']).startsWith('system_') || Number(post['delete_at'] ?? 0) > 0) return -1;
+    const lines = this.#linesOf(post, team, atMs);
+    if (lines.length === 0) this.#notes.odd(where, 'is empty');
+    return addMessage(this.#into, room, lines, answers);
+  }
+
+  #linesOf(post: Fields, team: string, atMs: number): readonly ArchiveLine[] {
+    const props = fieldsOf(post['props']);
+    const user = textOf(post['user']).toLowerCase();
+    const person = this.#source.people.get(user);
+    const isHook =
+      [props['from_webhook'], props['from_bot']].some((it) => it === 'true' || it === true) ||
+      person?.standing === 'bot';
+    const from =
+      textOf(this.#ours(post)['from']) ||
+      (isHook ? textOf(props['override_username']) || textOf(props['webhook_display_name']) : '') ||
+      (person?.name ?? textOf(post['user']));
+    const isNotice = isHook || this.#ours(post)['kind'] === 'notice';
+    const kind = isNotice ? 'notice' : Number(post['edit_at'] ?? 0) > 0 ? 'edited' : 'text';
+    const files = listOf(post['attachments']).flatMap((it) => this.#fileAt(textOf(fieldsOf(it)['path'])));
+    const texts = [...partsOf(this.#textOf(post, props, team))].filter((text) => text.trim() !== '');
+    if (texts.length === 0 && files.length === 0) return [];
+    return linesOfMessage({
+      atMs,
+      by: isHook ? '' : user,
+      from,
+      kind,
+      fileKind: kind,
+      texts,
+      files,
+      reactions: reactionsIn(post, this.#ours(post), this.#notes),
+      isPinned: post['is_pinned'] === true || this.#ours(post)['pinned'] === true,
+    });
+  }
+
+  #textOf(post: Fields, props: Fields, team: string): string {
+    const message = textOf(post['message']).slice(0, MAX_CHARACTERS);
+    if (this.#source.isOurs) return wordsOfOurs(message, this.#names);
+    const attached = slackText({ attachments: props['attachments'] }, MAX_CHARACTERS);
+    const both = [message, attached].filter((it) => it !== '').join('\n');
+    const text = wordsOfMattermost(both, this.#names, team);
+    return post['type'] === 'me' ? `/me ${text.replace(/^\*([^]*)\*$/, '$1')}` : text;
+  }
+
+  /** What `conclave export` adds to a post. In Mattermost, the author of a post can set any property. */
+  #ours(post: Fields): Fields {
+    return this.#source.isOurs ? fieldsOf(fieldsOf(post['props'])['conclave']) : {};
+  }
+
+  #fileAt(path: string): readonly ArchiveFile[] {
+    const plain = path.replace(/^(?:\.?\/)+/, '').normalize('NFC');
+    const at = [`data/${plain}`, plain]
+      .map((name) => this.#source.folder + name)
+      .find((name) => this.#files.sizeOf(name) !== undefined);
+    const name = plain.split('/').at(-1) ?? '';
+    if (name === '') return [];
+    if (at === undefined) {
+      this.#notes.lose('files that are not in the export');
+      // Its message names it.
+      return [{ id: plain, name, bytes: 0, from: 'web', at: '' }];
+    }
+    return [{ id: plain, name, bytes: this.#files.sizeOf(at) ?? 0, from: 'archive', at }];
+  }
+}
+
+function reactionsIn(post: Fields, ours: Fields, notes: ArchiveNotes): readonly ArchiveReaction[] {
+  const own = listOf(ours['reactions']).flatMap((it) => {
+    const { emoji, by } = fieldsOf(it);
+    const read = emojiOf(textOf(emoji));
+    return read === undefined ? [] : [{ emoji: read, by: textsOf(by).map((name) => name.toLowerCase()) }];
+  });
+  if (own.length > 0) return own;
+  const found = new Map<string, string[]>();
+  for (const it of listOf(post['reactions'])) {
+    const reaction = fieldsOf(it);
+    const emoji = emojiCalled(textOf(reaction['emoji_name']));
+    const by = textOf(reaction['user']).toLowerCase();
+    const known = found.get(emoji ?? '');
+    if (emoji === undefined) notes.lose('reactions with custom emoji');
+    else if (known === undefined) found.set(emoji, [by]);
+    else known.push(by);
+  }
+  return [...found].map(([emoji, by]) => ({ emoji, by }));
+}

@@ -1,0 +1,287 @@
+import { isObject, referenceIn, said, slackText, unescaped } from '../transport/http/slack-text.ts';
+import {
+  MAX_CHARACTERS,
+  addMessage,
+  fieldsOf,
+  linesOfMessage,
+  listOf,
+  partsOf,
+  rewritten,
+  textOf,
+  textsOf,
+  type ArchiveFile,
+  type ArchiveLine,
+  type ArchiveNotes,
+  type ArchivePerson,
+  type ArchiveReaction,
+  type Fields,
+  type LineTaker,
+  type Names,
+} from './archive.ts';
+import { readJson, type ArchiveFiles } from './archive-files.ts';
+import { emojiCalled } from './emoji-names.ts';
+import { SLACKBOT } from './slack-people.ts';
+
+/* The messages of a Slack export: a folder for each room, with a file for each day. */
+
+const LINK = /<([^<>\n]{1,8000})>/g;
+const BOLD = /(?<![\w*])\*(?=[^\s*])([^*\n]{1,2000})(?<=\S)\*(?![\w*])/g;
+const STRUCK = /(?<![\w~])~(?=[^\s~])([^~\n]{1,2000})(?<=\S)~(?![\w~])/g;
+const EMOJI = /:([a-z0-9_+'-]{1,100}(?:::skin-tone-[2-6](?:-[2-6])?)?):/g;
+
+/** Converts Slack's markup: `*bold*` becomes `**bold**`, `<https://…|words>` becomes `[words](https://…)`, and IDs become names. */
+export const wordsOfSlack = (text: string, names: Names): string =>
+  rewritten(
+    text,
+    (part) => marked(part, names),
+    // Slack escapes links and a few signs everywhere.
+    (code) => unescaped(code.replace(LINK, linkInCode)),
+  );
+
+const linkInCode = (_: string, inside: string): string => inside.split('|').at(-1) ?? '';
+
+/** Links are taken out while marks are read: an address may have the same signs. */
+function marked(text: string, names: Names): string {
+  const links: string[] = [];
+  const held = text.replaceAll('\0', '').replace(LINK, (_, inside: string) => {
+    links.push(linkOf(inside, names));
+    return '\0';
+  });
+  const plain = unescaped(
+    held
+      .replace(BOLD, '**$1**')
+      .replace(STRUCK, '~~$1~~')
+      .replace(EMOJI, (all, name: string) => emojiCalled(name) ?? all),
+  );
+  let next = 0;
+  return plain.replaceAll('\0', () => links[next++] ?? '');
+}
+
+function linkOf(inside: string, names: Names): string {
+  const { kind, target, words } = referenceIn(inside);
+  if (kind === 'person') return `@${names.person(target) ?? words}`;
+  if (kind === 'room') return `#${names.room(target) ?? words.replace(/^#/, '')}`;
+  if (kind === 'text') return words;
+  // Brackets in the words, or parentheses in the address, would end a Markdown link early.
+  const isNamed = /^https?:/i.test(target) && !/[[\]\n]/.test(words) && !/[()\s]/.test(target);
+  return isNamed ? `[${words}](${target})` : `${words} ${target}`;
+}
+
+/** Where the messages of a room are. */
+export interface RoomDays {
+  /** The names of its day files, oldest first. */
+  readonly days: readonly string[];
+  /** The timestamps of its pinned messages. */
+  readonly pinned: ReadonlySet<string>;
+}
+
+/** What Slack says of rooms by messages. Here, lines of their own say it from now on. */
+const NEWS =
+  /^(?:channel_|group_|im_|mpim_|bot_(?:add|remove|enable|disable)|(?:un)?pinned_item|app_conversation|joiner_notification|reminder_(?:add|delete)|sh_room_|huddle_|tombstone$)/;
+/** So many files are read at once, if they are small. */
+const AHEAD = 8;
+const SMALL_BYTES = 262_144;
+/** Nobody is behind it: Slack hides those whom the exporter may not see. */
+export const HIDDEN = 'U00';
+
+export class SlackMessages {
+  readonly #files: ArchiveFiles;
+  readonly #root: string;
+  readonly #most: number;
+  readonly #people: ReadonlyMap<string, ArchivePerson>;
+  readonly #notes: ArchiveNotes;
+  /** Files that are in the archive, by their IDs: some programs put them there. */
+  readonly #attached = new Map<string, string>();
+
+  constructor(
+    files: ArchiveFiles,
+    root: string,
+    most: number,
+    people: ReadonlyMap<string, ArchivePerson>,
+    notes: ArchiveNotes,
+  ) {
+    this.#files = files;
+    this.#root = root;
+    this.#most = most;
+    this.#people = people;
+    this.#notes = notes;
+    for (const name of files.names) {
+      const [, id] = /(?:__uploads\/|attachments\/)(F[A-Z0-9]{5,20})[/-]/.exec(name) ?? [];
+      if (id !== undefined) this.#attached.set(id, name);
+    }
+  }
+
+  async readRoom(at: number, room: RoomDays, into: LineTaker, names: Names): Promise<void> {
+    /** The line numbers of thread roots by timestamp, and of files by ID. */
+    const parents = new Map<string, number>();
+    let seen = new Set<string>();
+    for await (const { day, content } of this.#read(room.days)) {
+      const seenBefore = seen;
+      seen = new Set();
+      for (const { message, time, place } of this.#sorted(listOf(content), day)) {
+        // Some exports repeat messages, and some have timestamps in whole seconds.
+        const key = `${time} ${textOf(message['user'])} ${textOf(message['text'])}`;
+        const isRepeated = seen.has(key) || seenBefore.has(key);
+        seen.add(key);
+        if (isRepeated) continue;
+        const thread = textOf(message['thread_ts']);
+        const file = textOf(fieldsOf(message['file'] ?? listOf(message['files'])[0])['id']);
+        const commented = message['subtype'] === 'file_comment' ? parents.get(file) : undefined;
+        const own = commented === undefined ? message : { ...message, file: undefined, files: [] };
+        const lines = this.#linesOf(own, time, room, names, `${day}, message ${place}`);
+        const answers = commented ?? (thread === time ? -1 : (parents.get(thread) ?? -1));
+        const first = addMessage(into, at, lines, answers);
+        if (first === -1) continue;
+        if (thread === time) parents.set(time, first);
+        if (file !== '' && commented === undefined) parents.set(file, first);
+      }
+    }
+  }
+
+  /** Reads small files ahead: an export has some ten thousand, and each takes several turns of the disk. */
+  async *#read(days: readonly string[]): AsyncGenerator<{ readonly day: string; readonly content: unknown }> {
+    const coming: Promise<unknown>[] = [];
+    let next = 0;
+    const isSmall = (at: number): boolean => (this.#files.sizeOf(days[at] ?? '') ?? 0) < SMALL_BYTES;
+    for (const [at, day] of days.entries()) {
+      for (; next < days.length && next < at + AHEAD && (next === at || isSmall(next)); next += 1)
+        coming.push(readJson(this.#files, days[next] ?? '', this.#most, this.#notes));
+      yield { day, content: await coming.shift() };
+    }
+  }
+
+  *#sorted(
+    messages: readonly unknown[],
+    day: string,
+  ): Iterable<{ readonly message: Fields; readonly time: string; readonly place: number }> {
+    const found = messages.flatMap((it, at) => {
+      const message = fieldsOf(it);
+      const time = said(message['ts']);
+      if (/^\d{1,11}(?:\.\d{1,9})?$/.test(time)) return [{ message, time, place: at + 1 }];
+      this.#notes.odd(`${day.slice(this.#root.length)}, message ${at + 1}`, 'has no time');
+      return [];
+    });
+    yield* found.sort((a, b) => Number(a.time) - Number(b.time) || a.place - b.place);
+  }
+
+  /** A message becomes several lines if it is very long, or has several files. */
+  #linesOf(
+    message: Fields,
+    time: string,
+    room: RoomDays,
+    names: Names,
+    where: string,
+  ): readonly ArchiveLine[] {
+    const { type, subtype, hidden } = message;
+    // Until 2018, what somebody said of a file was a comment.
+    const user = message['user'] ?? fieldsOf(message['comment'])['user'];
+    if ((type !== undefined && type !== 'message') || NEWS.test(textOf(subtype))) return [];
+    if (hidden === true || user === HIDDEN) return [];
+    if (subtype === 'message_changed' || subtype === 'message_deleted') {
+      this.#notes.lose('records of edits and deletions');
+      return [];
+    }
+    const files: ArchiveFile[] = [];
+    const links: string[] = [];
+    for (const file of this.#filesOf(message))
+      if (typeof file === 'string') links.push(file);
+      else files.push(file);
+    const words = [this.#textOf(message, names), ...links].filter((text) => text.trim() !== '');
+    const texts = words.length === 0 ? [] : [...partsOf(words.join('\n'))];
+    if (texts.length === 0 && files.length === 0) {
+      if (listOf(message['files']).length === 0) this.#notes.odd(where.slice(this.#root.length), 'is empty');
+      return [];
+    }
+    const person = this.#people.get(textOf(user));
+    // An app that posts for a person adds its `bot_id` to that person's message.
+    const isApp = textOf(message['bot_id']) !== '' && person === undefined;
+    const isBot = subtype === 'bot_message' || user === SLACKBOT || person?.standing === 'bot' || isApp;
+    return linesOfMessage({
+      atMs: Math.floor(Number(time) * 1_000),
+      by: isBot ? '' : textOf(user),
+      from: isBot ? botName(message, person) : (person?.name ?? authorOf(message)),
+      kind: isBot ? 'notice' : isObject(message['edited']) ? 'edited' : 'text',
+      fileKind: isBot ? 'notice' : 'text',
+      texts,
+      files,
+      reactions: this.#reactionsTo(message),
+      isPinned: room.pinned.has(time),
+    });
+  }
+
+  #textOf(message: Fields, names: Names): string {
+    const { blocks, username, subtype } = message;
+    const text = typedText(message);
+    const all = listOf(message['attachments']).map(fieldsOf);
+    const attachments = text === '' ? all : all.filter((it) => !isLinkPreview(it));
+    this.#notes.lose('link previews', all.length - attachments.length);
+    const context = { convert: (it: string) => wordsOfSlack(it, names) };
+    const words = slackText({ text, blocks, attachments, username }, MAX_CHARACTERS, context);
+    return subtype === 'me_message' && words !== '' ? `/me ${words}` : words;
+  }
+
+  /** A file that lies elsewhere is a link: a text. */
+  *#filesOf(message: Fields): Generator<ArchiveFile | string> {
+    for (const one of [...listOf(message['files']), message['file']]) {
+      if (!isObject(one)) continue;
+      const id = textOf(one['id']);
+      const mode = textOf(one['mode']);
+      const access = textOf(one['file_access']);
+      const url = textOf(one['url_private_download']) || textOf(one['url_private']);
+      const inArchive = this.#attached.get(id);
+      if (['canvas', 'quip', 'list'].includes(mode)) this.#notes.lose('canvases');
+      else if (inArchive !== undefined) yield { ...fileIn(one, id), from: 'archive', at: inArchive };
+      else if (
+        ['tombstone', 'hidden_by_limit'].includes(mode) ||
+        ['access_denied', 'file_not_found'].includes(access)
+      )
+        this.#notes.lose('files that Slack no longer has');
+      else if (!url.startsWith('https://')) this.#notes.lose('files without a URL');
+      else if (mode === 'external') yield `${textOf(one['title'])} ${url}`.trim();
+      else yield { ...fileIn(one, id), from: 'web', at: url };
+    }
+  }
+
+  #reactionsTo(message: Fields): readonly ArchiveReaction[] {
+    return listOf(message['reactions']).flatMap((it) => {
+      const { name, users } = fieldsOf(it);
+      const emoji = emojiCalled(textOf(name));
+      if (emoji !== undefined) return [{ emoji, by: textsOf(users) }];
+      this.#notes.lose('reactions with custom emoji');
+      return [];
+    });
+  }
+}
+
+/** The text that the author typed. Until 2018, Slack wrapped it in a sentence about the file. */
+function typedText({ text, subtype, comment, file, files }: Fields): string {
+  const whole = textOf(text);
+  if (subtype === 'file_comment') return textOf(fieldsOf(comment)['comment']) || whole;
+  if (subtype !== 'file_share' || !isObject(file ?? listOf(files)[0])) return whole;
+  return whole.replace(/^<@[^<>]+> (?:uploaded|shared) a file: <[^<>]+>(?: and commented: |$)/, '');
+}
+
+/** Slack's summary of a linked page, as opposed to a forwarded message or an attachment of a bot. */
+const isLinkPreview = (attachment: Fields): boolean =>
+  textOf(attachment['original_url'] ?? attachment['from_url']) !== '' &&
+  attachment['is_share'] !== true &&
+  attachment['is_msg_unfurl'] !== true;
+
+const fileIn = (file: Fields, id: string): Pick<ArchiveFile, 'id' | 'name' | 'bytes'> => ({
+  id,
+  name: textOf(file['name']) || textOf(file['title']) || 'file',
+  bytes: Number(file['size']) || 0,
+});
+
+function botName(message: Fields, person: ArchivePerson | undefined): string {
+  const profile = fieldsOf(message['bot_profile']);
+  const fallback = message['user'] === SLACKBOT ? 'slackbot' : 'bot';
+  return textOf(message['username']) || textOf(profile['name']) || person?.name || fallback;
+}
+
+/** Messages say a little of who wrote them: it is all that there is when the export lists no people. */
+function authorOf(message: Fields): string {
+  const profile = fieldsOf(message['user_profile']);
+  const names = [profile['name'], profile['display_name'], profile['real_name'], message['user']];
+  return names.map(textOf).find((it) => it !== '') ?? 'somebody';
+}

@@ -1,0 +1,83 @@
+import { fieldsOf, nameOf, textOf, textsOf, type ArchivePerson, type Fields } from './archive.ts';
+
+export const SLACKBOT = 'USLACKBOT';
+
+/** Tells the members of the exported workspace or organization from guests and from people of other companies. */
+export class SlackHome {
+  /** The ID of the exported workspace. Empty if no user has one. */
+  readonly team: string;
+  readonly #teams: ReadonlySet<string>;
+  /** The ID of the Enterprise Grid organization, if the export covers all of it. */
+  readonly #organization: string;
+
+  /** @param workspaces the users of each workspace in an Enterprise Grid export. */
+  constructor(users: readonly Fields[], workspaces: readonly (readonly Fields[])[], isOrganization: boolean) {
+    const own = typicalMember(users);
+    this.team = teamOf(own);
+    this.#teams = new Set([this.team, ...workspaces.map((it) => teamOf(typicalMember(it)))]);
+    this.#organization = isOrganization ? textOf(enterpriseOf(own)['enterprise_id']) : '';
+  }
+
+  /** Null if the record has no ID or no name. */
+  personOf(user: Fields): ArchivePerson | null {
+    const id = textOf(user['id']);
+    const profile = fieldsOf(user['profile']);
+    const shown = [profile['display_name'], profile['real_name'], user['real_name']];
+    const displayName = shown.map(nameOf).find((it) => it.trim() !== '') ?? '';
+    const name = nameOf(user['name']) || displayName;
+    if (id === '' || name === '') return null;
+    return { id, name, displayName, mail: textOf(profile['email']), standing: this.#standingOf(user) };
+  }
+
+  #standingOf(user: Fields): ArchivePerson['standing'] {
+    if (user['id'] === SLACKBOT || hasFlag(user, 'is_bot', 'is_app_user', 'is_workflow_bot')) return 'bot';
+    if (hasFlag(user, 'deleted', 'is_forgotten', 'suspended')) return 'left';
+    if (isGuest(user)) return 'guest';
+    return isStranger(user) || !this.#isAtHome(user) ? 'external' : 'here';
+  }
+
+  #isAtHome(user: Fields): boolean {
+    const { enterprise_id: organization, teams } = enterpriseOf(user);
+    if (this.#organization !== '' && [organization, teamOf(user)].includes(this.#organization)) return true;
+    return teamOf(user) === '' || [teamOf(user), ...textsOf(teams)].some((team) => this.#teams.has(team));
+  }
+}
+
+/** Whether one of the flags is set. An unexpected value counts as set, because most of them restrict access. */
+export const hasFlag = (record: Fields, ...flags: readonly string[]): boolean =>
+  flags.some((flag) => Boolean(record[flag]) && record[flag] !== 'false');
+
+export const isGuest = (user: Fields): boolean => hasFlag(user, 'is_restricted', 'is_ultra_restricted');
+
+const isStranger = (user: Fields): boolean =>
+  hasFlag(user, 'is_stranger', 'is_external', 'is_profile_only_user');
+
+export const teamOf = (user: Fields): string =>
+  textOf(user['team_id']) || textOf(fieldsOf(user['profile'])['team']);
+
+const enterpriseOf = (user: Fields): Fields => fieldsOf(user['enterprise_user']);
+
+/** A user of the exported workspace: one of the team that most users belong to, counting only teams with an admin if there are any. */
+function typicalMember(users: readonly Fields[]): Fields {
+  const candidates = users.filter((user) => teamOf(user) !== '' && !isStranger(user));
+  const withAdmins = new Set(candidates.filter((user) => adminRank(user) > 0).map(teamOf));
+  const counts = new Map<string, number>();
+  for (const team of candidates.map(teamOf))
+    if (withAdmins.size === 0 || withAdmins.has(team)) counts.set(team, (counts.get(team) ?? 0) + 1);
+  const [[team] = []] = [...counts].sort(([, a], [, b]) => b - a);
+  const members = candidates.filter((user) => teamOf(user) === team);
+  return members.find((user) => textOf(enterpriseOf(user)['enterprise_id']) !== '') ?? members[0] ?? {};
+}
+
+/** 3 for the primary owner, 2 for an owner, 1 for an admin, otherwise 0. */
+const adminRank = (user: Fields): number =>
+  ['is_admin', 'is_owner', 'is_primary_owner'].findLastIndex(
+    (flag) => user[flag] === true || enterpriseOf(user)[flag] === true,
+  ) + 1;
+
+/** The IDs of the owners and admins, highest rank first. */
+export const adminsAmong = (users: readonly Fields[]): readonly string[] =>
+  users
+    .filter((user) => adminRank(user) > 0)
+    .sort((a, b) => adminRank(b) - adminRank(a))
+    .map((user) => textOf(user['id']));

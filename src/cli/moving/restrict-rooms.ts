@@ -1,0 +1,55 @@
+import { randomBytes } from 'node:crypto';
+import type { Exposure } from '../../archives/access.ts';
+import { letInto } from '../../archives/import-run.ts';
+import { createClient } from '../../client/create-client.ts';
+import { ClientError } from '../../client/requests.ts';
+import { askCluster, operatorWays, type ClusterOptions } from '../ask-cluster.ts';
+import { CliError } from '../output.ts';
+import type { ImportCluster } from './import-cluster.ts';
+
+/** The origin of the temporary accounts begins with this. */
+const TEMPORARY = 'temporary restrict';
+const GIVE_UP_AFTER_MS = 30_000;
+
+/**
+ * Closes and archives rooms, and removes outsiders from them. Only an operator of a room can do that, so a temporary account joins each room with that rank. Members
+ * see what it does. It cannot remove the owner or another operator.
+ * @throws {CliError} if the cluster cannot be reached.
+ */
+export async function restrictRooms(
+  cluster: ImportCluster,
+  rooms: readonly Exposure[],
+  options: ClusterOptions,
+): Promise<void> {
+  const { members } = await askCluster(options, operatorWays(options));
+  const nodes = members.map(({ client }) => client).filter((address) => address !== '');
+  const client = createClient({ nodes, giveUpAfterMs: GIVE_UP_AFTER_MS, onMessage: () => undefined });
+  const name = `import-${randomBytes(3).toString('hex')}`;
+  try {
+    const { account, password } = await cluster.addTemporary(name, `${TEMPORARY} ${name}`);
+    await client.command(`0|${name}123|${password}|${randomBytes(18).toString('hex')}`);
+    for (const { room, access, isOpen, isWritable, outsiders } of rooms) {
+      await letInto(cluster, room, [{ account, rank: 'operator' }]);
+      if (isOpen) await client.command(`room|${room.name}|entry|invited`);
+      for (const it of outsiders)
+        await client.command(
+          access.invited.includes(it.account)
+            ? `rank|${room.name}|${it.name}|none`
+            : `remove|${room.name}|${it.name}`,
+        );
+      if (isWritable) await client.command(`room|${room.name}|writes|nobody`);
+      await client.command(`leave|${room.name}`);
+    }
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+    throw new CliError(
+      `cannot restrict the rooms through the client addresses ${nodes.join(', ')}: ${error.message} Run the command on a machine that reaches them.`,
+      { cause: error },
+    );
+  } finally {
+    await client.close(0);
+    // An interrupted run can have left an account, too.
+    for (const person of (await cluster.facts()).people)
+      if (person.origin.startsWith(`${TEMPORARY} `)) await cluster.deleteAccount(person.name);
+  }
+}

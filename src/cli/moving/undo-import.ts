@@ -1,0 +1,105 @@
+import { existsSync } from 'node:fs';
+import { withEarlierOrigin, workspaceOf } from '../../archives/earlier-import.ts';
+import { counted, section, someOf, type Commands } from '../../archives/report.ts';
+import { openArchive } from '../../archives/survey.ts';
+import type { ImportFacts, KnownRoom } from '../../chat/views/whole-views.ts';
+import type { ClusterOptions } from '../ask-cluster.ts';
+import { CliError, EXIT, say } from '../output.ts';
+import { ImportCluster } from './import-cluster.ts';
+
+/** Conversations that one request removes. */
+const AT_ONCE = 100;
+
+/**
+ * `conclave import FILE --undo`: lists the rooms of an import, and with `--yes` removes them. Rooms in which somebody has posted since are kept.
+ * @param file the export, or its origin as the journal shows it.
+ * @throws {CliError} if nothing was imported from it.
+ */
+export async function undoImport(
+  file: string,
+  options: ClusterOptions & { readonly yes?: boolean },
+  readBytes: number,
+  commands: Commands,
+): Promise<number> {
+  const archive = existsSync(file) ? await openArchive(file, readBytes) : null;
+  await archive?.close();
+  const cluster = await ImportCluster.of(archive?.origin ?? file, options);
+  try {
+    const facts = await cluster.facts();
+    const from = archive === null ? file : withEarlierOrigin(archive, facts).origin;
+    const { ending, staying } = broughtFrom(from, facts);
+    if (ending.length + staying.length === 0) throw nothingFrom(file, facts);
+    const lines = ending.reduce((sum, room) => sum + room.lines, 0);
+    const kept =
+      staying.length === 0
+        ? []
+        : [`${inWords(staying)}, because somebody has posted there since the import.`];
+    if (options.yes === true) {
+      const count = await endAll(cluster, from, ending);
+      say(`Removed ${counted(count, 'imported conversation')}.`, ...kept.map((it) => `Kept ${it}`));
+      return EXIT.ok;
+    }
+    say(
+      `${from} was imported here.`,
+      '',
+      ...section('removes', [
+        ending.length === 0 ? 'nothing' : `${inWords(ending)}, with ${counted(lines, 'message')}`,
+      ]),
+      ...section('keeps', [
+        ...kept,
+        `All accounts. To delete one: ${commands.cluster('people delete NAME')}`,
+      ]),
+      '',
+      `Nothing was changed.${ending.length === 0 ? '' : ` To remove them: ${commands.again('--undo --yes')}`}`,
+    );
+    return EXIT.ok;
+  } finally {
+    cluster.close();
+  }
+}
+
+/** Long conversations end in parts. Somebody may write in one meanwhile: it stays. */
+async function endAll(cluster: ImportCluster, from: string, ending: readonly KnownRoom[]): Promise<number> {
+  let count = 0;
+  let left = ending;
+  for (let lines = Infinity; left.length > 0;) {
+    for (let at = 0; at < left.length; at += AT_ONCE)
+      count += await cluster.undo(
+        from,
+        left.slice(at, at + AT_ONCE).map(({ origin }) => origin),
+      );
+    left = broughtFrom(from, await cluster.facts()).ending;
+    const now = left.reduce((sum, room) => sum + room.lines, 0);
+    if (now >= lines) break;
+    lines = now;
+  }
+  return count;
+}
+
+interface Brought {
+  readonly ending: readonly KnownRoom[];
+  readonly staying: readonly KnownRoom[];
+}
+
+function broughtFrom(from: string, { rooms }: ImportFacts): Brought {
+  const brought = rooms.filter(({ origin }) => origin.startsWith(`${from} `));
+  const isQuiet = ({ lastMs, broughtMs }: KnownRoom): boolean => lastMs === broughtMs;
+  return { ending: brought.filter(isQuiet), staying: brought.filter((room) => !isQuiet(room)) };
+}
+
+function nothingFrom(file: string, { rooms }: ImportFacts): CliError {
+  const all = new Set(rooms.flatMap(({ origin }) => (origin === '' ? [] : [workspaceOf(origin)])));
+  const known = Array.from(all, (it) => `"${it}"`).join(' and ');
+  return new CliError(
+    `nothing was imported from ${file}.${all.size === 0 ? '' : ` Earlier imports: ${known}. If the export is gone, pass one of these instead of the file.`}`,
+  );
+}
+
+function inWords(rooms: readonly KnownRoom[]): string {
+  const named = rooms.flatMap(({ name }) => (name === '' || name.includes('~') ? [] : [name]));
+  const others = rooms.length - named.length;
+  return [
+    ...(named.length > 0 ? [someOf(named)] : []),
+    ...(others > 0 ? [counted(others, 'private conversation')] : []),
+  ].join(', and ');
+}
