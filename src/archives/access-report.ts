@@ -137,7 +137,7 @@ function toFix({ format }: Archive, { review, joined }: Differences, commands: C
 }
 
 function describe(
-  { room, isOpen, isWritable, outsiders }: Exposure,
+  { room, isOpen, isWritable, outsiders, hasUnknownMembers }: Exposure,
   format: string,
   joined: readonly string[],
 ): readonly string[] {
@@ -150,6 +150,9 @@ function describe(
     ...(isOpen ? [`${room.name} is private in ${format} and open here. ${since}`] : []),
     ...(names.length > 0
       ? [`${room.name} has members here who have no access in ${format}: ${names.join(', ')}`]
+      : []),
+    ...(isOpen && hasUnknownMembers === true
+      ? [`The export lists no members of ${room.name}. Its owner must remove those who do not belong.`]
       : []),
     ...(isWritable ? [`${room.name} is archived in ${format}, but not here.`] : []),
   ];

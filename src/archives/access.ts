@@ -1,5 +1,5 @@
 import type { ImportFacts, KnownPerson, KnownRoom, RoomAccess } from '../chat/views/whole-views.ts';
-import type { Archive, ArchivePerson } from './archive.ts';
+import type { Archive, ArchivePerson, ArchiveRoom } from './archive.ts';
 import { originOf, type Plan, type PlannedRoom } from './plan.ts';
 
 /*
@@ -16,6 +16,8 @@ export interface Exposure {
   readonly isWritable: boolean;
   /** Members and invited people who cannot read it there. Banned accounts are left out. */
   readonly outsiders: readonly KnownPerson[];
+  /** The export does not say who belongs in it, so nobody counts as an outsider. */
+  readonly hasUnknownMembers?: boolean;
 }
 
 /** An account whose owner would get none from this export. */
@@ -39,6 +41,9 @@ export interface AccessReview {
 /** Whether people can read the room who should not. It gets no new messages until that is fixed. */
 export const leaks = ({ isOpen, outsiders }: Exposure): boolean => isOpen || outsiders.length > 0;
 
+/** Some exports list no members of a private channel, which says nothing about who belongs in it. */
+const listsMembers = ({ kind, members }: ArchiveRoom): boolean => kind === 'open' || members.length > 0;
+
 export function reviewAccess(
   archive: Pick<Archive, 'origin' | 'people' | 'rooms'>,
   plan: Plan,
@@ -58,8 +63,7 @@ export function reviewAccess(
     { members, invited }: RoomAccess,
     { what, entry }: PlannedRoom,
   ): readonly KnownPerson[] {
-    // Some exports list no members, which says nothing about who belongs.
-    if (entry === 'open' || what.members.length === 0 || exported.size === 0) return [];
+    if (entry === 'open' || !listsMembers(what) || exported.size === 0) return [];
     const listed = new Set(what.members);
     const mayRead = (person: ArchivePerson | undefined): boolean =>
       person !== undefined &&
@@ -79,6 +83,7 @@ export function reviewAccess(
         isOpen: access.entry === 'open' && there.entry !== 'open',
         isWritable: access.writes !== 'nobody' && there.what.writes === 'nobody',
         outsiders: outsidersOf(access, there),
+        hasUnknownMembers: !listsMembers(there.what) || exported.size === 0,
       };
       return leaks(exposure) || exposure.isWritable ? [exposure] : [];
     }),

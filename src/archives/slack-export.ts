@@ -97,7 +97,8 @@ export async function openSlack(files: ArchiveFiles, root: string, most: number)
   for (const workspace of [{ folder: root, users, admins, team: null }, ...grid])
     for (const [name, kind] of Object.entries(LISTS))
       for (const [at, channel] of (await list(workspace.folder + name)).entries()) {
-        const room = roomIn(channel, kind, workspace, workspace.team ?? sharedTeam(channel, grid));
+        const team = workspace.team ?? (kind === 'open' ? sharedTeam(channel, grid) : null);
+        const room = roomIn(channel, kind, workspace, team);
         if (room === null) notes.odd(`${name}, room ${at + 1}`, 'has no ID');
         else rooms.set(room.id, merged(rooms.get(room.id), room));
       }

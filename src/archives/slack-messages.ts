@@ -210,14 +210,13 @@ export class SlackMessages {
   }
 
   #textOf(message: Fields, names: Names): string {
-    const { blocks, username, subtype } = message;
     const text = typedText(message);
     const all = listOf(message['attachments']).map(fieldsOf);
     const attachments = text === '' ? all : all.filter((it) => !isLinkPreview(it));
     this.#notes.lose('link previews', all.length - attachments.length);
     const context = { convert: (it: string) => wordsOfSlack(it, names) };
-    const words = slackText({ text, blocks, attachments, username }, MAX_CHARACTERS, context);
-    return subtype === 'me_message' && words !== '' ? `/me ${words}` : words;
+    const words = slackText({ ...message, text, attachments }, MAX_CHARACTERS, context);
+    return message['subtype'] === 'me_message' && words !== '' ? `/me ${words}` : words;
   }
 
   /** A file that lies elsewhere is a link: a text. */

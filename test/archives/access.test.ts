@@ -324,6 +324,13 @@ describe('importing again', () => {
     expect(text).toContain('ann can transfer it to ben');
   });
 
+  it('says so if the export lists no members of a room that should be private', async () => {
+    await imported(slack([channel('den', ['ann'])]));
+    expect(await report(slack([channel('den', [], { is_private: true })]))).toContain(
+      'lists no members of #den',
+    );
+  });
+
   it('reports nothing if the cluster matches the export', async () => {
     const contents = slack(
       [channel('a1', ['ann']), channel('den', ['ben'], { is_private: true })],

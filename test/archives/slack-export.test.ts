@@ -231,7 +231,10 @@ describe("Slack's export", () => {
     ['a summary', { text: 'Alert', blocks: [section('Disk full')] }, 'Alert\nDisk full'],
     [
       'a generated text',
-      { text: 'Disk full on db7 OK button', blocks: [section('Disk full'), section('on db7')] },
+      {
+        text: 'Disk full on db7, with interactive elements',
+        blocks: [section('Disk full'), section('on db7')],
+      },
       'Disk full\non db7',
     ],
     [
@@ -256,6 +259,22 @@ describe("Slack's export", () => {
       'a link preview',
       { text: '<https://a.example>', attachments: [{ from_url: 'https://a.example', title: 'Ad' }] },
       'https://a.example',
+    ],
+    [
+      'the summary of a bot',
+      { bot_id: 'B1', text: 'Build failed', blocks: [rich({ type: 'text', text: 'Step 3 timed out' })] },
+      'Build failed\nStep 3 timed out',
+    ],
+    [
+      'the plain text of a bot',
+      {
+        bot_id: 'B1',
+        text: '<https://a.example|Build> *ok*',
+        blocks: [
+          rich({ type: 'link', url: 'https://a.example', text: 'Build' }, { type: 'text', text: ' ok' }),
+        ],
+      },
+      '[Build](https://a.example) **ok**',
     ],
   ])('reads blocks and attachments beside %s', async (_, message, text) => {
     expect(await textsOf(message)).toEqual([text]);

@@ -37,8 +37,6 @@ const SETTINGS =
 
 /** Slack's own fallback for a message that has only blocks. */
 const PLACEHOLDER = /^This (?:content|message) (?:can.t be displayed|contains interactive elements)\.?$/;
-/** A `text` that begins with so many characters of the blocks is taken for a copy of them. */
-const GENERATED_PREFIX = 40;
 /** Markup and repetition make the input longer than the result, but rarely by more than this factor. */
 const INPUT_FACTOR = 5;
 
@@ -95,8 +93,9 @@ class SlackReader {
     return taken;
   }
 
-  *#message({ text, blocks, attachments, username }: Fields): Lines {
-    const before = this.#body(text, blocks);
+  *#message(message: Fields): Lines {
+    const { attachments, username } = message;
+    const before = this.#body(message);
     yield* before;
     // Many programs begin the first attachment with what they have just said.
     const repeated = new Set(before);
@@ -109,20 +108,22 @@ class SlackReader {
   }
 
   /** With blocks, Slack shows `text` only in notifications. It is kept if it says something else. */
-  #body(text: unknown, blocks: unknown): readonly string[] {
+  #body({ text, blocks, bot_id: bot }: Fields): readonly string[] {
     const words = this.upTo(this.#words(text));
-    const isExported = this.#context !== undefined;
-    // Slack stores what a person typed twice: as `text`, and as `rich_text` blocks.
-    const isTyped = isExported && Array.isArray(blocks) && blocks.every((it) => it?.type === 'rich_text');
-    if (isTyped && words.length > 0) return words;
+    // An export stores a plain message twice: as `text`, and as `rich_text` blocks.
+    const isStoredTwice =
+      this.#context !== undefined && Array.isArray(blocks) && blocks.every((it) => it?.type === 'rich_text');
+    if (isStoredTwice && said(bot) === '' && words.length > 0) return words;
     const laidOut = this.upTo(this.#blocks(blocks, 0));
     if (laidOut.length === 0) return words;
+    // If a bot sends only one of the two, Slack generates the other.
+    if (this.#context !== undefined && repeats(words, laidOut)) {
+      if (isStoredTwice) return words;
+      if (repeats(laidOut, words)) return laidOut;
+    }
     const known = new Set(laidOut.map(withoutMarks));
-    if (words.every((line) => known.has(withoutMarks(line)) || PLACEHOLDER.test(line))) return laidOut;
-    // If a bot sends no `text`, Slack generates one from the blocks.
-    const start = [...known].join('').slice(0, GENERATED_PREFIX);
-    const isGenerated = isExported && start !== '' && withoutMarks(words.join('')).startsWith(start);
-    return isGenerated && known.size > 1 ? laidOut : [...words, ...laidOut];
+    const addsNothing = words.every((line) => known.has(withoutMarks(line)) || PLACEHOLDER.test(line));
+    return addsNothing ? laidOut : [...words, ...laidOut];
   }
 
   /** What is left to say when there is nothing where Slack looks. A lost alert is worse than an odd one, so what was written for other programs is posted, too. */
@@ -298,6 +299,19 @@ class SlackReader {
 const lineOf = (lines: Lines): string => [...lines].join(' ');
 
 const withoutMarks = (line: string): string => line.replace(/[*_~`\s]/g, '');
+
+/** Whether the first lines have all words of the second, apart from list numbers and the names that Slack gives to controls. */
+function repeats(first: readonly string[], second: readonly string[]): boolean {
+  const wordsIn = (lines: readonly string[]): readonly string[] =>
+    lines
+      .join('\n')
+      .replace(GENERATED, '')
+      .match(/[\p{L}\p{N}]+/gu) ?? [];
+  const known = new Set(wordsIn(first));
+  return first.length > 0 && wordsIn(second).every((word) => known.has(word));
+}
+
+const GENERATED = /^ {0,24}\w{1,4}\. |\bbutton\b|\bwith interactive elements\b/gm;
 
 const countIn = (value: unknown): number => Math.max(0, Math.floor(Number(value)) || 0);
 
