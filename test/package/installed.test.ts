@@ -71,6 +71,7 @@ describe('the package, installed in an empty folder', () => {
       'CHANGELOG.md',
       'LICENSE',
       'README.md',
+      'SECURITY.md',
       'bin',
       'cluster.config.json',
       'cluster.schema.json',
