@@ -1,13 +1,16 @@
+import { wait } from '../pipe/connection.ts';
 import { whyNot, type ChatReply } from './chat-link.ts';
 import { cardOf, realNameOf } from './conversation-lines.ts';
+import { ask, askWithRetries, untilCurrent, type Flow } from './flow.ts';
 import { isSameName } from './irc-context.ts';
 import type { IrcSession, Person } from './session.ts';
 
-/* How a client gets an account, or another one, once it is connected. */
+/* Logins, nick changes and new accounts. */
 
 /** A name that new accounts may have: IRC's own, and the chat's. */
 export const NEW_NICK = /^[A-Za-z_][A-Za-z0-9_-]{0,31}$/;
-export const NEW_NICK_FORM = 'A new nick begins with a letter or _, and has up to 32 of A-Z a-z 0-9 _ -';
+export const NEW_NICK_FORM =
+  'A new nick must start with a letter or _, and have up to 32 characters of A-Z a-z 0-9 _ -';
 /** `ann@phone`: the account, and which of its devices this is. */
 const LOGIN = /^([^@/]+)(?:[@/]([A-Za-z0-9_.-]{1,32}))?$/;
 
@@ -26,106 +29,90 @@ export function loginOf(name: string, password: string): Login | null {
 
 /** Why a login was refused. The chat does not distinguish an unknown name from a wrong password. */
 export const whyNoLogin = (reply: ChatReply): string =>
-  reply.code === 'not-found' ? 'The name or the password is wrong' : whyNot(reply);
+  reply.code === 'not-found' ? 'Wrong name or password' : whyNot(reply);
 
-/** `then` gets null, or why not, in words for a person. */
-export type Told = (why: string | null) => void;
-
-/** Logs the client in: for the first time, or as a guest who has an account. */
-export function logIn(session: IrcSession, login: Login, then: Told): void {
+/**
+ * Logs in a client that has no login yet, or is a guest.
+ * @param answer writes the reply, which must precede the welcome or the new nick. It gets null, or the reason of the failure.
+ */
+export function* logIn(session: IrcSession, login: Login, answer: (why: string | null) => void): Flow {
   const { registration, person } = session;
-  const whyOf = (reply: ChatReply): string | null => (reply.code === 'ok' ? null : whyNoLogin(reply));
-  const isOfGuest = session.context.chat.credentialById(`${login.account}123`)?.passwordHash === null;
-  if (person === null)
-    registration.whenCurrent(() =>
-      registration.attach(login, (reply) => {
-        then(whyOf(reply));
-        if (reply.code === 'ok') registration.proceed();
-      }),
-    );
-  // Nobody takes the place of another guest, or one's own again.
-  else if (isOfGuest) then(`${login.account} is a guest. Name your account, and its password`);
-  else
-    become(session, person, (entered) => registration.attach(login, (reply) => entered(whyOf(reply))), then);
+  if (person === null) {
+    yield* untilCurrent(session);
+    const reply = yield* registration.attach(login);
+    if (reply.code !== 'ok') return answer(whyNoLogin(reply));
+    answer(null);
+    return registration.proceed();
+  }
+  // A guest must not take over another guest's account.
+  if (session.context.chat.credentialById(`${login.account}123`)?.passwordHash === null)
+    return answer(`${login.account} is a guest. Enter the name and password of your account`);
+  const { mask } = session;
+  const reply = yield* replaceGuest(session, person, registration.attach(login));
+  if (reply.code !== 'ok') return answer(whyNoLogin(reply));
+  answer(null);
+  announceNick(session, mask);
 }
 
-/** `NICK`, of somebody who is in. */
-export function changeNick(session: IrcSession, nick: string): void {
-  const { person } = session;
+/** `NICK` after the welcome. */
+export function* changeNick(session: IrcSession, nick: string): Flow {
+  const { person, mask, registration } = session;
   if (person === null || session.isMe(nick)) return;
-  if (cardOf(session, nick) !== null) session.reply('433', nick, 'Nickname is already in use');
-  else if (!person.isGuest) refuseNick(session, person, nick);
-  else if (!NEW_NICK.test(nick)) session.reply('432', nick, NEW_NICK_FORM);
-  else
-    become(
-      session,
-      person,
-      (entered) =>
-        session.registration.createGuest(nick, (reply) =>
-          entered(reply.code === 'ok' ? null : whyNot(reply)),
-        ),
-      (why) => {
-        if (why !== null) session.reply('432', nick, why);
-      },
-    );
+  if (cardOf(session, nick) !== null) return session.reply('433', nick, 'Nickname is already in use');
+  if (!person.isGuest) return yield* refuseNick(session, person, nick);
+  if (!NEW_NICK.test(nick)) return session.reply('432', nick, NEW_NICK_FORM);
+  const reply = yield* replaceGuest(session, person, registration.createGuest(nick));
+  if (reply.code === 'ok') announceNick(session, mask);
+  else session.reply('432', nick, whyNot(reply));
 }
 
 /** What people put behind their nick to say that they are away, as in `ann|away`. */
 const AWAY_NICK =
   /^[|_`^-]+\[?(away|afk|brb|bbl|out|off|gone|busy|lunch|dinner|food|work|sleep|zzz+|nacht|weg)\]?$/i;
 
-/** The nick of an account is its name. What another one would tell others, they are told where the chat has a place for it. */
-function refuseNick(session: IrcSession, { name }: Person, nick: string): void {
-  const behind = isSameName(nick.slice(0, name.length), name) ? nick.slice(name.length) : '';
-  const [, word] = AWAY_NICK.exec(behind) ?? [];
-  if (word === undefined) {
-    session.reply('447', `Your nick is the name of your account. /setname changes the name beside it`);
-    return;
-  }
-  session.ask(`profile|away|${word.toLowerCase()}`, (reply) => {
-    if (reply.code === 'ok') session.reply('306', 'You have been marked as being away, until you type /away');
-    session.reply('447', `Your nick stays ${name}: it is the name of your account`);
-  });
+/** An account's nick cannot change. A nick such as `ann|away` sets the away message instead. */
+function* refuseNick(session: IrcSession, { name }: Person, nick: string): Flow {
+  const suffix = isSameName(nick.slice(0, name.length), name) ? nick.slice(name.length) : '';
+  const [, word] = AWAY_NICK.exec(suffix) ?? [];
+  if (word === undefined)
+    return session.reply('447', 'Your nick is your account name. Use /setname to change your display name');
+  const reply = yield* ask(session, `profile|away|${word.toLowerCase()}`);
+  if (reply.code === 'ok') session.reply('306', 'You have been marked as being away, until you type /away');
+  session.reply('447', `Your nick stays ${name}, because it is your account name`);
 }
 
 /**
- * A guest becomes somebody else, in the same rooms. That needs another connection to the chat, as the pipe service knows one client on each: `enter` logs in
- * there. Others see the guest quit.
+ * Moves a guest to another account, in the same rooms. Others see the guest quit. After a success, `announceNick` must follow.
+ * @param login runs on a second connection to the chat, because the pipe service allows one client per connection.
  */
-function become(session: IrcSession, guest: Person, enter: (entered: Told) => void, then: Told): void {
+function* replaceGuest(session: IrcSession, guest: Person, login: Flow<ChatReply>): Flow<ChatReply> {
   const { rooms, feed, links, mask } = session;
   feed.hold();
   links.add();
   session.leaving = guest;
-  enter((why) => {
-    const { person } = session;
-    if (why !== null || person === null) {
-      session.leaving = null;
-      links.dropFirst();
-      feed.release();
-      then(why);
-      return;
-    }
-    // A client that knows two people cannot make one of them.
-    const known = new Set(session.views.roomsOf(session.account).map(({ name }) => name.toLowerCase()));
-    for (const room of rooms.all) if (known.has(room.toLowerCase())) rooms.forget(room, mask);
-    joinAll(session, rooms.all, () =>
-      session.endGuest(guest, `is ${person.name} now`, () => {
-        then(null);
-        session.answer({ source: mask, command: 'NICK', params: [person.name] });
-        for (const room of rooms.all) for (const line of rooms.newOwner(room)) session.answer(line);
-        rooms.refresh();
-        session.watch.beginAnew();
-        feed.open();
-      }),
-    );
-  });
+  const reply = yield* login;
+  if (reply.code !== 'ok') {
+    session.leaving = null;
+    links.dropFirst();
+    feed.release();
+    return reply;
+  }
+  // A client cannot merge two members of a room, so it leaves the rooms that the account is already in.
+  const known = new Set(session.views.roomsOf(session.account).map(({ name }) => name.toLowerCase()));
+  for (const room of rooms.all) if (known.has(room.toLowerCase())) rooms.forget(room, mask);
+  for (const room of rooms.all) yield* ask(session, `join|${room}`);
+  yield* wait<void>((done) => session.endGuest(guest, `is ${session.nick} now`, done));
+  return reply;
 }
 
-/** One after the other, and not those that are closed. */
-function joinAll(session: IrcSession, [room, ...others]: readonly string[], then: () => void): void {
-  if (room === undefined) then();
-  else session.ask(`join|${room}`, () => joinAll(session, others, then));
+/** Tells a former guest its new nick and rooms. */
+function announceNick(session: IrcSession, formerMask: string): void {
+  const { rooms, feed, watch, nick } = session;
+  session.answer({ source: formerMask, command: 'NICK', params: [nick] });
+  for (const room of rooms.all) for (const line of rooms.newOwner(room)) session.answer(line);
+  rooms.refresh();
+  watch.beginAnew();
+  feed.open();
 }
 
 /** The client of this person goes, and a guest with it. `then`: the IRC clients of all nodes know. */
@@ -150,75 +137,57 @@ export function noteGone(
 // ---- new accounts ----
 
 /** `REGISTER account email password` */
-export function register(session: IrcSession, account: string, password: string): void {
+export function* register(session: IrcSession, account: string, password: string): Flow {
   const { person, registration } = session;
   const name = account === '*' ? (person?.name ?? registration.nick ?? '') : account;
   const refuse = (code: string, why: string): void => session.fail('REGISTER', code, name, why);
-  if (person?.isGuest === false) refuse('ALREADY_AUTHENTICATED', 'You are logged in already');
-  else if (registration.nick !== null && !isSameName(name, person?.name ?? registration.nick))
-    refuse('ACCOUNT_NAME_MUST_BE_NICK', 'The account has the name of your nick');
-  else if (!NEW_NICK.test(name)) refuse('BAD_ACCOUNT_NAME', NEW_NICK_FORM);
-  else
-    createAccount(session, name, password, (reply) => {
-      if (reply.code !== 'ok') {
-        refuse(FAULTS[reply.code] ?? 'TEMPORARILY_UNAVAILABLE', whyNot(reply));
-        return;
-      }
-      session.answer({ command: 'REGISTER', params: ['SUCCESS', name, 'Your account is ready'] });
-      if (session.person?.isGuest === false)
-        session.reply('900', session.mask, name, `You are now logged in as ${name}`);
-    });
+  if (person?.isGuest === false) return refuse('ALREADY_AUTHENTICATED', 'You are already logged in');
+  if (registration.nick !== null && !isSameName(name, person?.name ?? registration.nick))
+    return refuse('ACCOUNT_NAME_MUST_BE_NICK', 'The account name must be your nick');
+  if (!NEW_NICK.test(name)) return refuse('BAD_ACCOUNT_NAME', NEW_NICK_FORM);
+  yield* createAccount(session, name, password, (reply) => {
+    if (reply.code !== 'ok') return refuse(FAULTS[reply.code] ?? 'TEMPORARILY_UNAVAILABLE', whyNot(reply));
+    session.answer({ command: 'REGISTER', params: ['SUCCESS', name, 'Your account is ready'] });
+    if (session.person?.isGuest === false)
+      session.reply('900', session.mask, name, `You are now logged in as ${name}`);
+  });
 }
 
 const FAULTS: Readonly<Record<string, string>> = { taken: 'ACCOUNT_EXISTS', invalid: 'WEAK_PASSWORD' };
 
-/** Makes an account for somebody who has none, and logs the client in. */
-export function createAccount(
+/**
+ * Creates an account, and logs the client in.
+ * @param answer writes the reply, which must precede the welcome.
+ */
+export function* createAccount(
   session: IrcSession,
   name: string,
   password: string,
-  then: (reply: ChatReply) => void,
-): void {
+  answer: (reply: ChatReply) => void,
+): Flow {
   const { person, registration } = session;
-  if (person === null) registration.whenCurrent(() => create(session, name, password, then));
-  else keep(session, person, password, then);
+  if (person !== null) return answer(yield* keepGuest(session, person, password));
+  yield* untilCurrent(session);
+  const created = yield* askWithRetries(session, `1|${name}|${password}`);
+  if (created.code !== 'ok') return answer(created);
+  const attached = yield* registration.attach({ account: name, device: '', password });
+  answer(created);
+  // `welcome` joins the default rooms. If the login failed, the account exists, and the usual login can try again.
+  if (attached.code === 'ok') yield* ask(session, 'welcome');
+  else registration.pass(password);
+  registration.proceed();
 }
 
-function create(session: IrcSession, name: string, password: string, then: (reply: ChatReply) => void): void {
-  const { registration } = session;
-  registration.askPatiently(`1|${name}|${password}`, (created) => {
-    if (created.code !== 'ok') {
-      then(created);
-      return;
-    }
-    registration.attach({ account: name, device: '', password }, (reply) => {
-      then(created);
-      if (reply.code === 'ok') {
-        // The rooms for newcomers. Before version 4 of the chat's rules there are none.
-        session.ask('welcome', () => registration.proceed());
-        return;
-      }
-      // The account exists now, so log in as usual.
-      registration.pass(password);
-      registration.proceed();
-    });
-  });
-}
-
-/** A guest's account has a password from now on, and does not end with the connection. */
-function keep(session: IrcSession, guest: Person, password: string, then: (reply: ChatReply) => void): void {
-  const { registration, context } = session;
-  registration.askPatiently(`password||${password}`, (reply) => {
-    if (reply.code !== 'ok') {
-      then(reply);
-      return;
-    }
-    // Its next client goes on from where this one is: the chat knows which guest the account was.
-    session.person = { ...guest, isGuest: false };
-    then(reply);
-    context.guestList.forget(guest.name);
-    context.localClients.hasAccount(guest.name);
-    context.otherNodes.tell({ kind: 'account', name: guest.name });
-    session.tell('welcome');
-  });
+/** Gives a guest's account a password, so that it outlives the connection. */
+function* keepGuest(session: IrcSession, guest: Person, password: string): Flow<ChatReply> {
+  const { context } = session;
+  const reply = yield* askWithRetries(session, `password||${password}`);
+  if (reply.code !== 'ok') return reply;
+  // The account's next client continues where this one is, because the chat knows which guest it was.
+  session.person = { ...guest, isGuest: false };
+  context.guestList.forget(guest.name);
+  context.localClients.hasAccount(guest.name);
+  context.otherNodes.tell({ kind: 'account', name: guest.name });
+  session.tell('welcome');
+  return reply;
 }

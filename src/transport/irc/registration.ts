@@ -1,4 +1,6 @@
+import { wait } from '../pipe/connection.ts';
 import { factsOf, whyNot, type ChatReply } from './chat-link.ts';
+import { abort, ask, askWithRetries, run, untilCurrent, type Flow } from './flow.ts';
 import { isSameName, type Guest } from './irc-context.ts';
 import { firstCharacters, fromIrc } from './irc-line.ts';
 import { guestId } from './left-guests.ts';
@@ -17,9 +19,12 @@ const SASL_PIECE = 400;
  * a password may wait this long for its turn.
  */
 export const PATIENT_FOR_MS = 60_000;
-/** How long a login is retried while there is no leader. After that, the client should try another node. */
-const AGAIN_FOR_MS = 24_000;
-const RETRY_AFTER_MS = 300;
+const IN_USE = 'Nickname is already in use';
+const DELETED: ChatReply = {
+  code: 'unavailable',
+  text: 'the account was deleted during the login',
+  lines: [],
+};
 
 /** The registration of a client, from its first line to the welcome. */
 export class Registration {
@@ -33,6 +38,8 @@ export class Registration {
   /** The client negotiates, and says when it is done. */
   #negotiates = false;
   #sasl: string | null = null;
+  /** The client has seen everything up to this ID, on this device or another. */
+  after = 0;
 
   constructor(session: IrcSession) {
     this.#session = session;
@@ -56,10 +63,10 @@ export class Registration {
     const session = this.#session;
     this.#hasAskedForNick ||= nick !== '';
     if (nick === '') session.reply('431', 'No nickname given');
-    else if (session.state === 'open') changeNick(session, nick);
+    else if (session.state === 'open') run(changeNick(session, nick));
     // Who logs in is told the nick by the welcome, whatever the client asks for.
     else if (!NICK.test(nick) && !this.#hasLogin)
-      session.reply('432', nick, 'A nick has 1 to 32 of the characters A-Z a-z 0-9 _ - .');
+      session.reply('432', nick, 'A nick must have 1 to 32 characters of A-Z a-z 0-9 _ - .');
     else {
       const before = session.mask;
       this.nick = nick;
@@ -96,7 +103,7 @@ export class Registration {
     const hasNick = session.person === null ? this.nick !== null : this.#hasAskedForNick;
     if (session.state !== 'registering' || this.#negotiates || !hasNick || this.#user === null) return;
     if (session.person !== null) welcome(session);
-    else this.whenCurrent(() => this.#logIn());
+    else run(this.#logIn());
   }
 
   /** Welcomes a client without a password, as people and bots may send it to NickServ once they are in. Until then they see nothing of the chat. */
@@ -107,22 +114,11 @@ export class Registration {
     askForPassword(session, nick);
   }
 
-  #logIn(): void {
+  *#logIn(): Flow {
+    yield* untilCurrent(this.#session);
     if (this.nick === null) return;
-    if (this.#password !== null) this.#loginWithPassword(this.nick, this.#password);
-    else this.#enterAsGuest(this.nick);
-  }
-
-  /**
-   * A node that is starting does not know its people yet, and would take their passwords for wrong. Clients that are refused when they reconnect stay away for
-   * good, so they wait.
-   */
-  whenCurrent(then: () => void, sinceMs = this.#session.context.clock.nowMs()): void {
-    const session = this.#session;
-    if (session.context.isCurrent()) then();
-    else if (session.context.clock.nowMs() - sinceMs < AGAIN_FOR_MS)
-      session.later(RETRY_AFTER_MS, () => this.whenCurrent(then, sinceMs));
-    else session.close('this node is still starting, connect to another one or try again');
+    if (this.#password !== null) yield* this.#logInWithPassword(this.nick, this.#password);
+    else yield* this.#enterAsGuest(this.nick);
   }
 
   // ---- AUTHENTICATE ----
@@ -150,18 +146,19 @@ export class Registration {
     if (text.length > SASL_PIECE || before.length + text.length > MAX_SASL_CHARACTERS) {
       this.#sasl = null;
       if (text.length > SASL_PIECE) session.reply('905', 'SASL message too long');
-      else session.reply('904', 'SASL authentication failed: no password is that long');
+      else session.reply('904', 'SASL authentication failed: the password is too long');
       return;
     }
     this.#sasl = text === '+' ? before : before + text;
     if (text.length === SASL_PIECE) return;
     const message = this.#sasl;
     this.#sasl = null;
-    this.whenCurrent(() => this.#checkSasl(message));
+    run(this.#checkSasl(message));
   }
 
-  #checkSasl(message: string): void {
+  *#checkSasl(message: string): Flow {
     const session = this.#session;
+    yield* untilCurrent(session);
     const [authorized = '', name = '', password = ''] = decoded(message).split('\0');
     const named = loginOf(name, password);
     // HexChat sends what it calls the user name, which is often that of the computer.
@@ -178,7 +175,7 @@ export class Registration {
     const { nick, mask } = session;
     const say = (number: string, ...params: readonly string[]): void =>
       session.answer({ command: number, params: [nick, ...params] });
-    logIn(session, login, (why) => {
+    yield* logIn(session, login, (why) => {
       if (why === null) {
         say('900', mask, session.nick, `You are now logged in as ${session.nick}`);
         say('903', 'SASL authentication successful');
@@ -186,141 +183,87 @@ export class Registration {
     });
   }
 
-  // ---- the other ways ----
+  // ---- PASS, and guests ----
 
-  #loginWithPassword(nick: string, text: string): void {
+  *#logInWithPassword(nick: string, text: string): Flow {
     const session = this.#session;
     const colon = text.indexOf(':');
     const named = colon === -1 ? null : loginOf(text.slice(0, colon), text.slice(colon + 1));
-    // A password may have a colon in it, so what stands before must be an account.
+    // A password may contain a colon, so the part before it only counts if it names an account.
     const login = named !== null && this.#exists(named.account) ? named : loginOf(nick, text);
     if (login === null) return;
-    this.attach(login, (reply) => {
-      if (reply.code === 'ok') {
-        this.proceed();
-        return;
-      }
-      const isWrong = reply.code === 'not-found';
-      const advice = isWrong ? `. Set the password of ${login.account} as the server password` : '';
-      session.reply('464', `${whyNoLogin(reply)}${advice}`);
-      session.close('you could not be logged in');
-    });
+    const reply = yield* this.attach(login);
+    if (reply.code === 'ok') return this.proceed();
+    const isWrong = reply.code === 'not-found';
+    const advice = isWrong ? `. Set the password of ${login.account} as the server password` : '';
+    session.reply('464', `${whyNoLogin(reply)}${advice}`);
+    session.close('login failed');
   }
 
-  #enterAsGuest(nick: string): void {
+  *#enterAsGuest(nick: string): Flow {
     const session = this.#session;
+    if (session.guests === 'refused') return this.#visit(nick);
+    const refuse = (number: '432' | '433', why: string): void => {
+      this.nick = null;
+      session.reply(number, nick, why);
+    };
     const credential = session.context.chat.credentialById(`${nick}123`);
-    if (session.guests === 'refused') {
-      this.#visit(nick);
-      return;
-    }
-    if (credential !== undefined && (credential.passwordHash !== null || this.#isOnline(nick))) {
-      this.nick = null;
-      session.reply(
-        '433',
-        nick,
-        credential.passwordHash === null
-          ? 'Nickname is already in use'
-          : 'Nickname is already in use. If it is yours, set its password as the server password or for SASL',
-      );
-      return;
-    }
-    const login: Login = { account: nick, device: '', password: '' };
-    if (credential !== undefined) {
-      this.attach(login, (reply) => this.#entered(reply, nick));
-      return;
-    }
-    if (!NEW_NICK.test(nick)) {
-      this.nick = null;
-      session.reply('432', nick, NEW_NICK_FORM);
-      return;
-    }
-    this.createGuest(nick, (reply) => this.#entered(reply, nick));
-  }
-
-  /** The connection becomes a device before there is an account. If it took up one later, others would see the guest go, and come again. */
-  createGuest(nick: string, then: (reply: ChatReply) => void): void {
-    const session = this.#session;
-    if (!this.#hasRooms()) return;
-    this.askPatiently(`hello|${guestId(session.context, nick)}|1|device`, (greeted) => {
-      if (greeted.code !== 'ok') {
-        then(greeted);
-        return;
-      }
-      session.links.first.becomeClient(1);
-      session.ask(`1|${nick}`, (created) => {
-        const index = session.context.chat.credentialById(`${nick}123`)?.account;
-        session.context.counts.login(created.code);
-        if (created.code !== 'ok' || index === undefined) {
-          then(created);
-          return;
-        }
-        session.person = { name: nick, index, isGuest: true };
-        this.after = session.views.last;
-        const { user = '', realName = '' } = this.#user ?? {};
-        const guest = {
-          name: nick,
-          user: user === '' ? nick : user,
-          realName: realName === '' ? nick : realName,
-        };
-        session.context.guestList.enter(guest);
-        session.tellOthers({ kind: 'guest', ...guest }, () => then(created));
-      });
-    });
-  }
-
-  #entered(reply: ChatReply, nick: string): void {
-    const session = this.#session;
+    if (credential === undefined && !NEW_NICK.test(nick)) return refuse('432', NEW_NICK_FORM);
+    if (credential !== undefined && credential.passwordHash !== null)
+      return refuse('433', `${IN_USE}. If it is yours, set its password as the server password or for SASL`);
+    if (this.#isOnline(nick)) return refuse('433', IN_USE);
+    const reply = yield* credential === undefined
+      ? this.createGuest(nick)
+      : this.attach({ account: nick, device: '', password: '' });
     if (reply.code === 'ok') this.proceed();
-    else if (reply.code === 'taken') {
-      this.nick = null;
-      session.reply('433', nick, 'Nickname is already in use');
-    } else if (reply.code === 'invalid') {
-      this.nick = null;
-      session.reply('432', nick, whyNot(reply));
-    } else session.close(whyNot(reply));
+    else if (reply.code === 'taken') refuse('433', IN_USE);
+    else if (reply.code === 'invalid') refuse('432', whyNot(reply));
+    else session.close(whyNot(reply));
   }
 
-  #hasRooms(): boolean {
+  /** The connection becomes a device before the account exists. In the other order, others would see the guest leave and return. */
+  *createGuest(nick: string): Flow<ChatReply> {
     const session = this.#session;
-    if (session.context.chat.conversations() !== null) return true;
-    session.close('this cluster has no rooms yet: an operator has to run npx --no conclave upgrade');
-    return false;
+    const { context } = session;
+    yield* this.#requireRooms();
+    const greeted = yield* askWithRetries(session, `hello|${guestId(context, nick)}|1|device`);
+    if (greeted.code !== 'ok') return greeted;
+    session.links.first.becomeClient(1);
+    const created = yield* ask(session, `1|${nick}`);
+    context.counts.login(created.code);
+    if (created.code !== 'ok') return created;
+    const index = context.chat.credentialById(`${nick}123`)?.account;
+    if (index === undefined) return DELETED;
+    session.person = { name: nick, index, isGuest: true };
+    this.after = session.views.last;
+    const { user = '', realName = '' } = this.#user ?? {};
+    const guest = { name: nick, user: user || nick, realName: realName || nick };
+    context.guestList.enter(guest);
+    yield* wait<void>((done) => session.tellOthers({ kind: 'guest', ...guest }, done));
+    return created;
   }
 
-  attach(login: Login, then: (reply: ChatReply) => void): void {
+  /** Logs in on one of the account's devices. */
+  *attach({ account, device, password }: Login): Flow<ChatReply> {
     const session = this.#session;
-    if (!this.#hasRooms()) return;
-    this.askPatiently(`attach|${login.account}123|${login.device}|${login.password}`, (reply) => {
-      session.context.counts.login(reply.code);
-      const facts = factsOf(reply.lines[0] ?? '');
-      const index = session.context.chat.credentialById(`${login.account}123`)?.account;
-      const name = facts.get('name');
-      if (reply.code !== 'ok' || index === undefined || name === undefined) {
-        then(reply.code === 'ok' ? { ...reply, code: 'unavailable' } : reply);
-        return;
-      }
-      session.person = { name, index, isGuest: false };
-      session.links.first.becomeClient(Number(facts.get('next')));
-      this.after = Number(facts.get('after'));
-      then(reply);
-    });
+    yield* this.#requireRooms();
+    const reply = yield* askWithRetries(session, `attach|${account}123|${device}|${password}`);
+    session.context.counts.login(reply.code);
+    if (reply.code !== 'ok') return reply;
+    const facts = factsOf(reply.lines[0] ?? '');
+    const index = session.context.chat.credentialById(`${account}123`)?.account;
+    const name = facts.get('name');
+    if (index === undefined || name === undefined) return DELETED;
+    session.person = { name, index, isGuest: false };
+    session.links.first.becomeClient(Number(facts.get('next')));
+    this.after = Number(facts.get('after'));
+    return reply;
   }
 
-  /** `refusedAtMs`: when it was refused for the first time. */
-  askPatiently(command: string, then: (reply: ChatReply) => void, refusedAtMs?: number): void {
-    const session = this.#session;
-    session.ask(command, (reply) => {
-      const nowMs = session.context.clock.nowMs();
-      const sinceMs = refusedAtMs ?? nowMs;
-      if (nowMs - sinceMs < AGAIN_FOR_MS && (reply.code === 'busy' || reply.code === 'unavailable'))
-        session.later(RETRY_AFTER_MS, () => this.askPatiently(command, then, sinceMs));
-      else then(reply);
-    });
+  *#requireRooms(): Flow {
+    if (this.#session.context.chat.conversations() === null)
+      yield* abort(this.#session, 'this cluster has no rooms yet; ask an operator to run conclave upgrade');
   }
-
-  /** The client has seen everything up to this ID, on this device or another. */
-  after = 0;
 
   #exists(account: string): boolean {
     return this.#session.context.chat.credentialById(`${account}123`) !== undefined;

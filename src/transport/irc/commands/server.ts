@@ -2,6 +2,7 @@ import type { IrcSession } from '../session.ts';
 import { isThisServer, type Commands, type IrcCommand } from './command.ts';
 import { register } from '../accounts.ts';
 import { cardOf } from '../conversation-lines.ts';
+import { run } from '../flow.ts';
 import { HOST, NETWORK } from '../irc-context.ts';
 import { MAX_WATCHED } from '../room-list.ts';
 
@@ -35,7 +36,7 @@ export const loginCommands: Commands = {
   REGISTER: {
     when: 'always',
     params: 3,
-    run: (session, [account = '', , password = '']) => register(session, account, password),
+    run: (session, [account = '', , password = '']) => run(register(session, account, password)),
   },
   VERIFY: {
     when: 'always',

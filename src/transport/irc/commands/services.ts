@@ -2,6 +2,7 @@ import { isMailAddress } from '../../../chat/state/login-and-mail.ts';
 import { createAccount, logIn, loginOf, NEW_NICK, NEW_NICK_FORM } from '../accounts.ts';
 import { factsOf, whyNot } from '../chat-link.ts';
 import { accountOf, awayText, cardOf, realNameOf } from '../conversation-lines.ts';
+import { run } from '../flow.ts';
 import { inLines, type IrcLine } from '../irc-line.ts';
 import { prefixOf } from '../room-list.ts';
 import type { IrcSession } from '../session.ts';
@@ -139,7 +140,7 @@ function identify({ session, say, rest }: ServiceCall): void {
     say('Type your password behind it: IDENTIFY [account] password');
     return;
   }
-  logIn(session, login, (why) => say(why ?? `You are logged in as ${session.nick}`));
+  run(logIn(session, login, (why) => say(why ?? `You are logged in as ${session.nick}`)));
 }
 
 /** Networks with services want a mail address behind the password. */
@@ -149,14 +150,10 @@ function registerNick({ session, say, rest, words }: ServiceCall): void {
   if (person?.isGuest === false) say(`${nick} is your account already`);
   else if (password === '') say('Type a password behind it: REGISTER password');
   else if (!NEW_NICK.test(nick)) say(`${NEW_NICK_FORM}. Choose one with /nick first`);
-  else
-    createAccount(session, nick, password, (reply) =>
-      say(
-        reply.code === 'ok'
-          ? `${nick} is your account now. Let your client send the password as the server password, or by SASL`
-          : whyNot(reply),
-      ),
-    );
+  else {
+    const done = `${nick} is your account now. Set its password in your client, as the server password or for SASL`;
+    run(createAccount(session, nick, password, (reply) => say(reply.code === 'ok' ? done : whyNot(reply))));
+  }
 }
 
 /** `SET PASSWORD old new` */

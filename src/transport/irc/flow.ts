@@ -1,0 +1,52 @@
+/* A command that waits several times is written as one generator function, which reads from the client's line to the reply. */
+
+import { wait, type Steps } from '../pipe/connection.ts';
+import type { ChatReply } from './chat-link.ts';
+import type { IrcSession } from './session.ts';
+
+export type Flow<Result = void> = Steps<Result>;
+
+/** How long a login is retried while there is no leader. After that, the client should try another node. */
+const RETRY_FOR_MS = 24_000;
+const RETRY_AFTER_MS = 300;
+
+/** Runs a flow to its end. It is abandoned if the session ends while it waits for the chat. */
+export function run(flow: Flow): void {
+  const resume = (...outcome: [] | [never]): void => {
+    const step = flow.next(...outcome);
+    if (step.done !== true) step.value(resume);
+  };
+  resume();
+}
+
+/** The chat's reply to a command. */
+export const ask = (session: IrcSession, command: string): Flow<ChatReply> =>
+  wait((done) => session.ask(command, done));
+
+/** Like `ask`, but retries while the chat is busy or unavailable. */
+export function* askWithRetries(session: IrcSession, command: string): Flow<ChatReply> {
+  const { clock } = session.context;
+  let reply = yield* ask(session, command);
+  const untilMs = clock.nowMs() + RETRY_FOR_MS;
+  while ((reply.code === 'busy' || reply.code === 'unavailable') && clock.nowMs() < untilMs) {
+    yield* pause(session);
+    reply = yield* ask(session, command);
+  }
+  return reply;
+}
+
+/** Waits until the node has caught up. Before that it would reject correct passwords, and many clients never reconnect after a rejection. */
+export function* untilCurrent(session: IrcSession): Flow {
+  const { context } = session;
+  const untilMs = context.clock.nowMs() + RETRY_FOR_MS;
+  while (!context.isCurrent()) {
+    if (context.clock.nowMs() >= untilMs)
+      yield* abort(session, 'this node is still starting; try again, or connect to another node');
+    yield* pause(session);
+  }
+}
+
+/** Closes the session. The flow does not continue. */
+export const abort = (session: IrcSession, why: string): Flow<never> => wait(() => session.close(why));
+
+const pause = (session: IrcSession): Flow => wait((done) => session.later(RETRY_AFTER_MS, done));
