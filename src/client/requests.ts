@@ -1,4 +1,10 @@
 import { isAbortSignal, nameValue, type AbortSignalLike } from '../arguments/arguments.ts';
+import {
+  messageInMailboxLine,
+  nameInLogin,
+  namesInList,
+  withoutBrackets,
+} from '../chat/text/read-replies.ts';
 import { factsIn } from './rooms.ts';
 import type { PushedMessage } from './server-line.ts';
 import type { ClientReply } from './client-types.ts';
@@ -196,8 +202,7 @@ export function assertDone(reply: ClientReply, trouble: string | null = null): C
   const { code } = reply;
   if (code === 'ok') return reply;
   const isGivenUp = code === 'unavailable' || code === 'unknown';
-  // What is said about rooms stands in brackets, so that no message looks like it.
-  const said = reply.text.replace(/^\[(.*)\]$/s, '$1');
+  const said = withoutBrackets(reply.text);
   const text = isGivenUp && trouble !== null ? `${said} The last trouble was: ${trouble}` : said;
   const known = Object.hasOwn(CODES, code) ? CODES[code] : undefined;
   throw new ClientError(known ?? 'REFUSED', text === '' ? `The cluster answered ${code}.` : text);
@@ -206,16 +211,16 @@ export function assertDone(reply: ClientReply, trouble: string | null = null): C
 /** The ID of an account, from its name or ID. */
 export const accountId = (account: string): string => (/.123$/.test(account) ? account : `${account}123`);
 
-/** `user : Wayne is now logged in`, for `0|wayne123`. */
+/** The account of a successful login, with the capitals of its name. */
 export function readLogin({ text }: ClientReply, id: string): Account {
-  const name = /^user : (\S+) is now logged in$/.exec(text)?.[1] ?? id.replace(/123$/, '');
+  const name = nameInLogin(text) ?? id.replace(/123$/, '');
   return { name, id: `${name}123` };
 }
 
 /** The account that a successful reply to a login names: its ID; empty if it names none. */
 export function idInReply(text: string): string {
-  const [, created, name] = /new Account ID: (\S+)$|^user : (\S+) is now/.exec(text) ?? [];
-  return created ?? (name === undefined ? '' : `${name}123`);
+  const name = nameInLogin(text);
+  return name === null ? '' : `${name}123`;
 }
 
 /** Whether a successful reply to a login says that the account was created. */
@@ -232,16 +237,9 @@ export function readSent({ lines }: ClientReply): SentMessage {
   };
 }
 
-/** `Showing all accounts: mason,wayne` or `Account matched: mason`. */
-export function readNames({ text }: ClientReply): readonly string[] {
-  const names = text.slice(text.indexOf(': ') + 2);
-  return names === '' ? [] : names.split(',');
-}
+/** The reply to `2`. */
+export const readNames = ({ text }: ClientReply): readonly string[] => namesInList(text);
 
-/** `undelivered message for user ID mason123: `, then a line `wayne sends: hi` for each; or `No new messages`. */
-export function readKept({ lines, text }: ClientReply): readonly KeptMessage[] {
-  return [...lines, text].slice(1).map((line) => {
-    const [, from = '', said = line] = /^(\S+) sends: (.*)$/s.exec(line) ?? [];
-    return { from, text: said };
-  });
-}
+/** The reply to `4`: a heading and a line for each message, or a single line if there are none. */
+export const readKept = ({ lines, text }: ClientReply): readonly KeptMessage[] =>
+  [...lines, text].slice(1).map(messageInMailboxLine);

@@ -1,5 +1,6 @@
 import { fromDevice } from '../chat/text/visible-text.ts';
 import { fileIn } from '../chat/text/file-address.ts';
+import { clearingInText } from '../chat/text/room-events.ts';
 import type { SentFile } from './messages.ts';
 
 /** A message that the cluster pushed to this client. */
@@ -60,12 +61,9 @@ export interface Clearing {
   readonly last: number;
 }
 
-const CLEARING = /^removed what (\S+) wrote from (\d{1,15}) to (\d{1,15})$/;
-
 /** What a line of the kind `clearing` removes; null for other lines. */
 export function clearingIn({ kind, text }: Pick<ConversationLine, 'kind' | 'text'>): Clearing | null {
-  const [, name, first, last] = (kind === 'clearing' ? CLEARING.exec(text) : null) ?? [];
-  return name === undefined ? null : { name, first: Number(first), last: Number(last) };
+  return kind === 'clearing' ? clearingInText(text) : null;
 }
 
 /** Whether the line is gone by that. Only those of the same conversation are. */

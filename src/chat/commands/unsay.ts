@@ -5,6 +5,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import type { KeptMail } from '../state/change-mail.ts';
 import { otherSide, sideOf } from '../state/conversation.ts';
 import type { Account } from '../state/records.ts';
+import { clearingText } from '../text/room-events.ts';
 import { isSaidBy, isText } from '../views/who-sees.ts';
 import type { ConversationIndex, MessageId } from '../ids.ts';
 
@@ -41,7 +42,7 @@ export const unsay = internalCommand('unsay', {
         ...told.map(({ conversation, first, last }) => ({
           kind: 'say-cleared' as const,
           conversation,
-          text: `removed what ${by.name} wrote from ${first} to ${last}`,
+          text: clearingText(by.name, first, last),
         })),
         { kind: 'drop-mail', mail: unread },
         ...underway.map((id) => ({

@@ -8,6 +8,7 @@ import type { ConversationLimits } from '../state/conversation.ts';
 import type { ChatSummary, MessageReactions, PinnedMessages } from '../views/conversation-views.ts';
 import { reactionFields } from '../views/lines.ts';
 import type { LoggedOutBecause } from '../state/records.ts';
+import { ACCOUNT_CREATED, LOGGED_IN, SENDS, inBrackets } from '../text/read-replies.ts';
 import { BEFORE_REASON, REFUSALS, refusalText, type ReplyCode } from '../text/refusals.ts';
 
 /** What became of a message, for programs. */
@@ -52,10 +53,6 @@ export const notIrc = (address: string | null): string =>
     ? 'ERROR :This is a Conclave chat, not an IRC server. Connect with nc and type help.\n'
     : `ERROR :This port is not for IRC clients. Connect to ${address}\n`;
 
-/** What a list begins with; the names follow, joined by commas. */
-export const LIST_ALL_PREFIX = 'Showing all accounts: ';
-export const LIST_MATCHED_PREFIX = 'Account matched: ';
-
 /** All but what a mailbox held. */
 export type ShortResult = Exclude<ChatResult, { readonly kind: 'collected' }>;
 
@@ -67,9 +64,9 @@ type Special = 'sent' | 'done' | 'refused';
  * fields of its result.
  */
 const REPLIES: Readonly<Record<Exclude<ShortResult['kind'], Special>, readonly [ReplyCode, string]>> = {
-  created: ['ok', 'Success New Account Creation! Your new Account ID: {name}123'],
+  created: ['ok', ACCOUNT_CREATED],
   'name-taken': ['taken', 'Username {name} already exists. Please try a different username.'],
-  'logged-in': ['ok', 'user : {name} is now logged in'],
+  'logged-in': ['ok', LOGGED_IN],
   'not-recognized': [
     'not-found',
     'user with ID : {id} is not recognized in the system, please try a different name or create a new one',
@@ -166,7 +163,7 @@ const sentReply = (request: Request, result: Extract<ChatResult, { kind: 'sent' 
 /** The lines of the reply to `4`, each made when it is its turn. */
 export function* collectedLines(id: string, messages: Iterable<Message>): Iterable<string> {
   yield `undelivered message for user ID ${visibleText(id)}: `;
-  for (const { from, text } of messages) yield* linesOf(`${from} sends: `, text);
+  for (const { from, text } of messages) yield* linesOf(from + SENDS, text);
 }
 
 /** The words of each reply, by what was done. */
@@ -183,14 +180,14 @@ export function conversationReply(result: Done | Refused): Reply {
     const { why, subject, limit } = result;
     const [code, words, withoutSubject]: readonly [Reply['code'], string, string?] = REFUSALS[why];
     const said = subject === '' && withoutSubject !== undefined ? withoutSubject : words;
-    return oneLine(code, `[${filled(said, { subject, limit })}]`);
+    return oneLine(code, inBrackets(filled(said, { subject, limit })));
   }
   const { deed, subject, name, id, wallTimeMs } = result;
   const sent = id === 0 || wallTimeMs === 0 ? null : ({ id, wallTimeMs, state: 'said' } as const);
   return {
     code: 'ok',
     before: NO_LINES,
-    text: `[${filled(SAYS.get(deed) ?? 'done', { subject, name, id })}]`,
+    text: inBrackets(filled(SAYS.get(deed) ?? 'done', { subject, name, id })),
     facts: deed === 'talking' ? { room: subject } : sent,
   };
 }

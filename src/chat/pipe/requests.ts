@@ -1,6 +1,7 @@
 import { COMMANDS, QUESTIONS, SPOKEN, type TypedCommand, type TypedQuestion } from '../commands/index.ts';
 import { send } from '../commands/send.ts';
 import { isFault, wordOf, type Fault, type LineReader } from '../declare/line.ts';
+import { refusalText } from '../text/refusals.ts';
 import { echo } from '../text/visible-text.ts';
 import type { Reply } from './replies.ts';
 
@@ -55,7 +56,6 @@ type Parser = (rest: string | null) => Request | Fault;
 
 /** Files saved on Windows may begin with this. */
 const BYTE_ORDER_MARK = '\u{feff}';
-const NO_COMMAND = 'is no command: type help to see the commands';
 /** The first lines of every IRC client. A person who chats here types none of them. */
 const IRC = /^(?:CAP (?:LS|REQ)\b|NICK \S+$|PASS \S+$|USER \S+ \S+ \S+ )/i;
 
@@ -173,7 +173,8 @@ const parseOther = (word: string, rest: string | null): Request => {
 };
 
 /** The reply to an unknown command. */
-export const noCommand = (word: string): Invalid => invalid(`"${echo(word)}" ${NO_COMMAND}`);
+export const noCommand = (word: string): Invalid =>
+  invalid(refusalText('no-command', { subject: echo(word) }));
 
 const invalid = (why: string, asked: 'hello' | 'other' = 'other'): Invalid => ({
   kind: 'invalid',

@@ -1,5 +1,7 @@
 /* The sentences with which a node refuses a command. Each is declared here once, and only `refusalIn` reads it back. */
 
+import { withoutBrackets } from './read-replies.ts';
+
 /**
  * The codes of tagged replies. Documented in docs/protocol.md, and stable: programs decide by them.
  * `unavailable` and `busy` promise that nothing was done, `unknown` that nobody can tell.
@@ -168,6 +170,7 @@ export type Refusal = keyof typeof REFUSALS;
 /** Why a node refuses a command before or beside the rules. These reasons are not stored, so their order is free. */
 const NODE_REFUSALS = {
   // invalid
+  'no-command': '"{subject}" is no command: type help to see the commands',
   'bad-name': 'a name is 1 to 32 of A-Z a-z 0-9 _ - . and "{subject}" is not',
   'bad-room-name': 'the name of a room is # and 1 to 32 of A-Z a-z 0-9 _ - . and "{subject}" is not',
   'bad-hook-name': 'the name of a webhook is 1 to 28 of A-Z a-z 0-9 _ - .',
@@ -224,7 +227,7 @@ export const BEFORE_REASON = {
 
 /** The reason in the text of a reply, without the brackets or the standard words around it. A client may have put a node's address in front. */
 export function reasonText(text: string): string {
-  if (text.startsWith('[') && text.endsWith(']')) return text.slice(1, -1);
+  if (text.startsWith('[')) return withoutBrackets(text);
   const before = Object.values(BEFORE_REASON).find((words) => text.includes(words));
   return before === undefined ? text : text.slice(text.indexOf(before) + before.length);
 }

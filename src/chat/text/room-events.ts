@@ -39,3 +39,12 @@ export function roomEventIn(text: string): RoomEvent | null {
   }
   return null;
 }
+
+/** The text of a line of the kind `clearing`. It is part of the state's hash. */
+export const clearingText = (name: string, first: number, last: number): string =>
+  `removed what ${name} wrote from ${first} to ${last}`;
+
+export function clearingInText(text: string): { name: string; first: number; last: number } | null {
+  const [, name, first, last] = /^removed what (\S+) wrote from (\d{1,15}) to (\d{1,15})$/.exec(text) ?? [];
+  return name === undefined ? null : { name, first: Number(first), last: Number(last) };
+}

@@ -1,4 +1,5 @@
 import { plainFileText } from '../../chat/text/file-address.ts';
+import { withoutBrackets } from '../../chat/text/read-replies.ts';
 import { saidLines, saidText } from '../../chat/text/visible-text.ts';
 import type { ClientReply } from '../client-types.ts';
 import {
@@ -14,13 +15,11 @@ import { readChat, readHook, readMember, readOutsider, readRoom, type Room } fro
 
 /** `id=12;at=2026-01-01T12:00:00.000Z;state=pushed`: the line of a reply to `3` that is for programs. */
 const SEND_FACTS = /^id=(\d+);at=[^;|]*;state=(pushed|kept|said)$/;
-/** What the cluster says of rooms and history stands in brackets on a plain connection, and so here. */
-const BRACKETS = /^\[(.*)\]$/s;
 
 /** A reply as the original protocol words it. Safe to print. */
 export function presentReply(reply: ClientReply): string {
   const lines = reply.lines.filter((line) => !isFacts(reply, line));
-  const text = BRACKETS.exec(reply.text)?.[1] ?? reply.text;
+  const text = withoutBrackets(reply.text);
   return [...lines, text].map(saidText).join('\n');
 }
 

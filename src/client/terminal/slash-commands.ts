@@ -8,6 +8,7 @@ import {
 } from '../../chat/decide/command.ts';
 import { wordOf } from '../../chat/declare/line.ts';
 import { NEWEST } from '../../chat/newest-rules.ts';
+import { namesInList } from '../../chat/text/read-replies.ts';
 import { escapeText } from '../../chat/text/visible-text.ts';
 import type { ClientReply } from '../client-types.ts';
 import { readMember } from '../rooms.ts';
@@ -179,6 +180,5 @@ async function names(
 ): Promise<readonly string[]> {
   if (!/^[\w.-]{1,32}$/.test(word)) return [];
   const { code, text } = await ask(`2|(?i)${word.replaceAll('.', '\\.')}.*`);
-  const found = code === 'ok' ? (text.split(': ', 2)[1] ?? '') : '';
-  return found === '' ? [] : found.split(',').slice(0, MAX_NAMES);
+  return code === 'ok' ? namesInList(text).slice(0, MAX_NAMES) : [];
 }

@@ -1,4 +1,6 @@
 import { mentions } from '../../chat/text/links.ts';
+import { refusalIn } from '../../chat/text/refusals.ts';
+import { saidText } from '../../chat/text/visible-text.ts';
 import { calledName } from './typed-line.ts';
 import type { ClientReply } from '../client-types.ts';
 import { readReactions, type Reaction } from '../messages.ts';
@@ -204,14 +206,16 @@ export function deliveryInWords(reply: ClientReply, talks: Talks): string {
 /** A reply for a person, who knows messages by their words and not by their numbers. */
 export function replyInWords(reply: ClientReply, talks: Talks): string {
   const text = presentReply(reply);
-  const [word = '', , app, code] = reply.line.split('|');
-  if (reply.code === 'invalid' && text.includes(`"${word}" is no command`))
-    return `This cluster has not been upgraded yet: it does not know "${word}".`;
+  const [word = '', first = '', second = '', third = ''] = reply.line.split('|');
+  if (reply.code === 'invalid' && refusalIn(reply.text)?.reason === 'no-command')
+    return `This cluster does not know "${word}" yet. Ask an operator to upgrade it.`;
   if (reply.code !== 'ok') return text;
-  // This client has chosen the code.
+  // Only this client knows the secret that it generated.
   if (word === 'hook')
-    return `${text.replace('/hooks/ and your code', `/hooks/${code}`)}, on the http address of a node`;
-  if (word === 'app') return text.replace('this code as its password', `the password ${app}`);
+    return saidText(
+      `To post to ${first} as ${second}, send a request to /hooks/${third} at a node's http address`,
+    );
+  if (word === 'app') return saidText(`App password for ${first}: ${second}`);
   return text.replace(/\bmessage (\d+)/, (whole, id: string) => {
     const about = talks.textOf(Number(id));
     return about === undefined ? whole : quoted(about);

@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { nameInLogin } from '../../chat/text/read-replies.ts';
 import { escapeText, saidText } from '../../chat/text/visible-text.ts';
 import type { ClientReply } from '../client-types.ts';
 import type { CommandClient } from '../create-client.ts';
@@ -354,7 +355,7 @@ export class TypedChat {
     }
     const outcome = this.#answered(reply, 'reply');
     if (outcome !== 'answered') return outcome;
-    this.talks.name = /^user : (\S+) is now logged in$/.exec(reply?.text ?? '')?.[1] ?? name;
+    this.talks.name = nameInLogin(reply?.text ?? '') ?? name;
     if (isPerson && this.#client.as === 'device') await this.#tellUnread();
     return outcome;
   }

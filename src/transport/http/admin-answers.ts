@@ -5,6 +5,7 @@ import type { ConversationLimits } from '../../chat/state/conversation.ts';
 import type { ChatLimits } from '../../chat/state/records.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
 import { replyTo } from '../../chat/pipe/replies.ts';
+import { withoutBrackets } from '../../chat/text/read-replies.ts';
 import type { ChatLimitChanges, TaskDone, TaskOutcome } from '../pipe/submissions.ts';
 import type { AdminDone, AdminWish } from '../../raft/driver/membership-policy.ts';
 import type { SnapshotFile } from '../../raft/storage/stores.ts';
@@ -111,7 +112,7 @@ export const CUT_OFF: AdminReply = {
 /** The reply without its brackets, which only distinguish it from messages. */
 export function refusalOf(result: ChatResult): AdminReply {
   const { text } = result.kind === 'collected' ? { text: result.kind } : replyTo({ kind: 'help' }, result);
-  const plain = text.replace(/^\[(.*)\]$/su, '$1');
+  const plain = withoutBrackets(text);
   return { code: 'refused', message: `Nothing was done: ${plain}.` };
 }
 

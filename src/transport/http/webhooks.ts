@@ -5,6 +5,7 @@ import type { OutsideViews } from '../../chat/views/outside-views.ts';
 import { MAX_AT_ONCE, RESTORED } from '../../chat/state/settings-and-hooks.ts';
 import { refused as refuse, type ChatResult } from '../../chat/state/result.ts';
 import { replyTo } from '../../chat/pipe/replies.ts';
+import { withoutBrackets } from '../../chat/text/read-replies.ts';
 import { hookKeyOf } from '../pipe/client-identity.ts';
 import { placeOf } from '../pipe/rate-limits.ts';
 import type { NodeCommands, TaskDone } from '../pipe/submissions.ts';
@@ -102,7 +103,7 @@ function refused(reply: FastifyReply, result: ChatResult): FastifyReply {
   // The caller may have left the room, and must not learn its current name.
   if (result.kind === 'refused' && result.why === 'nobody-writes')
     return say(reply, 403, 'Nothing was posted: the room is archived.');
-  const why = `Nothing was posted: ${text.replace(/^\[(.*)\]$/su, '$1')}.`;
+  const why = `Nothing was posted: ${withoutBrackets(text)}.`;
   if (result.kind !== 'refused' || result.why === 'hook-busy') return later(reply, why);
   return say(reply, result.why === 'no-hook' ? 404 : 403, why);
 }

@@ -1,3 +1,4 @@
+import { withoutBrackets } from '../../chat/text/read-replies.ts';
 import type { IrcSession } from './session.ts';
 
 /** What the pipe service says on a connection. */
@@ -323,4 +324,4 @@ const WHY: Readonly<Record<string, string>> = {
 };
 
 /** The chat's own words, without the brackets in which people at a terminal read them. */
-export const whyNot = ({ text }: ChatReply): string => text.replace(/^\[(.*)\]$/s, '$1');
+export const whyNot = ({ text }: ChatReply): string => withoutBrackets(text);

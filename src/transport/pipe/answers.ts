@@ -1,8 +1,6 @@
 import { QUESTIONS } from '../../chat/commands/index.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
 import {
-  LIST_ALL_PREFIX,
-  LIST_MATCHED_PREFIX,
   NOT_LOGGED_IN,
   PIECE_CHARACTERS,
   conversationReply,
@@ -18,6 +16,7 @@ import {
 import { compilePattern, type NamePattern } from '../../chat/pipe/names-and-passwords.ts';
 import type { Asked } from '../../chat/pipe/requests.ts';
 import { refused } from '../../chat/state/result.ts';
+import { LIST_ALL_PREFIX, LIST_MATCHED_PREFIX } from '../../chat/text/read-replies.ts';
 import type { FrozenNames } from '../../chat/views/chat-views.ts';
 import type { Answer, Answering, Asker } from '../../chat/views/question.ts';
 import type { ReadId } from '../../ordered-log/index.ts';

@@ -3,8 +3,6 @@ import { describe, expect, it } from 'vitest';
 import { messageId } from '../../../src/chat/ids.ts';
 import {
   GREETING,
-  LIST_ALL_PREFIX,
-  LIST_MATCHED_PREFIX,
   clientLoggedOutNotice,
   clientPushLine,
   collectedLines,
@@ -21,6 +19,7 @@ import {
   tooMuch,
   type ShortResult,
 } from '../../../src/chat/pipe/replies.ts';
+import { LIST_ALL_PREFIX, LIST_MATCHED_PREFIX } from '../../../src/chat/text/read-replies.ts';
 import { nameFault } from '../../../src/chat/text/visible-text.ts';
 import type { Request } from '../../../src/chat/pipe/requests.ts';
 

@@ -1,0 +1,38 @@
+/* The replies that clients read back, each with its only reader. Refusals are in `refusals.ts`. docs/protocol.md quotes these texts, so they never change. */
+
+export const ACCOUNT_CREATED = 'Success New Account Creation! Your new Account ID: {name}123';
+export const LOGGED_IN = 'user : {name} is now logged in';
+
+/** The account name in the reply to a successful login or sign-up; null for other texts. */
+export function nameInLogin(text: string): string | null {
+  for (const sentence of [ACCOUNT_CREATED, LOGGED_IN]) {
+    const [before = '', after = ''] = sentence.split('{name}');
+    if (text.startsWith(before) && text.endsWith(after)) return text.slice(before.length, -after.length);
+  }
+  return null;
+}
+
+/** The start of a list of accounts. The names follow, joined by commas. */
+export const LIST_ALL_PREFIX = 'Showing all accounts: ';
+export const LIST_MATCHED_PREFIX = 'Account matched: ';
+
+export function namesInList(text: string): readonly string[] {
+  const prefix = [LIST_ALL_PREFIX, LIST_MATCHED_PREFIX].find((it) => text.startsWith(it));
+  return prefix === undefined || text === prefix ? [] : text.slice(prefix.length).split(',');
+}
+
+/** Between the sender and the text, in the reply to `4`. */
+export const SENDS = ' sends: ';
+
+export function messageInMailboxLine(line: string): { readonly from: string; readonly text: string } {
+  const at = line.indexOf(SENDS);
+  return at === -1
+    ? { from: '', text: line }
+    : { from: line.slice(0, at), text: line.slice(at + SENDS.length) };
+}
+
+/** Replies about rooms are in brackets, so that no message can look like one. */
+export const inBrackets = (text: string): string => `[${text}]`;
+
+export const withoutBrackets = (text: string): string =>
+  text.startsWith('[') && text.endsWith(']') ? text.slice(1, -1) : text;
