@@ -250,7 +250,7 @@ export class ChatShell implements AccountClient {
     if (this.#callbacks.onMessage !== undefined)
       throw new ClientError(
         'BAD_ARGUMENT',
-        'The messages of this client go to its onMessage: leave that out to read them in a loop.',
+        'messages() cannot be used together with onMessage. Remove one of them.',
       );
     return this.#messages(options);
   }
@@ -296,7 +296,7 @@ export class ChatShell implements AccountClient {
     if (/[\r\n]/.test(text))
       throw new ClientError(
         'INVALID_COMMAND',
-        "Nothing was done: the text has line breaks, which only a client with as: 'device' can send.",
+        "The text contains line breaks. To send them, create the client with as: 'device'.",
       );
     return text;
   }
@@ -319,7 +319,7 @@ export class ChatShell implements AccountClient {
   #idOf(account: string | undefined): string {
     if (account === undefined) {
       if (this.account !== null) return this.account;
-      throw new ClientError('DENIED', 'Nothing was done: log in first, or name the account.');
+      throw new ClientError('DENIED', 'Not logged in. Log in first, or pass an account name.');
     }
     assertAccount('account', account);
     return accountId(account.trim());
@@ -368,7 +368,7 @@ export class ChatShell implements AccountClient {
         if (event.name === 'logged-out') this.#loggedOut(whyLoggedOut(event.text));
         break;
       case 'expired':
-        if (event.wasLoggedInAs !== null) this.#loggedOut('the cluster has forgotten this client');
+        if (event.wasLoggedInAs !== null) this.#loggedOut("the client's session has expired");
         break;
       case 'status':
         if (event.status.kind === 'connected') this.#watchPeople();
@@ -388,7 +388,9 @@ export class ChatShell implements AccountClient {
   }
 
   #loggedOut(why: string): void {
-    this.#inbox.interrupt(new ClientError('LOGGED_OUT', `No more messages come: ${why}. Log in again.`));
+    this.#inbox.interrupt(
+      new ClientError('LOGGED_OUT', `Logged out: ${why}. Log in again to receive messages.`),
+    );
   }
 }
 

@@ -137,7 +137,7 @@ export class ClientMachine {
 
   #acceptCommand(input: Extract<ClientInput, { kind: 'command' }>): void {
     if (this.#link.kind === 'stopped') {
-      const text = 'Nothing was done: this client has been closed.';
+      const text = 'The client is closed.';
       this.#events.push({ kind: 'refused', ticket: input.ticket, reason: 'closed', text });
       return;
     }
@@ -188,7 +188,7 @@ export class ClientMachine {
     if ((link.kind !== 'greeting' && link.kind !== 'ready') || link.attempt !== attempt) return;
     if (link.kind === 'ready') link.heardAtMs = this.#nowMs;
     const split = link.splitter.push(bytes);
-    if (split.kind === 'too-long') return this.#leave('it sent a line without end', 'close');
+    if (split.kind === 'too-long') return this.#leave('it sent a line above the size limit', 'close');
     for (const line of split.lines) {
       this.#read(parseServerLine(line, this.#as));
       if (attemptOf(this.#link) !== attempt) return;
@@ -278,7 +278,7 @@ export class ClientMachine {
       case 'expired':
         this.#session.startAgain(this.#nowMs);
         this.#clientId = this.#options.newClientId();
-        return this.#leave('it has forgotten this client', 'close');
+        return this.#leave("the client's session has expired", 'close');
       case 'parted':
         return this.#part();
       case 'replaced':
@@ -305,7 +305,7 @@ export class ClientMachine {
     this.#replaced += 1;
     if (this.#replaced > this.#options.maxReplaced)
       return this.#stop('another program uses the same client state');
-    this.#leave('it gave way to another connection', 'close');
+    this.#leave('another connection replaced this one', 'close');
   }
 
   #reconnectHere(): void {
@@ -357,8 +357,8 @@ export class ClientMachine {
     if (this.#nowMs < this.#linkDueAtMs()) return;
     const link = this.#link;
     if (link.kind === 'waiting') this.#connect();
-    else if (link.kind !== 'ready') this.#leave('it did not answer', 'close');
-    else if (this.#owesAnswer(link)) this.#leave('it answers no more', 'close');
+    else if (link.kind !== 'ready') this.#leave('it did not respond', 'close');
+    else if (this.#owesAnswer(link)) this.#leave('it stopped responding', 'close');
   }
 
   #noteStability(): void {

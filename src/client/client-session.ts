@@ -28,8 +28,8 @@ export type Demand =
   | { readonly kind: 'leave'; readonly why: string };
 
 const nothing: Demand = { kind: 'none' };
-const GAVE_UP_NOT_DONE = 'Given up: the service is unavailable, nothing was done.';
-const GAVE_UP_IN_DOUBT = 'Given up: no answer came, the command may have been carried out.';
+const GAVE_UP_NOT_DONE = 'Gave up: the service is unavailable. The command did not run.';
+const GAVE_UP_IN_DOUBT = 'Gave up waiting for the reply. The command may have run.';
 
 /** Manages commands and messages: what is sent when, what each reply means, which messages are shown and acknowledged. */
 export class ClientSession {
@@ -84,7 +84,7 @@ export class ClientSession {
       return 'refused';
     }
     if (this.#outbox.add(command) === 'full') {
-      const text = `Nothing was done: ${this.#options.maxWaiting} commands are waiting already. Try again when some have been answered.`;
+      const text = `Too many pending commands (${this.#options.maxWaiting}). Wait for some replies, then try again.`;
       this.#tell({ kind: 'refused', ticket, reason: 'outbox-full', text });
       return 'refused';
     }
@@ -108,7 +108,7 @@ export class ClientSession {
     if (command === undefined) return nothing;
     command.gatheredLength += text.length;
     if (command.gatheredLength > this.#options.maxReplyBytes)
-      return { kind: 'leave', why: 'its reply was endless' };
+      return { kind: 'leave', why: 'its reply exceeded the size limit' };
     command.gathered.push(text);
     return nothing;
   }
@@ -158,8 +158,7 @@ export class ClientSession {
   startAgain(nowMs: number): void {
     const wasLoggedInAs = this.#shown.login;
     const uncertain = this.#outbox.startAgain();
-    const text =
-      'The cluster has forgotten this client: the command may have been carried out before, or never will be.';
+    const text = "The client's session has expired. The command may have run, and will not be retried.";
     for (const command of uncertain) this.#answer(command, 'expired', text);
     this.#settleLogin({ kind: 'changed', login: null }, nowMs);
     this.#tell({ kind: 'expired', uncertain: uncertain.map(({ line }) => line), wasLoggedInAs });
@@ -318,7 +317,7 @@ export class ClientSession {
   }
 
   #tellKept(): void {
-    const text = 'Not answered yet: it is kept, and sent again when the program starts next.';
+    const text = 'No reply yet. The command is saved, and will be retried at the next start.';
     for (const command of this.#outbox.numbered) this.#answer(command, 'kept', text);
     for (const command of this.#outbox.waiting) this.#tellReply(command, null, 'kept', [], text);
   }

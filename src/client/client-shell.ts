@@ -138,11 +138,10 @@ export class ClientShell {
    */
   request(line: string, options: RequestOptions = {}): Promise<ClientReply> {
     const { signal } = options;
-    if (this.#closing !== null)
-      return Promise.reject(new ClientError('CLOSED', 'Nothing was done: the client is closing.'));
+    if (this.#closing !== null) return Promise.reject(new ClientError('CLOSED', 'The client is closing.'));
     if (signal?.aborted === true)
       return Promise.reject(
-        new ClientError('NOT_DONE', 'Nothing was done: the signal was aborted before.', {
+        new ClientError('NOT_DONE', 'The signal was already aborted, so the command was not sent.', {
           cause: signal.reason,
         }),
       );
@@ -328,12 +327,12 @@ export class ClientShell {
 const isGivenUp = ({ code }: ClientReply): boolean => code === 'unavailable' || code === 'unknown';
 
 function endedBySignal({ code }: ClientReply, cause: unknown, trouble: string | null): ClientError {
-  const why = trouble === null ? '' : ` The last trouble was: ${trouble}`;
+  const why = trouble === null ? '' : ` Last error: ${trouble}`;
   const [outcome, what] =
     code === 'unavailable'
-      ? (['NOT_DONE', 'nothing was done'] as const)
-      : (['IN_DOUBT', 'the command may have been carried out'] as const);
-  return new ClientError(outcome, `The waiting was ended: ${what}.${why}`, { cause });
+      ? (['NOT_DONE', 'The command did not run'] as const)
+      : (['IN_DOUBT', 'The command may have run'] as const);
+  return new ClientError(outcome, `Aborted. ${what}.${why}`, { cause });
 }
 
 const REFUSED: Readonly<Record<RefusalReason, ClientErrorCode>> = {

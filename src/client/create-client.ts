@@ -216,9 +216,10 @@ export class NodeConnection implements Connection {
 
 /** A node greets every client. Without the greeting, this is another of its ports. */
 function explainEnd(first: Uint8Array | null): string {
-  if (first === null) return 'it closed the connection without a word: is this its port for clients?';
+  if (first === null)
+    return 'it closed the connection without a greeting; check that this is its client port';
   return Buffer.from(first.subarray(0, 5)).toString('latin1') === 'HTTP/'
-    ? 'that is an HTTP port; name the port for clients'
+    ? 'this is an HTTP port; use the client port'
     : 'it closed the connection';
 }
 
@@ -233,7 +234,7 @@ export function readStateFile(path: string): SavedState | null {
   if (state !== undefined) return state;
   throw new ClientError(
     'STATE_FILE',
-    `${path} is not a client's state file, or was changed by hand. Name another file, or move this one away: what it held unanswered is then not sent again.`,
+    `${path} is not a valid state file. Use another file, or move this one away. Its pending commands will then not be retried.`,
   );
 }
 

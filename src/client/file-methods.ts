@@ -33,7 +33,7 @@ export function fileMethods({ done, written }: Carrier): FileClient {
   const ticket = async (bytes: number, options: CommandOptions): Promise<URL> => {
     const { text } = await done(`upload|${bytes}`, options);
     if (URL.canParse(text)) return new URL(text);
-    throw new ClientError('REFUSED', 'The cluster does not say where files are uploaded.');
+    throw new ClientError('REFUSED', 'The cluster returned no upload address.');
   };
   return {
     async sendFile(to, file, { caption = '', replyTo, ...options } = {}) {
@@ -76,7 +76,7 @@ function hasBroken(error: unknown): boolean {
 }
 
 const brokenBy = (name: string): string =>
-  `Nothing was sent: the connection broke ${MAX_BREAKS} times while ${name} was uploaded. If the network is good, look whether the nodes are well before you send it again.`;
+  `The connection broke ${MAX_BREAKS} times during the upload of ${name}. Check the network and the nodes before you retry.`;
 
 async function sourceOf(file: string | FileContent): Promise<Source> {
   if (typeof file !== 'string')

@@ -176,7 +176,10 @@ export function messageMethods({ done, written }: Carrier): MessageClient {
   return {
     async reply(message, text, options = {}) {
       if (typeof message === 'object' && message?.kind === 'notice')
-        throw new ClientError('BAD_ARGUMENT', 'Nothing was done: a program never answers a notice.');
+        throw new ClientError(
+          'BAD_ARGUMENT',
+          'Cannot reply to a notice, because two bots could then reply to each other forever.',
+        );
       return readSent(await withText('reply', message, text, options));
     },
     async notice(to, text, options = {}) {

@@ -27,7 +27,7 @@ export function refuseMixture(nodes: readonly ClientNode[]): void {
   const secure = nodes.find((node) => node.secure === 'tls');
   if (plain !== undefined && secure !== undefined)
     throw new RangeError(
-      `${secure.id} is to be reached with TLS and ${plain.id} without: a client does either. Write tls:// before all addresses, with their TLS ports, or before none.`,
+      `${secure.id} uses TLS, but ${plain.id} does not. Use tls:// and the TLS port for all nodes, or for none.`,
     );
 }
 
@@ -53,7 +53,7 @@ function parseNode(text: string): ClientNode {
   const port = Number(digits);
   if (host === undefined || port < 1 || port > 65_535) {
     const rule = addressRule(isSecure ? text.slice(TLS.length) : text, 'as in 127.0.0.1:6666');
-    throw new RangeError(`${text} is no address of a node: it ${rule}.`);
+    throw new RangeError(`Invalid node address ${text}: it ${rule}.`);
   }
   return { id: text, host, port, ...(isSecure ? { secure: 'tls' } : {}) };
 }

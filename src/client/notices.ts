@@ -63,12 +63,12 @@ export function whyLoggedOut(said: string): string {
     case 'deleted':
       return 'the account has been deleted';
     case 'password':
-      return 'the password was changed, or this app password has ended';
+      return 'the password was changed, or this app password was revoked';
     case 'operator':
-      return 'an operator has ended the login';
+      return 'an operator ended the session';
     case 'lapsed':
-      return 'its owner has to sign in with the company again';
+      return 'single sign-on has expired; sign in again on the web page';
     default:
-      return `the cluster has ended the login (${visibleText(said)})`;
+      return `the cluster ended the session (${visibleText(said)})`;
   }
 }

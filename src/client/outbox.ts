@@ -3,13 +3,13 @@ import type { SavedState } from './saved-state.ts';
 
 /** Why a line cannot be sent as a command, in a sentence for the user; undefined if it can. */
 export function refuseLine(line: string, maxBytes: number): string | undefined {
-  if (/[\r\n]/.test(line)) return 'A command is one line: leave out the line breaks.';
-  if (line.trim() === '') return 'There is nothing to send: the line is empty.';
-  if (line.startsWith('#')) return 'Leave out the tag (#…|): the client numbers the commands itself.';
-  if (/^hello(?:\||$)/.test(line)) return 'The client says hello itself.';
+  if (/[\r\n]/.test(line)) return 'A command cannot contain line breaks.';
+  if (line.trim() === '') return 'The command is empty.';
+  if (line.startsWith('#')) return 'Remove the tag (#…|). The client numbers commands itself.';
+  if (/^hello(?:\||$)/.test(line)) return 'The client sends hello itself.';
   if (/^6(?:\||$)/.test(line)) return 'The client acknowledges messages itself.';
   const bytes = new TextEncoder().encode(line).length;
-  if (bytes > maxBytes) return `The line is too long: ${bytes} bytes, and ${maxBytes} are allowed.`;
+  if (bytes > maxBytes) return `The line is too long (${bytes} bytes; the limit is ${maxBytes}).`;
   return undefined;
 }
 

@@ -117,7 +117,7 @@ export function peopleMethods({ done }: Carrier, account: () => string | null): 
     async profile(name, options = {}) {
       const called = name ?? account()?.replace(/123$/, '');
       if (called === undefined)
-        throw new ClientError('DENIED', 'Nothing was done: log in first, or name the account.');
+        throw new ClientError('DENIED', 'Not logged in. Log in first, or pass an account name.');
       assertAccount('name', called);
       const [line] = (await done(`people|@${called.trim()}`, options)).lines;
       if (line === undefined) throw new ClientError('NOT_FOUND', `there is no account ${called}`);

@@ -82,26 +82,26 @@ export class ClientError extends Error {
 /* These throw `ClientError` (`BAD_ARGUMENT`), so that an invalid name or text never turns into another command. */
 
 const bad = (sentence: string): ClientError =>
-  new ClientError('BAD_ARGUMENT', `Nothing was done: ${sentence}`);
+  new ClientError('BAD_ARGUMENT', `Invalid argument: ${sentence}`);
 
 /** The name or ID of an account is a field between bars. */
 export function assertAccount(what: string, value: unknown): void {
   if (typeof value !== 'string' || value.trim() === '')
     throw bad(`${what} must be the name or ID of an account, not ${nameValue(value)}.`);
   if (/[|\r\n]/.test(value))
-    throw bad(`${what} must be a name, without bars and line breaks, not ${nameValue(value)}.`);
+    throw bad(`${what} must be a name without | or line breaks, not ${nameValue(value)}.`);
 }
 
 /** The name of a room, for what there is in rooms only. */
 export function assertRoom(value: unknown): void {
   if (typeof value !== 'string' || !/^#[^|\r\n]+$/.test(value.trim()))
-    throw bad(`a room is named with its #, as in '#lobby', and not ${nameValue(value)}.`);
+    throw bad(`a room name must start with #, as in '#lobby', not ${nameValue(value)}.`);
 }
 
 /** A room, or the name of a person. */
 export function assertConversation(value: unknown): void {
   if (typeof value !== 'string' || !/^[^|\r\n]+$/.test(value.trim()))
-    throw bad(`a conversation is a room or a person, as in '#lobby' or 'ann', and not ${nameValue(value)}.`);
+    throw bad(`a conversation must be a room or a user, as in '#lobby' or 'ann', not ${nameValue(value)}.`);
 }
 
 export function assertWhole(what: string, value: unknown, least: number): void {
@@ -122,7 +122,7 @@ export function assertMessage(value: unknown, use: 'needed' | 'optional' = 'opti
   if (value === undefined && use === 'optional') return;
   const id = typeof value === 'object' && value !== null && 'id' in value ? value.id : undefined;
   if (!Number.isSafeInteger(id))
-    throw bad(`a message must be one that the client gave, not ${nameValue(value)}.`);
+    throw bad(`a message must be an object with an id, not ${nameValue(value)}.`);
 }
 
 /** A message with its conversation, which what `send` resolves with does not have. */
@@ -130,7 +130,7 @@ export function assertLine(value: unknown): void {
   assertMessage(value, 'needed');
   if (typeof value === 'object' && value !== null && !('conversation' in value))
     throw bad(
-      "a line must say its conversation, like those of messages() and history(): { conversation: '#lobby', id: 17 }.",
+      "a line must include its conversation, as those from messages() and history() do: { conversation: '#lobby', id: 17 }.",
     );
 }
 
@@ -142,7 +142,7 @@ export function assertMessageRef(value: unknown): void {
 
 export function assertEmoji(value: unknown): void {
   if (typeof value !== 'string' || !/^[^|\r\n]+$/.test(value.trim()))
-    throw bad(`an emoji is a single one, as in '👍', and not ${nameValue(value)}.`);
+    throw bad(`the emoji must be a single emoji, as in '👍', not ${nameValue(value)}.`);
 }
 
 export function assertSignal(options: unknown): void {
@@ -203,7 +203,7 @@ export function assertDone(reply: ClientReply, trouble: string | null = null): C
   if (code === 'ok') return reply;
   const isGivenUp = code === 'unavailable' || code === 'unknown';
   const said = withoutBrackets(reply.text);
-  const text = isGivenUp && trouble !== null ? `${said} The last trouble was: ${trouble}` : said;
+  const text = isGivenUp && trouble !== null ? `${said} Last error: ${trouble}` : said;
   const known = Object.hasOwn(CODES, code) ? CODES[code] : undefined;
   throw new ClientError(known ?? 'REFUSED', text === '' ? `The cluster answered ${code}.` : text);
 }

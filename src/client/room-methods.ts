@@ -41,7 +41,7 @@ export interface RoomClient {
   leaveRoom(room: string, options?: CommandOptions): Promise<void>;
   /** The rooms that the account is in, is invited to, or may join. */
   rooms(options?: CommandOptions): Promise<readonly Room[]>;
-  /** Who is in a room. */
+  /** Lists the members of a room. */
   members(room: string, options?: CommandOptions): Promise<readonly Member[]>;
   /** Who is invited to a room and not in it yet. Operators also see who was removed or banned. */
   outsiders(room: string, options?: CommandOptions): Promise<readonly Outsider[]>;

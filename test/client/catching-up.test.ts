@@ -141,7 +141,7 @@ describe('the terminal', () => {
     await until('all is read', () => chatOf('tom', '#loud').unread === 0);
     expect(await tom.quit()).toBe(true);
     expect(tom.texts()).toEqual(texts);
-    expect(tom.screen()).not.toContain('Nothing was done');
+    expect(tom.screen()).not.toContain('Too many pending commands');
   });
 
   it('marks a room as read only when its unread lines have been on the screen', async () => {

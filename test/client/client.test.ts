@@ -113,6 +113,6 @@ describe('a chat for a script', () => {
     input.end('hello\n');
     const errors = new PassThrough();
     expect(await pipedChat({ nodes: nodes() }, { input, output: new PassThrough(), errors })).toBe(false);
-    expect(await readAll(errors.end())).toContain('To whom?');
+    expect(await readAll(errors.end())).toContain('No conversation is open');
   });
 });

@@ -43,7 +43,7 @@ describe('an upload that the client repeats', () => {
     const carrier = await nodes(die, die, die);
     await expect(fileMethods(carrier).sendFile('#hall', FILE)).rejects.toMatchObject({
       code: 'NOT_DONE',
-      message: expect.stringContaining('the connection broke 2 times while photo.jpg was uploaded'),
+      message: expect.stringContaining('The connection broke 2 times during the upload of photo.jpg'),
     });
     expect(ended).toBe(2);
   });

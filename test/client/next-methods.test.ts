@@ -45,6 +45,6 @@ it('what it brings is refused before anything is sent, if it cannot be', async (
   await expect(client.changeRoom('#den', { writes: 'few' as never })).rejects.toThrowError('writes must be');
   await expect(client.talk([''])).rejects.toThrowError('names must be');
   // What `send` gave has no conversation.
-  await expect(client.markRead({ id: 17 } as never)).rejects.toThrowError('must say its conversation');
+  await expect(client.markRead({ id: 17 } as never)).rejects.toThrowError('must include its conversation');
   expect(lines).toEqual([]);
 });

@@ -19,9 +19,13 @@ it.each<[string, string, string]>([
   [
     'the HTTP port of a node',
     'HTTP/1.1 400 Bad Request\r\n\r\n',
-    'that is an HTTP port; name the port for clients',
+    'this is an HTTP port; use the client port',
   ],
-  ['its port for other nodes', '', 'it closed the connection without a word: is this its port for clients?'],
+  [
+    'its port for other nodes',
+    '',
+    'it closed the connection without a greeting; check that this is its client port',
+  ],
   ['a port for clients', 'Welcome\n', 'it closed the connection'],
 ])('%s is told apart when it ends a connection', async (_, answer, why) => {
   expect(await whyEnded((socket) => socket.end(answer))).toBe(why);

@@ -74,5 +74,5 @@ describe('a node list', () => {
 
 it('a word that a node gives as the reason of a logout reaches a terminal as text', () => {
   expect(whyLoggedOut('password')).toContain('the password was changed');
-  expect(whyLoggedOut('\u001b[2J')).toBe('the cluster has ended the login (\\u{1b}[2J)');
+  expect(whyLoggedOut('\u001b[2J')).toBe('the cluster ended the session (\\u{1b}[2J)');
 });

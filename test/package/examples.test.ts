@@ -82,7 +82,7 @@ describe('examples', () => {
     running?.kill();
     const mistyped = run(join(folder, 'mistyped.js'));
     expect((await mistyped.ended).code).toBe(1);
-    expect(mistyped.stderr).toContain(`a room is named with its #, as in '#lobby', and not "lobby"`);
+    expect(mistyped.stderr).toContain(`a room name must start with #, as in '#lobby', not "lobby"`);
     await chat.stop();
   });
 

@@ -48,7 +48,7 @@ export const app = command('app', {
   terminal: {
     typed: '/app NAME',
     line: 'app|NAME|CODE',
-    help: 'make a password for a program, such as irssi',
+    help: 'create an app password for a client such as irssi',
     page: 'people',
   },
   says: {
@@ -74,7 +74,7 @@ export const unapp = command('unapp', {
 
   line: 'unapp|name',
   help: { besides: 'app|name|code' },
-  terminal: { typed: '/unapp NAME', line: 'unapp|NAME', help: 'end one', page: 'people' },
+  terminal: { typed: '/unapp NAME', line: 'unapp|NAME', help: 'revoke an app password', page: 'people' },
   says: { 'app-ended': '{subject} is logged out, and its password is good for nothing' },
   about: 'account',
 });
@@ -84,7 +84,7 @@ export const apps = question('apps', {
   line: 'apps',
   since: 5,
   help: { besides: 'app|name|code' },
-  terminal: { typed: '/apps', line: 'apps', help: 'the programs that have one', page: 'people' },
+  terminal: { typed: '/apps', line: 'apps', help: 'list your app passwords', page: 'people' },
   answer: ({ views, account, reader }) =>
     listed(views.apps(account), '', (it) => appLine(it, reader), 'app password'),
 });

@@ -15,7 +15,7 @@ export const block = command('block', {
   terminal: {
     typed: '/block NAME',
     line: 'block|NAME',
-    help: 'get no more messages from somebody',
+    help: "block a user's messages",
     page: 'people',
   },
   says: { blocked: 'you blocked {subject}' },

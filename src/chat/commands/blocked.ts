@@ -4,6 +4,11 @@ export const blocked = question('blocked', {
   line: 'blocked',
   since: 2,
   help: { besides: 'block|name' },
-  terminal: { typed: '/blocked', line: 'blocked', help: 'people you have blocked', page: 'people' },
+  terminal: {
+    typed: '/blocked',
+    line: 'blocked',
+    help: 'list the users that you have blocked',
+    page: 'people',
+  },
   answer: ({ views, account, reader }) => named(views.blocked(account), 'blocked', reader),
 });

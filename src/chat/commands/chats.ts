@@ -12,7 +12,7 @@ export const chats = question('chats', {
   terminal: {
     typed: '/chats',
     line: 'chats',
-    help: 'your conversations, and what you have not read',
+    help: 'list your conversations with their unread counts',
     page: 'talk',
   },
   *answer({ views, account, reader }) {

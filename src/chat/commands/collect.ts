@@ -19,7 +19,7 @@ export const collect = command('collect', {
   terminal: {
     typed: '/read [ID]',
     line: '4|ID',
-    help: 'what was kept while you were away, if you were not shown it',
+    help: 'show the messages in a mailbox',
     page: 'people',
   },
   about: 'account',

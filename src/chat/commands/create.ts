@@ -25,7 +25,7 @@ export const create = command('create', {
     typed: '/create NAME',
     line: '1|NEW|PASSWORD',
     does: 'create',
-    help: 'make an account; a password is asked for unseen',
+    help: 'create an account; asks for a password',
     page: 'talk',
   },
   about: 'account',

@@ -22,7 +22,7 @@ export const deleteAccount = command('delete', {
     typed: '/delete',
     line: '5|ID',
     does: 'delete',
-    help: 'delete your account, if you say it twice',
+    help: 'delete your account; repeat to confirm',
     page: 'people',
   },
   about: 'account',

@@ -35,7 +35,7 @@ export const edit = command('edit', {
     typed: '/edit TEXT',
     line: 'edit|MINE|TEXT',
     does: 'rewrite',
-    help: 'change your last message',
+    help: 'edit your last message',
     page: 'talk',
   },
   says: { edited: 'you changed message {subject}' },

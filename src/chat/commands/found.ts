@@ -48,7 +48,7 @@ export const found = command('found', {
     typed: '/create #ROOM',
     line: 'create|#ROOM|open/invited/all',
     does: 'enter',
-    help: 'make a room; /create #ROOM invited: only by invitation',
+    help: 'create a room; add "invited" to make it private',
     page: 'rooms',
   },
   says: { founded: 'you created {subject}' },

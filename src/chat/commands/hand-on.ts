@@ -23,7 +23,7 @@ export const handOn = command('hand-on', {
   terminal: {
     typed: '/owner NAME',
     line: 'owner|ROOM|NAME',
-    help: 'hand the room to another member',
+    help: 'transfer this room to another member',
     page: 'rooms',
   },
   says: { 'handed-on': '{name} now owns {subject}' },

@@ -34,7 +34,7 @@ export const history = question('history', {
     typed: '/history [NAME]',
     line: 'history|WHERE|COUNT',
     does: 'history',
-    help: 'what was said before; again, and it goes further back',
+    help: 'show earlier messages; repeat to go further back',
     page: 'talk',
   },
   *answer(asker, { conversation, query }) {

@@ -45,7 +45,7 @@ export const hook = command('hook', {
   terminal: {
     typed: '/hook NAME',
     line: 'hook|ROOM|NAME|CODE',
-    help: 'make an address at which programs post into this room',
+    help: 'create a webhook for this room',
     page: 'rooms',
   },
   says: {

@@ -6,7 +6,7 @@ export const hooks = question<'hooks', { readonly room: string }>('hooks', {
   line: 'hooks|#room',
   since: 4,
   help: { besides: 'hook|#room|name|code' },
-  terminal: { typed: '/hooks', line: 'hooks|ROOM', help: 'the webhooks of this room', page: 'rooms' },
+  terminal: { typed: '/hooks', line: 'hooks|ROOM', help: 'list the webhooks of this room', page: 'rooms' },
   answer: ({ views, account, reader }, { room }) =>
     listed(views.hooks(account, room), room, (it) => hookLine(it, reader), 'webhook'),
 });

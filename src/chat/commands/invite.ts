@@ -45,7 +45,7 @@ export const invite = command('invite', {
   terminal: {
     typed: '/invite NAME',
     line: 'invite|ROOM|NAME',
-    help: 'invite somebody into this room',
+    help: 'invite a user to this room',
     page: 'rooms',
   },
   says: { invited: 'you invited {name} to {subject}' },

@@ -30,6 +30,6 @@ export const join = command('join', {
 
   line: 'join|#room',
   help: { besides: 'create|#room' },
-  terminal: { typed: '/join #ROOM', line: 'join|#ROOM', does: 'enter', help: 'join one', page: 'rooms' },
+  terminal: { typed: '/join #ROOM', line: 'join|#ROOM', does: 'enter', help: 'join a room', page: 'rooms' },
   says: { joined: 'you are in {subject}' },
 });

@@ -9,7 +9,7 @@ export const list = question('list', {
   terminal: {
     typed: '/list [PATTERN]',
     line: '2|PATTERN',
-    help: 'names of accounts; PATTERN is a regular expression',
+    help: 'list accounts; PATTERN is a regular expression',
     page: 'people',
   },
   answer: 'by-node',

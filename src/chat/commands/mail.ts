@@ -35,7 +35,7 @@ export const mail = command('mail', {
   terminal: {
     typed: '/mail ADDRESS',
     line: 'mail|WORDS',
-    help: 'get mail about what you missed; /mail - ends it',
+    help: 'get emails about missed messages; /mail - stops them',
     page: 'people',
   },
   says: { 'mail-removed': 'you get no mail any more' },

@@ -5,7 +5,7 @@ export const members = question<'members', { readonly room: string }>('members',
   line: 'members|#room',
   since: 2,
   help: 'list who is in a room; 3|#room|text says something there',
-  terminal: { typed: '/members', line: 'members|ROOM', help: 'who is in this room', page: 'rooms' },
+  terminal: { typed: '/members', line: 'members|ROOM', help: 'list the members of this room', page: 'rooms' },
   answer: ({ views, account, reader }, { room }) =>
     listed(views.members(account, room), room, (it) => memberLine(it, reader), 'member'),
 });

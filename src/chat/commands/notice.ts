@@ -20,7 +20,7 @@ export const notice = command('notice', {
   terminal: {
     typed: '/notice TEXT',
     line: 'notice|WITH|TEXT',
-    help: 'say something here that no program answers',
+    help: 'send a message that bots do not reply to',
     page: 'messages',
   },
   says: { noticed: 'notice sent to {subject}' },

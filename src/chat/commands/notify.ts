@@ -38,14 +38,14 @@ export const notify = command('notify', {
     {
       typed: '/mute',
       line: 'notify|WITH|none',
-      help: 'hide what is said here while you are elsewhere',
+      help: 'hide this conversation while you are in another',
       page: 'messages',
     },
-    { typed: '/unmute', line: 'notify|WITH|USUAL', help: 'show it again', page: 'messages' },
+    { typed: '/unmute', line: 'notify|WITH|USUAL', help: 'unmute this conversation', page: 'messages' },
     {
       typed: '/notify LEVEL',
       line: 'notify|WITH|LEVEL',
-      help: 'what notifies you on your devices: all, mentions, none',
+      help: 'set notifications here: all, mentions or none',
       page: 'messages',
     },
   ],
@@ -91,8 +91,8 @@ export const star = command('star', {
   },
   help: 'see a conversation before others; star|name|no ends that, unread|17 marks as unread',
   terminal: [
-    { typed: '/star', line: 'star|WITH|yes', help: 'see this conversation before others', page: 'messages' },
-    { typed: '/unstar', line: 'star|WITH|no', help: 'no longer', page: 'messages' },
+    { typed: '/star', line: 'star|WITH|yes', help: 'list this conversation first', page: 'messages' },
+    { typed: '/unstar', line: 'star|WITH|no', help: 'remove the star', page: 'messages' },
   ],
   says: {
     starred: 'you see {subject} before others now',

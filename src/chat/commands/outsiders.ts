@@ -8,7 +8,7 @@ export const outsiders = question<'outsiders', { readonly room: string }>('outsi
   terminal: {
     typed: '/outsiders',
     line: 'outsiders|ROOM',
-    help: 'who is invited, was removed, or is banned',
+    help: 'list invited, removed and banned users',
     page: 'rooms',
   },
   answer: ({ views, account, reader }, { room }) =>

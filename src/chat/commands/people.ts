@@ -26,7 +26,7 @@ export const people = question<'people', People>('people', {
   terminal: {
     typed: '/people [WORDS]',
     line: 'people|WORDS',
-    help: 'find people by a part of their names',
+    help: 'find users by a part of their name',
     page: 'people',
   },
   answer({ views, account, reader }, asked) {

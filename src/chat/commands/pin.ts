@@ -38,7 +38,7 @@ export const pin = command('pin', {
   terminal: {
     typed: '/pin [NAME]',
     line: 'pin|LATEST',
-    help: 'pin the last message here, or that of NAME or 14:05',
+    help: 'pin a message, chosen as for /reply',
     page: 'messages',
   },
   says: { pinned: 'you pinned message {subject}' },

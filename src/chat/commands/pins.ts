@@ -13,7 +13,7 @@ export const pins = question<'pins', { readonly conversation: string }>('pins', 
   line: 'pins|with',
   since: 4,
   help: { besides: 'pin|17' },
-  terminal: { typed: '/pins', line: 'pins|WITH', help: 'what is pinned here', page: 'messages' },
+  terminal: { typed: '/pins', line: 'pins|WITH', help: 'list the pinned messages here', page: 'messages' },
   answer(asker, { conversation }) {
     const pinned = asker.views.pins(asker.account, conversation);
     return typeof pinned === 'string'

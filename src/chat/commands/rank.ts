@@ -56,7 +56,7 @@ export const rank = command('rank', {
   },
   help: { besides: 'room|#room|shows|all' },
   terminal: [
-    { typed: '/ban NAME', line: 'rank|ROOM|NAME|banned', help: 'ban somebody from this room', page: 'rooms' },
+    { typed: '/ban NAME', line: 'rank|ROOM|NAME|banned', help: 'ban a user from this room', page: 'rooms' },
     {
       typed: '/unban NAME',
       line: 'rank|ROOM|NAME|none',
@@ -66,13 +66,13 @@ export const rank = command('rank', {
     {
       typed: '/rank NAME RANK',
       line: 'rank|ROOM|NAME|RANK',
-      help: 'make somebody operator, or member again',
+      help: 'make a user an operator, or a member again',
       page: 'rooms',
     },
     {
       typed: '/speaker NAME',
       line: 'rank|ROOM|NAME|speaker',
-      help: 'let somebody write where only operators do',
+      help: 'let a member post where only operators can',
       page: 'rooms',
       since: NEWER.since,
     },

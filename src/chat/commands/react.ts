@@ -41,7 +41,7 @@ export const react = command('react', {
   terminal: {
     typed: '/react [NAME] EMOJI',
     line: 'react|MESSAGE|EMOJI',
-    help: 'put an emoji below it, such as 👍 or +1',
+    help: 'react to a message, for example with 👍 or +1',
     page: 'talk',
   },
   says: { reacted: 'you reacted to message {subject}' },

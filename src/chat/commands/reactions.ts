@@ -26,7 +26,7 @@ export const reactions = question('reactions', {
   terminal: {
     typed: '/reactions',
     line: 'reactions|WITH',
-    help: 'who has reacted to what here',
+    help: 'list the recent reactions here',
     page: 'messages',
   },
   *answer(asker, { conversation, between }) {

@@ -65,7 +65,7 @@ export const unread = command('unread', {
   terminal: {
     typed: '/unread [NAME]',
     line: 'unread|MESSAGE',
-    help: 'mark as unread from the last message here on, or that of NAME or 14:05',
+    help: 'mark as unread from a message, chosen as for /reply',
     page: 'messages',
   },
   says: { unread: '{subject} is unread from message {id} on' },

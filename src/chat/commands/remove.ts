@@ -28,7 +28,7 @@ export const remove = command('remove', {
   terminal: {
     typed: '/remove NAME',
     line: 'remove|ROOM|NAME',
-    help: 'remove somebody, who can be invited again',
+    help: 'remove a member; an invitation lets them return',
     page: 'rooms',
   },
   says: { removed: 'you removed {name} from {subject}' },

@@ -24,7 +24,7 @@ export const reply = command('reply', {
   terminal: {
     typed: '/reply [NAME] TEXT',
     line: 'reply|MESSAGE|TEXT',
-    help: 'answer the last message here, or that of NAME or 14:05',
+    help: 'reply to the last message, or to one by NAME or at 14:05',
     page: 'talk',
   },
   says: { replied: 'answered in {subject}' },

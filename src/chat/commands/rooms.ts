@@ -5,7 +5,7 @@ export const rooms = question('rooms', {
   line: 'rooms',
   since: 2,
   help: { besides: 'create|#room' },
-  terminal: { typed: '/rooms', line: 'rooms', help: 'rooms that you can join', page: 'rooms' },
+  terminal: { typed: '/rooms', line: 'rooms', help: 'list the rooms that you can join', page: 'rooms' },
   answer: ({ views, account, reader }) =>
     listed(views.rooms(account), '', (it) => roomLine(it, reader), 'room'),
 });

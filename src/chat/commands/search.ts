@@ -34,7 +34,7 @@ export const search = question('search', {
   terminal: {
     typed: '/search WORDS',
     line: 'search|TEXT',
-    help: 'find something in your conversations',
+    help: 'search your conversations',
     page: 'talk',
   },
   *answer(asker, { terms, conversation, below }) {

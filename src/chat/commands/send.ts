@@ -46,7 +46,7 @@ export const send = command('send', {
     typed: '/to NAME [TEXT]',
     line: '3|TO|TEXT',
     does: 'talk',
-    help: 'talk to somebody, or in a #ROOM: what you type goes there',
+    help: 'open a conversation with a user or a #ROOM',
     page: 'talk',
   },
   says: { said: 'sent to {subject}' },

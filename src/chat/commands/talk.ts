@@ -62,7 +62,7 @@ export const talk = command('talk', {
   terminal: {
     typed: '/talk NAMES',
     line: 'talk|NAMES',
-    help: 'talk to several people in a room of their own',
+    help: 'start a group conversation',
     page: 'talk',
   },
   says: { talking: 'you are in {subject}' },

@@ -20,7 +20,7 @@ export const thread = question<'thread', ThreadQuery>('thread', {
   terminal: {
     typed: '/thread [NAME]',
     line: 'thread|MESSAGE',
-    help: 'the last message here and its answers, or that of NAME or 14:05',
+    help: 'show the thread of a message, chosen as for /reply',
     page: 'talk',
   },
   *answer(asker, query) {

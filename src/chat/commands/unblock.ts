@@ -14,7 +14,7 @@ export const unblock = command('unblock', {
   terminal: {
     typed: '/unblock NAME',
     line: 'unblock|NAME',
-    help: 'get their messages again',
+    help: 'unblock a user',
     page: 'people',
   },
   says: { unblocked: 'you unblocked {subject}' },

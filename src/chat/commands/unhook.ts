@@ -23,6 +23,6 @@ export const unhook = command('unhook', {
     return isFault(found) ? found : { room: String(found['room']), name: hookOf(String(found['name'])) };
   },
   help: { besides: 'hook|#room|name|code' },
-  terminal: { typed: '/unhook NAME', line: 'unhook|ROOM|NAME', help: 'end one', page: 'rooms' },
+  terminal: { typed: '/unhook NAME', line: 'unhook|ROOM|NAME', help: 'delete a webhook', page: 'rooms' },
   says: { 'hook-ended': '{name} posts to {subject} no more' },
 });

@@ -29,7 +29,7 @@ export const unpin = command('unpin', {
   terminal: {
     typed: '/unpin NUMBER',
     line: 'unpin|NUMBER',
-    help: 'unpin a message; /pins has the numbers',
+    help: 'unpin a message; /pins shows the numbers',
     page: 'messages',
   },
   says: { unpinned: 'you unpinned message {subject}' },

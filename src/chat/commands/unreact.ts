@@ -26,7 +26,7 @@ export const unreact = command('unreact', {
   terminal: {
     typed: '/unreact [NAME] EMOJI',
     line: 'unreact|MESSAGE|EMOJI',
-    help: 'take your emoji back',
+    help: 'remove your reaction',
     page: 'messages',
   },
   says: { unreacted: 'you took back your reaction to message {subject}' },

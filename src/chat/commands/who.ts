@@ -12,7 +12,7 @@ export const who = question<'who', { readonly watch: 'on' | 'off' | null }>('who
   },
   since: 2,
   help: 'list who is online',
-  terminal: { typed: '/who', line: 'who', help: 'who is online', page: 'people' },
+  terminal: { typed: '/who', line: 'who', help: 'list who is online', page: 'people' },
   answer({ views, reader, watchPeople }, { watch }) {
     if (watch === null) return named(views.online(), 'online', reader);
     watchPeople(watch);

@@ -229,7 +229,7 @@ export class Keyboard {
     readline.write(null, { ctrl: true, name: 'u' });
     const count = this.#pending.split('\n').length;
     readline.setPrompt(
-      `${count === 1 ? 'Enter sends it' : `Enter sends these ${count} lines as one message`}, Ctrl-C does not> `,
+      `${count === 1 ? 'Enter sends it' : `Enter sends these ${count} lines as one message`}, Ctrl-C cancels> `,
     );
     this.print(this.#pending.replaceAll(/[^\P{Cc}\n\t]/gu, '?'));
   }

@@ -101,7 +101,7 @@ const PRESENTERS: Readonly<Record<string, (fields: string, known: Known) => stri
   rooms: (fields) => {
     const { name, members, entry, rank, topic } = readRoom(fields);
     const about = topic === '' ? '' : `: ${saidText(topic)}`;
-    return `${name}  ${members} in it${entry === 'open' ? '' : ', by invitation'}${ROLES[rank]}${about}`;
+    return `${name}  ${members} ${members === 1 ? 'member' : 'members'}${entry === 'open' ? '' : ', private'}${ROLES[rank]}${about}`;
   },
   members: (fields) => {
     const { name, displayName, rank, isOnline } = readMember(fields);
@@ -113,7 +113,7 @@ const PRESENTERS: Readonly<Record<string, (fields: string, known: Known) => stri
   },
   hooks: (fields) => {
     const { name, by, used } = readHook(fields);
-    return `${name}, made by ${by}, ${used === null ? 'never used' : `last used ${presentWhen(used)}`}`;
+    return `${name}, created by ${by}, ${used === null ? 'never used' : `last used ${presentWhen(used)}`}`;
   },
   apps: (fields) => {
     const { name, created } = readAppPassword(fields);
@@ -156,17 +156,17 @@ const presentReactions = (reactions: readonly Reaction[]): string =>
     .join('  ');
 
 const NOTHING: Readonly<Record<string, string>> = {
-  rooms: 'There are no rooms yet. /create #ROOM makes one.',
-  chats: 'You have no conversations yet. /to NAME begins one.',
+  rooms: 'There are no rooms yet. Type /create #ROOM to create one.',
+  chats: 'You have no conversations yet. Type /to NAME to start one.',
   blocked: 'You have not blocked anyone.',
   search: 'Nothing found.',
-  history: 'Nothing older.',
+  history: 'No earlier messages.',
   pins: 'Nothing is pinned here. /pin pins the last message.',
   reactions: 'There are no recent reactions here.',
   people: 'No one found.',
   outsiders: 'No one is invited, and no one is banned.',
-  apps: 'No program has a password of its own. /app NAME makes one.',
-  hooks: 'This room has no webhooks. /hook NAME makes one.',
+  apps: 'You have no app passwords. Type /app NAME to create one.',
+  hooks: 'This room has no webhooks. Type /hook NAME to create one.',
 };
 
 const presentNothing = ({ line }: ClientReply): string => NOTHING[line.split('|', 1)[0] ?? ''] ?? '';

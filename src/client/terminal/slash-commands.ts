@@ -21,21 +21,21 @@ const OWN: readonly TerminalForm<OwnAction>[] = [
     typed: '/quit',
     line: 'quit|IGNORED',
     does: 'quit',
-    help: 'leave; your account stays. So do Ctrl-D and Ctrl-C',
+    help: 'quit (or Ctrl-D, Ctrl-C); your account stays',
     page: 'talk',
   },
   {
     typed: '/help [PAGE]',
     line: 'help|PAGE',
     does: 'help',
-    help: 'this, or one of the pages below',
+    help: 'show this help, or one of the pages below',
     page: 'talk',
   },
   {
     typed: '/raw LINE',
     line: 'raw|LINE',
     does: 'raw',
-    help: 'send a line of the protocol',
+    help: 'send a raw protocol line',
     page: 'messages',
   },
 ];
@@ -93,13 +93,13 @@ export function asDevice(line: string): string {
 }
 
 export const WELCOME =
-  'Begin with /create NAME or /login NAME, then /to NAME and just type. /help shows more, /quit leaves.';
+  'Start with /create NAME or /login NAME. Then /to NAME opens a conversation. /help lists all commands.';
 
 /** So wide is the column of what is typed, and the text. */
 const TYPED = 22;
 const MAX_COLUMNS = 78;
 
-const LAST = 'Tab completes names. A pasted text is one message. // begins a text with a /.';
+const LAST = 'Tab completes names. Pasted text is sent as one message. // escapes a /.';
 
 /**
  * Lines of up to 78 columns, from what the commands declare.

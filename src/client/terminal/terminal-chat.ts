@@ -156,7 +156,7 @@ export async function interactiveChat(
   const outcome = await client.close(CLOSE_WAIT_MS);
   keyboard.close();
   output.write(
-    outcome === 'all-answered' ? '\nGoodbye\n' : `\nGoodbye; ${left} of your commands had no answer.\n`,
+    outcome === 'all-answered' ? '\nGoodbye\n' : `\nGoodbye; ${left} of your commands got no reply.\n`,
   );
   return outcome === 'all-answered';
 }
@@ -234,9 +234,9 @@ export async function pipedChat(
   if (outcome === 'unanswered') {
     const why =
       served.size > 0
-        ? 'This one has no answer'
-        : `No node could serve this one within ${timeouts.serveMs / 1_000} s`;
-    audience.whisper(`${why}: the lines after it were not sent.`);
+        ? 'This command got no reply'
+        : `No node was available within ${timeouts.serveMs / 1_000} s`;
+    audience.whisper(`${why}. The remaining lines were not sent.`);
   }
   return (await client.close(SCRIPT_CLOSE_WAIT_MS)) === 'all-answered' && outcome === 'answered';
 }
@@ -282,10 +282,10 @@ function clientNotices(
     onExpired({ uncertain, wasLoggedInAs }) {
       const lost =
         uncertain.length === 0
-          ? 'no command was under way'
-          : `and ${uncertain.length} commands may or may not have been carried out`;
+          ? 'no command was pending'
+          : `${uncertain.length} commands may or may not have run`;
       const again = wasLoggedInAs === null ? '' : `; log in again: /login ${wasLoggedInAs}`;
-      audience.whisper(`the cluster has forgotten this client, ${lost}${again}`);
+      audience.whisper(`the session has expired; ${lost}${again}`);
     },
     onLateReply(reply) {
       audience.print(presentReply(reply));
@@ -317,7 +317,7 @@ export class StatusTeller {
       case 'waiting':
         return this.#waiting(status.why);
       case 'held':
-        return `not done yet, your command is kept and sent again: ${visibleText(status.text)}`;
+        return `your command is waiting, and will be retried: ${visibleText(status.text)}`;
       case 'stopped':
         return status.why === 'closed' ? null : `stopped: ${status.why}`;
       default:
@@ -348,6 +348,6 @@ export class StatusTeller {
   #waiting(why: string): string | null {
     if (this.#said === 'nobody answers') return null;
     this.#said = 'nobody answers';
-    return `no node can serve just now (${visibleText(why)}); trying again, what you send is kept`;
+    return `no node is available (${visibleText(why)}); retrying, and your messages will be sent later`;
   }
 }

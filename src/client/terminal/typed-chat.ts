@@ -93,7 +93,9 @@ export class TypedChat {
   /** Sends a text of several lines to the partner, as one message. */
   say(text: string): Promise<LineOutcome> {
     if (this.partner !== null) return this.#send(`3|${this.partner}|${text}`, 'delivery');
-    this.#audience.explain('To whom? Say /to NAME first; what was pasted was not sent.');
+    this.#audience.explain(
+      'The pasted text was not sent, because no conversation is open. Type /to NAME first.',
+    );
     return Promise.resolve('not-sent');
   }
 
@@ -138,11 +140,11 @@ export class TypedChat {
     if (first !== null) {
       const outcome = await this.#send(first, 'reply');
       if (outcome === 'refused' && first.startsWith('join|') && this.#client.as === 'device')
-        this.#audience.whisper(`/rooms shows the rooms that you can join; /create ${name} makes one`);
+        this.#audience.whisper(`/rooms lists the rooms that you can join; /create ${name} creates this one`);
       if (outcome !== 'answered') return outcome;
     }
     if ((await this.#exists(name)) === 'no') {
-      this.#audience.explain(`There is nobody called ${name}. /list shows who has an account.`);
+      this.#audience.explain(`Unknown user ${name}. /list shows all accounts.`);
       return 'not-sent';
     }
     if (this.#client.as === 'device') {
@@ -319,7 +321,7 @@ export class TypedChat {
   async #create(name: string): Promise<LineOutcome> {
     const password = await this.#audience.askPassword(`Password for ${name} (Enter: none): `);
     if (password === null) {
-      this.#audience.explain('No account was made.');
+      this.#audience.explain('No account was created.');
       return 'not-sent';
     }
     const outcome = await this.#send(password === '' ? `1|${name}` : `1|${name}|${password}`, 'reply');
@@ -335,17 +337,17 @@ export class TypedChat {
     const rooms = (reply?.code === 'ok' ? reply.lines : []).map(readRoom);
     const joined = rooms.filter(({ rank }) => rank === 'owner' || rank === 'member').map(({ name }) => name);
     if (joined.length > 0)
-      this.#audience.whisper(`you are in ${joined.join(', ')}; /to ${joined[0]} talks there`);
+      this.#audience.whisper(`you are in ${joined.join(', ')}; type /to ${joined[0]} to start`);
   }
 
   async #login(id: string, password: string): Promise<LineOutcome> {
     const isPerson = this.#audience.who === 'person';
     const name = id.replace(/123$/, '');
     const typed = isPerson
-      ? await this.#audience.askPassword(`Password of ${name} (Enter: none): `)
+      ? await this.#audience.askPassword(`Password for ${name} (Enter: none): `)
       : password;
     if (typed === null) {
-      this.#audience.explain('You did not log in.');
+      this.#audience.explain('Login canceled.');
       return 'not-sent';
     }
     const reply = await this.#ask(typed === '' ? `0|${id}` : `0|${id}|${typed}`);
@@ -380,9 +382,7 @@ export class TypedChat {
   async #delete(id: string, asked: string | null): Promise<LineOutcome> {
     if (this.#audience.who === 'script' || id === asked) return this.#send(`5|${id}`, 'reply');
     this.#toDelete = id;
-    this.#audience.explain(
-      `The account of ${id} will be gone for good. If you mean it, say so again: /delete ${id}`,
-    );
+    this.#audience.explain(`This permanently deletes the account ${id}. To confirm, repeat /delete ${id}`);
     return 'not-sent';
   }
 
@@ -410,7 +410,9 @@ export class TypedChat {
       this.#audience.who === 'person' &&
       /^(help|quit|exit|bye)$/i.test(this.talks.last?.text ?? '')
     )
-      this.#audience.whisper('that went to the others; /help and /quit are for you');
+      this.#audience.whisper(
+        'that was sent as a message; commands start with a slash, as in /help and /quit',
+      );
     return outcome;
   }
 

@@ -44,7 +44,7 @@ export function passwordQuestion(
 ): string | null {
   const wanted = readTypedLine(typed, { ...situation, who: 'person', partner: null });
   if (wanted.kind === 'create') return `Password for ${wanted.name} (Enter: none): `;
-  return wanted.kind === 'login' ? `Password of ${wanted.id.replace(/123$/, '')} (Enter: none): ` : null;
+  return wanted.kind === 'login' ? `Password for ${wanted.id.replace(/123$/, '')} (Enter: none): ` : null;
 }
 
 /** A person who has an account already probably wants a room, and has left out the `#`. */
@@ -70,7 +70,7 @@ export function readTypedLine(typed: string, situation: Situation): TypedLine {
   if (who === 'script' && (typed === '2' || /^[^\s|]*\|/.test(typed))) return sends(typed);
   if (PROTOCOL.test(typed))
     return explains(
-      `To whom? Say /to NAME first. If it is meant as a command of the protocol: /raw ${typed}`,
+      `No conversation is open. Type /to NAME first. To send this as a protocol line, type /raw ${typed}`,
     );
   return readText(typed, null);
 }
@@ -79,7 +79,7 @@ function readSlash(typed: string, situation: Situation): TypedLine {
   const [, verb = '', rest = ''] = /^(\/\S*)\s*(.*)$/s.exec(typed.trimEnd()) ?? [];
   const form = formOf(verb.toLowerCase(), rest);
   if (form === undefined)
-    return explains(`There is no ${verb}. /help shows what there is; // begins a text with a slash.`);
+    return explains(`Unknown command ${verb}. Type /help for a list, or // to start a message with a slash.`);
   const meaning = readForm(form, rest, { find: byNumber, ...situation });
   return 'explain' in meaning ? explains(meaning.explain) : readAction(form.does, meaning.parts, situation);
 }
@@ -95,7 +95,7 @@ function readAction(action: KnownForm['does'], parts: readonly string[], situati
       if (situation.who === 'script') return sends(line);
       return mayMeanRoom(situation)
         ? explains(
-            `Did you mean the room? /create #${first} makes it. If you want another account, and to leave this one, say so again: /create ${first}`,
+            `Did you mean /create #${first}, which creates a room? To log out and create another account, repeat /create ${first}`,
           )
         : { kind: 'create', name: first };
     case 'login':
@@ -126,7 +126,7 @@ function readAction(action: KnownForm['does'], parts: readonly string[], situati
 const byNumber: Place['find'] = (word) => (/^[1-9][0-9]{0,15}$/.test(word ?? '') ? Number(word) : undefined);
 
 function readText(text: string, partner: string | null): TypedLine {
-  if (partner === null) return explains('To whom? Say /to NAME first, then just type. /help shows more.');
+  if (partner === null) return explains('No conversation is open. Type /to NAME first, or /help.');
   return { kind: 'send', line: `3|${partner}|${text}`, show: 'delivery' };
 }
 
@@ -180,12 +180,12 @@ const WORDS: Readonly<Record<string, string>> = {
   ACCOUNT: 'Which account',
   EMOJI: 'Which emoji',
   PATTERN: 'Which names',
-  LEVEL: 'Which of all, mentions and none',
-  RANK: 'Which of operator, member, banned and none',
-  HOW: 'Is it open or invited',
-  WHAT: 'Is it all or joining',
-  WRITERS: 'Which of all, operators and nobody',
-  SETTERS: 'Which of all and operators',
+  LEVEL: 'Which level (all, mentions, none)',
+  RANK: 'Which rank (operator, member, banned, none)',
+  HOW: 'Who can join (open, invited)',
+  WHAT: 'Which history (all, joining)',
+  WRITERS: 'Who can post (all, operators, nobody)',
+  SETTERS: 'Who can change the topic (all, operators)',
   PAGE: 'Which page',
 };
 
@@ -194,15 +194,15 @@ const TEXTS = new Set(['TEXT', 'WORDS']);
 
 /** These need no typing. */
 const HERE: Readonly<Record<string, ReadSign>> = {
-  WITH: (_, { partner }) => partner ?? { missing: 'In which conversation? Say /to NAME first, and then' },
+  WITH: (_, { partner }) => partner ?? { missing: 'No conversation is open. Type /to NAME first, then' },
   /** Rooms begin with `mentions`, but talks do not: only these have a `~` in their names. */
   USUAL: (_, { partner }) => (/^#[^~]*$/.test(partner ?? '') ? 'mentions' : 'all'),
   ID: (left, { login }) =>
-    left.take() ?? login ?? { missing: 'Log in first: /login NAME. Or name the account:' },
+    left.take() ?? login ?? { missing: 'You are not logged in. Type /login NAME, or name the account:' },
   CODE: () => newSecretCode(),
   /** The last message that was typed here. */
   MINE: (_, { last }) => {
-    if (last === null || last === undefined) return { explain: 'You have written nothing here yet.' };
+    if (last === null || last === undefined) return { explain: 'You have not sent a message yet.' };
     return last.id === 0
       ? { explain: 'Your last message was not sent, so there is nothing to change.' }
       : `${last.id}`;
@@ -210,11 +210,13 @@ const HERE: Readonly<Record<string, ReadSign>> = {
   /** The conversation that is named, or else the one where the person is. */
   WHERE: (left, { partner }) =>
     (isCount(left.first) ? undefined : left.take()) ??
-    partner ?? { missing: 'Of which conversation? Say /to NAME first, or name it:' },
+    partner ?? { missing: 'No conversation is open. Type /to NAME first, or name one:' },
   COUNT: (left) => (isCount(left.first) ? left.take() : `${USUAL_COUNT}`),
   PASSWORD(left, { who }) {
     if (who === 'script') return left.count === 0 ? undefined : left.takeAll();
-    return left.count === 0 ? undefined : { missing: 'A password is asked for unseen. Type only' };
+    return left.count === 0
+      ? undefined
+      : { missing: 'Leave out the password; a hidden prompt follows. Type only' };
   },
   IGNORED: (left) => left.takeAll(),
 };
@@ -228,7 +230,7 @@ const SIGNS: Readonly<Record<string, ReadSign>> = {
   NAMES: (left) => left.takeAll() || { missing: 'With whom?' },
   PATH: (left) =>
     left.takeAll() || {
-      missing: 'Which file? Most terminals write its path when you drop it here:',
+      missing: 'Which file? Type its path, or drop the file on the terminal:',
     },
   EMOJI: (left) => typedEmoji(left.take()),
   NAME: (left) => calledName(left.take()),
@@ -264,7 +266,7 @@ function readForm(
     const named = isNamed && (asked.length === 0 || left.last.startsWith('#')) ? left.takeLast() : null;
     room = named === null ? place.partner : roomName(named);
     if (room?.startsWith('#') !== true)
-      return { explain: `In which room? Say /to #ROOM first, and then ${typed}` };
+      return { explain: `No room is open. Type /to #ROOM first, then ${typed}` };
   }
   for (const [at, sign] of signs.entries()) {
     const value = room !== null && sign === 'ROOM' ? room : readSign(sign, left, place, signs.slice(at + 1));
@@ -276,11 +278,12 @@ function readForm(
       return { explain: `${WORDS[sign] ?? 'What'}? ${typed}` };
     }
     const isMissing = value === '' && !left.wasCleared && !typed.includes(`[${sign}]`);
-    if (isMissing && sign === 'TEXT') return { explain: `What? ${typed}` };
-    if (isMissing && sign === 'WORDS') return { explain: `What? ${typed}. A - clears it.` };
+    if (isMissing && sign === 'TEXT') return { explain: `The text is missing: ${typed}` };
+    if (isMissing && sign === 'WORDS')
+      return { explain: `The text is missing: ${typed}. Use - to clear it.` };
     parts.push(value);
   }
-  return left.count > 0 ? { explain: `That is more than ${typed} takes.` } : { parts };
+  return left.count > 0 ? { explain: `Too many arguments: ${typed}` } : { parts };
 }
 
 function readSign(sign: string, left: Words, place: Place, later: readonly string[]): ReturnType<ReadSign> {
@@ -297,7 +300,7 @@ function readOptions(known: readonly string[], left: Words): string | Missing | 
   const options = left.takeAll().split(/\s+/);
   return options.every((it) => known.includes(it))
     ? options.join('|')
-    : { missing: `Only ${known.join(', ')} may follow` };
+    : { missing: `The options are ${known.join(', ')}:` };
 }
 
 function readMessage(
@@ -310,10 +313,10 @@ function readMessage(
   const named = left.count > later.length ? find(left.first, by) : undefined;
   if (named !== undefined) left.take();
   else if (left.count > 0 && later.length === 0)
-    return { missing: `Which message? ${left.first} wrote none here.` };
+    return { missing: `No message by ${left.first} was shown here:` };
   const found = named ?? find(null, by);
   return found === undefined
-    ? { missing: 'There is no message here yet. If you mean an older one, see /history, and then' }
+    ? { missing: 'No message was shown here yet. For an older one, type /history first, then' }
     : `${found}`;
 }
 

@@ -51,19 +51,18 @@ export function* logIn(session: IrcSession, login: Login, answer: (why: string |
   const reply = yield* replaceGuest(session, person, registration.attach(login));
   if (reply.code !== 'ok') return answer(whyNoLogin(reply));
   answer(null);
-  announceNick(session, mask);
+  return announceNick(session, mask);
 }
 
 /** `NICK` after the welcome. */
 export function* changeNick(session: IrcSession, nick: string): Flow {
   const { person, mask, registration } = session;
-  if (person === null || session.isMe(nick)) return;
+  if (person === null || session.isMe(nick)) return undefined;
   if (cardOf(session, nick) !== null) return session.reply('433', nick, 'Nickname is already in use');
   if (!person.isGuest) return yield* refuseNick(session, person, nick);
   if (!NEW_NICK.test(nick)) return session.reply('432', nick, NEW_NICK_FORM);
   const reply = yield* replaceGuest(session, person, registration.createGuest(nick));
-  if (reply.code === 'ok') announceNick(session, mask);
-  else session.reply('432', nick, whyNot(reply));
+  return reply.code === 'ok' ? announceNick(session, mask) : session.reply('432', nick, whyNot(reply));
 }
 
 /** What people put behind their nick to say that they are away, as in `ann|away`. */
@@ -78,7 +77,7 @@ function* refuseNick(session: IrcSession, { name }: Person, nick: string): Flow 
     return session.reply('447', 'Your nick is your account name. Use /setname to change your display name');
   const reply = yield* ask(session, `profile|away|${word.toLowerCase()}`);
   if (reply.code === 'ok') session.reply('306', 'You have been marked as being away, until you type /away');
-  session.reply('447', `Your nick stays ${name}, because it is your account name`);
+  return session.reply('447', `Your nick stays ${name}, because it is your account name`);
 }
 
 /**
@@ -145,7 +144,7 @@ export function* register(session: IrcSession, account: string, password: string
   if (registration.nick !== null && !isSameName(name, person?.name ?? registration.nick))
     return refuse('ACCOUNT_NAME_MUST_BE_NICK', 'The account name must be your nick');
   if (!NEW_NICK.test(name)) return refuse('BAD_ACCOUNT_NAME', NEW_NICK_FORM);
-  yield* createAccount(session, name, password, (reply) => {
+  return yield* createAccount(session, name, password, (reply) => {
     if (reply.code !== 'ok') return refuse(FAULTS[reply.code] ?? 'TEMPORARILY_UNAVAILABLE', whyNot(reply));
     session.answer({ command: 'REGISTER', params: ['SUCCESS', name, 'Your account is ready'] });
     if (session.person?.isGuest === false)
@@ -175,7 +174,7 @@ export function* createAccount(
   // `welcome` joins the default rooms. If the login failed, the account exists, and the usual login can try again.
   if (attached.code === 'ok') yield* ask(session, 'welcome');
   else registration.pass(password);
-  registration.proceed();
+  return registration.proceed();
 }
 
 /** Gives a guest's account a password, so that it outlives the connection. */

@@ -39,7 +39,7 @@ const SETTLE_EVERY = 256;
 /** What may wait to be taken. With more, the connection is not read. */
 const MAX_WAITING_CHARACTERS = 16 * 1_024;
 
-const LINE_BREAK: ChatReply = { code: 'invalid', text: 'a line break cannot be part of it', lines: [] };
+const LINE_BREAK: ChatReply = { code: 'invalid', text: 'line breaks are not allowed', lines: [] };
 const CUT_OFF: ChatReply = { code: 'unavailable', text: 'the connection has ended', lines: [] };
 
 /** One connection to the pipe service in this process. Numbers commands, and matches the answers. */
@@ -302,7 +302,7 @@ export function takePush(session: IrcSession, push: ChatPush): void {
       session.feed.readElsewhere(push.rest);
       return;
     case 'replaced':
-      session.close('your account connected again with the same device name');
+      session.close('replaced by another connection with the same device name');
       return;
     case 'logged-out':
       // Before the login is answered, this concerns an earlier login of the same device.
@@ -310,7 +310,7 @@ export function takePush(session: IrcSession, push: ChatPush): void {
       session.close(WHY[push.rest] ?? 'you were logged out');
       return;
     case 'shutdown':
-      session.close('this node restarts, connect again');
+      session.close('this node is restarting, please reconnect');
       return;
     default:
   }
@@ -318,9 +318,9 @@ export function takePush(session: IrcSession, push: ChatPush): void {
 
 const WHY: Readonly<Record<string, string>> = {
   deleted: 'your account was deleted',
-  password: 'you were logged out: the password was changed, or this app password has ended',
+  password: 'you were logged out: the password was changed, or this app password was revoked',
   operator: 'you were logged out by an operator',
-  lapsed: 'you were logged out: sign in with your company again, on the web page',
+  lapsed: 'you were logged out: single sign-on has expired; sign in again on the web page',
 };
 
 /** The chat's own words, without the brackets in which people at a terminal read them. */

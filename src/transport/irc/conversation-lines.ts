@@ -211,7 +211,7 @@ export function accountOf({ context }: IrcSession, name: string): string | null 
 /** A person's away message; null if they are not away. */
 export function awayText({ away, isOnline }: PersonCard): string | null {
   if (away !== '') return away;
-  return isOnline ? null : 'not connected, messages are kept';
+  return isOnline ? null : 'offline, messages are saved';
 }
 
 /** IRC's real name. Of an account only what it says itself counts, as its clients may say different things. */

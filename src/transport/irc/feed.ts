@@ -308,7 +308,10 @@ export class Feed {
     if (isAll) return;
     session.write({
       command: 'NOTICE',
-      params: [session.nick, 'You were away for long: there is more in the history of your rooms.'],
+      params: [
+        session.nick,
+        'You missed too many messages to show them all. The rest is in the history of your rooms.',
+      ],
     });
   }
 }

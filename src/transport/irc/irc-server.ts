@@ -147,7 +147,7 @@ export class IrcServer {
       const ageMs = this.#parts.context.clock.nowMs() - session.openedAtMs;
       const waitMs = session.state === 'open' ? Math.max(END_ONE_EVERY_MS, YOUNG_FOR_MS - ageMs) : 0;
       await new Promise((resolve) => setTimeout(resolve, waitMs));
-      session.farewell('this node restarts, connect again');
+      session.farewell('this node is restarting, please reconnect');
     }
     while (sessions.some(({ state }) => state !== 'ended'))
       await new Promise((resolve) => setTimeout(resolve, TICK_EVERY_MS));

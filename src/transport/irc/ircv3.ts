@@ -72,9 +72,14 @@ export class MultilineInput {
     batch.lines += 1;
     batch.text += isFirst || tags.has(CONCATENATED) ? text : `\n${text}`;
     if (!isMessage || command !== batch.command)
-      this.#refuse('MULTILINE_INVALID', [], 'A batch has lines of PRIVMSG, or of NOTICE', batch);
+      this.#refuse('MULTILINE_INVALID', [], 'A batch must contain only PRIVMSG or only NOTICE', batch);
     else if (!isSameName(target, batch.target))
-      this.#refuse('MULTILINE_INVALID_TARGET', [batch.target, target], 'All lines go to one target', batch);
+      this.#refuse(
+        'MULTILINE_INVALID_TARGET',
+        [batch.target, target],
+        'All lines must have the same target',
+        batch,
+      );
     else if (batch.lines > MAX_LINES)
       this.#refuse('MULTILINE_MAX_LINES', [`${MAX_LINES}`], 'The message has too many lines', batch);
     else if (Buffer.byteLength(batch.text) > MAX_BYTES)

@@ -193,7 +193,10 @@ export class Registration {
     const login = named !== null && this.#exists(named.account) ? named : loginOf(nick, text);
     if (login === null) return;
     const reply = yield* this.attach(login);
-    if (reply.code === 'ok') return this.proceed();
+    if (reply.code === 'ok') {
+      this.proceed();
+      return;
+    }
     const isWrong = reply.code === 'not-found';
     const advice = isWrong ? `. Set the password of ${login.account} as the server password` : '';
     session.reply('464', `${whyNoLogin(reply)}${advice}`);
@@ -215,10 +218,9 @@ export class Registration {
     const reply = yield* credential === undefined
       ? this.createGuest(nick)
       : this.attach({ account: nick, device: '', password: '' });
-    if (reply.code === 'ok') this.proceed();
-    else if (reply.code === 'taken') refuse('433', IN_USE);
-    else if (reply.code === 'invalid') refuse('432', whyNot(reply));
-    else session.close(whyNot(reply));
+    if (reply.code === 'ok') return this.proceed();
+    if (reply.code === 'taken') return refuse('433', IN_USE);
+    return reply.code === 'invalid' ? refuse('432', whyNot(reply)) : session.close(whyNot(reply));
   }
 
   /** The connection becomes a device before the account exists. In the other order, others would see the guest leave and return. */

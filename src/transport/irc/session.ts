@@ -143,7 +143,7 @@ export class IrcSession {
     if (this.state === 'ended') return;
     const nowMs = this.context.clock.nowMs();
     if (this.state !== 'open' && this.#asked === 0 && nowMs > this.#loginDueAtMs) {
-      this.close('you did not log in in time');
+      this.close('login timed out');
       return;
     }
     if (this.#farewell !== null && nowMs >= this.#farewell.untilMs) this.#endFarewell();
@@ -181,7 +181,7 @@ export class IrcSession {
 
   #loseLink(): void {
     // Without a second one, the client goes on as the guest that it was.
-    if (this.links.lose() === 'all') this.close('this server restarts, or cannot serve you now');
+    if (this.links.lose() === 'all') this.close('this node is restarting or unavailable');
   }
 
   /** The client says nothing more. What it has said is still done. */
@@ -466,7 +466,7 @@ export class IrcSession {
     }
     if (line.kind === 'not-utf8') {
       const command = parseIrcLine(line.head)?.command ?? '*';
-      this.fail(command, 'INVALID_UTF8', 'This server takes UTF-8 only, nothing was sent');
+      this.fail(command, 'INVALID_UTF8', 'Your line was not sent, because it is not valid UTF-8');
       return;
     }
     const parsed = parseIrcLine(line.text);

@@ -16,10 +16,10 @@ it('a script ends when no node can serve, and is told where nobody listens, what
   output.end();
   errors.end();
   expect(complete).toBe(false);
-  expect(await text(output)).toBe('Given up: the service is unavailable, nothing was done.\n');
+  expect(await text(output)).toBe('Gave up: the service is unavailable. The command did not run.\n');
   expect(await text(errors)).toBe(
-    `no node can serve just now (127.0.0.1:${port}: connection refused); trying again, what you send is kept
-No node could serve this one within 0.3 s: the lines after it were not sent.
+    `no node is available (127.0.0.1:${port}: connection refused); retrying, and your messages will be sent later
+No node was available within 0.3 s. The remaining lines were not sent.
 `,
   );
 });

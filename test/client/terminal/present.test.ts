@@ -99,7 +99,7 @@ describe('the state of the connection', () => {
 
   it('says once that nobody can be reached, and when somebody is', () => {
     expect(told(connected('n1'), lost('n1'), waiting, waiting, waiting, connected('n1')).slice(1)).toEqual([
-      'no node can serve just now (connection refused); trying again, what you send is kept',
+      'no node is available (connection refused); retrying, and your messages will be sent later',
       'n1 is back, nothing was lost',
     ]);
   });
@@ -107,7 +107,7 @@ describe('the state of the connection', () => {
   it('says of a command that has to wait what the cluster says of it', () => {
     const text = 'The service is unavailable, nothing was done: the disks of most nodes are full';
     expect(told({ kind: 'held', code: 'unavailable', text })).toEqual([
-      `not done yet, your command is kept and sent again: ${text}`,
+      `your command is waiting, and will be retried: ${text}`,
     ]);
   });
 

@@ -47,7 +47,7 @@ describe('a conversation', () => {
     const { conversation, shown } = talk({ '2|(?i)wyne(123)?': { code: 'not-found' } });
     expect(await conversation.enter('/to wyne')).toBe('not-sent');
     expect(conversation.partner).toBeNull();
-    expect(shown).toEqual(['! There is nobody called wyne. /list shows who has an account.']);
+    expect(shown).toEqual(['! Unknown user wyne. /list shows all accounts.']);
   });
 
   it('sends what was pasted as one message, and tells a device what a line cannot hold', async () => {
@@ -71,7 +71,7 @@ describe('a conversation', () => {
       outcomes.push(await conversation.enter(typed));
     expect(outcomes).toEqual(['not-sent', 'answered', 'answered', 'answered', 'quit']);
     expect(sent.slice(1)).toEqual(['3|wayne|hello', '3|wayne|hello', '3|wayne|5|kim123']);
-    expect(shown[0]).toMatch(/^! To whom\?/);
+    expect(shown[0]).toMatch(/^! No conversation is open/);
   });
 
   it('asks for the password of a login at once, and shows it nowhere', async () => {
@@ -83,7 +83,7 @@ describe('a conversation', () => {
     expect(await wrong.conversation.enter('/login wayne')).toBe('refused');
     expect(wrong.sent).toEqual(['0|wayne123|secret']);
     expect(wrong.shown).toEqual([
-      'Password of wayne (Enter: none): ',
+      'Password for wayne (Enter: none): ',
       '! Wrong password, or there is no account wayne.',
     ]);
     const declined = talk({}, null);
@@ -104,7 +104,7 @@ describe('a conversation', () => {
     for (const typed of ['/undo', '/to wayne', 'first', '/edit 6 pm is better', '/undo', 'lost', '/undo'])
       await conversation.enter(typed);
     expect(sent.filter((line) => /^(edit|delete)/.test(line))).toEqual(['edit|7|6 pm is better', 'delete|7']);
-    expect(shown[0]).toBe('! You have written nothing here yet.');
+    expect(shown[0]).toBe('! You have not sent a message yet.');
     expect(shown.slice(-3)).toEqual([
       '(deleted: "6 pm is better")',
       'nobody',
@@ -119,7 +119,10 @@ describe('a conversation', () => {
         'history|#den|10': { lines: ['5|#den|ann||text|0|lunch?'] },
         'reply|5|see you': { lines: sent7, text: '[answered in #den]' },
         'react|5|👍': { text: '[you reacted to message 5]' },
-        'pin|5': { code: 'invalid', text: 'Please give a valid input: "pin" is no command: type help' },
+        'pin|5': {
+          code: 'invalid',
+          text: 'Please give a valid input as instructed in the documentation: "pin" is no command: type help to see the commands',
+        },
       },
       null,
       'person',
@@ -131,7 +134,7 @@ describe('a conversation', () => {
     expect(shown.slice(-4)).toEqual([
       '(sent to #den, on "lunch?")',
       'you reacted to "lunch?"',
-      'This cluster has not been upgraded yet: it does not know "pin".',
+      'This cluster does not know "pin" yet. Ask an operator to upgrade it.',
       '(deleted: "see you")',
     ]);
     const reactions = [{ emoji: '🎉', count: 1, by: ['bob'] }];
@@ -157,7 +160,7 @@ describe('a conversation', () => {
     const person = talk({ rooms }, '', 'person', 'device');
     await person.conversation.enter('/create ann');
     expect(person.sent).toEqual(['1|ann', 'welcome', 'rooms']);
-    expect(person.shown.at(-1)).toBe('(you are in #general; /to #general talks there)');
+    expect(person.shown.at(-1)).toBe('(you are in #general; type /to #general to start)');
     const script = talk({ rooms }, '', 'script');
     await script.conversation.enter('/create ann');
     expect(script.sent).toEqual(['1|ann']);
@@ -175,7 +178,7 @@ describe('a conversation', () => {
     await conversation.enter('/hook alerts');
     const [, code] = /^hook\|#den\|alerts\|([\w-]{32})$/.exec(sent[0] ?? '') ?? [];
     expect(code).toBeDefined();
-    expect(shown.at(-1)).toContain(`whatever is sent to /hooks/${code}, on`);
+    expect(shown.at(-1)).toContain(`send a request to /hooks/${code} at`);
   });
 
   it('stays in a room that is renamed', async () => {
@@ -196,7 +199,7 @@ describe('a conversation', () => {
       await conversation.enter(typed);
     expect(sent).toEqual(['2']);
     expect(shown.at(-1)).toBe(
-      '! The account of ben123 will be gone for good. If you mean it, say so again: /delete ben123',
+      '! This permanently deletes the account ben123. To confirm, repeat /delete ben123',
     );
     await conversation.enter('/delete ben123');
     expect(sent).toEqual(['2', '5|ben123']);

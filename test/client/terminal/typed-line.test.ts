@@ -147,7 +147,7 @@ describe('a typed line', () => {
 
 describe('a password', () => {
   it.each([
-    ['/login anna', 'Password of anna (Enter: none): '],
+    ['/login anna', 'Password for anna (Enter: none): '],
     ['/create anna ', 'Password for anna (Enter: none): '],
     ['/create #den', null],
     ['/login anna secret', null],
@@ -165,7 +165,7 @@ describe('/create NAME of somebody who has an account', () => {
     expect(passwordQuestion('/create lobby', ann)).toBeNull();
     expect(readTypedLine('/create lobby', ann)).toEqual({
       kind: 'explain',
-      text: expect.stringContaining('/create #lobby makes it'),
+      text: expect.stringContaining('/create #lobby, which creates a room'),
     });
   });
 

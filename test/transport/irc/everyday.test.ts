@@ -215,11 +215,13 @@ test('the node answers programs that ask for a person, and nobody else sees that
   const [ann, bob] = (await pair('#programs', ['ann14', 'bob14'])) as [IrcClient, IrcClient];
   const ask = (what: string): void => ann.say(`PRIVMSG bob14 :\u{1}${what}\u{1}`);
   ask('VERSION');
-  expect(await ann.until(/^:bob14!bob14@conclave NOTICE ann14 /)).toContain('\u{1}VERSION Conclave 1, which');
+  expect(await ann.until(/^:bob14!bob14@conclave NOTICE ann14 /)).toContain(
+    '\u{1}VERSION Conclave 1 (the server',
+  );
   ask('PING 1766 55');
   expect(await ann.until(/ NOTICE ann14 /)).toContain(':\u{1}PING 1766 55\u{1}');
   ask('DCC SEND secret.txt 1 2 3');
-  await ann.until(/ 404 ann14 bob14 :Files are sent on the web page/);
+  await ann.until(/ 404 ann14 bob14 :DCC is not supported/);
   ask('constructor');
   ann.say('PRIVMSG #programs :\u{1}VERSION\u{1}', 'PRIVMSG bob14 :done');
   await bob.until(/ PRIVMSG bob14 done$/);
@@ -363,18 +365,18 @@ test('a talk has its people in it, and cannot be joined by its name', async () =
   const next = await IrcChat.start(5);
   const [ann, bob, zoe] = [await next.enter('ann'), await next.enter('bob'), await next.enter('zoe')];
   ann.say('CS TALK bob', 'CS TALK bob zoe');
-  await ann.until(/ NOTICE ann :A talk is for three people or more: \/msg bob$/);
+  await ann.until(/ NOTICE ann :A group conversation needs at least three people. For one, type \/msg bob$/);
   const joined = await bob.until(/^:bob!bob@conclave JOIN #ann-bob-zoe~\d+$/);
   const name = joined.split(' ').at(-1) ?? '';
   await ann.until(new RegExp(`You are in ${name}$`));
   bob.say(`PRIVMSG ${name} :tea?`, `MODE ${name}`, `CS INFO ${name}`, `MODE ${name} +m`, `JOIN ${name}`);
   await zoe.until(new RegExp(` PRIVMSG ${name} tea\\?$`));
   await bob.until(/ 324 bob \S+ \+in$/);
-  await bob.until(/ is a talk with ann, zoe, and has 3 members$/);
+  await bob.until(/ is a group conversation with ann, zoe, and has 3 members$/);
   await bob.until(/ 482 bob /);
   bob.say(`PART ${name}`, `JOIN ${name}`);
   await bob.until(/ PART /);
-  await bob.until(/ 473 bob \S+ :Cannot join a talk by its name: \/msg ChanServ TALK /);
+  await bob.until(/ 473 bob \S+ :Cannot join a group conversation by name. Type \/msg ChanServ TALK /);
   bob.say('CS TALK ann zoe');
   await bob.until(new RegExp(` JOIN ${name}$`));
   await next.stop();
@@ -394,7 +396,7 @@ test('an archived room is moderated, and says why nobody writes there', async ()
   await bob.until(/^:ann!ann@conclave NOTICE #old :archived the room: nobody writes there any more$/);
   ann.say('PRIVMSG #old :one more', 'CS INFO #old', 'MODE #old -m');
   await ann.until(/ 404 ann #old :#old is archived/);
-  await ann.until(/ :It is archived: nobody writes there any more$/);
+  await ann.until(/ :It is archived and read-only$/);
   await bob.until(/ MODE #old -m$/);
   await next.stop();
 });

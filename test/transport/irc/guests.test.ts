@@ -99,7 +99,7 @@ test('what came with version 5 of the rules is not offered before', () => {
   expect(client.heard).toMatch(/ 004 flora \S+ \S+ Bi bions bo\r\n/);
   expect(client.heard).toContain(':ChanServ!ChanServ@conclave NOTICE flora :OP #room');
   expect(client.heard).not.toMatch(/VOICE/);
-  expect(client.heard).toContain('This comes with a later version of the cluster');
+  expect(client.heard).toContain('This mode needs a cluster upgrade');
 });
 
 test('the account of a guest is found whose node has died, also while it was made, and no other', () => {

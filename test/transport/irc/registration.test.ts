@@ -126,7 +126,7 @@ test.each(['NickServ', 'CHANSERV', 'memoserv', 'SaslServ', 'Q', 'x', 'Global', '
     );
     settle(harness, client);
     const isThere = ['NickServ', 'CHANSERV'].includes(name);
-    const answer = isThere ? ` NOTICE ann :` : ` 401 ann ${name} :There is no such service here`;
+    const answer = isThere ? ` NOTICE ann :` : ` 401 ann ${name} :No such service`;
     expect(client.heard).toMatch(new RegExp(answer));
     expect(owner.read()).toEqual([]);
   },

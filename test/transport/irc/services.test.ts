@@ -45,7 +45,9 @@ test('who connects without a password is asked for it by NickServ, and is in aft
     client.says('NICK ann', 'USER ann 0 * :ann', 'MODE ann +i', 'JOIN #milk', 'PRIVMSG #milk :first');
     settle(harness, client);
     expect(client.heard).toMatch(/ 001 ann :Welcome/);
-    expect(client.heard).toMatch(/:NickServ!NickServ@conclave NOTICE ann :The nick ann is an account/);
+    expect(client.heard).toMatch(
+      /:NickServ!NickServ@conclave NOTICE ann :The nick ann belongs to an account/,
+    );
     expect(client.heard).not.toMatch(/ JOIN | 451 |ERROR/);
     client.says(login);
     settle(harness, client);
@@ -65,7 +67,7 @@ test('a visitor under another nick is told the own one, and a wrong password let
   expect(client.heard).toMatch(/ NOTICE ann_ :To log in, type/);
   client.says('PRIVMSG NickServ :IDENTIFY ann guess', 'WHOIS ann', 'PRIVMSG ann :hi');
   settle(harness, client);
-  expect(client.heard).toMatch(/ NOTICE ann_ :The name or the password is wrong\r\n/);
+  expect(client.heard).toMatch(/ NOTICE ann_ :Wrong name or password\r\n/);
   expect(client.heard).not.toMatch(/ 311 /);
   client.says('PRIVMSG NickServ :GHOST ann secret', 'NICK ann', 'PRIVMSG NickServ :IDENTIFY secret');
   settle(harness, client);
@@ -92,7 +94,7 @@ test('a visitor can make an account, and who says nothing has to go', () => {
     eve.says('PING still-here');
     settle(harness, bob, eve);
   }
-  expect(eve.heard).toMatch(/ERROR :Closing link: you did not log in in time/);
+  expect(eve.heard).toMatch(/ERROR :Closing link: login timed out/);
   expect(bob.session.state).toBe('open');
 });
 
@@ -121,7 +123,7 @@ test('a guest who has an account becomes that, in the same rooms, and the guest 
     await client.until(/ 366 \S+ #both /);
   }
   guest.say('PRIVMSG NickServ :IDENTIFY ann1 wrong');
-  await guest.until(/ NOTICE ann1_ :The name or the password is wrong$/);
+  await guest.until(/ NOTICE ann1_ :Wrong name or password$/);
   guest.say('PRIVMSG #both :still a guest');
   await bob.until(/^:ann1_!ann1_@conclave PRIVMSG #both :still a guest$/);
   guest.say('PRIVMSG NickServ :IDENTIFY ann1 secret-of-ann1');
@@ -162,7 +164,7 @@ test('the nick of an account stays, and one that says "away" says so to others',
   const ann = await register('ann3');
   const bob = await chat.enter('bob3');
   ann.say('NICK ann3_', 'NICK ann3|away');
-  await ann.until(/ 447 ann3 :Your nick is the name of your account/);
+  await ann.until(/ 447 ann3 :Your nick is your account name/);
   await ann.until(/ 306 ann3 /);
   await ann.until(/ 447 ann3 :Your nick stays ann3/);
   bob.say('WHOIS ann3');
@@ -216,9 +218,9 @@ test('ChanServ does what the commands of IRC do', async () => {
     'CS KICK #served bob5 out you go',
   );
   await ann.until(/ :#served belongs to ann5, and has 2 members$/);
-  await ann.until(/ :A room belongs to who made it/);
+  await ann.until(/ :Rooms need no registration/);
   await ann.until(/ :OP #room \[nick\]: /);
-  await ann.until(/ :ChanServ does not know that/);
+  await ann.until(/ :Unknown command/);
   await bob.until(/ KICK #served bob5 :out you go$/);
   bob.say('JOIN #served');
   await bob.until(/ 366 bob5 #served /);

@@ -44,7 +44,12 @@ function say(
   const words = fromIrc(text);
   const all = listOf(targets);
   if (all.some((it) => isService(it.split('@', 1)[0] ?? ''))) {
-    if (all.length > 1) refuse('407', targets, 'What a service is told may hold a password: name it alone');
+    if (all.length > 1)
+      refuse(
+        '407',
+        targets,
+        'A message to a service cannot have other recipients, because it may contain a password',
+      );
     else tellAnyService(session, command, all[0] ?? '', words ?? '');
     return;
   }
@@ -61,8 +66,7 @@ function say(
 function tellAnyService(session: IrcSession, command: Command, target: string, text: string): void {
   if (command === 'NOTICE') return;
   const service = serviceCalled(target);
-  if (service === null)
-    session.reply('401', target, 'There is no such service here, only NickServ and ChanServ');
+  if (service === null) session.reply('401', target, 'No such service (services: NickServ, ChanServ)');
   else tellService(session, service, text);
 }
 
@@ -77,14 +81,14 @@ function answerForPrograms(session: IrcSession, targets: string, text: string): 
     CLIENTINFO: 'ACTION CLIENTINFO PING TIME VERSION',
     PING: rest.join(' '),
     TIME: new Date(clock.wallTimeMs()).toUTCString(),
-    VERSION: `Conclave ${version}, which answers for all clients`,
+    VERSION: `Conclave ${version} (the server replies for all clients)`,
   };
   const request = word.toUpperCase();
   for (const target of listOf(targets).slice(0, MAX_TARGETS)) {
     const card = target.startsWith('#') ? null : cardOf(session, target);
     if (card === null) continue;
     if (request === 'DCC')
-      session.reply('404', card.name, 'Files are sent on the web page: DCC is not passed on');
+      session.reply('404', card.name, 'DCC is not supported. Send files on the web page');
     else if (Object.hasOwn(answers, request))
       session.answer({
         source: session.maskOf(card.name),
@@ -267,7 +271,7 @@ function* history(session: IrcSession, params: readonly string[]): Steps {
       'CHATHISTORY',
       rest.length === 0 ? 'NEED_MORE_PARAMS' : 'INVALID_PARAMS',
       word === '' ? '*' : word,
-      'Name a conversation, a message or a time, and how many lines',
+      'Expected a conversation, a message ID or timestamp, and a limit',
     );
     return;
   }
@@ -376,7 +380,7 @@ function* targets(session: IrcSession, [from = '', to = '', count = '']: readonl
   const [low = 0, high = 0] = times.toSorted((one, other) => one - other);
   const limit = Math.min(Number(count), MAX_HISTORY);
   if (times.some(Number.isNaN) || !(limit >= 0)) {
-    session.fail('CHATHISTORY', 'INVALID_PARAMS', 'TARGETS', 'Name two times and how many conversations');
+    session.fail('CHATHISTORY', 'INVALID_PARAMS', 'TARGETS', 'Expected two timestamps and a limit');
     return;
   }
   const found: { readonly name: string; readonly lastMs: number }[] = [];
@@ -394,7 +398,7 @@ function* targets(session: IrcSession, [from = '', to = '', count = '']: readonl
 
 function markRead(session: IrcSession, [target, mark]: readonly string[]): void {
   if (target === undefined) {
-    session.fail('MARKREAD', 'NEED_MORE_PARAMS', 'Name a conversation');
+    session.fail('MARKREAD', 'NEED_MORE_PARAMS', 'Expected a conversation');
     return;
   }
   const shelf = new Shelf(session, target);

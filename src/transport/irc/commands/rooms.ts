@@ -52,9 +52,9 @@ function join(session: IrcSession, [names = '']: readonly string[]): void {
       session.reply(
         '473',
         name,
-        'Cannot join a talk by its name: /msg ChanServ TALK and the nicks of its people',
+        'Cannot join a group conversation by name. Type /msg ChanServ TALK nick nick',
       );
-    else session.reply('403', name, 'A room is # and 1 to 32 of A-Z a-z 0-9 _ - .');
+    else session.reply('403', name, 'A room name must be # and 1 to 32 characters of A-Z a-z 0-9 _ - .');
   }
 }
 
@@ -139,7 +139,7 @@ export function kick(session: IrcSession, [rooms = '', names = '', why = '']: re
   const people = listOf(names);
   const from = listOf(rooms);
   if (from.length !== 1 && from.length !== people.length) {
-    session.reply('461', 'KICK', 'Name one room, or a room for each person');
+    session.reply('461', 'KICK', 'Expected one room, or one room per nick');
     return;
   }
   for (const [place, name] of people.entries())
@@ -175,7 +175,7 @@ function rename(session: IrcSession, [before = '', after = '', why = '']: readon
       'CANNOT_RENAME',
       before,
       after,
-      'A room is # and 1 to 32 of A-Z a-z 0-9 _ - . characters',
+      'A room name must be # and 1 to 32 characters of A-Z a-z 0-9 _ - .',
     );
   else
     session.explain(actions.renamed(room.name), why, () =>
@@ -203,8 +203,8 @@ interface ModeChange {
 const WITH_VALUE = /[ovbkl]/;
 /** What rooms have in place of other modes. */
 const INSTEAD: Readonly<Record<string, string>> = {
-  k: 'Rooms have no keys: with +i people need an invitation',
-  l: 'Rooms have no limit of their own: with +i people need an invitation',
+  k: 'Room keys are not supported. Use +i to require an invitation',
+  l: 'Member limits are not supported. Use +i to require an invitation',
 };
 /** These need version 5 of the chat's rules. */
 const SINCE_5 = /[mtv]/;
@@ -231,7 +231,7 @@ export function mode(session: IrcSession, [target = '', modes = '', ...values]: 
       else if (!/[obinsmtv]/.test(wish.letter))
         session.reply('472', wish.letter, 'is unknown mode char to me');
       else if (SINCE_5.test(wish.letter) && session.context.chat.rulesVersion < 5)
-        session.reply('696', room.name, wish.letter, '*', 'This comes with a later version of the cluster');
+        session.reply('696', room.name, wish.letter, '*', 'This mode needs a cluster upgrade');
       else if (!isOperator(room)) {
         session.reply('482', room.name, "You're not channel operator");
         return;
@@ -285,7 +285,7 @@ function ofRoom(session: IrcSession, room: string, { sign, letter, value }: Mode
       );
       return;
     case 'n':
-      if (!isOn) session.reply('472', 'n', 'cannot be taken away: only members write to a room');
+      if (!isOn) session.reply('472', 'n', 'cannot be unset: only members can post in a room');
       return;
     default:
   }
@@ -308,7 +308,7 @@ function ban(session: IrcSession, room: string, sign: ModeChange['sign'], mask: 
   const [name = ''] = mask.split('!');
   const card = /[*?@]/.test(name) ? null : cardOf(session, name);
   if (card === null) {
-    session.reply('696', room, 'b', mask === '' ? '*' : mask, 'A ban names an account, as in bob!*@*');
+    session.reply('696', room, 'b', mask === '' ? '*' : mask, 'A ban must name one account, as in bob!*@*');
     return;
   }
   session.act(

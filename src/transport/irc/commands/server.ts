@@ -226,7 +226,7 @@ const ofServer = (place: number, run: (session: IrcSession) => void): IrcCommand
 const FORBIDDEN: IrcCommand = {
   when: 'open',
   params: 0,
-  run: (session) => session.reply('481', 'Permission Denied: operators use the program conclave'),
+  run: (session) => session.reply('481', 'Permission Denied: operators use the conclave command'),
 };
 
 /** Commands with information about the server. */
@@ -254,8 +254,8 @@ export const serverCommands: Commands = {
     const { server, page } = session.context;
     session.reply('256', server, 'Administrative info');
     session.reply('257', 'This server is one node of a Conclave cluster');
-    session.reply('258', page === null ? 'Its operators have named no web page' : `Its web page: ${page}`);
-    session.reply('259', 'Its operators have given no e-mail address');
+    session.reply('258', page === null ? 'No web page is configured' : `Its web page: ${page}`);
+    session.reply('259', 'No contact address is configured');
   }),
   LINKS: {
     when: 'open',
@@ -284,7 +284,7 @@ export const serverCommands: Commands = {
   OPER: {
     when: 'open',
     params: 2,
-    run: (session) => session.reply('491', 'No O-lines for your host: operators use the program conclave'),
+    run: (session) => session.reply('491', 'No O-lines for your host: operators use the conclave command'),
   },
   WALLOPS: { ...FORBIDDEN, params: 1 },
   KILL: { ...FORBIDDEN, params: 1 },
@@ -301,25 +301,25 @@ export const serverCommands: Commands = {
 const COMMANDS: readonly (readonly [string, string])[] = [
   ['JOIN #room', 'Joins a room, or creates it. JOIN 0 leaves all.'],
   ['PART #room :why', 'Leaves a room. Otherwise you stay in it while no client is connected.'],
-  ['TOPIC #room :text', 'Sets the topic. Without a text it is shown.'],
-  ['NAMES #room', 'Who is in a room.'],
-  ['LIST', 'All rooms that you may join. LIST *tea*,>3 chooses by name and number of members.'],
-  ['INVITE name #room', 'Invites a person. Without a name it shows where you are invited.'],
-  ['KICK #room name :why', 'Puts a person out, who may come back unless the room is by invitation.'],
-  ['RENAME #room #name :why', 'Gives a room another name.'],
-  [
-    'PRIVMSG target :text',
-    'Says something in a room or to a person. It waits for people who are not connected.',
-  ],
-  ['NOTICE target :text', 'The same for programs: nothing answers a notice by itself.'],
+  ['TOPIC #room :text', 'Sets the topic. Without a text, shows it.'],
+  ['NAMES #room', 'Lists the members of a room.'],
+  ['LIST', 'Lists the rooms that you can join. LIST *tea*,>3 filters by name and size.'],
+  ['INVITE name #room', 'Invites a user. Without a name, lists your invitations.'],
+  ['KICK #room name :why', 'Removes a member. They can rejoin unless the room is private.'],
+  ['RENAME #room #name :why', 'Renames a room.'],
+  ['PRIVMSG target :text', 'Sends a message to a room or a user. Offline users get it later.'],
+  ['NOTICE target :text', 'Sends a message that bots do not reply to.'],
   ['REDACT target id :why', 'Deletes a message.'],
-  ['CHATHISTORY LATEST target * 50', 'What was said. Also BEFORE, AFTER, AROUND, BETWEEN and TARGETS.'],
-  ['MARKREAD target timestamp=TIME', 'Says up to where you have read, for all your clients.'],
-  ['WHO mask', 'People by their names, or those in a room.'],
-  ['WHOIS name', 'What people say of themselves.'],
-  ['AWAY :text', 'Says that you are away, until AWAY without a text.'],
-  ['SETNAME :name', 'The name that others are shown beside your nick.'],
-  ['MONITOR + name', 'Tells you when a person comes and goes. Also - C L S.'],
+  [
+    'CHATHISTORY LATEST target * 50',
+    'Shows earlier messages. Also BEFORE, AFTER, AROUND, BETWEEN and TARGETS.',
+  ],
+  ['MARKREAD target timestamp=TIME', 'Sets your read marker on all your clients.'],
+  ['WHO mask', 'Lists users by name, or the members of a room.'],
+  ['WHOIS name', "Shows a user's profile."],
+  ['AWAY :text', 'Marks you as away. AWAY without a text clears that.'],
+  ['SETNAME :name', 'Sets your display name.'],
+  ['MONITOR + name', 'Notifies you when a user connects or disconnects. Also - C L S.'],
   ['QUIT', 'Ends this connection. Your account stays in its rooms.'],
 ];
 
@@ -333,19 +333,19 @@ const HELP = new Map<string, readonly string[]>([
       'Rooms: JOIN PART TOPIC NAMES LIST INVITE KICK MODE RENAME',
       'Messages: PRIVMSG NOTICE CHATHISTORY MARKREAD REDACT',
       'People: WHO WHOIS AWAY SETNAME MONITOR',
-      'HELP JOIN tells more about JOIN, and so on.',
+      'For details, type HELP and a command, as in HELP JOIN.',
     ],
   ],
   [
     'mode',
     [
-      'Modes of rooms, and of yourself',
-      '+o name: operator. Also the owner of a room is one.',
-      '+b name: banned, and put out of the room.',
-      '+i: people need an invitation, and others do not see the room.',
-      '+m: only operators write, and people with +v name.',
+      'Room modes and user modes',
+      '+o name: room operator. The owner is always one.',
+      '+b name: bans a user, and removes them from the room.',
+      '+i: private. The room is hidden, and joining needs an invitation.',
+      '+m: only operators and users with +v can post.',
       '+t: only operators set the topic.',
-      '+B on yourself: you are a program.',
+      '+B on yourself: marks your account as a bot.',
     ],
   ],
 ]);

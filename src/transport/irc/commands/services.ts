@@ -59,7 +59,7 @@ export function tellService(session: IrcSession, service: Service, text: string)
       session.answer({ source: session.maskOf(service), command: 'NOTICE', params: [nick, line] });
   };
   if (/^(HELP|SHOWCOMMANDS)?$/i.test(typed)) help(session, service, say);
-  else if (deed === undefined) say(`${service} does not know that. Type /msg ${service} HELP`);
+  else if (deed === undefined) say(`Unknown command. Type /msg ${service} HELP`);
   else if (session.person === null && deed.for === undefined)
     say('Log in first: IDENTIFY [account] password');
   else deed.run({ session, say, rest, words: words.filter((it) => it !== '') });
@@ -113,10 +113,10 @@ export function askForPassword(session: IrcSession, nick: string): void {
   const isKnown = chat.credentialById(`${nick}123`) !== undefined;
   const elsewhere = page === null ? '' : `, or on ${page}`;
   const lines = isKnown
-    ? [`The nick ${nick} is an account. If it is yours, type: /msg NickServ IDENTIFY password`]
+    ? [`The nick ${nick} belongs to an account. If it is yours, type: /msg NickServ IDENTIFY password`]
     : [
         'To log in, type: /msg NickServ IDENTIFY account password',
-        `To make the account ${nick}, type: /msg NickServ REGISTER password${elsewhere}`,
+        `To create the account ${nick}, type: /msg NickServ REGISTER password${elsewhere}`,
       ];
   for (const line of lines)
     session.answer({ source: session.maskOf('NickServ'), command: 'NOTICE', params: [nick, line] });
@@ -137,7 +137,7 @@ function identify({ session, say, rest }: ServiceCall): void {
   const isKnown = named !== null && context.chat.credentialById(`${named.account}123`) !== undefined;
   const login = isKnown ? named : loginOf(session.nick, rest);
   if (rest === '' || login === null) {
-    say('Type your password behind it: IDENTIFY [account] password');
+    say('The password is missing: IDENTIFY [account] password');
     return;
   }
   run(logIn(session, login, (why) => say(why ?? `You are logged in as ${session.nick}`)));
@@ -148,7 +148,7 @@ function registerNick({ session, say, rest, words }: ServiceCall): void {
   const { nick, person } = session;
   const password = words.length === 2 && isMailAddress(words[1] ?? '') ? (words[0] ?? '') : rest;
   if (person?.isGuest === false) say(`${nick} is your account already`);
-  else if (password === '') say('Type a password behind it: REGISTER password');
+  else if (password === '') say('The password is missing: REGISTER password');
   else if (!NEW_NICK.test(nick)) say(`${NEW_NICK_FORM}. Choose one with /nick first`);
   else {
     const done = `${nick} is your account now. Set its password in your client, as the server password or for SASL`;
@@ -161,7 +161,7 @@ function set({ session, say, words }: ServiceCall): void {
   const [what = '', old, chosen, ...others] = words;
   if (!/^PASS(WORD|WD)?$/i.test(what)) say('Only the password can be set here: SET PASSWORD old new');
   else if (old === undefined || chosen === undefined || others.length > 0)
-    say('Type your present password and the new one: SET PASSWORD old new');
+    say('Type your current password and the new one: SET PASSWORD old new');
   else session.ask(`password|${old}|${chosen}`, (reply) => say(sentence(whyNot(reply))));
 }
 
@@ -171,7 +171,7 @@ const sentence = (words: string): string => `${words.slice(0, 1).toUpperCase()}$
 function ghost(said: ServiceCall): void {
   const { session, say, words } = said;
   if (session.person?.isGuest !== false && words.length > 1) identify(said);
-  else say('Nobody has to be put out: several clients of yours can be connected at once');
+  else say('Not needed: several of your clients can be connected at once');
 }
 
 function info({ session, say, words: [asked = session.nick] }: ServiceCall): void {
@@ -209,28 +209,28 @@ const NICK: readonly ServiceCommand[] = [
   {
     words: ['REGISTER'],
     typed: 'password',
-    does: 'makes an account of your nick',
+    does: 'creates an account for your nick',
     for: 'everybody',
     run: registerNick,
   },
   {
     words: ['SET'],
     typed: 'PASSWORD old new',
-    does: 'changes your password, and ends your other logins',
+    does: 'changes your password, and logs out your other clients',
     run: set,
   },
-  { words: ['INFO'], typed: 'nick', does: 'says who somebody is', run: info },
+  { words: ['INFO'], typed: 'nick', does: "shows a user's profile", run: info },
   {
     words: ['GHOST', 'RECOVER', 'REGAIN', 'RELEASE'],
     typed: 'account password',
-    does: 'logs you in, too: nobody has to be put out for it',
+    does: 'same as IDENTIFY; your other clients stay connected',
     for: 'everybody',
     run: ghost,
   },
   {
     words: ['STATUS'],
     typed: 'nick',
-    does: 'tells programs whether somebody is logged in (3) or a guest (1)',
+    does: 'for bots: shows whether a user is logged in (3) or a guest (1)',
     run: ({ session, say, words }) => {
       for (const name of words.length === 0 ? [session.nick] : words.slice(0, MAX_ASKED))
         say(`STATUS ${name} ${levelOf(session, name)}`);
@@ -239,16 +239,16 @@ const NICK: readonly ServiceCommand[] = [
   {
     words: ['ACC'],
     typed: 'nick',
-    does: 'the same in other words',
+    does: 'same as STATUS, in another format',
     run: ({ session, say, words: [name = session.nick] }) => say(`${name} ACC ${levelOf(session, name)}`),
   },
   instead(['LOGOUT'], 'Type /quit: your account stays in its rooms'),
   instead(['DROP'], 'To delete your account, type /delete in conclave chat'),
   instead(
     ['GROUP', 'UNGROUP', 'LINK'],
-    'An account has one nick: its name. /setname changes the name beside it',
+    'An account has only one nick. Use /setname to change your display name',
   ),
-  instead(['CERT', 'ACCESS'], 'There are no logins by certificate or address: use a password'),
+  instead(['CERT', 'ACCESS'], 'Logins by certificate or address are not supported. Use a password'),
 ];
 
 // ---- ChanServ ----
@@ -263,8 +263,8 @@ const modeOf =
   };
 
 const WRITERS = {
-  operators: 'Only its operators write, and whom they let speak',
-  nobody: 'It is archived: nobody writes there any more',
+  operators: 'Only operators and users with +v can post',
+  nobody: 'It is archived and read-only',
 } as const;
 
 function roomInfo({ session, say, words: [name = ''] }: ServiceCall): void {
@@ -275,10 +275,11 @@ function roomInfo({ session, say, words: [name = ''] }: ServiceCall): void {
   }
   const { members, entry, writes, talk, topic: about } = room;
   const owner = session.views.ownerOf(session.account, room.name);
-  const isOf = talk === null ? `belongs to ${owner ?? 'nobody'}` : `is a talk with ${talk.join(', ')}`;
+  const isOf =
+    talk === null ? `belongs to ${owner ?? 'nobody'}` : `is a group conversation with ${talk.join(', ')}`;
   say(
     `${room.name} ${isOf}, and has ${members} ${members === 1 ? 'member' : 'members'}`,
-    ...(talk === null ? [entry === 'open' ? 'Anybody may join' : 'People need an invitation'] : []),
+    ...(talk === null ? [entry === 'open' ? 'Anyone can join' : 'Joining needs an invitation'] : []),
     ...(writes === 'all' ? [] : [WRITERS[writes]]),
     about === '' ? 'It has no topic' : `Topic: ${about.replace(/\s+/g, ' ')}`,
   );
@@ -301,8 +302,9 @@ function inviteTo({ session, say, words: [room = '', name] }: ServiceCall): void
 
 /** Begins a talk, or finds it. Its people are in it at once. */
 function talk({ session, say, words }: ServiceCall): void {
-  if (words.length === 0) say('Name the people: TALK nick nick');
-  else if (words.length === 1) say(`A talk is for three people or more: /msg ${words[0] ?? ''}`);
+  if (words.length === 0) say('The nicks are missing: TALK nick nick');
+  else if (words.length === 1)
+    say(`A group conversation needs at least three people. For one, type /msg ${words[0] ?? ''}`);
   else
     session.ask(`talk|${words.join(',')}`, (reply) => {
       const name = factsOf(reply.lines[0] ?? '').get('room');
@@ -316,24 +318,35 @@ function talk({ session, say, words }: ServiceCall): void {
 
 function setRoom({ session, say, words: [room = '', what = '', name = ''] }: ServiceCall): void {
   if (!/^(FOUNDER|OWNER)$/i.test(what) || name === '')
-    say('Rooms are set with /mode, /topic and /invite. Another owner: SET #room FOUNDER nick');
+    say('Use /mode, /topic and /invite to configure a room. To transfer it: SET #room FOUNDER nick');
   else session.act(`owner|${room}|${name}`, (reply) => say(sentence(whyNot(reply))));
 }
 
 const CHAN: readonly ServiceCommand[] = [
-  { words: ['OP'], typed: '#room [nick]', does: 'makes an operator, as /mode +o does', run: modeOf('+o') },
-  { words: ['DEOP'], typed: '#room [nick]', does: 'takes that back', run: modeOf('-o') },
-  { words: ['VOICE'], typed: '#room [nick]', does: 'lets somebody speak', since: 5, run: modeOf('+v') },
-  { words: ['DEVOICE'], typed: '#room [nick]', does: 'takes that back', since: 5, run: modeOf('-v') },
+  {
+    words: ['OP'],
+    typed: '#room [nick]',
+    does: 'makes a member an operator, like /mode +o',
+    run: modeOf('+o'),
+  },
+  { words: ['DEOP'], typed: '#room [nick]', does: 'undoes OP', run: modeOf('-o') },
+  {
+    words: ['VOICE'],
+    typed: '#room [nick]',
+    does: 'lets a member post despite +m',
+    since: 5,
+    run: modeOf('+v'),
+  },
+  { words: ['DEVOICE'], typed: '#room [nick]', does: 'undoes VOICE', since: 5, run: modeOf('-v') },
   {
     words: ['KICK'],
     typed: '#room nick [why]',
-    does: 'puts somebody out',
+    does: 'removes a member',
     run: ({ session, words: [room = '', name = '', ...why] }) => kick(session, [room, name, why.join(' ')]),
   },
-  { words: ['BAN', 'AKICK'], typed: '#room nick', does: 'keeps somebody out', run: modeOf('+b') },
-  { words: ['UNBAN'], typed: '#room nick', does: 'lets them in again', run: modeOf('-b') },
-  { words: ['INVITE'], typed: '#room nick', does: 'invites somebody', run: inviteTo },
+  { words: ['BAN', 'AKICK'], typed: '#room nick', does: 'bans a user', run: modeOf('+b') },
+  { words: ['UNBAN'], typed: '#room nick', does: 'lifts a ban', run: modeOf('-b') },
+  { words: ['INVITE'], typed: '#room nick', does: 'invites a user', run: inviteTo },
   {
     words: ['TOPIC'],
     typed: '#room text',
@@ -343,15 +356,15 @@ const CHAN: readonly ServiceCommand[] = [
   {
     words: ['TALK'],
     typed: 'nick nick',
-    does: 'begins a talk of several people, in a room of their own',
+    does: 'starts a group conversation',
     since: 5,
     run: talk,
   },
-  { words: ['INFO', 'STATUS'], typed: '#room', does: 'says whose it is', run: roomInfo },
+  { words: ['INFO', 'STATUS'], typed: '#room', does: 'shows the owner and settings', run: roomInfo },
   { words: ['ACCESS', 'FLAGS', 'LIST'], typed: '#room', does: 'lists the operators', run: operators },
-  { words: ['SET'], typed: '#room FOUNDER nick', does: 'gives the room to another member', run: setRoom },
-  instead(['REGISTER'], 'A room belongs to who made it: /join one that does not exist'),
-  instead(['DROP'], 'A room ends when its last member leaves'),
+  { words: ['SET'], typed: '#room FOUNDER nick', does: 'transfers the room to another member', run: setRoom },
+  instead(['REGISTER'], 'Rooms need no registration. To create and own one, /join a new name'),
+  instead(['DROP'], 'A room is deleted when its last member leaves'),
 ];
 
 export const DEEDS: Readonly<Record<Service, readonly ServiceCommand[]>> = { NickServ: NICK, ChanServ: CHAN };
