@@ -50,7 +50,7 @@ export interface AccountClient {
    * @param account its ID or its name; the ID if the name itself ends in 123.
    */
   login(account: string, password?: string, options?: CommandOptions): Promise<Account>;
-  /** Sends a message, of one line, to an account by its name or ID, or to a room. Recipients who are offline find it in the mailbox. */
+  /** Sends a message to a room, or to an account by its name or ID. Only a device can send several lines. Offline recipients find it in their mailbox. */
   send(to: string, text: string, options?: CommandOptions): Promise<SentMessage>;
   /** Sends a raw command, as `command` does. */
   send(line: string): Promise<ClientReply>;
@@ -117,7 +117,7 @@ export interface MessagesOptions {
 
 /** Events of a client. An error thrown by a callback becomes an uncaught exception. */
 export interface ClientCallbacks {
-  /** Each message once. It is acknowledged shortly after this has returned. */
+  /** Called once for each message. The message then counts as read, even if the callback throws. */
   readonly onMessage?: (message: PushedMessage) => void;
   /** Connections come and go: for a log. */
   readonly onStatus?: (status: ClientStatus) => void;

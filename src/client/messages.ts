@@ -17,31 +17,32 @@ import type { ClientReply } from './client-types.ts';
 
 /** What a client does with single messages: its own, and those that it can see. */
 export interface MessageClient {
-  /** Answers a message, where it was said: `client.reply(line, 'Good idea')`. */
+  /** Replies to a message in its conversation: `client.reply(line, 'Good idea')`. */
   reply(message: MessageRef, text: string, options?: CommandOptions): Promise<SentMessage>;
   /**
-   * Sends a text that no program answers, to a room or a person. For alerts and the like, and for bots that would otherwise answer each other for ever. A
-   * person reads a direct notice on devices only.
+   * Sends a text that bots do not reply to, to a room or a user. Use it for alerts, and where two bots could reply to each other forever. A direct notice
+   * reaches only devices, not `nc`.
    */
   notice(to: string, text: string, options?: CommandOptions): Promise<SentMessage>;
   /** Changes a message that this account wrote. */
   edit(message: MessageRef, text: string, options?: CommandOptions): Promise<void>;
-  /** Deletes a message that this account wrote. */
+  /** Deletes a message that this account wrote. Room operators can also delete those of members. */
   delete(message: MessageRef, options?: CommandOptions): Promise<void>;
-  /** Puts an emoji below a message. To do so twice is to do it once. */
+  /** Adds a reaction to a message. Repeating it has no effect. */
   react(message: MessageRef, emoji: string, options?: CommandOptions): Promise<void>;
-  /** Takes this account's emoji back. */
+  /** Removes this account's reaction. */
   unreact(message: MessageRef, emoji: string, options?: CommandOptions): Promise<void>;
   /** The reactions to a message, with the names of all who gave them. */
   reactions(message: MessageRef, options?: CommandOptions): Promise<readonly Reaction[]>;
   /** Pins a message to its conversation. In rooms, the owner and the operators may. */
   pin(message: MessageRef, options?: CommandOptions): Promise<void>;
+  /** Unpins a message. */
   unpin(message: MessageRef, options?: CommandOptions): Promise<void>;
   /** The pinned messages of a conversation, the last one pinned last. */
   pins(conversation: string, options?: CommandOptions): Promise<readonly ConversationLine[]>;
   /** A message as it reads now. Rejects with `NOT_FOUND` if the account sees none with this ID. */
   show(message: MessageRef, options?: CommandOptions): Promise<ConversationLine>;
-  /** A message and all that answers it, directly or not, oldest first. Fewer than `limit`: there are no more. */
+  /** A message and all direct and indirect replies, oldest first. If the result is shorter than `limit`, there are no more. */
   thread(message: MessageRef, options?: ThreadOptions): Promise<readonly ConversationLine[]>;
 }
 
@@ -86,8 +87,9 @@ export interface SendFileOptions extends CommandOptions {
 /** What a client does with files. */
 export interface FileClient {
   /**
-   * Sends a file to a room or a person: `client.sendFile('#lobby', 'report.pdf')`. Resolves when most nodes of the cluster have it on disk, and the message was
-   * taken.
+   * Sends a file to a room or a person: `client.sendFile('#lobby', 'report.pdf')`. Resolves when a majority of the nodes has the file on disk, and the message
+   * is stored. The client must reach the nodes' `http` addresses. If a node dies, the upload restarts at the next one. After two broken connections, it rejects
+   * with `NOT_DONE`.
    */
   sendFile(to: string, file: string | FileContent, options?: SendFileOptions): Promise<SentMessage>;
   /**

@@ -17,13 +17,13 @@ export interface PeopleClient {
   people(words?: string, options?: PeopleOptions): Promise<readonly Person[]>;
   /** The profile of this person, by the name of the account; the client's own unless given. Rejects with `NOT_FOUND` if there is none. */
   profile(name?: string, options?: CommandOptions): Promise<Person>;
-  /** The name that people read: up to 64 characters, with any letters. An empty one clears it. */
+  /** Sets the display name: up to 64 characters in any script. An empty text clears it. */
   setName(name: string, options?: CommandOptions): Promise<void>;
-  /** What the account does at the moment, up to 100 characters. An empty text clears it. */
+  /** Sets the status, up to 100 characters. An empty text clears it. */
   setStatus(text: string, options?: CommandOptions): Promise<void>;
-  /** Why the account does not answer, up to 100 characters. An empty text says that it is back. */
+  /** Sets the away message, up to 100 characters. An empty text clears it. */
   setAway(text: string, options?: CommandOptions): Promise<void>;
-  /** Gets no push notices until this time, such as `2026-12-21T18:00Z`. An empty text ends that. */
+  /** Pauses notifications until this time, such as `2026-12-21T18:00Z`. An empty text resumes them. */
   setQuiet(until: string, options?: CommandOptions): Promise<void>;
   /**
    * What of a conversation notifies this account, on all its devices: everything, texts that mention it or answer it, or nothing. Rooms begin with
@@ -36,13 +36,13 @@ export interface PeopleClient {
    */
   welcome(options?: CommandOptions): Promise<void>;
   /**
-   * Makes a password for another program, such as an IRC client, and gives it. It serves in the place of the account's own, but for nothing besides logging
-   * in. It cannot be asked for again; the same name once more gives a new one. From version 5 of the chat's rules on.
+   * Creates an app password for another client, such as an IRC client, which can log in with it but not manage the account. It is returned only once. Another
+   * call with the same name replaces it. Needs version 5 of the chat's rules.
    */
   createAppPassword(name: string, options?: CommandOptions): Promise<string>;
-  /** The programs that have such a password, the oldest first. */
+  /** Lists the app passwords, oldest first. */
   appPasswords(options?: CommandOptions): Promise<readonly AppPassword[]>;
-  /** Ends such a password, and logs its program out. */
+  /** Revokes an app password, and logs its client out. */
   deleteAppPassword(name: string, options?: CommandOptions): Promise<void>;
 }
 

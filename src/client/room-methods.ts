@@ -28,14 +28,15 @@ import { newSecretCode } from './saved-state.ts';
 import type { ConversationLine } from './server-line.ts';
 
 /**
- * What a client does with rooms and conversations. A conversation is a room, `#lobby`, or the name of a person. The client must be logged in.
+ * Methods for rooms and conversations. A conversation is a room, such as `#lobby`, or a user name. The client must be logged in. Room operators can do
+ * everything that the owner can, except appoint operators and transfer the room.
  */
 export interface RoomClient {
-  /** Creates a room, which the account then owns and is in. Rejects with `TAKEN` if there is one of that name. */
+  /** Creates a room, and joins it as its owner. Rejects with `TAKEN` if the name is in use. */
   createRoom(room: string, options?: CreateRoomOptions): Promise<void>;
-  /** Finds the talk of these people and the account, or begins it: a room of their own. Resolves with its name. Up to 20 people. */
+  /** Opens the group conversation of these users and the account, up to 20 people in all. Resolves with the name of its room. */
   talk(names: readonly string[], options?: CommandOptions): Promise<string>;
-  /** Joins a room. Resolves, too, if the account is in it already. */
+  /** Joins a room. Also resolves if the account is already a member. */
   joinRoom(room: string, options?: CommandOptions): Promise<void>;
   /** Leaves a room. Rejects with `DENIED` if the account is not in it. */
   leaveRoom(room: string, options?: CommandOptions): Promise<void>;
@@ -45,13 +46,13 @@ export interface RoomClient {
   members(room: string, options?: CommandOptions): Promise<readonly Member[]>;
   /** Who is invited to a room and not in it yet. Operators also see who was removed or banned. */
   outsiders(room: string, options?: CommandOptions): Promise<readonly Outsider[]>;
-  /** Up to 250 characters. An empty text clears the topic. */
+  /** Sets the topic, up to 250 characters. An empty text clears it. */
   setTopic(room: string, topic: string, options?: CommandOptions): Promise<void>;
-  /** Changes what is given. Operators of the room may. */
+  /** Renames a room or changes its settings. For room operators. */
   changeRoom(room: string, changes: RoomChanges): Promise<void>;
-  /** Invites a person. Any member may. */
+  /** Invites a user. Any member can. */
   invite(room: string, name: string, options?: CommandOptions): Promise<void>;
-  /** Removes a member, who can be invited again. Operators of the room may. */
+  /** Removes a member, who can be invited again. For room operators. */
   remove(room: string, name: string, options?: CommandOptions): Promise<void>;
   /**
    * Sets a person's rank in a room. The owner makes an `operator`, a `member` again, or another `owner`. Operators set `banned`, also for people who were
@@ -59,39 +60,41 @@ export interface RoomClient {
    */
   setRank(room: string, name: string, rank: Rank, options?: CommandOptions): Promise<void>;
   /**
-   * Makes a webhook: what other programs post to `path`, on the `http` address of any node, appears in the room as a notice of the bot `NAME-bot`. The path is
-   * a secret, and cannot be asked for again; the same name once more gives a new one. Operators of the room may.
+   * Creates a webhook. Posts to `path`, at the `http` address of any node, appear in the room as notices from `NAME-bot`. The path is a secret, and is returned
+   * only once. Another call with the same name replaces it. For room operators.
    */
   createHook(room: string, name: string, options?: CommandOptions): Promise<{ readonly path: string }>;
-  /** Ends a webhook. What it posted stays. */
+  /** Deletes a webhook. Its messages stay. */
   deleteHook(room: string, name: string, options?: CommandOptions): Promise<void>;
   /** The webhooks of a room. */
   hooks(room: string, options?: CommandOptions): Promise<readonly Hook[]>;
   /**
-   * What was said in a conversation, oldest first: the newest lines, or those next to a message. Fewer than `limit`: there are no more.
+   * Loads the newest lines of a conversation, or those before or after a message, oldest first. `limit` can be any number. If the result is shorter, there are
+   * no more lines.
    *
    *     const newest = await client.history('#lobby', { limit: 100 });
    *     const older = await client.history('#lobby', { before: newest[0].id, limit: 100 });
    */
   history(conversation: string, options?: HistoryOptions): Promise<readonly ConversationLine[]>;
   /**
-   * Lines that contain all of these words, or words with these parts, newest first. Capitals and accents do not matter. Fewer than `limit`:
-   * there are no more.
+   * Finds lines that contain all of these words or parts of words, newest first, ignoring case and accents. The words can include the filters `from:ann`,
+   * `after:2026-03-01`, `before:2026-04-01` and `has:file`. If the result is shorter than `limit`, there are no more lines.
    */
   search(words: string, options?: SearchOptions): Promise<readonly ConversationLine[]>;
   /** The account's conversations, newest first. */
   chats(options?: CommandOptions): Promise<readonly Chat[]>;
   /** Marks a conversation as read up to this line, on all devices of the account. */
   markRead(line: Pick<ConversationLine, 'conversation' | 'id'>, options?: MarkReadOptions): Promise<void>;
-  /** Marks a message as unread again, and all that others wrote behind it, on all devices of the account. */
+  /** Marks this message and all later ones as unread on all devices, until `markRead` goes further or is called with `because: 'opened'`. */
   markUnread(message: MessageRef, options?: CommandOptions): Promise<void>;
-  /** The account wants to see this conversation before others, on all its devices. */
+  /** Stars a conversation. Clients list starred conversations first. */
   star(conversation: string, options?: CommandOptions): Promise<void>;
+  /** Removes the star. */
   unstar(conversation: string, options?: CommandOptions): Promise<void>;
 }
 
 export interface MarkReadOptions extends CommandOptions {
-  /** `opened`: a person has opened the conversation, which ends what `markUnread` began, whatever was read before. */
+  /** `opened`: the user has opened the conversation. This also clears the mark of `markUnread`. */
   readonly because?: 'opened' | undefined;
 }
 

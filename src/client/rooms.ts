@@ -1,6 +1,6 @@
 import { fromDevice } from '../chat/text/visible-text.ts';
 
-/* Replies of the cluster about rooms and conversations, as values (docs/protocol.md, "Rooms and history for programs"). */
+/* Replies of the cluster about rooms and conversations, as values (docs/protocol.md, "Fields for programs"). */
 
 /** A room, as the account sees it. */
 export interface Room {
