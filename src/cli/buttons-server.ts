@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { get, type ClientRequest, type IncomingMessage } from 'node:http';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import fastify from 'fastify';
@@ -17,6 +18,8 @@ interface ButtonsServerOptions {
   readonly tokens: LinkTokens;
   /** Where the stream of each node can be read: `host:port`. */
   readonly streams: () => readonly { readonly id: string; readonly http: string }[];
+  /** The page of `conclave replay`. Rejects with a message for the operator. */
+  readonly replay: () => Promise<string>;
   readonly findSite: () => Promise<Site>;
   /** A link has been opened, and is good no more. */
   readonly opened: () => void;
@@ -45,6 +48,7 @@ export function buildButtonsApp({
   controls,
   tokens,
   streams,
+  replay,
   findSite,
   opened,
 }: ButtonsServerOptions): FastifyInstance {
@@ -54,6 +58,8 @@ export function buildButtonsApp({
     const why = whyRefused(request);
     if (why !== null) await reply.code(403).send({ code: 'not-allowed', message: why });
   });
+  // Recordings are for operators. A link can carry no header, and must not show the session, so it has a secret of its own.
+  const replayPath = `/replay/${randomUUID()}`;
   app.get('/', (_request, reply) => reply.redirect('/cluster'));
   const relay = (output: RelayOutput): (() => void) => relayStreams({ controls, streams }, output);
   app.get('/events', (_request, reply) => {
@@ -67,7 +73,18 @@ export function buildButtonsApp({
     if (session === null)
       return reply.code(403).send({ code: 'not-allowed', message: 'This link has been used already.' });
     opened();
-    return { session };
+    return { session, replay: replayPath };
+  });
+  app.get(replayPath, async (_request, reply) => {
+    try {
+      const page = await replay();
+      return await reply.type('text/html; charset=utf-8').send(page);
+    } catch (error) {
+      return reply
+        .code(503)
+        .type('text/plain; charset=utf-8')
+        .send((error as Error).message);
+    }
   });
   app.post<{ Params: { id: string; action: string } }>('/nodes/:id/:action', async (request, reply) => {
     const session = /^Bearer (.+)$/.exec(request.headers.authorization ?? '')?.[1];

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { Argument, Command, InvalidArgumentError } from 'commander';
 import { NEWEST } from '../chat/newest-rules.ts';
+import type { ReplayOptions } from './replay.ts';
 import type { OrderKind } from '../chat/orders/order.ts';
 import { programFile } from '../config/folders.ts';
 import type { Release } from '../node/release.ts';
@@ -96,10 +97,14 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
   program
     .command('replay')
     .description('write a page that shows the last election step by step')
-    .argument('[file]', 'the page', 'replay.html')
+    .argument('[file]', 'where to write the page', 'replay.html')
+    .option(
+      '--from <files...>',
+      "replay a node's recording-N.json or an earlier page, not the running cluster",
+    )
     .option(...CONFIG_OPTION)
     .option(...ASK_OPTION)
-    .action(async (file: string, options: ClusterOptions) =>
+    .action(async (file: string, options: ReplayOptions) =>
       ends((await import('./replay.ts')).replayCommand(file, options)),
     );
   addMembers(program, ends);

@@ -1,48 +1,86 @@
-import { writeFileSync } from 'node:fs';
-import type { NodeId } from '../ordered-log/index.ts';
-import { revived } from '../raft/core/copy.ts';
-import type { Recording } from '../raft/driver/flight-recorder.ts';
-import { askCluster, operatorWays, type ClusterOptions } from './ask-cluster.ts';
-import { askHttp } from './ask-node.ts';
+import { readFileSync, writeFileSync } from 'node:fs';
+import type { ClusterOptions } from './ask-cluster.ts';
 import { CliError, EXIT, complain, say } from './output.ts';
 import { judge } from './replay/judge.ts';
 import { pageOf } from './replay/page.ts';
-import { runAgain, type Stretch } from './replay/run-again.ts';
-import { lastElection } from './replay/story.ts';
-import { timeLineOf } from './replay/time-line.ts';
+import { fetchRecordings, recordingsIn, type Recordings } from './replay/recordings.ts';
+import { runAgain } from './replay/run-again.ts';
+import { storyOf } from './replay/story.ts';
 
-const TIMEOUT_MS = 10_000;
-const MOST_BYTES = 2 ** 28;
-
-/** `conclave replay`: writes a page that tells the last election step by step. */
-export async function replayCommand(file: string, options: ClusterOptions): Promise<number> {
-  const ways = operatorWays(options);
-  const { answers, members } = await askCluster(options, ways);
-  const stretches = await Promise.all(
-    answers.map(async ({ node, kind }): Promise<Stretch | undefined> => {
-      const at = members.find(({ id }) => id === node)?.http;
-      if (kind === 'down' || at === undefined) return undefined;
-      const reply = await askHttp(at, '/recording', { timeoutMs: TIMEOUT_MS, ways, mostBytes: MOST_BYTES });
-      if (reply.status !== 200)
-        throw new CliError(`${node} did not give out its recording (status ${reply.status}).`);
-      const recording = JSON.parse(JSON.stringify(reply.exactJson()), revived) as Recording;
-      return aroundLastElection(runAgain(node, recording));
-    }),
-  );
-  const recorded = stretches.filter((stretch) => stretch !== undefined);
-  const timeLine = timeLineOf(recorded);
-  const judgement = judge(recorded, timeLine);
-  const story = lastElection(timeLine, judgement, members.map(({ id }) => id as NodeId).toSorted());
-  if (story === null) throw new CliError('no node remembers an election.');
-  writeFileSync(file, pageOf(story, recorded, judgement, timeLine.offsets));
-  const different = recorded.filter(({ different }) => different > 0).map(({ node }) => node);
-  if (different.length > 0)
-    complain(`warning: run again, the core of ${different.join(', ')} came to another state`);
-  say(`${file}: how ${story.after.leader} came to lead term ${story.after.term}.`);
-  return EXIT.ok;
+export interface ReplayOptions extends ClusterOptions {
+  /** Files to replay instead of the running cluster. */
+  readonly from?: readonly string[];
 }
 
-/** A recording has a gap if much has happened since. */
-const aroundLastElection = (stretches: readonly Stretch[]): Stretch | undefined =>
-  stretches.findLast(({ steps }) => steps.some(({ before, after }) => before.term !== after.term)) ??
-  stretches.at(-1);
+export interface Replay {
+  readonly page: string;
+  readonly title: string;
+  /** Nodes without a recording, and recordings with which the core disagrees. */
+  readonly warnings: readonly string[];
+  /** Steps that break a rule of Raft. */
+  readonly violations: readonly string[];
+}
+
+/** `conclave replay`: writes a page that shows the last election step by step. */
+export async function replayCommand(file: string, options: ReplayOptions): Promise<number> {
+  const recordings = options.from?.flatMap((path) =>
+    recordingsIn(
+      onFile('read', path, () => readFileSync(path, 'utf8')),
+      path,
+    ),
+  );
+  const { page, title, warnings, violations } = replay(
+    recordings === undefined ? await fetchRecordings(options) : { recordings, missing: [] },
+  );
+  onFile('write', file, () => writeFileSync(file, page));
+  for (const line of [...warnings, ...violations]) complain(printable(line));
+  say(printable(`${title} Open ${file} in a browser.`));
+  return violations.length === 0 ? EXIT.ok : EXIT.failed;
+}
+
+/** The page for the running cluster. */
+export const replayPage = async (options: ClusterOptions): Promise<string> =>
+  replay(await fetchRecordings(options)).page;
+
+/** Throws `CliError` if the recordings hold neither an election nor a failure. */
+export function replay({ recordings, missing }: Recordings): Replay {
+  const replays = recordings.map(runAgain);
+  const judgement = judge(replays);
+  const warnings = [
+    ...missing,
+    ...replays.flatMap(({ node, disagreements: [first], disagreements }) =>
+      first === undefined
+        ? []
+        : `Left out ${disagreements.length} segments of ${node} (${first}). If ${node} runs another release, use its conclave command; otherwise report a bug.`,
+    ),
+  ];
+  const violations = judgement.illegal.map(
+    ({ node, why }) => `${node} broke a rule of Raft: ${why}. Please report a bug.`,
+  );
+  const story = storyOf(replays, judgement);
+  if (story === null)
+    throw new CliError(printable(['no election is recorded.', ...warnings, ...violations].join(' ')));
+  const steps = replays
+    .flatMap(({ stretches }) => stretches)
+    .reduce((sum, { steps }) => sum + steps.length, 0);
+  const segments = replays.reduce((sum, { segments }) => sum + segments, 0);
+  const same = segments - replays.flatMap(({ disagreements }) => disagreements).length;
+  const notes = [
+    `The Raft core ran again on ${steps} recorded inputs of ${replays.map(({ node }) => node).join(', ')}. It reached the recorded state at ${same} of ${segments} checkpoints.`,
+    `${judgement.legal.size} of ${steps} steps passed the rules of the Raft paper for elections, replication, snapshots and membership.`,
+    ...story.notes,
+    ...warnings,
+  ];
+  return { page: pageOf(story, { notes, violations }, recordings), title: story.title, warnings, violations };
+}
+
+/** A recording from a bug report may hold any text. */
+const printable = (text: string): string => text.replaceAll(/\p{C}/gu, '?');
+
+function onFile<T>(verb: string, path: string, act: () => T): T {
+  try {
+    return act();
+  } catch (cause) {
+    throw new CliError(`cannot ${verb} ${path} (${(cause as NodeJS.ErrnoException).code}).`);
+  }
+}

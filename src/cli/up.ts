@@ -387,6 +387,10 @@ class Buttons {
       tokens: this.#tokens,
       streams: () =>
         this.#options.config.nodes.map((node) => ({ id: node.id, http: formatAddress(this.#httpOf(node)) })),
+      replay: async () => {
+        const { file, dataDir } = this.#options.config;
+        return (await import('./replay.ts')).replayPage({ config: file, data: dataDir });
+      },
       findSite: siteOfProgram(),
       opened: () => this.#options.tellLink(this.#link(server)),
     });

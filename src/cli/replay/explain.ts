@@ -1,182 +1,223 @@
 import type { Effect } from '../../raft/core/effect.ts';
+import type { NodeId } from '../../raft/core/ids.ts';
+import type { Input } from '../../raft/core/input.ts';
 import type { Message } from '../../raft/core/messages.ts';
 import { nodeOf } from '../../raft/driver/node-core.ts';
 import type { Step } from './run-again.ts';
 
-/** A step of an election, for people who have not read the paper. */
+export type Phase = 'silence' | 'pre-vote' | 'vote' | 'leading' | 'last-steps';
+
+/** A step, for people who have not read the paper. */
 export interface Explained {
-  readonly phase: 'silence' | 'asking' | 'voting' | 'leading';
+  readonly phase: Phase;
   readonly what: string;
   readonly why: string;
-  /** `§5.2` of the Raft paper, or `D §9.6` of Ongaro's dissertation. */
+  /** `§5.2` of the Raft paper, `D §9.6` of Ongaro's dissertation, or nothing. */
   readonly section: string;
 }
 
 type Sent<Kind extends Message['kind']> = Extract<Message, { kind: Kind }>;
+type RoleChange = Extract<Effect, { kind: 'role-changed' }>;
 
-const sentIn = <Kind extends Message['kind']>(step: Step, kind: Kind): Sent<Kind> | undefined =>
-  step.effects.flatMap((effect) =>
+export const nameOf = (server: NodeId | null): string => (server === null ? 'nobody' : nodeOf(server));
+
+export const roleChangeOf = ({ effects }: Step): RoleChange | undefined =>
+  effects.findLast((effect) => effect.kind === 'role-changed');
+
+const sentIn = <Kind extends Message['kind']>({ effects }: Step, kind: Kind): Sent<Kind> | undefined =>
+  effects.flatMap((effect) =>
     effect.kind === 'send' && effect.message.kind === kind ? [effect.message as Sent<Kind>] : [],
   )[0];
 
-/** Null: it is no part of an election, or nothing followed from it. `noop`: index of the first entry of the new leader. */
+const row = (phase: Phase, section: string, what: string, why: string): Explained => ({
+  phase,
+  section,
+  what,
+  why,
+});
+
+/** Null if the step is no part of an election. `noop`: the index of the new leader's first entry. */
 export function explain(step: Step, noop: number): Explained | null {
-  const { node, input, before, after } = step;
-  const role = step.effects.find(
-    (effect): effect is Extract<Effect, { kind: 'role-changed' }> => effect.kind === 'role-changed',
-  );
-  const majority = Math.floor(after.voters.length / 2) + 1;
-  const votes = `${majority} of ${after.voters.length}`;
-  if (role?.role === 'leader')
-    return {
-      phase: 'leading',
-      what: `${node} has ${votes} votes: it leads term ${after.term}`,
-      why: `It begins its term with an empty entry, number ${after.log}, and sends it to all. That also tells them who leads.`,
-      section: '§5.2',
-    };
-  if (role?.reason === 'asked-to-take-over')
-    return {
-      phase: 'voting',
-      what: `${before.leader} asks ${node} to take over, and it stands for election in term ${after.term}`,
-      why: 'It has the whole log, so it need not ask first whether it could win.',
-      section: 'D §3.10',
-    };
-  if (role?.role === 'candidate')
-    return {
-      phase: 'voting',
-      what: `${node} could win, so it stands for election in term ${after.term}`,
-      why: `${votes} would vote for it, itself included. It votes for itself, and writes that to its disk before it asks anybody.`,
-      section: '§5.2',
-    };
-  if (role?.role === 'pre-candidate') return asks(step, role.reason);
-  switch (input.kind) {
-    case 'persisted':
-      return persisted(step, noop);
-    case 'receive':
-      return receives(step, nodeOf(input.from), input.message, noop);
-    default:
-      return before.commit < noop && after.commit >= noop ? commits(step, noop) : null;
-  }
+  const { input, before, after } = step;
+  const change = roleChangeOf(step);
+  const explained =
+    (change === undefined ? null : changesRole(step, change)) ??
+    (input.kind === 'persisted' ? persisted(step, noop) : null) ??
+    (input.kind === 'receive' ? receives(step, nameOf(input.from), input.message) : null);
+  return explained ?? (before.commit < noop && after.commit >= noop ? commits(step, noop) : null);
 }
 
-function asks({ node, input, before }: Step, reason: string): Explained {
-  const harmless = `That changes nothing yet: term ${before.term} goes on, and nobody is disturbed.`;
-  if (input.kind === 'leader-suspected')
-    return {
-      phase: 'asking',
-      what: `${node} finds ${nodeOf(input.leader)} gone, and asks: would you vote for me?`,
-      why: `The connection broke, and a new one was refused, so it need not wait for its timer. ${harmless}`,
-      section: 'D §9.6',
-    };
-  return {
-    phase: 'asking',
-    what: `${node} asks: would you vote for me?`,
-    why: `${reason === 'leader-lost' ? `It has not heard ${before.leader} for a whole election timeout.` : 'Its timer ran out, and there is still no leader.'} ${harmless}`,
-    section: 'D §9.6',
-  };
+function changesRole({ node, input, before, after }: Step, { role, reason }: RoleChange): Explained | null {
+  const votes = `${Math.floor(after.voters.length / 2) + 1} of ${after.voters.length}`;
+  const old = nameOf(before.leader);
+  if (role === 'leader')
+    return row(
+      'leading',
+      '§5.2',
+      `${node} has ${votes} votes, and leads term ${after.term}`,
+      `It appends an empty entry, number ${after.log}, and sends it to all. That also tells them who the leader is.`,
+    );
+  if (reason === 'asked-to-take-over')
+    return row(
+      'vote',
+      'D §3.10',
+      `${old} asks ${node} to take over, so it campaigns in term ${after.term}`,
+      'It has the whole log, so it skips the pre-vote.',
+    );
+  if (role === 'candidate')
+    return row(
+      'vote',
+      '§5.2',
+      `${node} can win, so it campaigns in term ${after.term}`,
+      `${votes} would vote for it, itself included. It writes its own vote to disk before it asks the others.`,
+    );
+  if (role === 'pre-candidate') {
+    const harmless = `The question changes no term and no vote.`;
+    if (input.kind === 'leader-suspected')
+      return row(
+        'pre-vote',
+        'D §9.6',
+        `${node} sees that ${old} is gone, and asks: would you vote for me?`,
+        `The connection broke and a new one was refused, so it need not wait for its timer. ${harmless}`,
+      );
+    const cause =
+      reason === 'leader-lost'
+        ? `It has not heard ${old} for an election timeout.`
+        : 'Its timer ran out, and it knows no leader.';
+    return row('pre-vote', 'D §9.6', `${node} asks: would you vote for me?`, `${cause} ${harmless}`);
+  }
+  if (before.role !== 'leader') return null;
+  const [section, why] = STEPS_DOWN[reason] ?? [];
+  return section === undefined ? null : row('silence', section, `${node} steps down`, why ?? '');
 }
+
+const STEPS_DOWN: Partial<Record<RoleChange['reason'], readonly [section: string, why: string]>> = {
+  'quorum-lost': ['D §6.2', 'It has not heard a majority for an election timeout.'],
+  'disk-stalled': ['', 'Its disk has not answered for two election timeouts.'],
+  removed: ['D §4.2.2', 'Its removal from the cluster is committed.'],
+};
 
 function persisted(step: Step, noop: number): Explained | null {
-  const { node, after } = step;
+  const { node, before, after } = step;
   if (sentIn(step, 'request-vote') !== undefined)
-    return {
-      phase: 'voting',
-      what: `${node} asks for votes in term ${after.term}`,
-      why: 'Its vote for itself is on its disk now: even after a crash it cannot vote for somebody else in this term.',
-      section: '§5.2',
-    };
+    return row(
+      'vote',
+      '§5.2',
+      `${node} requests votes in term ${after.term}`,
+      'Its own vote is on disk now, so even after a crash it cannot vote twice in this term.',
+    );
   if (sentIn(step, 'request-vote-response')?.granted === true)
-    return {
-      phase: 'voting',
-      what: `${node} tells ${after.vote} of its vote`,
-      why: 'Not before the vote is on its disk.',
-      section: '§5.2',
-    };
-  const accepted = sentIn(step, 'append-entries-accepted');
-  if (accepted !== undefined && accepted.matchIndex >= noop && step.before.durable < noop)
-    return {
-      phase: 'leading',
-      what: `${node} has entry ${noop} on its disk, and says so`,
-      why: 'With it, its log is the same as that of the leader.',
-      section: '§5.3',
-    };
-  return step.before.commit < noop && after.commit >= noop ? commits(step, noop) : null;
+    return row('vote', '§5.2', `${node} sends its vote to ${nameOf(after.vote)}`, 'The vote is on disk now.');
+  if ((sentIn(step, 'append-entries-accepted')?.matchIndex ?? 0) < noop || before.durable >= noop)
+    return null;
+  return row(
+    'leading',
+    '§5.3',
+    `${node} has entry ${noop} on disk, and confirms it`,
+    "Its log matches the leader's up to there.",
+  );
 }
 
 function commits({ node, before, after }: Step, noop: number): Explained {
+  if (after.role !== 'leader')
+    return row(
+      'leading',
+      '§5.3',
+      `${node} learns that entry ${noop} is committed`,
+      'It can now apply everything up to there.',
+    );
   const older = noop - before.commit - 1;
   const rest =
-    older === 0
-      ? ''
-      : ` With it the ${older === 1 ? 'entry' : `${older} entries`} before it, which the old leader had left unfinished.`;
-  return after.role === 'leader'
-    ? {
-        phase: 'leading',
-        what: `Entry ${noop} is committed: ${node} takes messages again`,
-        why: `A majority has it on disk, so it can never be lost.${rest}`,
-        section: '§5.4.2',
-      }
-    : {
-        phase: 'leading',
-        what: `${node} learns that entry ${noop} is committed`,
-        why: 'It may now show people everything up to there.',
-        section: '§5.3',
-      };
+    older === 0 ? '' : ` This also commits the ${older === 1 ? 'entry' : `${older} entries`} before it.`;
+  return row(
+    'leading',
+    '§5.4.2',
+    `Entry ${noop} is committed, and ${node} serves clients`,
+    `A majority has it on disk, so no later leader can lack it.${rest}`,
+  );
 }
 
-function receives(step: Step, from: string, message: Message, noop: number): Explained | null {
+function receives(step: Step, from: string, message: Message): Explained | null {
   const { node, before, after } = step;
+  const upToDate = `the log of ${from} is at least as up-to-date as its own`;
+  const outdated = `Its own log is more up-to-date than that of ${from}.`;
   if (message.kind === 'pre-vote') {
     const answer = sentIn(step, 'pre-vote-response');
     if (answer === undefined) return null;
+    const yields =
+      before.role === 'pre-candidate' && after.role === 'follower' ? ` It lets ${from} go first.` : '';
     if (answer.granted)
-      return {
-        phase: 'asking',
-        what: `${node} would vote for ${from}`,
-        why: `It hears no leader either, and the log of ${from} is as complete as its own.${before.role === 'pre-candidate' && after.role === 'follower' ? ` It wanted to lead itself, and lets ${from} go first.` : ''}`,
-        section: 'D §9.6',
-      };
-    const holdsOn = before.leader !== null && message.nextTerm > before.term;
-    return {
-      phase: 'asking',
-      what: `${node} would not vote for ${from}${holdsOn ? ' yet' : ''}`,
-      why: holdsOn
-        ? `It heard ${before.leader} a moment ago, and holds on to a leader that seems to live.`
-        : `${from} asks about term ${message.nextTerm}, and this node is in term ${after.term} or has more entries.`,
-      section: holdsOn ? 'D §4.2.3' : '§5.4.1',
-    };
+      return row(
+        'pre-vote',
+        'D §9.6',
+        `${node} would vote for ${from}`,
+        `It hears no leader either, and ${upToDate}.${yields}`,
+      );
+    const refusal = `${node} would not vote for ${from}`;
+    if (message.nextTerm <= before.term)
+      return row('pre-vote', '§5.1', refusal, `It is already in term ${before.term}.`);
+    if (before.leader === null) return row('pre-vote', '§5.4.1', refusal, outdated);
+    return row(
+      'pre-vote',
+      'D §4.2.3',
+      `${refusal} yet`,
+      `It heard ${nameOf(before.leader)} recently, or has the more up-to-date log.`,
+    );
   }
   if (message.kind === 'request-vote') {
-    if (after.vote === from && before.vote !== from)
-      return {
-        phase: 'voting',
-        what: `${node} votes for ${from}`,
-        why: `It has not voted in term ${after.term}, and the log of ${from} is as complete as its own. The vote goes to its disk first.`,
-        section: '§5.4.1',
-      };
-    return sentIn(step, 'request-vote-response')?.granted === false
-      ? {
-          phase: 'voting',
-          what: `${node} does not vote for ${from}`,
-          why:
-            after.vote === null
-              ? 'It still hears a leader, or has more entries.'
-              : `Its vote of term ${after.term} is ${after.vote}'s.`,
-          section: '§5.2',
-        }
-      : null;
+    const isFor = nameOf(after.vote) === from && after.term === message.term;
+    if (isFor && before.vote === after.vote && before.term === after.term) return null;
+    if (isFor)
+      return row(
+        'vote',
+        '§5.4.1',
+        `${node} votes for ${from}`,
+        `It has not voted in term ${after.term}, and ${upToDate}. The vote goes to disk first.`,
+      );
+    const why =
+      after.term > message.term
+        ? `It is already in term ${after.term}.`
+        : after.leader !== null
+          ? `As far as it knows, ${nameOf(after.leader)} leads term ${after.term}.`
+          : after.vote === null
+            ? outdated
+            : `It has voted for ${nameOf(after.vote)} in term ${after.term}.`;
+    return row('vote', '§5.2', `${node} does not vote for ${from}`, why);
   }
-  if (message.kind === 'append-entries' && after.leader === from && before.leader !== from)
-    return {
-      phase: 'leading',
-      what: before.role === 'leader' ? `${node} learns that ${from} leads now` : `${node} follows ${from}`,
-      why: `Whoever speaks as leader of term ${after.term} has been elected. Both logs are the same up to entry ${message.prevLogIndex}, so it adds what is new.`,
-      section: '§5.3',
-    };
-  return before.commit < noop && after.commit >= noop ? commits(step, noop) : null;
+  if (after.leader === null || roleChangeOf(step)?.reason !== 'leader-found') return null;
+  const what =
+    before.role === 'leader' ? `${node} steps down, and follows ${from}` : `${node} follows ${from}`;
+  return row(
+    'leading',
+    '§5.2',
+    what,
+    `Only the winner of the election sends entries and heartbeats in term ${after.term}.`,
+  );
 }
 
-/** What stands at an arrow. */
+/** Any step, in the core's own terms. */
+export function describe(node: string, input: Input, effects: readonly Effect[]): Explained {
+  const fields = (value: object): string =>
+    Object.entries(value)
+      .filter(([name]) => name !== 'kind')
+      .map(
+        ([name, field]) =>
+          `${name} ${Array.isArray(field) ? field.length : JSON.stringify(field, withoutBytes)}`,
+      )
+      .join(', ');
+  const done = effects.map((effect) =>
+    effect.kind === 'send' ? `send ${effect.message.kind} to ${nameOf(effect.to)}` : effect.kind,
+  );
+  const [what, details] =
+    input.kind === 'receive'
+      ? [`${node} receives ${input.message.kind} from ${nameOf(input.from)}`, fields(input.message)]
+      : [`${node}: ${input.kind}`, fields(input)];
+  return row('last-steps', '', what, [details, done.join(', ')].filter((part) => part !== '').join(' → '));
+}
+
+const withoutBytes = (_name: string, value: unknown): unknown => (value instanceof Uint8Array ? '…' : value);
+
+/** The label of an arrow. */
 export function inShort(message: Message): string {
   switch (message.kind) {
     case 'pre-vote':

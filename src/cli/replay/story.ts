@@ -1,167 +1,327 @@
 import type { NodeId } from '../../ordered-log/index.ts';
 import type { RoleName } from '../../raft/core/effect.ts';
+import type { Message } from '../../raft/core/messages.ts';
 import { nodeOf } from '../../raft/driver/node-core.ts';
-import { explain, inShort, type Explained } from './explain.ts';
+import { describe, explain, inShort, nameOf, roleChangeOf, type Explained } from './explain.ts';
 import type { Judgement } from './judge.ts';
-import type { Step } from './run-again.ts';
-import type { Delivery, TimeLine } from './time-line.ts';
+import type { Replayed, Step, Stretch } from './run-again.ts';
+import { timeLineOf, type TimeLine } from './time-line.ts';
 
-/** What the page draws. */
+/** What the page shows. */
 export interface Story {
-  readonly nodes: readonly {
-    readonly id: NodeId;
-    readonly isRecorded: boolean;
-    /** Before the first row. */
-    readonly role: RoleName;
-  }[];
-  readonly isHandOver: boolean;
+  readonly title: string;
+  readonly lanes: readonly Lane[];
   readonly rows: readonly Row[];
   readonly arrows: readonly Arrow[];
-  readonly before: { readonly leader: NodeId | null; readonly term: number };
-  readonly after: { readonly leader: NodeId; readonly term: number };
-  /** From the last that was heard of the old leader to the first entry that the new one committed. */
-  readonly tookMs: number;
+  readonly notes: readonly string[];
 }
 
-interface Row extends Explained {
-  readonly node: number;
+/** A node. Without a recording, only its messages show what it did. */
+interface Lane {
+  readonly id: NodeId;
+  /** Before the first row. */
+  readonly role: RoleName | 'unrecorded' | 'unrecorded-old-leader' | 'unrecorded-winner';
+}
+
+export interface Row extends Explained {
+  readonly lane: number;
   readonly atMs: number;
   readonly role: RoleName;
-  readonly term: number;
-  /** Term, role, vote and commit index after the step, and which of them it changed. */
-  readonly facts: readonly (readonly [name: string, value: string, isNew: boolean])[];
+  /** Term, role, vote and commit index after the step, and whether it changed each. */
+  readonly facts: readonly (readonly [text: string, isNew: boolean])[];
   readonly verdict: 'legal' | 'illegal' | 'not judged';
 }
 
+/** `from` and `to` are lanes; `sent` and `arrived` are rows, or null if that step has none. */
 interface Arrow {
   readonly from: number;
   readonly to: number;
-  /** Rows; null: that step has none. */
   readonly sent: number | null;
   readonly arrived: number | null;
   readonly kind: string;
   readonly text: string;
 }
 
-/** The last election; null if none is recorded. */
-export function lastElection(
-  { steps, deliveries }: TimeLine,
-  { legal, rejected }: Judgement,
-  members: readonly NodeId[],
-): Story | null {
-  const all = [...steps.keys()];
-  const won = all.findLast(({ effects }) =>
-    effects.some((effect) => effect.kind === 'role-changed' && effect.reason === 'election-won'),
-  );
-  if (won === undefined) return null;
-  const noop = won.after.log;
-  const arrivals = new Map(deliveries.map((delivery) => [delivery.arrived, delivery]));
-  const earlier = all.slice(0, all.indexOf(won));
-  // Where the winner enters its term.
-  const stands = earlier.findLastIndex(
-    (step) => step.node === won.node && step.after.term > step.before.term,
-  );
-  const isHandOver = reasonOf(all[stands]) === 'asked-to-take-over';
-  const isSign = (step: Step): boolean => isWordOfLeader(arrivals.get(step), won.after.term);
-  const lastSign = earlier.findLast(isSign);
-  const old = (lastSign === undefined ? null : arrivals.get(lastSign)?.from) ?? null;
-  // What each of the others heard of the old leader last.
-  const signs = members
-    .filter((node) => node !== old && !isHandOver)
-    .flatMap(
-      (node) =>
-        earlier.findLast((step) => step.node === node && isSign(step) && arrivals.get(step)?.from === old) ??
-        [],
-    )
-    .toSorted((a, b) => all.indexOf(a) - all.indexOf(b));
-  const begin = signs[0] === undefined ? Math.max(0, stands) : all.indexOf(signs[0]);
-  // Who came back later has no part in it.
-  const there = new Set(earlier.map(({ node }) => node));
-  const told = all.slice(begin).flatMap((step, at) => {
-    if (signs.includes(step)) return step === signs.at(-1) ? [{ step, explained: silence(signs, old) }] : [];
-    const explained = explain(step, noop);
-    // Questions that another one still asks, or is answered, lead to nothing once somebody stands for election.
-    const isIdle = explained?.phase === 'asking' && (begin + at > stands || isForAnother(step, won.node));
-    if (explained === null || isIdle || !there.has(step.node)) return [];
-    const isOver = begin + at > earlier.length;
-    return [{ step, explained: isOver ? { ...explained, phase: 'leading' as const } : explained }];
-  });
-  const place = new Map(told.map(({ step }, row) => [step, row]));
-  for (const sign of signs) place.set(sign, 0);
-  const end = told.findLast(({ step }) => step.node === won.node && step.after.commit >= noop)?.step ?? won;
-  const startMs = steps.get(signs.at(-1) ?? all[begin] ?? won) ?? 0;
-  const roleAtFirst = (node: NodeId): RoleName =>
-    all.slice(0, begin).findLast((step) => step.node === node)?.after.role ?? 'follower';
-  const verdictOf = (step: Step): Row['verdict'] =>
-    legal.has(step) ? 'legal' : rejected?.step === step ? 'illegal' : 'not judged';
-  return {
-    nodes: members.map((id) => ({ id, isRecorded: there.has(id), role: roleAtFirst(id) })),
-    rows: told.map(({ step, explained }) => ({
-      ...explained,
-      node: members.indexOf(step.node),
-      atMs: (steps.get(step) ?? 0) - startMs,
-      role: step.after.role,
-      term: step.after.term,
-      facts: factsOf(step),
-      verdict: verdictOf(step),
-    })),
-    arrows: arrowsOf(deliveries, place, members),
-    isHandOver,
-    before: { leader: old, term: signs[0]?.after.term ?? won.before.term },
-    after: { leader: won.node, term: won.after.term },
-    tookMs: (steps.get(end) ?? 0) - startMs,
-  };
+interface Told {
+  readonly step: Step;
+  readonly explained: Explained;
 }
 
-const reasonOf = (step: Step | undefined): string | undefined =>
-  step?.effects.flatMap((effect) => (effect.kind === 'role-changed' ? [effect.reason] : []))[0];
+/** Of an election with more rows, the middle is left out. */
+const FIRST_ROWS = 10;
+const LAST_ROWS = 40;
+const STEPS_BEFORE_FAILURE = 12;
 
-const isWordOfLeader = (delivery: Delivery | undefined, term: number): boolean =>
-  delivery !== undefined &&
-  (delivery.message.kind === 'append-entries' || delivery.message.kind === 'heartbeat') &&
-  delivery.message.term < term;
+/** The last steps of a node that failed or broke a rule; otherwise the last election; null if there is neither. */
+export function storyOf(replays: readonly Replayed[], judgement: Judgement): Story | null {
+  const stretches = replays.flatMap((replayed) => replayed.stretches);
+  for (const { node, failure, stretches: own } of replays) {
+    if (failure === null) continue;
+    const steps = own.at(-1)?.steps ?? [];
+    const last = steps.at(-1);
+    const { input, error } = failure;
+    const fatal =
+      input === null || last === undefined ? [] : [{ ...last, input, effects: [], before: last.after }];
+    return lastSteps(`${node} stopped: ${error}.`, [...steps, ...fatal], stretches, {
+      ...judgement,
+      illegal: [...judgement.illegal, ...fatal.map((step) => ({ node, step, why: error }))],
+    });
+  }
+  for (const { node, step } of judgement.illegal) {
+    const steps = stretches.find((stretch) => step !== null && stretch.steps.includes(step))?.steps;
+    if (steps !== undefined && step !== null)
+      return lastSteps(
+        `${node} broke a rule of Raft.`,
+        steps.slice(0, steps.indexOf(step) + 1),
+        stretches,
+        judgement,
+      );
+  }
+  return lastElection(stretches, judgement);
+}
 
-const silence = (signs: readonly Step[], old: NodeId | null): Explained => ({
+function lastSteps(
+  title: string,
+  steps: readonly Step[],
+  stretches: readonly Stretch[],
+  judgement: Judgement,
+): Story {
+  const shown = steps
+    .filter(({ input, effects }) => input.kind !== 'tick' || effects.length > 0)
+    .slice(-STEPS_BEFORE_FAILURE);
+  const told = shown.map((step) => ({ step, explained: describe(step.node, step.input, step.effects) }));
+  const ids = nodesIn(stretches, shown);
+  const lanes = ids.map((id): Lane => ({
+    id,
+    role: id === shown[0]?.node ? shown[0].before.role : 'unrecorded',
+  }));
+  const endMs = shown.at(-1)?.atMs ?? 0;
+  const arrows = shown.flatMap(({ node, input, effects }, row) => [
+    ...(input.kind === 'receive' ? [arrowOf(ids, nodeOf(input.from), node, input.message, null, row)] : []),
+    ...effects.flatMap((sent) =>
+      sent.kind === 'send' ? arrowOf(ids, node, nodeOf(sent.to), sent.message, row, null) : [],
+    ),
+  ]);
+  return { title, lanes, rows: rowsOf(told, ids, ({ atMs }) => atMs - endMs, judgement), arrows, notes: [] };
+}
+
+/** The latest term with a leader in whose election a recorded node took part. */
+function lastTermWon(
+  stretches: readonly Stretch[],
+): { readonly term: number; readonly winner: NodeId } | null {
+  const steps = stretches.flatMap((stretch) => stretch.steps);
+  const contested = new Set<number>();
+  for (const { input, after } of steps) {
+    if (after.role === 'candidate') contested.add(after.term);
+    if (input.kind === 'receive' && input.message.kind === 'request-vote') contested.add(input.message.term);
+  }
+  let won = null;
+  for (const { term, leader } of steps.map(({ after }) => after))
+    if (leader !== null && contested.has(term) && term > (won?.term ?? 0))
+      won = { term, winner: nodeOf(leader) };
+  return won;
+}
+
+function lastElection(recorded: readonly Stretch[], judgement: Judgement): Story | null {
+  const won = lastTermWon(recorded);
+  if (won === null) return null;
+  const { term, winner } = won;
+  // Not the stretches long after it, nor those of nodes that were down meanwhile.
+  const takesPart = ({ input, after }: Step): boolean =>
+    (after.role === 'candidate' && after.term === term) ||
+    (input.kind === 'receive' && input.message.kind === 'request-vote' && input.message.term === term);
+  const stretches = recorded.filter(
+    ({ start, steps }) =>
+      steps.some(takesPart) ||
+      (start.facts.leader !== null &&
+        start.facts.term < term &&
+        steps.some(({ after }) => after.term === term)),
+  );
+  const timeLine = timeLineOf(stretches);
+  const all = [...timeLine.steps.keys()];
+  const msOf = (step: Step): number => timeLine.steps.get(step) ?? 0;
+  const campaign = all.findIndex(takesPart);
+  const isHandOver = all.some((step) => takesPart(step) && isTransfer(step));
+  const elected = all.findIndex(({ after }) => after.term === term && after.leader !== null);
+  const noop = firstIndexOf(all, term);
+
+  const earlier = all.slice(0, campaign);
+  const lastSign = earlier.findLast((step) => leaderHeardIn(step) !== null);
+  const old = lastSign === undefined ? null : leaderHeardIn(lastSign);
+  // What each node last heard of the old leader.
+  const signs = earlier.filter((step) => !isHandOver && old !== null && leaderHeardIn(step) === old);
+  const lastSigns = [...new Map(signs.map((step) => [step.node, step])).values()].toSorted(
+    (a, b) => msOf(a) - msOf(b),
+  );
+  const first = isHandOver ? all[campaign] : (lastSign ?? all[0]);
+  if (first === undefined) return null;
+  // The winner may have lost the leader before the others did.
+  const begin = all.indexOf(lastSigns.find(({ node }) => node === winner) ?? first);
+
+  let told = all.slice(begin).flatMap((step, at): Told[] => {
+    const explained = step.after.term > term ? null : explain(step, noop);
+    // Once a node campaigns, pre-votes lead to nothing; and what follows the first commit is not the election any more.
+    const isIdle = (explained?.phase === 'pre-vote' && begin + at > campaign) || step.before.commit >= noop;
+    if (explained === null || isIdle) return [];
+    return [{ step, explained: begin + at < elected ? explained : { ...explained, phase: 'leading' } }];
+  });
+  if (first === lastSign) told.unshift({ step: first, explained: silence(first, old) });
+  const notes = [clockNote(timeLine, msOf(first))];
+  const omitted = told.length - FIRST_ROWS - LAST_ROWS;
+  if (omitted > 0) {
+    told = [...told.slice(0, FIRST_ROWS), ...told.slice(-LAST_ROWS)];
+    notes.push(`${omitted} steps after the first ${FIRST_ROWS} are not shown.`);
+  }
+
+  const ids = nodesIn(stretches, all.slice(campaign, campaign + 1), [winner, ...(old === null ? [] : [old])]);
+  const lanes = ids.map((id): Lane => {
+    const role = all.slice(begin).find(({ node }) => node === id)?.before.role;
+    return {
+      id,
+      role:
+        role ?? (id === winner ? 'unrecorded-winner' : id === old ? 'unrecorded-old-leader' : 'unrecorded'),
+    };
+  });
+  const rowOf = new Map([
+    ...lastSigns.map((step) => [step, 0] as const),
+    ...told.map(({ step }, row) => [step, row] as const),
+  ]);
+  const end = all.find(({ after }) => after.term === term && after.commit >= noop);
+  const took = end === undefined ? '' : ` in ${Math.round(msOf(end) - msOf(first))} ms`;
+  const title =
+    old === null || old === winner
+      ? `${winner} was elected for term ${term}.`
+      : isHandOver
+        ? `${old} handed over to ${winner}${took}.`
+        : `${old} fell silent. ${winner} took over${took}.`;
+  const rows = rowsOf(told, ids, (step) => msOf(step) - msOf(first), judgement);
+  return { title, lanes, rows, arrows: arrowsOf(timeLine, rowOf, lanes), notes };
+}
+
+const isTransfer = (step: Step): boolean =>
+  roleChangeOf(step)?.reason === 'asked-to-take-over' ||
+  (step.input.kind === 'receive' &&
+    step.input.message.kind === 'request-vote' &&
+    step.input.message.reason === 'transfer');
+
+/** The leader whose message a follower accepts in this step. */
+function leaderHeardIn({ input, after }: Step): NodeId | null {
+  if (input.kind !== 'receive' || input.from !== after.leader) return null;
+  return input.message.kind === 'append-entries' || input.message.kind === 'heartbeat'
+    ? nodeOf(input.from)
+    : null;
+}
+
+/** The index of the first entry of a term; infinite if no recorded node has appended it. */
+function firstIndexOf(steps: readonly Step[], term: number): number {
+  for (const { effects } of steps)
+    for (const effect of effects) {
+      const entry = effect.kind === 'persist' ? effect.entries.find((one) => one.term === term) : undefined;
+      if (entry !== undefined) return entry.index;
+    }
+  return Infinity;
+}
+
+const silence = ({ after }: Step, old: NodeId | null): Explained => ({
   phase: 'silence',
-  what: `${old} leads term ${signs[0]?.after.term}, and is heard for the last time`,
-  why: `A leader speaks to everybody several times in each election timeout, even if there is nothing new. ${signs.map(({ node }) => node).join(' and ')} wait for its next word.`,
+  what: `${old} leads term ${after.term}, and is heard for the last time`,
+  why: 'A leader sends entries or heartbeats several times in each election timeout. The followers wait for the next one.',
   section: '§5.2',
 });
 
-/** It promises its vote to somebody who did not win. */
-const isForAnother = ({ input, effects }: Step, winner: NodeId): boolean =>
-  input.kind === 'receive' &&
-  nodeOf(input.from) !== winner &&
-  effects.some(({ kind }) => kind === 'send') &&
-  effects.every(({ kind }) => kind !== 'role-changed');
-
-function factsOf({ before, after }: Step): Row['facts'] {
-  return [
-    ['term', `${after.term}`, after.term !== before.term],
-    ['role', after.role, after.role !== before.role],
-    ['vote', after.vote ?? 'nobody', after.vote !== before.vote],
-    ['commit', `${after.commit} of ${after.log}`, after.commit !== before.commit],
-  ];
+function clockNote({ offsets }: TimeLine, startMs: number): string {
+  const errorMs = Math.max(...[...offsets.values()].map((offset) => offset.errorMs));
+  const time = new Date(startMs).toJSON() as string | null;
+  const clocks = Number.isFinite(errorMs)
+    ? `The nodes' clocks were aligned by their messages, to ${errorMs.toFixed(2)} ms.`
+    : "Times are by each node's own clock.";
+  return `The first step was at ${time}. ${clocks}`;
 }
 
-/** Messages that led to a row, and answers that were one of several. */
-const arrowsOf = (
-  deliveries: readonly Delivery[],
-  place: ReadonlyMap<Step, number>,
-  members: readonly NodeId[],
-): readonly Arrow[] =>
-  deliveries.flatMap(({ from, to, message, sent, arrived }) => {
-    const row = place.get(arrived);
-    const origin = sent === null ? undefined : place.get(sent);
-    if (row === undefined && (origin === undefined || message.kind !== 'append-entries-accepted')) return [];
-    return [
-      {
-        from: members.indexOf(from),
-        to: members.indexOf(to),
-        sent: origin ?? null,
-        arrived: row ?? null,
-        kind: message.kind,
-        text: inShort(message),
-      },
-    ];
+/** The recorded nodes, those that vote or take part in these steps, and `more`. */
+function nodesIn(
+  stretches: readonly Stretch[],
+  steps: readonly Step[],
+  more: readonly NodeId[] = [],
+): readonly NodeId[] {
+  const servers = steps.flatMap(({ input, effects, after }) => [
+    ...after.voters,
+    ...(input.kind === 'receive' ? [input.from] : []),
+    ...effects.flatMap((effect) => (effect.kind === 'send' ? [effect.to] : [])),
+  ]);
+  return [...new Set([...stretches.map(({ node }) => node), ...servers.map(nodeOf), ...more])].toSorted();
+}
+
+const rowsOf = (
+  told: readonly Told[],
+  ids: readonly NodeId[],
+  msOf: (step: Step) => number,
+  { legal, illegal }: Judgement,
+): readonly Row[] =>
+  told.map(({ step, explained }) => {
+    const { before, after } = step;
+    return {
+      ...explained,
+      lane: ids.indexOf(step.node),
+      atMs: msOf(step),
+      role: after.role,
+      facts: [
+        [`term ${after.term}`, after.term !== before.term],
+        [after.role, after.role !== before.role],
+        [`voted for ${nameOf(after.vote)}`, after.vote !== before.vote],
+        [`committed ${after.commit} of ${after.log}`, after.commit !== before.commit],
+      ],
+      verdict: legal.has(step)
+        ? 'legal'
+        : illegal.some((one) => one.step === step)
+          ? 'illegal'
+          : 'not judged',
+    };
   });
+
+function arrowOf(
+  ids: readonly NodeId[],
+  from: NodeId,
+  to: NodeId,
+  message: Message,
+  sent: number | null,
+  arrived: number | null,
+): Arrow {
+  return {
+    from: ids.indexOf(from),
+    to: ids.indexOf(to),
+    sent,
+    arrived,
+    kind: message.kind,
+    text: inShort(message),
+  };
+}
+
+/** Messages that led to a row, responses that a row sent, and requests and votes for nodes without a recording. */
+function arrowsOf(
+  { deliveries }: TimeLine,
+  rowOf: ReadonlyMap<Step, number>,
+  lanes: readonly Lane[],
+): readonly Arrow[] {
+  const ids = lanes.map(({ id }) => id);
+  const recorded = deliveries.flatMap(({ from, to, message, sent, arrived }) => {
+    const row = rowOf.get(arrived) ?? null;
+    const origin = (sent === null ? null : rowOf.get(sent)) ?? null;
+    const isShown =
+      row !== null ||
+      (origin !== null &&
+        (message.kind === 'append-entries-accepted' || message.kind.endsWith('vote-response')));
+    return isShown ? arrowOf(ids, from, to, message, origin, row) : [];
+  });
+  const unrecorded = new Set(
+    lanes.filter(({ role }) => role === 'unrecorded' || role === 'unrecorded-winner').map(({ id }) => id),
+  );
+  const unanswered = [...rowOf].flatMap(([{ node, effects }, row]) =>
+    effects.flatMap((effect) =>
+      effect.kind === 'send' && unrecorded.has(nodeOf(effect.to)) && effect.message.kind.includes('vote')
+        ? arrowOf(ids, node, nodeOf(effect.to), effect.message, row, null)
+        : [],
+    ),
+  );
+  return [...recorded, ...unanswered].filter(({ from, to }) => from !== -1 && to !== -1);
+}

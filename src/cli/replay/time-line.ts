@@ -3,7 +3,7 @@ import { nodeOf } from '../../raft/driver/node-core.ts';
 import type { NodeId } from '../../ordered-log/index.ts';
 import type { Step, Stretch } from './run-again.ts';
 
-/** A message whose sending or arrival is recorded, or both. */
+/** A message whose arrival is recorded. `sent` is null if its sending is not. */
 export interface Delivery {
   readonly from: NodeId;
   readonly to: NodeId;
@@ -33,7 +33,7 @@ export function timeLineOf(stretches: readonly Stretch[]): TimeLine {
   return { steps: inOrder(stretches, deliveries, offsets), deliveries, offsets };
 }
 
-/** All that say the same, such as the heartbeats of a quiet minute. */
+/** Equal messages, such as the heartbeats of a quiet minute. */
 interface EqualMessages {
   readonly from: NodeId;
   readonly to: NodeId;
@@ -84,8 +84,8 @@ function deliveriesOf(
 const MOST_APART_MS = 1_000;
 
 /**
- * A message takes some time. So each one bounds the difference of two clocks on one side, and one that goes back on the other. Only those that were said once are taken: of others
- * nobody knows which one arrived.
+ * A message takes some time. So each one bounds the difference of two clocks on one side, and one that goes back on the other. Only unique messages count, because equal ones
+ * cannot be paired.
  */
 function offsetsOf(
   nodes: readonly NodeId[],
@@ -141,14 +141,16 @@ function inOrder(
   const ordered = new Map<Step, number>();
   let lastMs = -Infinity;
   for (;;) {
-    const ready = queues.flatMap((queue) => {
+    const next = queues.flatMap((queue) => {
       const step = queue.steps[queue.next];
-      const cause = step === undefined ? null : (sentBy.get(step) ?? null);
-      return step === undefined || (cause !== null && !ordered.has(cause))
-        ? []
-        : [{ queue, step, atMs: step.atMs - queue.offsetMs }];
+      if (step === undefined) return [];
+      const cause = sentBy.get(step) ?? null;
+      return [
+        { queue, step, atMs: step.atMs - queue.offsetMs, waits: cause !== null && !ordered.has(cause) },
+      ];
     });
-    const first = ready.toSorted((a, b) => a.atMs - b.atMs)[0];
+    // All may wait for each other if equal messages were paired wrongly.
+    const first = next.toSorted((a, b) => Number(a.waits) - Number(b.waits) || a.atMs - b.atMs)[0];
     if (first === undefined) return ordered;
     first.queue.next += 1;
     lastMs = Math.max(lastMs, first.atMs);

@@ -1,7 +1,9 @@
 import type { Effect, RoleName } from '../core/effect.ts';
 import type { Input } from '../core/input.ts';
 import { votersOf, type Standing } from '../core/membership.ts';
-import { logIndex } from '../core/ids.ts';
+import { revived } from '../core/copy.ts';
+import type { StateCopy } from '../core/state.ts';
+import type { Resumed } from './trace-file.ts';
 import type { Raft } from '../core/raft.ts';
 import type { NodeId } from '../../ordered-log/index.ts';
 
@@ -37,10 +39,47 @@ export function factsOf(core: Raft): CoreFacts {
   return { term, vote, commit, role, leader, log, durable, base, baseTerm, voters, standing };
 }
 
-/** Of the entries after the log's base. */
-export function termsOf({ log }: Raft): readonly number[] {
-  return Array.from(
-    { length: log.lastIndex - log.baseIndex },
-    (_, place) => log.entryAt(logIndex(log.firstIndex + place)).term,
-  );
+/** A core where its trace begins. */
+export interface CoreStart {
+  readonly facts: CoreFacts;
+  /** With its data folder. */
+  readonly server: NodeId;
+  /** Of the entries after the log's base. */
+  readonly terms: readonly number[];
+  /** The last index that its snapshot covers. */
+  readonly snapshot: number;
+  readonly confs: readonly { readonly index: number; readonly voters: readonly NodeId[] }[];
+  readonly resumes?: Resumed;
+}
+
+/** `running`: it has taken steps before. */
+export function startOf(core: Raft, age: 'new' | 'running'): CoreStart {
+  const { settings, log, membership, role, durability, gate } = JSON.parse(core.copy(), revived) as StateCopy;
+  const terms: number[] = [];
+  for (const [term, upTo] of log.terms) while (log.base.index + terms.length < upTo) terms.push(term);
+  const confs = membership.map(({ index, voters }) => ({ index, voters }));
+  const start = {
+    facts: factsOf(core),
+    server: settings.id,
+    terms,
+    snapshot: core.snapshot?.index ?? 0,
+    confs,
+  };
+  if (age === 'new') return start;
+  const resumes: Resumed = {
+    // An acceptance that waits for the disk outlives the role in which its entries were compared.
+    verified: Math.max(
+      role.kind === 'follower' ? role.comparedIndex : 0,
+      ...gate.map(({ message }) => (message.kind === 'append-entries-accepted' ? message.matchIndex : 0)),
+    ),
+    match: Object.fromEntries([...core.peers, ...core.guests].map(({ id, matchIndex }) => [id, matchIndex])),
+    votes: role.kind === 'candidate' ? [...role.votes] : [],
+    writes: durability.open,
+    voteTicket: durability.voteTicket > durability.confirmed ? durability.voteTicket : 0,
+    granted: gate.flatMap(({ to, message }) => {
+      if (message.kind === 'request-vote-response') return `request-vote/${to}@${message.term}`;
+      return message.kind === 'pre-vote-response' ? `pre-vote/${to}@${message.nextTerm}` : [];
+    }),
+  };
+  return { ...start, resumes };
 }

@@ -1,119 +1,116 @@
-import type { TraceLine } from './trace-file.ts';
+import { TermLog } from './term-log.ts';
+import type { TraceConf, TraceLine } from './trace-file.ts';
 
-/** Something that was asked of a disk, under a ticket. */
-interface Persist {
-  readonly ticket: number;
-  readonly keep: number | null;
-  readonly terms: readonly number[];
-  readonly hardState: { readonly term: number; readonly vote: string | null } | null;
-}
-
-/** What a disk holds: the log as its terms, and term and vote. */
-export interface OnDisk {
-  readonly terms: readonly number[];
+/** What a disk holds. */
+interface OnDisk {
+  readonly log: TermLog;
   readonly term: number;
   readonly vote: string | null;
 }
 
-/** One server of Figure 2, as far as a trace tells of it. */
+/** An unconfirmed write. `disk`: the disk after it; null if that was asked for before the trace began. */
+interface Write {
+  readonly ticket: number;
+  upTo: number;
+  readonly disk: OnDisk | null;
+}
+
+/** One process of a server, as far as a trace shows it. */
 export class NodeModel {
   readonly nid: string;
-  isRunning = false;
-  term = 0;
-  vote: string | null = null;
-  commit = 0;
-  role = 'follower';
-  /** The log, as the terms of its entries. */
-  terms: number[] = [];
-  durable = 0;
-  /** Who has granted this node its vote in `term`. */
-  readonly votes = new Set<string>();
-  readonly match = new Map<string, number>();
-  /** By candidate and term: whether its log was at least as up-to-date when it asked. */
-  readonly askedUpToDate = new Map<string, boolean>();
-  /** By leader and term: how far it has been verified that the logs agree. */
-  readonly verified = new Map<string, number>();
-  /** What it was sure to have on disk when it began, and what has been asked since. */
-  #base: OnDisk = { terms: [], term: 0, vote: null };
-  #asked: Persist[] = [];
-  #confirmed = 0;
+  readonly server: string | undefined;
+  isRunning = true;
+  term: number;
+  vote: string | null;
+  commit: number;
+  role: string;
+  log: TermLog;
+  /** The last index that the node has dropped from its log. */
+  base: number;
+  /** Every entry up to here is on its disk, and has not been truncated since. */
+  durable: number;
+  /** The memberships in its snapshot and log; the last one is in force (dissertation §4.1). */
+  confs: readonly TraceConf[];
+  /** Who has granted it a vote in `term`. */
+  readonly votes: Set<string>;
+  readonly match: Map<string, number>;
+  /** How far its log is known to be that of the leader of `term`. */
+  verified: number;
+  /** Requests for a vote, as `type/candidate@term`, whose log was at least as up-to-date as its own. */
+  readonly upToDate: Set<string>;
+  #disk: OnDisk | null;
+  #writes: Write[];
+  #voteTicket: number;
 
-  constructor(nid: string) {
+  /** From an `InitState`. */
+  constructor(line: TraceLine) {
+    const { nid, server, state, role, base, baseTerm = 0, terms = [], durable, confs = [], resumes } = line;
+    this.server = server;
     this.nid = nid;
+    this.term = state.term;
+    this.vote = state.vote;
+    this.commit = state.commit;
+    this.role = role;
+    this.log = TermLog.after(base, baseTerm).changed(base, terms);
+    this.base = base;
+    this.durable = durable;
+    this.confs = confs;
+    this.votes = new Set(resumes?.votes);
+    this.match = new Map(Object.entries(resumes?.match ?? {}));
+    this.verified = resumes?.verified ?? 0;
+    this.upToDate = new Set(resumes?.granted);
+    this.#writes = resumes?.writes.map(({ ticket, upTo }) => ({ ticket, upTo, disk: null })) ?? [];
+    this.#disk = this.#writes.length === 0 ? this.#now : null;
+    this.#voteTicket = resumes?.voteTicket ?? 0;
   }
 
-  get lastTerm(): number {
-    return this.terms.at(-1) ?? 0;
+  get voters(): readonly string[] {
+    return this.confs.at(-1)?.voters ?? [];
   }
 
-  termAt(index: number): number | undefined {
-    return index === 0 ? 0 : this.terms[index - 1];
+  get isConfCommitted(): boolean {
+    return (this.confs.at(-1)?.index ?? 0) <= this.commit;
   }
 
-  isAtLeastAsUpToDate(logTerm: number, index: number): boolean {
-    return logTerm > this.lastTerm || (logTerm === this.lastTerm && index >= this.terms.length);
+  /** Whether its current term and vote are on its disk. */
+  get isVoteDurable(): boolean {
+    return this.#voteTicket === 0;
   }
 
-  begins(line: TraceLine): void {
-    this.isRunning = true;
-    this.terms = [...(line.terms ?? [])];
-    this.#base = { terms: this.terms, term: line.state.term, vote: line.state.vote };
-    this.#asked = [];
-    this.#confirmed = 0;
-    this.entersTerm();
+  /** What it may find after a crash: all confirmed writes, and any prefix of the others. Null stands for an unknown state. */
+  get possibleDisks(): readonly (OnDisk | null)[] {
+    return [this.#disk, ...this.#writes.map(({ disk }) => disk)];
   }
 
   entersTerm(): void {
     this.votes.clear();
     this.match.clear();
+    this.verified = 0;
   }
 
-  asks({ ticket = 0, hardState }: TraceLine, change: TraceLine | undefined): void {
-    const terms = (change?.entries ?? []).map(({ term }) => term);
-    this.#asked.push({ ticket, keep: change?.keep ?? null, terms, hardState: hardState ?? null });
+  /** Entries after `keep` are no longer durable, whatever the disk confirms. */
+  truncates(keep: number): void {
+    this.durable = Math.min(this.durable, keep);
+    for (const write of this.#writes) write.upTo = Math.min(write.upTo, keep);
   }
 
-  isDone(ticket: number): void {
-    this.#confirmed = Math.max(this.#confirmed, ticket);
+  /** Its state after this step goes to the disk. */
+  writes({ ticket = 0, hardState }: TraceLine, changesLog: boolean): void {
+    const upTo = changesLog ? this.log.lastIndex : (this.#writes.at(-1)?.upTo ?? this.durable);
+    this.#writes.push({ ticket, upTo, disk: this.#now });
+    if (hardState !== undefined) this.#voteTicket = ticket;
   }
 
-  hasAsked(ticket: number): boolean {
-    return this.#asked.some((persist) => persist.ticket === ticket);
+  confirms(ticket: number): void {
+    const last = this.#writes.findLast((write) => write.ticket <= ticket);
+    if (last === undefined) return;
+    this.#writes = this.#writes.filter((write) => write.ticket > ticket);
+    this.#disk = last.disk;
+    this.durable = Math.max(this.durable, last.upTo);
+    if (this.#voteTicket <= ticket) this.#voteTicket = 0;
   }
 
-  /** Whether its present term and vote are on its disk. */
-  get isVoteDurable(): boolean {
-    const { term, vote } = this.#after(({ ticket }) => ticket <= this.#confirmed);
-    return term === this.term && vote === this.vote;
-  }
-
-  /** Every entry up to here is on disk and has not been given up since. */
-  get durableLength(): number {
-    let length = this.#base.terms.length;
-    let durable = length;
-    for (const { ticket, keep, terms } of this.#asked) {
-      if (keep !== null) {
-        durable = Math.min(durable, keep);
-        length = keep + terms.length;
-      }
-      if (ticket <= this.#confirmed) durable = length;
-    }
-    return durable;
-  }
-
-  /** What it may find when it starts again: all that was confirmed, and of the rest as much as was asked first. */
-  possibleDisks(): readonly OnDisk[] {
-    const unconfirmed = this.#asked.filter(({ ticket }) => ticket > this.#confirmed);
-    const ends = [this.#confirmed, ...unconfirmed.map(({ ticket }) => ticket)];
-    return ends.map((end) => this.#after(({ ticket }) => ticket <= end));
-  }
-
-  #after(isDone: (persist: Persist) => boolean): OnDisk {
-    let { terms, term, vote } = this.#base;
-    for (const persist of this.#asked.filter(isDone)) {
-      if (persist.keep !== null) terms = [...terms.slice(0, persist.keep), ...persist.terms];
-      if (persist.hardState !== null) ({ term, vote } = persist.hardState);
-    }
-    return { terms, term, vote };
+  get #now(): OnDisk {
+    return { log: this.log, term: this.term, vote: this.vote };
   }
 }

@@ -1,46 +1,56 @@
-import { reject } from './rejected.ts';
 import type { NodeModel } from './node-model.ts';
-import type { TraceLine, TraceMessage } from './trace-file.ts';
+import { TermLog } from './term-log.ts';
+import { reject, type TraceLine, type TraceMessage } from './trace-file.ts';
 
 /**
- * What a message makes of a node, before its step is looked at: notes what it was asked, and says what its log must be
- * afterwards. Null: the message has nothing to do with the log of a follower.
+ * Notes what a node receives, once it is in the term of the step and before its log changes. Returns the log that it must have
+ * afterwards; null if the cause of the step is not for a follower's log.
  */
-export function receives(node: NodeModel, line: TraceLine): readonly number[] | null {
+export function receives(node: NodeModel, line: TraceLine): TermLog | null {
   const { name, msg } = line;
+  if (name === 'ReceiveSnapshot') return installed(node, line);
   if (msg === undefined || !name.startsWith('Receive')) return null;
   if (msg.to !== node.nid) reject(line, `it receives what was sent to ${msg.to}`);
+  const { log } = node;
+  const isCurrent = msg.term === node.term;
+  const { index = 0, logTerm = 0 } = msg;
   switch (name) {
     case 'ReceiveRequestVoteRequest':
-    case 'ReceivePreVoteRequest': {
-      const key = `${msg.type}/${msg.from}@${msg.nextTerm ?? msg.term}`;
-      const isUpToDate = node.isAtLeastAsUpToDate(msg.logTerm ?? 0, msg.index ?? 0);
-      node.askedUpToDate.set(key, isUpToDate || node.askedUpToDate.get(key) === true);
-      return node.terms;
-    }
+    case 'ReceivePreVoteRequest':
+      if (logTerm > log.lastTerm || (logTerm === log.lastTerm && index >= log.lastIndex))
+        node.upToDate.add(`${msg.type}/${msg.from}@${msg.nextTerm ?? msg.term}`);
+      return log;
     case 'ReceiveAppendEntriesRequest':
-      return msg.term < node.term ? node.terms : appended(node, msg);
+      return isCurrent ? appended(node, msg) : log;
     case 'ReceiveHeartbeatRequest':
-      // A heartbeat tells of what its sender knows to be on this node's disk.
-      if (msg.term >= node.term) verify(node, msg, msg.commit ?? 0);
-      return node.terms;
+      // A heartbeat commits only what its sender knows to be on this node's disk.
+      if (isCurrent) node.verified = Math.max(node.verified, msg.commit ?? 0);
+      return log;
+    case 'ReceiveRequestVoteResponse':
+      if (isCurrent && msg.reject === false) node.votes.add(msg.from);
+      return null;
+    case 'ReceiveAppendEntriesResponse':
+      if (isCurrent && msg.reject === false)
+        node.match.set(msg.from, Math.max(node.match.get(msg.from) ?? 0, index));
+      return null;
     default:
       return null;
   }
 }
 
-/** AppendEntries, receiver's rules 2 to 4. */
-function appended(node: NodeModel, msg: TraceMessage): readonly number[] {
-  const { index = 0, logTerm = 0, entries = [] } = msg;
-  if (node.termAt(index) !== logTerm) return node.terms;
-  verify(node, msg, index + entries.length);
-  const conflict = entries.find((entry) => node.termAt(entry.index) !== entry.term);
-  if (conflict === undefined) return node.terms;
-  const fresh = entries.filter((entry) => entry.index >= conflict.index);
-  return [...node.terms.slice(0, conflict.index - 1), ...fresh.map(({ term }) => term)];
+/** AppendEntries, rules 2 to 4 of Figure 2. Entries that a snapshot covers are committed, so they match. */
+function appended(node: NodeModel, { index = 0, logTerm = 0, entries = [] }: TraceMessage): TermLog {
+  const { log, base } = node;
+  if (index >= base && log.termAt(index) !== logTerm) return log;
+  node.verified = Math.max(node.verified, index + entries.length);
+  const conflict = entries.findIndex((entry) => entry.index > base && log.termAt(entry.index) !== entry.term);
+  if (conflict === -1) return log;
+  const terms = entries.slice(conflict).map(({ term }) => term);
+  return log.changed(index + conflict, terms);
 }
 
-function verify(node: NodeModel, { from, term }: TraceMessage, upTo: number): void {
-  const key = `${from}@${term}`;
-  node.verified.set(key, Math.max(node.verified.get(key) ?? 0, upTo));
+/** InstallSnapshot, rules 6 and 7 of Figure 13. */
+function installed({ log, commit, role }: NodeModel, { index = 0, logTerm = 0 }: TraceLine): TermLog {
+  const isRetained = role === 'leader' || index <= commit || log.termAt(index) === logTerm;
+  return isRetained ? log : TermLog.after(index, logTerm);
 }

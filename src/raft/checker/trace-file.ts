@@ -1,8 +1,10 @@
-/** A trace as a stranger finds it: lines of JSON, and README.md to read them by. Knows nothing of this project's source. */
+/* The trace format, as test/simulation/trace/README.md documents it. The checker knows nothing else of the core. */
 
 export interface TraceEntry {
   readonly term: number;
   readonly index: number;
+  /** Of an entry that changes the membership. */
+  readonly voters?: readonly string[];
 }
 
 export interface TraceMessage {
@@ -19,20 +21,52 @@ export interface TraceMessage {
   readonly reject?: boolean;
 }
 
+/** The voters from this index on. */
+export interface TraceConf {
+  readonly index: number;
+  readonly voters: readonly string[];
+}
+
+/** The volatile state of a node whose trace begins while it runs. */
+export interface Resumed {
+  /** How far it has compared its log with its leader's. */
+  readonly verified: number;
+  readonly match: Readonly<Record<string, number>>;
+  readonly votes: readonly string[];
+  /** Unconfirmed writes, and how much of the log each makes durable. */
+  readonly writes: readonly { readonly ticket: number; readonly upTo: number }[];
+  /** The write that makes term and vote durable; 0 if they are. */
+  readonly voteTicket: number;
+  /** Requests that it has granted, as `type/candidate@term`, whose response waits for the disk. */
+  readonly granted: readonly string[];
+}
+
 export interface TraceLine {
   readonly step: number;
   readonly name: string;
   readonly nid: string;
   readonly state: { readonly term: number; readonly vote: string | null; readonly commit: number };
   readonly role: string;
+  readonly leader?: string | null;
   readonly log: number;
   readonly durable: number;
+  readonly base: number;
   readonly conf: readonly [readonly string[], readonly string[]];
   readonly msg?: TraceMessage;
+  /* Of `InitState`. */
+  readonly server?: string;
   readonly terms?: readonly number[];
-  /** Of an `InitState` that is no start: the trace begins while the node runs, and its disk has everything. */
-  readonly resumes?: { readonly verified: number; readonly match: Readonly<Record<string, number>> };
-  readonly leader?: string | null;
+  readonly baseTerm?: number;
+  readonly snapshot?: number;
+  readonly confs?: readonly TraceConf[];
+  readonly resumes?: Resumed;
+  /* Of snapshots. */
+  readonly index?: number;
+  readonly logTerm?: number;
+  readonly voters?: readonly string[];
+  readonly from?: string | number;
+  readonly ofTerm?: number;
+  /* Of changes of the log, and writes. */
   readonly keep?: number;
   readonly entries?: readonly TraceEntry[];
   readonly ticket?: number;
@@ -46,16 +80,18 @@ export interface TraceStep {
   readonly events: readonly TraceLine[];
 }
 
-/** Lines of one step stand together and have its number. */
-export function readTrace(text: string): readonly TraceStep[] {
-  const steps: { nid: string; cause: TraceLine; events: TraceLine[] }[] = [];
-  let last: number | null = null;
-  for (const line of text.trimEnd().split('\n')) {
-    const event = JSON.parse(line) as TraceLine;
-    const open = steps.at(-1);
-    if (open === undefined || event.step !== last) steps.push({ nid: event.nid, cause: event, events: [] });
-    else open.events.push(event);
-    last = event.step;
+/** A trace contains a step that Raft does not allow. */
+export class TraceRejected extends Error {
+  override readonly name = 'TraceRejected';
+  /** The broken rule, without the place. */
+  readonly why: string;
+
+  constructor({ nid, name, step }: TraceLine, why: string) {
+    super(`step ${step}, ${name} of ${nid}: ${why}`);
+    this.why = why;
   }
-  return steps;
+}
+
+export function reject(line: TraceLine, why: string): never {
+  throw new TraceRejected(line, why);
 }

@@ -1,4 +1,3 @@
-import { messageWithoutContent } from './copy.ts';
 import type { Durability } from './durability.ts';
 import type { NodeId, Ticket } from './ids.ts';
 import type { Message } from './messages.ts';
@@ -32,8 +31,9 @@ export class Gate {
     else this.#withheld[rival] = { ticket, to, message: theLater(this.#withheld[rival]?.message, message) };
   }
 
+  /** No entries are among them: a leader's term is durable, so its messages never wait. */
   toJSON(): readonly Withheld[] {
-    return this.#withheld.map((held) => ({ ...held, message: messageWithoutContent(held.message) }));
+    return this.#withheld;
   }
 
   recall(withheld: readonly Withheld[]): void {

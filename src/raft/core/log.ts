@@ -6,9 +6,6 @@ import { logIndex, NO_INDEX, NO_TERM, term, type LogIndex, type Term } from './i
 import type { LogView } from './log-view.ts';
 import type { LogPosition } from './snapshot-meta.ts';
 
-/** How many of the last entries an outline has with the size of each. */
-const SIZES_IN_OUTLINE = 256;
-
 /** The base of a log that is whole. */
 export const ORIGIN: LogPosition = { index: NO_INDEX, term: NO_TERM };
 
@@ -20,33 +17,30 @@ export class Log implements LogView {
   #base: LogPosition;
   #baseTimeMs: number;
   #entries: EntryChunks;
+  readonly #measured: (value: number) => number;
 
-  /** `baseTimeMs`: cluster time of the entry at the base, in milliseconds. */
-  constructor(entries: readonly Entry[], base: LogPosition = ORIGIN, baseTimeMs = 0) {
+  /** `baseTimeMs`: cluster time of the entry at the base, in milliseconds. `measured`: see `RaftOptions`. */
+  constructor(
+    entries: readonly Entry[],
+    base: LogPosition = ORIGIN,
+    baseTimeMs = 0,
+    measured = (value: number): number => value,
+  ) {
+    this.#measured = measured;
     this.#base = base;
     this.#baseTimeMs = baseTimeMs;
     this.#entries = new EntryChunks(base.index);
     this.append(entries);
   }
 
-  /** `places`: between which the core may ask for bytes, however long ago that was. */
-  outline(places: readonly LogIndex[]): LogOutline {
+  outline(): LogOutline {
     const terms: [Term, LogIndex][] = [];
     for (let upTo = this.lastIndex; upTo > this.#base.index;) {
       const { term } = this.entryAt(upTo);
       terms.unshift([term, upTo]);
       upTo = logIndex(this.firstIndexFromTerm(term) - 1);
     }
-    const recent = Math.max(this.#base.index, this.lastIndex - SIZES_IN_OUTLINE);
-    const ends = new Set([...places.toSorted((a, b) => a - b).filter((place) => place < recent), recent]);
-    for (let index = recent + 1; index <= this.lastIndex; index += 1) ends.add(index);
-    let from: number = this.#base.index;
-    const sizes = [...ends].map((upTo) => {
-      const bytes = this.#entries.bytesBetween(from, upTo);
-      from = Math.max(from, upTo);
-      return [upTo, bytes] as const;
-    });
-    return { base: this.#base, terms, sizes };
+    return { base: this.#base, terms };
   }
 
   get base(): LogPosition {
@@ -89,16 +83,16 @@ export class Log implements LogView {
     if (from > to) return [];
     if (from <= this.#base.index || to > this.lastIndex)
       broken(`no entries ${from} to ${to}: ${this.#extent()}`);
-    const slice = [this.entryAt(from)];
-    for (let next = from + 1; next <= to; next += 1) {
-      if (this.#entries.bytesBetween(from - 1, next) > maxBytes) break;
-      slice.push(this.entryAt(logIndex(next)));
-    }
+    let last: number = from;
+    while (last < to && this.#entries.bytesBetween(from - 1, last + 1) <= maxBytes) last += 1;
+    last = this.#measured(last);
+    const slice: Entry[] = [];
+    for (let next: number = from; next <= last; next += 1) slice.push(this.entryAt(logIndex(next)));
     return slice;
   }
 
   bytesBetween(after: LogIndex, upTo: LogIndex): number {
-    return this.#entries.bytesBetween(after, upTo);
+    return this.#measured(this.#entries.bytesBetween(after, upTo));
   }
 
   /** Bytes of the entries that are in memory. */

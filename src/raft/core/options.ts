@@ -36,6 +36,8 @@ export interface RaftOptions {
   readonly copy?: StateCopy;
   /** Told of each input before it is taken. */
   readonly hears?: (input: Input) => void;
+  /** Given every number that depends on the sizes of entries; the core uses what it returns. A recording keeps these, and a replay supplies them. */
+  readonly measured?: (value: number) => number;
   /** Uncommitted bytes above which a leader refuses proposals. */
   readonly maxUncommittedBytes: number;
   /** Entries' bytes in one AppendEntries; at least one entry is sent however large. */

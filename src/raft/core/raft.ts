@@ -52,7 +52,7 @@ export class Raft {
     this.#state = new RaftState(options);
   }
 
-  /** All that its next steps depend on, as text; of the log only terms and sizes. Equal cores give equal texts. */
+  /** All that its next steps depend on, as JSON, except the content and sizes of entries. Equal cores give equal texts. */
   copy(): string {
     return JSON.stringify(this.#state, plain);
   }

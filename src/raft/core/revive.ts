@@ -1,19 +1,46 @@
-import { entriesOf, revived } from './copy.ts';
+import { revived, type LogOutline } from './copy.ts';
+import type { Entry } from './entry.ts';
+import { logIndex } from './ids.ts';
 import type { RaftOptions } from './options.ts';
 import { Raft } from './raft.ts';
 import type { StateCopy } from './state.ts';
 
-/** A core that goes on from where `Raft.copy` was called. `outside`: what it asks during a step. */
-export function revive(copy: string, outside: Pick<RaftOptions, 'random' | 'seal' | 'readMembership'>): Raft {
+/** No node holds a longer log in memory. */
+const MAX_ENTRIES = 20_000_000;
+const NO_BYTES = new Uint8Array();
+
+/** A core that continues from the result of `Raft.copy`. `outside`: what the core calls during a step. */
+export function revive(
+  copy: string,
+  outside: Pick<RaftOptions, 'random' | 'seal' | 'readMembership' | 'measured'>,
+): Raft {
   const state = JSON.parse(copy, revived) as StateCopy;
   const { settings, term, votedFor, snapshot, log } = state;
   return new Raft({
     ...settings,
     ...outside,
     hardState: { term, votedFor, standing: 'voting' },
-    snapshot,
+    snapshot: snapshot === null ? null : { ...snapshot, clusterTimeMs: 0, members: NO_BYTES },
     base: log.base,
     log: entriesOf(log),
     copy: state,
   });
+}
+
+function entriesOf({ base, terms }: LogOutline): readonly Entry[] {
+  const entries: Entry[] = [];
+  for (const [term, upTo] of terms) {
+    if (upTo - base.index > MAX_ENTRIES)
+      throw new RangeError(`a log of ${upTo - base.index} entries is too long`);
+    for (let index = base.index + entries.length + 1; index <= upTo; index += 1)
+      entries.push({
+        term,
+        index: logIndex(index),
+        kind: 'commands',
+        clusterTimeMs: 0,
+        payload: NO_BYTES,
+        bytes: NO_BYTES,
+      });
+  }
+  return entries;
 }

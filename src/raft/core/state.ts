@@ -1,11 +1,10 @@
-import type { LogOutline } from './copy.ts';
 import { Durability } from './durability.ts';
 import type { Effect, RoleChangeReason } from './effect.ts';
 import { drawElectionTimer } from './election-timer.ts';
 import type { Entry } from './entry.ts';
 import { broken } from './errors.ts';
 import { Gate, ticketBefore } from './gate.ts';
-import { logIndex, NO_INDEX, type LogIndex, type NodeId, type Term } from './ids.ts';
+import { NO_INDEX, type LogIndex, type NodeId, type Term } from './ids.ts';
 import { Log } from './log.ts';
 import { MembershipTracker, type Configuration } from './membership-tracker.ts';
 import type { Message } from './messages.ts';
@@ -24,26 +23,11 @@ interface SuspectedLeader {
 }
 
 /** A state as it is read from its text. */
-export type StateCopy = Omit<
-  ReturnType<RaftState['toJSON']>,
-  'log' | 'membership' | 'durability' | 'gate'
-> & {
-  readonly log: LogOutline;
+export type StateCopy = Omit<ReturnType<RaftState['toJSON']>, 'membership' | 'durability' | 'gate'> & {
   readonly membership: ReturnType<MembershipTracker['toJSON']>;
   readonly durability: ReturnType<Durability['toJSON']>;
   readonly gate: ReturnType<Gate['toJSON']>;
 };
-
-/** Between these a leader counts what is on its way, and whether the next entry has room. */
-const placesOfPeers = (role: Role): readonly LogIndex[] =>
-  role.kind !== 'leader'
-    ? []
-    : [...role.peers.values()].flatMap(({ matchIndex, nextIndex, progress }) => [
-        matchIndex,
-        logIndex(nextIndex - 1),
-        nextIndex,
-        ...(progress.kind === 'optimistic' ? [progress.from] : []),
-      ]);
 
 /** The state of one server (Figure 2), and the effects that the current step has gathered so far. */
 export class RaftState {
@@ -73,7 +57,7 @@ export class RaftState {
     const { snapshot } = options;
     this.snapshot = snapshot;
     this.commitIndex = snapshot?.index ?? NO_INDEX;
-    this.log = new Log(options.log, options.base, snapshot?.clusterTimeMs);
+    this.log = new Log(options.log, options.base, snapshot?.clusterTimeMs, options.measured);
     this.membership = new MembershipTracker(options.id, options.readMembership, snapshot, this.log);
     this.durability = new Durability(options.hardState, this.log.lastIndex);
     this.#term = options.hardState.term;
@@ -101,9 +85,9 @@ export class RaftState {
       committedTold: this.#told.committed,
       nextReadRequest: this.#nextReadRequest,
       commitIndex,
-      snapshot,
+      snapshot: snapshot === null ? null : { index: snapshot.index, term: snapshot.term },
       suspectedLeader,
-      log: log.outline([commitIndex, ...placesOfPeers(role)]),
+      log: log.outline(),
       membership,
       durability,
       gate,

@@ -12,7 +12,7 @@ import {
 import { CodecError } from '../codec/bytes.ts';
 import type { HardState } from '../core/effect.ts';
 import type { Entry } from '../core/entry.ts';
-import { DiskForgotError } from '../core/errors.ts';
+import { DiskForgotError, RaftInvariantError } from '../core/errors.ts';
 import { NO_INDEX, NO_TERM } from '../core/ids.ts';
 import type { Raft } from '../core/raft.ts';
 import type { AdminDone, AdminWish } from './membership-policy.ts';
@@ -32,6 +32,7 @@ import { LostMajorityWatch, noteForgotten, whyRecovering } from './node-core.ts'
 import { encodeFrame } from './frames.ts';
 import { makeReplica, type ClusterNodeParts, type ReplicaInput, type ReplicaStart } from './make-replica.ts';
 import { emptySnapshot, snapshotOf, type NodeSnapshot } from './node-status.ts';
+import { PassedTicks } from './passed-ticks.ts';
 import { Peers, type Greeting, type PeerNetworkListener } from './peers.ts';
 import { PROGRAM, type Program } from './payloads.ts';
 import type { Replica } from './replica.ts';
@@ -139,10 +140,9 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     return this.#replica?.core ?? null;
   }
 
-  /** The last inputs of the core, as text; null before this node has joined a cluster. */
+  /** The last inputs of the core, as JSON for `conclave replay`; null before this node has joined a cluster. */
   get recording(): string | null {
-    const core = this.#replica?.core;
-    return core?.recorder.toText(core) ?? null;
+    return this.#replica === null ? null : this.#recordingOf(this.#replica, null);
   }
 
   // The peer network's inputs.
@@ -315,9 +315,16 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     try {
       replica.turn();
     } catch (error) {
+      if (!(error instanceof RaftInvariantError)) throw error;
+      const file = this.#parts.keepRecording?.(this.#recordingOf(replica, error.message)) ?? null;
       if (error instanceof DiskForgotError) noteForgotten(error, this.#parts.noteForgotten);
+      if (file !== null) error.message += `. Attach ${file} to a bug report; conclave replay --from shows it`;
       throw error;
     }
+  }
+
+  #recordingOf({ core }: Replica<Result>, error: string | null): string {
+    return JSON.stringify(core.recorder.recording(Date.now() - this.#parts.nowMs(), error));
   }
 
   #give(input: ReplicaInput): void {
@@ -431,61 +438,5 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
       const frame = frameForEmptyNode(core, inForce, payload, greeting);
       if (frame !== null) this.#parts.network.send(peer, [encodeFrame(frame)]);
     }
-  }
-}
-
-/**
- * Counts ticks for a node that sleeps while nothing is due: when something wakes it, this says how many have passed.
- *
- * A message may wake it late. Then all ticks that have passed are counted before the message, except the one for which something was planned: that one waits until all
- * messages are read, so that a heartbeat which has come in time is heard in time. And a sleep never counts for more ticks than were planned: a process that stood still must
- * not take that time for the silence of the others.
- */
-export class PassedTicks {
-  /** Null if the driver is told of each tick. */
-  readonly #tickMs: number | null;
-  #countedUpToMs: number;
-  #planned = 1;
-
-  constructor(tickMs: number | undefined, nowMs: number) {
-    this.#tickMs = tickMs ?? null;
-    this.#countedUpToMs = nowMs;
-  }
-
-  /** The tick that matters next, counted from the last one that was counted. */
-  plan(ticks: number): void {
-    if (this.#tickMs !== null) this.#planned = ticks;
-  }
-
-  /** When that is; null if the driver is told of each tick. */
-  get nextMs(): number | null {
-    return this.#tickMs === null ? null : this.#countedUpToMs + this.#planned * this.#tickMs;
-  }
-
-  /** For how long ticks have passed that are not counted yet, in milliseconds. */
-  uncountedMs(nowMs: number): number {
-    return this.#tickMs === null ? 0 : Math.max(0, nowMs - this.#countedUpToMs);
-  }
-
-  /** A message has come. Returns how many ticks count before it. */
-  before(nowMs: number): number {
-    if (this.#tickMs === null || this.#planned === 1) return 0;
-    const passed = Math.floor((nowMs - this.#countedUpToMs) / this.#tickMs);
-    const count = Math.max(0, Math.min(passed, this.#planned - 1));
-    this.#planned -= count;
-    // If more has passed, the next one is due at once.
-    this.#countedUpToMs = passed > count ? nowMs - this.#tickMs : this.#countedUpToMs + count * this.#tickMs;
-    return count;
-  }
-
-  /** The tick that matters is due. Returns how many count with it, itself included. */
-  due(nowMs: number): number {
-    if (this.#tickMs === null) return 1;
-    // Timers may run a little early.
-    const passed = Math.round((nowMs - this.#countedUpToMs) / this.#tickMs);
-    const count = Math.max(1, Math.min(passed, this.#planned));
-    this.#planned = 1;
-    this.#countedUpToMs = passed > count ? nowMs : this.#countedUpToMs + count * this.#tickMs;
-    return count;
   }
 }

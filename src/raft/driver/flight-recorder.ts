@@ -1,28 +1,33 @@
-import { plain } from '../core/copy.ts';
-import type { SealEntry } from '../core/entry.ts';
-import type { Term } from '../core/ids.ts';
+import type { NodeId, Term } from '../core/ids.ts';
 import type { Input } from '../core/input.ts';
-import type { Random } from '../core/random.ts';
+import type { ReadMembership } from '../core/membership.ts';
 import { Tape, type Recorded } from './tape.ts';
 
-/** A stretch of a core's life: its state, and what it was told from there on. */
-export interface Segment<Told = Recorded> {
-  /** Counted from the start of the process. One that is missing was dropped. */
+/** Changes when an earlier release could no longer read a recording. */
+export const RECORDING_FORMAT = 1;
+
+/** A part of a core's life: its state, its inputs from there on, and its state after them. */
+export interface Segment {
+  /** Counted from the start of the process. A missing number was dropped. */
   readonly number: number;
-  readonly copy: string;
-  /** Also what it was answered in each step: the numbers that it drew, and the sizes of the entries that it made. */
-  readonly told: Told;
+  readonly start: string;
+  readonly tape: Recorded;
+  readonly end: string;
 }
 
-/** What a node tells of its core. */
+/** The last inputs of one node's core. It holds times, sizes and the names of members, but no content of entries. */
 export interface Recording {
-  /** In any order. */
+  readonly format: number;
+  readonly server: NodeId;
+  /** Added to a time on a tape, this gives the node's wall clock. */
+  readonly clockMs: number;
+  /** The invariant error with which the node stopped; null if it was running. */
+  readonly error: string | null;
+  /** The oldest first. */
   readonly segments: readonly Segment[];
-  /** The state after the last input. */
-  readonly copy: string;
 }
 
-/** What is kept: the newest, and those around the last change of term, however long ago that was. */
+/** Kept are the newest segments, and those around the last change of term, however long ago that was. */
 const NEWEST = 8;
 const BEFORE_CHANGE = 1;
 const AFTER_CHANGE = 2;
@@ -32,16 +37,32 @@ interface Core {
   copy(): string;
 }
 
-/** Remembers the last inputs of a core, so that it can be run again from any segment's start. */
+interface OpenSegment {
+  readonly number: number;
+  readonly start: string;
+  readonly tape: Tape;
+  end: string | null;
+}
+
+/** Keeps the last inputs of a core, so that it can be replayed from the start of any segment. */
 export class FlightRecorder {
+  readonly #server: NodeId;
+  readonly #readMembership: ReadMembership;
   #core: Core | null = null;
-  #segments: Segment<Tape>[] = [];
-  #aroundChange: Segment<Tape>[] = [];
-  #now: Segment<Tape> | null = null;
+  readonly #segments: OpenSegment[] = [];
+  #aroundChange: OpenSegment[] = [];
+  /** The tape of the step that is running. What the driver asks the core between steps is not recorded. */
+  #stepping: Tape | null = null;
   #term = 0;
   #afterChange = AFTER_CHANGE;
+  /** The time of this turn, and whether the tape has it. */
   #turnMs = 0;
-  #isTimeTold = false;
+  #isTimeRecorded = false;
+
+  constructor(server: NodeId, readMembership: ReadMembership) {
+    this.#server = server;
+    this.#readMembership = readMembership;
+  }
 
   /** To be called before the first input. */
   begin(core: Core): void {
@@ -49,48 +70,55 @@ export class FlightRecorder {
     this.#term = core.term;
   }
 
-  /** All inputs of a turn have its time: the clock is looked at no more often than without this. */
+  /** All inputs of a turn get its time, so recording never reads the clock. */
   turnBegins(atMs: number): void {
     this.#turnMs = atMs;
-    this.#isTimeTold = false;
+    this.#isTimeRecorded = false;
   }
 
+  /** A step begins. */
   readonly hears = (input: Input): void => {
     if (this.#core === null) return;
-    const { told } = this.#now === null || this.#now.told.isFull ? this.#beginSegment(this.#core) : this.#now;
+    const last = this.#segments.at(-1);
+    const { tape } = last === undefined || last.tape.isFull ? this.#beginSegment(this.#core, last) : last;
     if (this.#core.term !== this.#term) this.#termChanged(this.#core.term);
-    if (!this.#isTimeTold) told.time(this.#turnMs);
-    this.#isTimeTold = true;
-    told.input(input);
+    if (!this.#isTimeRecorded) tape.time(this.#turnMs);
+    this.#isTimeRecorded = true;
+    tape.input(input);
+    this.#stepping = tape;
   };
 
-  drawing(random: Random): Random {
-    return { below: (bound) => this.#answer(random.below(bound)) };
-  }
-
-  sealing(seal: SealEntry): SealEntry {
-    return (term, index, proposal) => {
-      const entry = seal(term, index, proposal);
-      this.#answer(entry.bytes.length);
-      return entry;
-    };
-  }
-
-  /** As JSON: see `Recording`. */
-  toText(core: Core): string {
-    const segments = [...new Set([...this.#aroundChange, ...this.#segments])];
-    return JSON.stringify({ segments, copy: core.copy() }, plain);
-  }
-
-  #answer(value: number): number {
-    this.#now?.told.number(value);
+  /** Records a number that the core gets from outside during a step: a random draw, or a size. */
+  readonly answer = (value: number): number => {
+    this.#stepping?.number(value);
     return value;
+  };
+
+  stepEnds(): void {
+    this.#stepping = null;
   }
 
-  #beginSegment(core: Core): Segment<Tape> {
-    const segment = { number: (this.#now?.number ?? 0) + 1, copy: core.copy(), told: new Tape() };
-    this.#now = segment;
-    this.#isTimeTold = false;
+  /** The next step begins a new segment. Tests use this to replay from any state. */
+  endSegment(): void {
+    this.#segments.at(-1)?.tape.close();
+  }
+
+  recording(clockMs: number, error: string | null = null): Recording {
+    const segments = [...new Set([...this.#aroundChange, ...this.#segments])].map(
+      ({ number, start, tape, end }) => ({
+        number,
+        start,
+        tape: tape.recorded(this.#readMembership),
+        end: end ?? this.#core?.copy() ?? start,
+      }),
+    );
+    return { format: RECORDING_FORMAT, server: this.#server, clockMs, error, segments };
+  }
+
+  #beginSegment(core: Core, last: OpenSegment | undefined): OpenSegment {
+    const segment = { number: (last?.number ?? 0) + 1, start: core.copy(), tape: new Tape(), end: null };
+    if (last !== undefined) last.end = segment.start;
+    this.#isTimeRecorded = false;
     this.#segments.push(segment);
     if (this.#segments.length > NEWEST) this.#segments.shift();
     if (this.#afterChange < AFTER_CHANGE) this.#aroundChange.push(segment);

@@ -163,6 +163,8 @@ export interface ClusterNodeParts<Result> {
    * the others take in. It then begins with what it has, or with an empty log if that is `useless`. Throws `DiskError`. Without it the node stops all the same, and is the same server at the next start.
    */
   readonly noteForgotten?: (what: string, log: ForgottenLog) => void;
+  /** Stores the core's recording when the node stops with a `RaftInvariantError`. Returns the file, or null if it could not be written. */
+  readonly keepRecording?: ((json: string) => string | null) | undefined;
   /** What an operator is told to do when a majority has lost its data: `run conclave recover` unless given. */
   readonly recoverWords?: string;
   /** Asks for a call of `turn` soon. Asked several times, one call is enough. */

@@ -41,14 +41,16 @@ export class NodeCore extends Raft {
 
   constructor({ folders, ...options }: NodeCoreOptions) {
     const leaders = new TermLeaders();
-    const recorder = new FlightRecorder();
     const self = serverOf(options.id, options.folderId);
+    const readMembership = (payload: Uint8Array): Membership => serversIn(options.readMembership(payload));
+    const recorder = new FlightRecorder(self, readMembership);
     super({
       ...options,
       id: self,
-      random: recorder.drawing(options.random),
-      seal: leaders.sealing(self, recorder.sealing(options.seal)),
-      readMembership: (payload) => serversIn(options.readMembership(payload)),
+      random: { below: (bound) => recorder.answer(options.random.below(bound)) },
+      seal: leaders.sealing(self, options.seal),
+      readMembership,
+      measured: recorder.answer,
       hears: recorder.hears,
     });
     this.recorder = recorder;
@@ -62,6 +64,7 @@ export class NodeCore extends Raft {
     const named = this.#withServers(input);
     if (named.kind === 'receive' && !this.#leaders.heeds(named.from, named.message, this.#office)) return [];
     const effects = super.step(named);
+    this.recorder.stepEnds();
     this.#leaders.observe(this.#office);
     if (effects.length === 0) return effects;
     return effects
@@ -147,6 +150,7 @@ export class NodeCore extends Raft {
   #isForNobody(effect: Effect): boolean {
     if (effect.kind !== 'send-snapshot' || this.#isHere(effect.to)) return false;
     super.step({ kind: 'snapshot-not-sent', to: effect.to });
+    this.recorder.stepEnds();
     return true;
   }
 
@@ -208,7 +212,7 @@ export class NodeCore extends Raft {
   }
 }
 
-export const serversIn = ({ members }: Membership): Membership => ({
+const serversIn = ({ members }: Membership): Membership => ({
   members: members.map(({ id, folderId, role }) => ({ id: serverOf(id, folderId), folderId, role })),
 });
 

@@ -1,11 +1,12 @@
-import { emptied } from '../core/copy.ts';
-import type { Entry, Proposal } from '../core/entry.ts';
+import type { Proposal } from '../core/entry.ts';
 import type { Input } from '../core/input.ts';
+import type { Membership, ReadMembership } from '../core/membership.ts';
 import type { Message } from '../core/messages.ts';
 
 /**
- * Inputs as numbers: thousands of small objects that stay alive would cost the garbage collector more than all else here. What is no number is a word: its place in a list, below
- * zero. Each input begins with a word. The numbers between the end of an input and the next word are what the core was answered in that step.
+ * Inputs as numbers, because thousands of long-lived objects would cost the garbage collector more than all the rest. A value that is not a
+ * number is a word, stored as its negated position in `words`. Each input begins with a word. The numbers between an input and the next word
+ * are those that the core got from outside during that step.
  */
 export interface Recorded {
   readonly numbers: readonly number[];
@@ -32,21 +33,35 @@ const FIELDS: Fields = {
 
 const TIME = 'time';
 const LENGTH = 16_384;
-/** Room for an input and what is answered. */
+/** Usually enough for one step. A tape grows for a step that needs more. */
 const MARGIN = 1_024;
-const NUMBERS_OF_ENTRY = 3;
+const NO_BYTES = new Uint8Array();
+
+/** Reads the payloads that `TapeReader` makes. */
+export const readRecordedMembership: ReadMembership = (payload) =>
+  payload.length === 0 ? { members: [] } : (JSON.parse(new TextDecoder().decode(payload)) as Membership);
 
 export class Tape {
   #numbers = new Float64Array(LENGTH);
   readonly #words = new Map<unknown, number>();
   #used = 0;
+  #room = LENGTH - MARGIN;
 
   get isFull(): boolean {
-    return this.#used > LENGTH - MARGIN;
+    return this.#used > this.#room;
   }
 
-  /** What the core was answered. */
+  /** It counts as full from now on. */
+  close(): void {
+    this.#room = 0;
+  }
+
   number(value: number): void {
+    if (this.#used === this.#numbers.length) {
+      const numbers = new Float64Array(2 * this.#used);
+      numbers.set(this.#numbers);
+      this.#numbers = numbers;
+    }
     this.#numbers[this.#used] = value;
     this.#used += 1;
   }
@@ -79,14 +94,29 @@ export class Tape {
         this.number(input.proposals.length);
         for (const { kind } of input.proposals) this.#word(kind);
         return;
+      case 'change-members':
+        this.#word({ ...input, payload: null });
+        return this.#members(input.payload);
+      case 'snapshot-taken':
+      case 'snapshot-received':
+        this.#word({ ...input, meta: { ...input.meta, members: null } });
+        return this.#members(input.meta.members);
       default:
-        // These are few.
+        // These are rare.
         return this.#word(input);
     }
   }
 
-  toJSON(): Recorded {
-    return { numbers: [...this.#numbers.subarray(0, this.#used)], words: [...this.#words.keys()] };
+  recorded(readMembership: ReadMembership): Recorded {
+    const words = [...this.#words.keys()].map((word) =>
+      word instanceof Uint8Array ? readMembership(word) : word,
+    );
+    return { numbers: [...this.#numbers.subarray(0, this.#used)], words };
+  }
+
+  /** A copy, because the payload's memory may be reused. The recording gets only the members from it, no addresses and no initial state. */
+  #members(payload: Uint8Array): void {
+    this.#word(new Uint8Array(payload));
   }
 
   #message(message: Message): void {
@@ -98,21 +128,11 @@ export class Tape {
     }
     if (message.kind !== 'append-entries') return;
     this.number(message.entries.length);
-    this.#reserve(message.entries.length * NUMBERS_OF_ENTRY);
-    for (const entry of message.entries) {
-      this.#word(entry.kind === 'members' ? emptied(entry) : entry.kind);
-      this.number(entry.term);
-      this.number(entry.bytes.length);
+    for (const { kind, term, payload } of message.entries) {
+      this.#word(kind);
+      this.number(term);
+      if (kind === 'members') this.#members(payload);
     }
-  }
-
-  /** A follower that was away is sent thousands of entries at once. */
-  #reserve(count: number): void {
-    const length = this.#used + count + MARGIN;
-    if (length <= this.#numbers.length) return;
-    const numbers = new Float64Array(length);
-    numbers.set(this.#numbers);
-    this.#numbers = numbers;
   }
 
   #word(word: unknown): void {
@@ -140,22 +160,25 @@ export class TapeReader {
     return this.#atMs;
   }
 
-  /** What the core was answered next. */
+  /** The next number that the core got from outside. */
   number(): number {
     const value = this.#recorded.numbers[this.#place] ?? -1;
-    if (value < 0) throw new Error('the core asked for more than it did then');
+    if (value < 0) throw new Error('the core asked for more numbers than were recorded');
     this.#place += 1;
     return value;
   }
 
-  /** Null at the end. */
-  input(): Input | null {
-    if (this.#place === this.#recorded.numbers.length) return null;
-    const word = this.#any();
+  get isAtEnd(): boolean {
+    return this.#place >= this.#recorded.numbers.length;
+  }
+
+  input(): Input {
+    let word = this.#any();
+    if (word === TIME) {
+      this.#atMs = this.number();
+      word = this.#any();
+    }
     switch (word) {
-      case TIME:
-        this.#atMs = this.number();
-        return this.input();
       case 'tick':
         return { kind: 'tick' };
       case 'persisted':
@@ -170,13 +193,16 @@ export class TapeReader {
         const awaited = this.#any();
         const proposals = Array.from(
           { length: this.number() },
-          () => ({ kind: this.#any(), clusterTimeMs: 0, payload: new Uint8Array() }) as Proposal,
+          () => ({ kind: this.#any(), clusterTimeMs: 0, payload: NO_BYTES }) as Proposal,
         );
         return { kind: 'propose', proposals, awaited } as Input;
       }
-      default:
-        if (typeof word !== 'object') throw new Error('the core asked for less than it did then');
-        return word as Input;
+      default: {
+        if (typeof word !== 'object') throw new Error('the core asked for fewer numbers than were recorded');
+        const input = word as Input;
+        if (input.kind === 'change-members') return { ...input, payload: this.#members() };
+        return 'meta' in input ? { ...input, meta: { ...input.meta, members: this.#members() } } : input;
+      }
     }
   }
 
@@ -184,27 +210,22 @@ export class TapeReader {
     const kind = this.#any() as Message['kind'];
     const fields = Object.fromEntries(FIELDS[kind].map((field) => [field, this.#any()]));
     if (kind !== 'append-entries') return { kind, ...fields } as unknown as Message;
-    let index = fields['prevLogIndex'] as number;
-    const entries = Array.from({ length: this.number() }, () => {
-      index += 1;
-      const word = this.#any();
-      const [term, length] = [this.number(), this.number()];
-      const members = typeof word === 'object' ? (word as Entry) : null;
-      const payload = members?.payload ?? new Uint8Array();
-      return {
-        term,
-        index,
-        kind: members?.kind ?? word,
-        clusterTimeMs: 0,
-        payload,
-        bytes: new Uint8Array(length),
-      };
+    const entries = Array.from({ length: this.number() }, (_, place) => {
+      const [kind, term] = [this.#any(), this.number()];
+      const payload = kind === 'members' ? this.#members() : NO_BYTES;
+      const index = (fields['prevLogIndex'] as number) + place + 1;
+      return { term, index, kind, clusterTimeMs: 0, payload, bytes: NO_BYTES };
     });
     return { kind, ...fields, entries } as unknown as Message;
   }
 
+  #members(): Uint8Array {
+    return new TextEncoder().encode(JSON.stringify(this.#any()));
+  }
+
   #any(): unknown {
-    const value = this.#recorded.numbers[this.#place] ?? Number.NaN;
+    const value = this.#recorded.numbers[this.#place];
+    if (value === undefined) throw new Error('the recording ends within an input');
     this.#place += 1;
     return value < 0 ? this.#recorded.words[-1 - value] : value;
   }

@@ -169,6 +169,7 @@ function partsOf<Result>(
     randomBytes,
     rememberCluster: (id) => folder.rememberCluster(id),
     rememberVoters: (voters) => folder.rememberVoters(voters),
+    keepRecording: folder.keepRecording,
     noteForgotten: (what, log) => folder.noteForgotten(what, log),
     schedule,
     scheduleLater,

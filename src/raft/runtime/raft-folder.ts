@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
-import { renameSync } from 'node:fs';
+import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import {
   ENDED,
   decodeMembers,
@@ -54,6 +54,8 @@ export interface RaftFolder extends OpenedFolder {
   tend(): void;
   /** It is not where it should be: what is stored now may be gone when the process ends. */
   isGone(): boolean;
+  /** See `ClusterNodeParts`. */
+  readonly keepRecording?: (json: string) => string | null;
   /** Closes the files and gives the folder free. What the log still asks of them is refused, and is no failure. */
   close(): Promise<void>;
 }
@@ -98,10 +100,24 @@ export async function openRaftFolder(options: RaftFolderOptions): Promise<RaftFo
       folder.store.retryReserve();
     };
     const clusterId = folder.clusterId ?? members?.clusterId ?? null;
-    return { ...folder, clusterId, members, aside, tend, isGone: () => care.isGone, close };
+    const keepRecording = (json: string): string | null => writeRecording(options.path, json);
+    return { ...folder, clusterId, members, aside, tend, keepRecording, isGone: () => care.isGone, close };
   } catch (error) {
     await close();
     throw error;
+  }
+}
+
+/** A node that fails at every start keeps its first two recordings and its latest. */
+function writeRecording(folder: string, json: string): string | null {
+  const fileOf = (number: number): string => join(folder, `recording-${number}.json`);
+  const file = [1, 2].map(fileOf).find((path) => !existsSync(path)) ?? fileOf(3);
+  try {
+    writeFileSync(file, json, { mode: 0o600 });
+    return file;
+  } catch {
+    // The error that stops the node matters more.
+    return null;
   }
 }
 

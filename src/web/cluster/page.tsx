@@ -65,7 +65,7 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
             failovers={failoversIn(view.events)}
             playing={playing?.failover.term ?? null}
             outage={outageMs > LONG_MS ? <OutageCard verdict={verdict} forMs={outageMs} /> : null}
-            hasButtons={hasButtons}
+            stepsUrl={hasButtons ? buttons.replay : null}
             onReplay={(failover) => setReplay(failover === null ? null : { failover, startedAtMs: nowMs })}
           />
           <section class="card">
@@ -112,6 +112,7 @@ const isOutage = ({ kind }: Verdict): boolean => kind === 'no-quorum' || kind ==
 function pressable(buttons: ButtonsState, pressed: () => void): Buttons | null {
   if (buttons === null || buttons === 'link-was-used') return null;
   return {
+    ...buttons,
     press: (node, action) => {
       pressed();
       return buttons.press(node, action);

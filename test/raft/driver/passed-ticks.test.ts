@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { PassedTicks } from '../../../src/raft/driver/cluster-node.ts';
+import { PassedTicks } from '../../../src/raft/driver/passed-ticks.ts';
 import { bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
 
 const TICK_MS = 10;

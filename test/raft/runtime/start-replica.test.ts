@@ -1,14 +1,19 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import {
   ProposalError,
+  logIndex,
+  nodeId,
+  term,
+  type PeerNetworkListener,
   ReplicaOptionsError,
   startReplica,
   type ReplicaOptions,
   type RunningReplica,
 } from '../../../src/raft/index.ts';
+import { encodeFrame } from '../../../src/raft/driver/frames.ts';
 import { within } from '../../support/until.ts';
 import { Notes } from '../driver/support/notes.ts';
 
@@ -165,5 +170,26 @@ describe('options with which no replica can run', () => {
     const refusal = await start(options).catch((error: unknown) => error);
     expect(refusal).toBeInstanceOf(ReplicaOptionsError);
     expect(String(refusal)).toContain(says);
+  });
+});
+
+describe('a replica that stops with an invariant error', () => {
+  it('leaves its recording in its folder: the first two, and the latest', async () => {
+    for (const [round, number] of [1, 2, 3, 3].entries()) {
+      let listener!: PeerNetworkListener;
+      const replica = await start({
+        network: (given) => ((listener = given), { send: () => undefined, setPeers: () => undefined }),
+      });
+      await replica.propose(command);
+      // A leader that lacks the first entry, which is committed.
+      const position = { prevLogIndex: logIndex(1), prevLogTerm: term(9), leaderCommit: logIndex(0) };
+      const message = { kind: 'append-entries', term: term(100 + round), entries: [], ...position } as const;
+      listener.received(nodeId('n2'), [encodeFrame({ kind: 'raft', message })]);
+      const file = join(folder, 'n1', `recording-${number}.json`);
+      expect((await within('it fails', replica.failed)).message).toContain(`Attach ${file} to a bug report`);
+      expect(JSON.parse(readFileSync(file, 'utf8')).error).toContain(`leader of term ${100 + round} lacks`);
+      await replica.kill();
+    }
+    expect(readdirSync(join(folder, 'n1')).filter((name) => name.startsWith('recording'))).toHaveLength(3);
   });
 });

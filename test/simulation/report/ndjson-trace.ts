@@ -1,9 +1,20 @@
-import { ndjsonTrace as write, type Traced } from '../../../src/raft/checker/ndjson-trace.ts';
+import type { TraceStep } from '../../../src/raft/checker/trace-file.ts';
+import { Tracer } from '../../../src/raft/checker/tracer.ts';
+import { nodeOf } from '../../../src/raft/driver/node-core.ts';
+import { decodeMembers } from '../../../src/raft/driver/payloads.ts';
 import type { Happening, Told } from './story.ts';
 
-const isTraced = (happening: Happening): happening is Happening & Traced =>
-  happening.kind === 'core-made' || happening.kind === 'core-step' || happening.kind === 'ended';
-
-/** The steps of the cores in a run, in the format of ../trace/README.md. */
-export const ndjsonTrace = (told: readonly Told[]): string =>
-  write(told.flatMap(({ atUs, happening }) => (isTraced(happening) ? [{ atUs, happening }] : [])));
+/** A run as one JSON object a line, in the format of ../trace/README.md. */
+export function ndjsonTrace(told: readonly Told[]): string {
+  const tracer = new Tracer(decodeMembers, nodeOf);
+  const stepOf = (happening: Happening): TraceStep | null => {
+    if (happening.kind === 'core-made') return tracer.start(happening.node, happening.start);
+    if (happening.kind === 'core-step') return tracer.step(happening.node, happening.step);
+    return happening.kind === 'ended' ? tracer.crash(happening.node, happening.why) : null;
+  };
+  const lines = told.flatMap(({ atUs, happening }) => {
+    const step = stepOf(happening);
+    return step === null ? [] : [step.cause, ...step.events].map((line) => JSON.stringify({ atUs, ...line }));
+  });
+  return `${lines.join('\n')}\n`;
+}

@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import type { NodeId } from '../../../src/ordered-log/index.ts';
-import type { CoreFacts, CoreStep } from '../../../src/raft/checker/core-facts.ts';
+import type { CoreStart, CoreStep } from '../../../src/raft/checker/core-facts.ts';
 import type { RoleChangeReason, RoleName } from '../../../src/raft/core/effect.ts';
 
 /** Something that happened in a run, to be told, traced and counted. */
@@ -72,8 +72,7 @@ export type Happening =
   | {
       readonly kind: 'core-made';
       readonly node: NodeId;
-      readonly facts: CoreFacts;
-      readonly terms: readonly number[];
+      readonly start: CoreStart;
     }
   | { readonly kind: 'core-step'; readonly node: NodeId; readonly step: CoreStep }
   /** A node's log has kept this many entries, and goes on with entries of these terms. For pictures only. */

@@ -72,7 +72,7 @@ function sentence(it: Happening): string {
     case 'core':
       return `${it.node}: ${it.role}, term ${it.term}, vote ${it.vote}, commit ${it.commit}, log ${it.log}`;
     case 'core-made':
-      return `${it.node} begins with ${it.terms.length} entries`;
+      return `${it.node} begins with ${it.start.terms.length} entries`;
     case 'core-step':
       return `${it.node} takes a step: ${it.step.input.kind}`;
     case 'started':

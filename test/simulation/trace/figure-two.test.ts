@@ -7,15 +7,14 @@ import { drawPlan } from '../faults/draw-plan.ts';
 import { ndjsonTrace } from '../report/ndjson-trace.ts';
 import type { Told } from '../report/story.ts';
 import { run } from '../run.ts';
-import { checkTrace } from '../../../src/raft/checker/figure-two.ts';
-import { TraceRejected } from '../../../src/raft/checker/rejected.ts';
-import { readTrace, type TraceLine } from '../../../src/raft/checker/trace-file.ts';
+import { TraceChecker } from '../../../src/raft/checker/figure-two.ts';
+import { TraceRejected, type TraceLine } from '../../../src/raft/checker/trace-file.ts';
 import { IS_DEEP, randomRuns } from '../../support/random-runs.ts';
 
 /** As `npm run simulate -- --seed N --trace F.ndjson` writes it. */
-function writeTrace(seed: number, path: string): void {
+function writeTrace(seed: number, path: string, scope: 'paper' | 'all' = 'paper'): void {
   const told: Told[] = [];
-  const plan = drawPlan(seed, { nodes: null, steps: 6_000, budget: null, scope: 'paper' });
+  const plan = drawPlan(seed, { nodes: null, steps: 6_000, budget: null, scope });
   run(plan, (it) => told.push(it));
   writeFileSync(path, ndjsonTrace(told));
 }
@@ -26,8 +25,17 @@ const linesOf = (text: string): readonly TraceLine[] =>
     .split('\n')
     .map((line) => JSON.parse(line) as TraceLine);
 
-const judge = (lines: readonly TraceLine[]): void =>
-  void checkTrace(readTrace(lines.map((line) => JSON.stringify(line)).join('\n')));
+/** The lines of one step stand together, and have its number. */
+function judge(lines: readonly TraceLine[]): void {
+  const steps = new Map<number, { nid: string; cause: TraceLine; events: TraceLine[] }>();
+  for (const line of lines) {
+    const step = steps.get(line.step);
+    if (step === undefined) steps.set(line.step, { nid: line.nid, cause: line, events: [] });
+    else step.events.push(line);
+  }
+  const checker = new TraceChecker('complete');
+  for (const step of steps.values()) checker.take(step);
+}
 
 describe('the trace of a run, read by a stranger who knows Figure 2', () => {
   let folder = '';
@@ -62,6 +70,15 @@ describe('the trace of a run, read by a stranger who knows Figure 2', () => {
       expect(names).toContain(name);
     expect(() => judge(linesOf(readFileSync(path, 'utf8')))).not.toThrow();
   });
+
+  it.each(IS_DEEP ? [5, 6, 7, 8, 9] : [9])(
+    'is allowed with snapshots and membership changes, seed %i',
+    (seed) => {
+      const path = join(folder, `all-${seed}.ndjson`);
+      writeTrace(seed, path, 'all');
+      expect(() => judge(linesOf(readFileSync(path, 'utf8')))).not.toThrow();
+    },
+  );
 
   it('is rejected if a vote is left out that made a leader', () => {
     const leader = lines.find(({ name }) => name === 'BecomeLeader')!;

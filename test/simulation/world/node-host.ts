@@ -15,7 +15,7 @@ import { FIRST_RELEASE } from './releases.ts';
 import { UNWATCHED } from './unwatched.ts';
 import { lose } from './losses.ts';
 import { MS, PIPE_TICK_MS } from './settings.ts';
-import { factsOf, termsOf } from '../../../src/raft/checker/core-facts.ts';
+import { startOf } from '../../../src/raft/checker/core-facts.ts';
 import { tapCore } from './core-tap.ts';
 import type { Stream } from './dice.ts';
 import { HostClock } from './host-clock.ts';
@@ -296,7 +296,7 @@ export class NodeHost {
       history.takes(node, input);
     };
     if (!world.story.isListenedTo) return tapCore(core, takes, null);
-    world.story.show(world.nowUs, { kind: 'core-made', node, facts: factsOf(core), terms: termsOf(core) });
+    world.story.show(world.nowUs, { kind: 'core-made', node, start: startOf(core, 'new') });
     tapCore(core, takes, (step) => world.story.show(world.nowUs, { kind: 'core-step', node, step }));
   }
 

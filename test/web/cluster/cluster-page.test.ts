@@ -86,6 +86,13 @@ describe.skipIf(chromium === null)('the cluster page, in a browser', () => {
     await card.getByText(`${next} has the votes of a majority`).waitFor();
     await card.getByText('clients are answered again').waitFor();
 
+    const opening = page.waitForEvent('popup');
+    await card.getByRole('link', { name: 'Show every step' }).click();
+    const steps = await opening;
+    await steps.getByRole('heading', { name: /has 2 of 3 votes/ }).waitFor();
+    await steps.locator('svg circle').first().waitFor();
+    await steps.close();
+
     await press('Bring back', old);
     await badge(old, 'follower');
     expect((await cluster.status(old))?.pid).not.toBe(pid);

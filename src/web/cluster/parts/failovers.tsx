@@ -12,15 +12,15 @@ interface FailoversProps {
   readonly playing: number | null;
   /** The present outage, if there is no leader. */
   readonly outage: JSX.Element | null;
-  /** Whether this page can break nodes. */
-  readonly hasButtons: boolean;
+  /** The page of `conclave replay`; null unless this is the page of `conclave up`, which can break nodes. */
+  readonly stepsUrl: string | null;
   /** null: back to the present. */
   readonly onReplay: (failover: Failover | null) => void;
 }
 
 /** The last change of the leader in full, and those before it in a line each. */
 export function Failovers(props: FailoversProps): JSX.Element {
-  const { failovers, playing, outage, hasButtons, onReplay } = props;
+  const { failovers, playing, outage, stepsUrl, onReplay } = props;
   const shown = [...failovers].sort((a, b) => b.term - a.term).slice(0, SHOWN);
   const last = outage === null ? shown[0] : undefined;
   const earlier = last === undefined ? shown : shown.slice(1);
@@ -33,7 +33,7 @@ export function Failovers(props: FailoversProps): JSX.Element {
       {shown.length === 0 && outage === null && (
         <p class="card soft">
           The leader has not changed so far.
-          {!hasButtons &&
+          {stepsUrl === null &&
             ' To see how a new one is elected, run “conclave up” on your own machine: its page has buttons that break nodes.'}
         </p>
       )}
@@ -41,6 +41,7 @@ export function Failovers(props: FailoversProps): JSX.Element {
         <FailoverCard
           key={last.term}
           failover={last}
+          stepsUrl={stepsUrl}
           playing={playing === last.term}
           onReplay={() => onReplay(playing === last.term ? null : last)}
         />
@@ -65,12 +66,13 @@ export function Failovers(props: FailoversProps): JSX.Element {
 interface FailoverCardProps {
   readonly failover: Failover;
   readonly playing: boolean;
+  readonly stepsUrl: string | null;
   /** Begins the replay, or ends it. */
   readonly onReplay: () => void;
 }
 
 /** A change of leaders: how long no client was answered, and what happened meanwhile. */
-function FailoverCard({ failover, playing, onReplay }: FailoverCardProps): JSX.Element {
+function FailoverCard({ failover, playing, stepsUrl, onReplay }: FailoverCardProps): JSX.Element {
   const { lastHeardMs, answersMs } = failover;
   return (
     <article class="card failover">
@@ -97,7 +99,16 @@ function FailoverCard({ failover, playing, onReplay }: FailoverCardProps): JSX.E
       </ol>
       <button type="button" class="button" onClick={onReplay}>
         {playing ? 'Back to now' : 'Replay slowly'}
-      </button>
+      </button>{' '}
+      {stepsUrl === null ? (
+        <span class="soft">
+          <code>conclave replay</code> shows every step.
+        </span>
+      ) : (
+        <a href={stepsUrl} target="_blank" rel="noreferrer">
+          Show every step
+        </a>
+      )}
     </article>
   );
 }

@@ -109,6 +109,8 @@ function NodeButtons({ node, controlled, buttons }: NodeButtonsProps): JSX.Eleme
 
 /** Sends the press of a button to `conclave up`. */
 export interface Buttons {
+  /** The address of the page that shows the last election step by step. */
+  readonly replay: string;
   /** @returns a sentence if nothing was done. */
   press(node: string, action: ControlAction): Promise<string | null>;
 }
@@ -121,11 +123,13 @@ export async function openButtons(): Promise<Buttons | 'link-was-used' | null> {
   if (token !== '') {
     history.replaceState(null, '', location.pathname);
     const answer = await post('/session', {}, JSON.stringify({ token }));
-    if (answer.ok) sessionStorage.setItem(KEY, ((await answer.json()) as { session: string }).session);
+    if (answer.ok) sessionStorage.setItem(KEY, await answer.text());
   }
-  const session = sessionStorage.getItem(KEY);
-  if (session === null) return token === '' ? null : 'link-was-used';
+  const stored = sessionStorage.getItem(KEY);
+  if (stored === null) return token === '' ? null : 'link-was-used';
+  const { session, replay } = JSON.parse(stored) as { session: string; replay: string };
   return {
+    replay,
     press: async (node, action) => {
       const answer = await post(`/nodes/${node}/${action}`, { authorization: `Bearer ${session}` });
       return answer.ok ? null : ((await answer.json()) as { message: string }).message;

@@ -19,10 +19,13 @@ function server(answer: ControlAnswer = { kind: 'done' }) {
       },
     },
     streams: () => [],
+    replay: async () => '<p>the election</p>',
     findSite: async () => ({ pages: new Map([['/cluster', '<p>the page</p>']]), files: new Map() }),
     opened: () => done.push('opened'),
   });
-  const session = async (token: string): Promise<{ statusCode: number; session?: string }> => {
+  const session = async (
+    token: string,
+  ): Promise<{ statusCode: number; session?: string; replay?: string }> => {
     const reply = await app.inject({ method: 'POST', url: '/session', headers, payload: { token } });
     return { statusCode: reply.statusCode, ...reply.json<{ session?: string }>() };
   };
@@ -38,6 +41,13 @@ function server(answer: ControlAnswer = { kind: 'done' }) {
 }
 
 describe('the server of the buttons', () => {
+  it('serves the replay only at the address that comes with a session', async () => {
+    const { app, tokens, session } = server();
+    const { replay = '' } = await session(tokens.newToken());
+    expect((await app.inject({ url: replay, headers })).body).toBe('<p>the election</p>');
+    expect((await app.inject({ url: '/replay/guessed', headers })).statusCode).toBe(404);
+  });
+
   it('exchanges a token for a session once, and the session presses buttons', async () => {
     const { tokens, done, session, press } = server();
     const token = tokens.newToken();

@@ -47,6 +47,7 @@ export class ChangingSchedule {
         : { snapshot: null, options: LIMITS },
     );
     this.cluster.disksAnswer = false;
+    this.cluster.checkSteps();
     this.promises = new Promises(this.cluster);
   }
 

@@ -1,3 +1,7 @@
+import { factsOf, startOf } from '../../../../src/raft/checker/core-facts.ts';
+import { TraceChecker } from '../../../../src/raft/checker/figure-two.ts';
+import type { TraceStep } from '../../../../src/raft/checker/trace-file.ts';
+import { Tracer } from '../../../../src/raft/checker/tracer.ts';
 import type { Effect } from '../../../../src/raft/core/effect.ts';
 import type { Entry } from '../../../../src/raft/core/entry.ts';
 import { logIndex, type NodeId, type Term } from '../../../../src/raft/core/ids.ts';
@@ -7,10 +11,10 @@ import type { Message } from '../../../../src/raft/core/messages.ts';
 import type { RaftOptions } from '../../../../src/raft/core/options.ts';
 import { seededRandom } from '../../../../src/raft/core/random.ts';
 import type { SnapshotMeta } from '../../../../src/raft/core/snapshot-meta.ts';
-import { NodeCore } from '../../../../src/raft/driver/node-core.ts';
+import { NodeCore, nodeOf } from '../../../../src/raft/driver/node-core.ts';
 import { aligned, cutShort, diskOf, EMPTY, withoutUpTo, withSnapshot, written, type Disk } from './disk.ts';
 import { command } from './entries.ts';
-import { folderOf, membersPayload } from './memberships.ts';
+import { folderOf, membersPayload, readMembership } from './memberships.ts';
 import { effectsOf, optionsOf, type EffectOf, type Found } from './server.ts';
 
 /** A message, or a whole snapshot; between two folders: those of another life never get it. */
@@ -48,11 +52,19 @@ export class Cluster {
   /** Which letters arrive. */
   carries: (letter: Letter) => boolean = () => true;
   readonly #nodes: ReadonlyMap<NodeId, Node>;
+  readonly #tracer = new Tracer(readMembership, nodeOf);
+  #checker: TraceChecker | null = null;
   #lives = 0;
 
   constructor(ids: readonly NodeId[], found: (id: NodeId) => Found = () => ({})) {
     this.ids = ids;
     this.#nodes = new Map(ids.map((id) => [id, this.#newNode({ members: ids, ...found(id), id })]));
+  }
+
+  /** From now on, every step is checked against the paper. To be called before the first step. */
+  checkSteps(): void {
+    this.#checker = new TraceChecker('complete');
+    for (const id of this.ids) this.#check(() => this.#tracer.start(id, startOf(this.core(id), 'new')));
   }
 
   core(id: NodeId): NodeCore {
@@ -83,6 +95,7 @@ export class Cluster {
     if (!node.up) return [];
     const { ticksUntilDue, transferTarget } = node.core;
     const effects = node.core.step(input);
+    this.#check(() => this.#tracer.step(id, { input, effects, after: factsOf(node.core) }));
     const hasActed = effects.length > 0 || node.core.transferTarget !== transferTarget;
     if (input.kind === 'tick' && ticksUntilDue > 1 && hasActed)
       throw new Error(`${id} acted on a tick, but had said that nothing is due for ${ticksUntilDue}`);
@@ -198,6 +211,7 @@ export class Cluster {
   /** Power fails: what the disk has not answered is lost. */
   crash(id: NodeId): void {
     const node = this.#node(id);
+    this.#check(() => this.#tracer.crash(id, 'power failed'));
     node.up = false;
     node.writes = [];
   }
@@ -227,6 +241,7 @@ export class Cluster {
     node.core = this.#newCore(id, node, { ...optionsOf(node.found), random: this.#random(), ...node.disk });
     node.writes = [];
     node.up = true;
+    this.#check(() => this.#tracer.start(id, startOf(node.core, 'new')));
     for (const peer of this.ids) node.hears.set(peer, this.#node(peer).life);
   }
 
@@ -234,6 +249,11 @@ export class Cluster {
   terms(id: NodeId): readonly number[] {
     const { log } = this.core(id);
     return log.slice(log.firstIndex, log.lastIndex, Number.POSITIVE_INFINITY).map((entry) => entry.term);
+  }
+
+  #check(traced: () => TraceStep | null): void {
+    const step = this.#checker === null ? null : traced();
+    if (step !== null) this.#checker?.take(step);
   }
 
   #post(from: NodeId, to: NodeId, message: Letter['message']): void {

@@ -57,6 +57,8 @@ export interface LabNode extends LabFolder {
   mislaid: LabFolder | null;
   /** What the folder notes: others proved that its disk has forgotten something. */
   forgot: { readonly what: string; readonly log: ForgottenLog } | null;
+  /** What it left when it stopped with an invariant error. */
+  recording: string | null;
   program: Program | undefined;
   /** Its process runs. */
   isUp: boolean;
@@ -365,6 +367,7 @@ export class NodeLab {
       owed: [],
       mislaid: null,
       forgot: null,
+      recording: null,
       program,
       isUp: true,
       dials: [],
@@ -415,6 +418,10 @@ export class NodeLab {
         },
         noteForgotten: (what, log) => {
           lab.forgot = { what, log };
+        },
+        keepRecording: (json) => {
+          lab.recording = json;
+          return null;
         },
         schedule: () => void (lab.turnWanted = true),
         scheduleLater: () => void (lab.turnWantedLater = true),

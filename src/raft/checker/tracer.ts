@@ -1,107 +1,108 @@
-import { nodeOf } from '../driver/node-core.ts';
 import type { Effect } from '../core/effect.ts';
 import type { Entry } from '../core/entry.ts';
+import type { NodeId } from '../core/ids.ts';
 import type { Input } from '../core/input.ts';
+import { votersOf, type ReadMembership } from '../core/membership.ts';
 import type { Message } from '../core/messages.ts';
-import type { CoreFacts, CoreStep } from './core-facts.ts';
+import type { CoreFacts, CoreStart, CoreStep } from './core-facts.ts';
+import type { TraceLine, TraceStep } from './trace-file.ts';
 
-/** What a trace is made of. */
-export type Traced =
-  | {
-      readonly kind: 'core-made';
-      readonly node: string;
-      readonly facts: CoreFacts;
-      readonly terms: readonly number[];
-    }
-  | { readonly kind: 'core-step'; readonly node: string; readonly step: CoreStep }
-  | { readonly kind: 'ended'; readonly node: string; readonly why: string };
-
-export interface Told {
-  readonly atUs: number;
-  readonly happening: Traced;
-}
-
-/** One line of a trace before it has its place, its node and its state. */
+/** One line of a trace, without its node and state. */
 interface TraceEvent {
   readonly name: string;
   readonly [field: string]: unknown;
 }
 
-/**
- * A run as one JSON object a line, in one global order, for tools that compare it with a formal specification of Raft. The
- * format is documented in test/simulation/trace/README.md. A core is a
- * function: its inputs are taken one at a time, and between an input and the end of its step there is no state. So every
- * event of one step, cause and consequences, carries the state after that step, and its number.
- */
-export function ndjsonTrace(told: readonly Told[]): string {
-  const lines: string[] = [];
-  const last = new Map<string, CoreFacts>();
-  let step = 0;
-  const write = (atUs: number, nid: string, facts: CoreFacts, events: readonly TraceEvent[]): void => {
-    step += 1;
-    last.set(nid, facts);
-    const { term, vote, commit, role, leader, log, durable, base, standing, voters } = facts;
-    const known = { role, leader, log, durable, base, standing, conf: [voters, []] };
-    for (const { name, ...more } of events) {
-      const state = { term, vote, commit };
-      lines.push(JSON.stringify({ atUs, step, name, nid, state, ...known, ...more }));
-    }
-  };
-  for (const { atUs, happening } of told) {
-    if (happening.kind === 'core-made') {
-      const { node, facts, terms } = happening;
-      write(atUs, node, facts, [{ name: 'InitState', terms, baseTerm: facts.baseTerm }]);
-    } else if (happening.kind === 'core-step') {
-      const { node, step } = happening;
-      const facts = last.get(node) ?? step.after;
-      write(atUs, node, step.after, eventsOf(node, step, facts));
-    } else if (happening.kind === 'ended') {
-      const facts = last.get(happening.node);
-      if (facts === undefined) continue;
-      write(atUs, happening.node, facts, [{ name: 'Crash', why: happening.why }]);
-      last.delete(happening.node);
-    }
-  }
-  return `${lines.join('\n')}\n`;
-}
+/** Turns the steps of cores into a trace. The format is documented in test/simulation/trace/README.md. */
+export class Tracer {
+  readonly #readMembership: ReadMembership;
+  readonly #nameOf: (server: NodeId) => NodeId;
+  readonly #last = new Map<string, CoreFacts>();
+  #steps = 0;
 
-/** The cause first, then what changed, then what is said. Ticks and questions that led to nothing are left out. */
-function eventsOf(node: string, { input, effects, after }: CoreStep, before: CoreFacts): TraceEvent[] {
-  const cause = causeOf(node, input);
-  const events: TraceEvent[] = [];
-  for (const effect of effects) {
-    if (effect.kind === 'role-changed')
-      events.push({ name: BECOME[effect.role], ofTerm: effect.term, reason: effect.reason });
+  /** `nameOf`: for cores that show names of nodes, but store servers. */
+  constructor(readMembership: ReadMembership, nameOf = (server: NodeId): NodeId => server) {
+    this.#readMembership = readMembership;
+    this.#nameOf = nameOf;
   }
-  for (const effect of effects) {
-    if (effect.kind !== 'persist') continue;
+
+  start(nid: string, { facts, confs, ...start }: CoreStart): TraceStep {
+    const named = confs.map(({ index, voters }) => ({ index, voters: voters.map(this.#nameOf) }));
+    return this.#step(nid, facts, { name: 'InitState', ...start, baseTerm: facts.baseTerm, confs: named });
+  }
+
+  /** Null if the node was not running. */
+  crash(nid: string, why: string): TraceStep | null {
+    const facts = this.#last.get(nid);
+    const step = facts === undefined ? null : this.#step(nid, facts, { name: 'Crash', why });
+    this.#last.delete(nid);
+    return step;
+  }
+
+  /** The cause first, then what changed, then what is sent. Null for a tick or request that led to nothing. */
+  step(nid: string, { input, effects, after }: CoreStep): TraceStep | null {
+    const before = this.#last.get(nid) ?? after;
+    const events: TraceEvent[] = [];
+    for (const effect of effects)
+      if (effect.kind === 'role-changed')
+        events.push({ name: BECOME[effect.role], ofTerm: effect.term, reason: effect.reason });
+    for (const effect of effects)
+      if (effect.kind === 'persist') events.push(...this.#writes(effect, before, after));
+    if (after.commit > before.commit) events.push({ name: 'Commit', from: before.commit, to: after.commit });
+    for (const effect of effects) if (effect.kind === 'send') events.push(sendOf(nid, effect));
+    if (events.length === 0 && !ALWAYS_TRACED.has(input.kind) && isSame(before, after)) return null;
+    const voters = input.kind === 'snapshot-received' ? this.#voters(input.meta.members) : {};
+    return this.#step(nid, after, { ...causeOf(nid, input), ...voters }, events);
+  }
+
+  #writes(effect: Extract<Effect, { kind: 'persist' }>, before: CoreFacts, after: CoreFacts): TraceEvent[] {
     const { ticket, hardState, reset, truncateFrom, entries } = effect;
+    const events: TraceEvent[] = [];
     if (reset !== null) events.push({ name: 'InstallSnapshot', index: reset.index, logTerm: reset.term });
-    if (truncateFrom !== null || entries.length > 0) {
-      const keep = truncateFrom === null ? Math.max(before.log, reset?.index ?? 0) : truncateFrom - 1;
+    if (truncateFrom !== null || entries.length > 0)
       events.push({
         name: after.role === 'leader' ? 'Replicate' : 'Append',
-        keep,
-        entries: entries.map(short),
+        keep: truncateFrom === null ? (reset?.index ?? before.log) : truncateFrom - 1,
+        entries: entries.map((entry) => ({
+          ...short(entry),
+          ...(entry.kind === 'members' ? this.#voters(entry.payload) : {}),
+        })),
       });
-    }
-    const vote =
-      hardState === null
-        ? {}
-        : {
-            hardState: {
-              term: hardState.term,
-              vote: hardState.votedFor === null ? null : nodeOf(hardState.votedFor),
-            },
-          };
-    events.push({ name: 'Persist', ticket, ...vote });
+    if (hardState === null) return [...events, { name: 'Persist', ticket }];
+    const { term, votedFor } = hardState;
+    const vote = votedFor === null ? null : this.#nameOf(votedFor);
+    return [...events, { name: 'Persist', ticket, hardState: { term, vote } }];
   }
-  if (after.commit > before.commit) events.push({ name: 'Commit', from: before.commit, to: after.commit });
-  for (const effect of effects) if (effect.kind === 'send') events.push(sendOf(node, effect));
-  return events.length > 0 || input.kind === 'receive' || input.kind === 'persisted'
-    ? [cause, ...events]
-    : [];
+
+  #voters(payload: Uint8Array): { readonly voters: readonly NodeId[] } {
+    return { voters: votersOf(this.#readMembership(payload)) };
+  }
+
+  /** No state exists between an input and the end of its step, so every line carries the state after the step. */
+  #step(nid: string, facts: CoreFacts, cause: TraceEvent, events: readonly TraceEvent[] = []): TraceStep {
+    this.#steps += 1;
+    this.#last.set(nid, facts);
+    const { term, vote, commit, role, leader, log, durable, base, standing, voters } = facts;
+    const common = {
+      step: this.#steps,
+      nid,
+      state: { term, vote, commit },
+      role,
+      leader,
+      log,
+      durable,
+      base,
+      standing,
+    };
+    const lineOf = (event: TraceEvent): TraceLine => ({ ...common, conf: [voters, []], ...event });
+    return { nid, cause: lineOf(cause), events: events.map(lineOf) };
+  }
 }
+
+const ALWAYS_TRACED = new Set<Input['kind']>(['receive', 'persisted', 'snapshot-taken', 'snapshot-received']);
+
+const isSame = (a: CoreFacts, b: CoreFacts): boolean =>
+  a.term === b.term && a.vote === b.vote && a.commit === b.commit && a.role === b.role && a.log === b.log;
 
 function causeOf(node: string, input: Input): TraceEvent {
   switch (input.kind) {
@@ -126,7 +127,13 @@ function causeOf(node: string, input: Input): TraceEvent {
     case 'snapshot-taken':
       return { name: 'SnapshotTaken', index: input.meta.index, dropUpTo: input.dropUpTo };
     case 'snapshot-received':
-      return { name: 'ReceiveSnapshot', from: input.from, index: input.meta.index, logTerm: input.meta.term };
+      return {
+        name: 'ReceiveSnapshot',
+        from: input.from,
+        ofTerm: input.term,
+        index: input.meta.index,
+        logTerm: input.meta.term,
+      };
     case 'snapshot-not-sent':
       return { name: 'SnapshotNotSent', to: input.to };
     case 'guests':

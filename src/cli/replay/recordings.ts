@@ -1,0 +1,90 @@
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { z } from 'zod';
+import { RECORDING_FORMAT, type Recording } from '../../raft/driver/flight-recorder.ts';
+import { askCluster, operatorWays, type ClusterOptions } from '../ask-cluster.ts';
+import { askHttp, reasonOf } from '../ask-node.ts';
+import { CliError } from '../output.ts';
+
+const TIMEOUT_MS = 10_000;
+const MAX_BYTES = 2 ** 28;
+
+export interface Recordings {
+  readonly recordings: readonly Recording[];
+  /** For each node without one, a sentence that says why. */
+  readonly missing: readonly string[];
+}
+
+const RecordingShape = z.object({
+  format: z.literal(RECORDING_FORMAT),
+  server: z.string().regex(/^\P{C}+$/u),
+  clockMs: z.number(),
+  error: z.string().nullable(),
+  segments: z.array(
+    z.object({
+      number: z.number(),
+      start: z.string(),
+      end: z.string(),
+      tape: z.object({ numbers: z.array(z.number()), words: z.array(z.unknown()) }),
+    }),
+  ),
+});
+
+/** Returns the recording, or why it is none. */
+function parsed(json: unknown): Recording | string {
+  const recording = RecordingShape.safeParse(json);
+  if (recording.success) return recording.data as unknown as Recording;
+  const { format } = (json ?? {}) as { readonly format?: unknown };
+  return typeof format === 'number' && format > RECORDING_FORMAT
+    ? 'it was recorded by a later release; use the conclave command of that release'
+    : 'it is not a valid recording';
+}
+
+/** Asks every node. A node that cannot give its recording never fails the command. */
+export async function fetchRecordings(options: ClusterOptions): Promise<Recordings> {
+  const ways = operatorWays(options);
+  const { answers, members } = await askCluster(options, ways);
+  const ask = async (node: string, isDown: boolean): Promise<Recording | string> => {
+    const at = members.find(({ id }) => id === node)?.http;
+    if (isDown) return 'it is down';
+    if (at === undefined) return 'it is not a member';
+    const reply = await askHttp(at, '/recording', { timeoutMs: TIMEOUT_MS, ways, mostBytes: MAX_BYTES });
+    if (reply.status === 404) return 'its release does not record';
+    if (reply.status === 200) return parsed(reply.exactJson());
+    const { message } = (reply.json() ?? {}) as { readonly message?: unknown };
+    return typeof message === 'string'
+      ? message.replace(/\.$/, '')
+      : `it answered with status ${reply.status}`;
+  };
+  const found = await Promise.all(
+    answers.map(({ node, kind }) => ask(node, kind === 'down').catch(reasonOf)),
+  );
+  return {
+    recordings: found.filter((one) => typeof one !== 'string'),
+    missing: found.flatMap((one, at) =>
+      typeof one === 'string' ? `No recording of ${answers[at]?.node}: ${one}.` : [],
+    ),
+  };
+}
+
+const IN_PAGE = /<script type="text\/plain" id="recordings">([\w+/=]*)<\/script>/;
+
+/** The element in which a page carries its recordings, so that the page alone reproduces a bug. */
+export const recordingsElement = (recordings: readonly Recording[]): string =>
+  `<script type="text/plain" id="recordings">${gzipSync(JSON.stringify(recordings)).toString('base64')}</script>`;
+
+/** The recordings in a replay page or in a node's `recording-N.json`. */
+export function recordingsIn(text: string, file: string): readonly Recording[] {
+  const inPage = IN_PAGE.exec(text)?.[1];
+  let all: readonly unknown[];
+  try {
+    const unpack = (base64: string): string =>
+      gunzipSync(Buffer.from(base64, 'base64'), { maxOutputLength: MAX_BYTES }).toString();
+    all = [JSON.parse(inPage === undefined ? text : unpack(inPage)) as unknown].flat();
+  } catch {
+    all = [null];
+  }
+  return all.map(parsed).map((recording) => {
+    if (typeof recording === 'string') throw new CliError(`cannot replay ${file}: ${recording}.`);
+    return recording;
+  });
+}

@@ -1,0 +1,97 @@
+import type { NodeModel } from './node-model.ts';
+import type { TermLog } from './term-log.ts';
+import { reject, type TraceEntry, type TraceLine, type TraceMessage } from './trace-file.ts';
+
+/** What all nodes have done so far, and the properties of Figure 3 of the Raft paper. */
+export class ClusterModel {
+  readonly #leaders = new Map<number, string>();
+  /** By term: the log with which its leader was elected. */
+  readonly #elected = new Map<number, TermLog>();
+  /** By term: its first entry, and the term of the entry before. */
+  readonly #starts = new Map<number, string>();
+  /** By the term of entries: those that are known to be committed. */
+  readonly #committed = new Map<number, { from: number; upTo: number }>();
+  /** By the term of a node: the last entry that it committed then. */
+  readonly #committedIn = new Map<number, TraceEntry>();
+  /** Every message that was sent, with the terms of its entries. The network may lose, delay and repeat messages, and nothing else. */
+  readonly #sent = new Map<string, string[]>();
+  #commit = 0;
+
+  /** The highest commit index of any node. */
+  get commit(): number {
+    return this.#commit;
+  }
+
+  /** Election Safety. */
+  isLedBy(line: TraceLine, term: number, leader: string): void {
+    const other = this.#leaders.get(term) ?? leader;
+    if (other !== leader) reject(line, `Election Safety: both ${other} and ${leader} lead term ${term}`);
+    this.#leaders.set(term, leader);
+  }
+
+  /** Leader Completeness. It is checked again at each commit, so the order of different nodes' steps does not matter. */
+  elects({ log, term }: NodeModel, line: TraceLine): void {
+    this.#elected.set(term, log);
+    for (const [inTerm, entry] of this.#committedIn) if (inTerm < term) assertHas(line, term, log, entry);
+  }
+
+  /** Log Matching. One leader appends all entries of a term, so it is enough that each term begins alike in all logs. */
+  hasLog({ log }: NodeModel, line: TraceLine): void {
+    for (const [place, [term]] of log.runs.entries()) {
+      const before = log.runs[place - 1];
+      if (before === undefined) continue;
+      const start = `after entry ${before[1]} of term ${before[0]}`;
+      const known = this.#starts.get(term) ?? start;
+      if (known !== start) reject(line, `Log Matching: term ${term} begins ${start}, and elsewhere ${known}`);
+      this.#starts.set(term, start);
+    }
+  }
+
+  /** State Machine Safety, for the entries after `after` up to the node's commit index. `inTerm`: null if the term of the commit is unknown. */
+  commits({ log, commit }: NodeModel, line: TraceLine, after: number, inTerm: number | null): void {
+    let from = Math.max(after + 1, log.base);
+    for (const [term, end] of log.runs) {
+      const upTo = Math.min(end, commit);
+      if (upTo < from) continue;
+      for (const [other, known] of this.#committed)
+        if (other < term ? known.upTo >= from : other > term && known.from <= upTo)
+          reject(
+            line,
+            `State Machine Safety: it commits entries ${from} to ${upTo} of term ${term}, where others committed term ${other}`,
+          );
+      const known = this.#committed.get(term) ?? { from, upTo };
+      this.#committed.set(term, { from: Math.min(known.from, from), upTo: Math.max(known.upTo, upTo) });
+      from = upTo + 1;
+    }
+    this.#commit = Math.max(this.#commit, commit);
+    if (inTerm === null || commit <= (this.#committedIn.get(inTerm)?.index ?? 0)) return;
+    const entry = { index: commit, term: log.termAt(commit) ?? 0 };
+    this.#committedIn.set(inTerm, entry);
+    for (const [term, elected] of this.#elected) if (term > inTerm) assertHas(line, term, elected, entry);
+  }
+
+  sends(message: TraceMessage): void {
+    const [key, terms] = keyOf(message);
+    const known = this.#sent.get(key) ?? [];
+    if (!known.includes(terms)) this.#sent.set(key, [...known, terms]);
+  }
+
+  /** A receiver whose disk is full may take only the first entries. */
+  wasSent(message: TraceMessage): boolean {
+    const [key, terms] = keyOf(message);
+    return this.#sent.get(key)?.some((sent) => sent.startsWith(terms)) === true;
+  }
+}
+
+function assertHas(line: TraceLine, leaderTerm: number, log: TermLog, { index, term }: TraceEntry): void {
+  if (index >= log.base && log.termAt(index) !== term)
+    reject(
+      line,
+      `Leader Completeness: the leader of term ${leaderTerm} lacks the committed entry ${index} of term ${term}`,
+    );
+}
+
+const keyOf = ({ entries = [], ...rest }: TraceMessage): readonly [string, string] => [
+  JSON.stringify(rest),
+  entries.map(({ term }) => `${term},`).join(''),
+];

@@ -1,0 +1,56 @@
+/** Consecutive entries of one term, by the index of the last. */
+type Run = readonly [term: number, upTo: number];
+
+/** A log as the terms of its entries, from `base` on. Immutable; its size grows with the number of terms only. */
+export class TermLog {
+  /** Terms before this index are not known. */
+  readonly base: number;
+  /** The first one includes `base`. */
+  readonly runs: readonly Run[];
+
+  private constructor(base: number, runs: readonly Run[]) {
+    this.base = base;
+    this.runs = runs;
+  }
+
+  static after(index: number, term: number): TermLog {
+    return new TermLog(index, [[term, index]]);
+  }
+
+  get lastIndex(): number {
+    return this.runs.at(-1)?.[1] ?? 0;
+  }
+
+  get lastTerm(): number {
+    return this.runs.at(-1)?.[0] ?? 0;
+  }
+
+  termAt(index: number): number | undefined {
+    return index < this.base ? undefined : this.runs.find(([, upTo]) => upTo >= index)?.[0];
+  }
+
+  /** Keeps the entries up to `keep`, and appends entries of these terms. */
+  changed(keep: number, terms: readonly number[]): TermLog {
+    const runs = this.runs.filter(([, upTo]) => upTo < keep);
+    runs.push([this.termAt(keep) ?? 0, keep]);
+    for (const [place, term] of terms.entries()) {
+      if (runs.at(-1)?.[0] === term) runs.pop();
+      runs.push([term, keep + place + 1]);
+    }
+    return new TermLog(this.base, runs);
+  }
+
+  /** Whether both end alike, and agree wherever both are known. */
+  isSameAs(other: TermLog): boolean {
+    const from = Math.max(this.base, other.base);
+    const known = ({ runs }: TermLog): string => runs.filter(([, upTo]) => upTo >= from).join(' ');
+    return this === other || known(this) === known(other);
+  }
+
+  toString(): string {
+    return this.runs
+      .slice(-3)
+      .map(([term, upTo]) => `term ${term} up to ${upTo}`)
+      .join(', ');
+  }
+}

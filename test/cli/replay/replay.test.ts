@@ -1,0 +1,182 @@
+import { readFileSync, readdirSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { replay } from '../../../src/cli/replay.ts';
+import { recordingsIn } from '../../../src/cli/replay/recordings.ts';
+import { runAgain } from '../../../src/cli/replay/run-again.ts';
+import { logIndex } from '../../../src/raft/core/ids.ts';
+import { RaftInvariantError } from '../../../src/raft/core/errors.ts';
+import type { Recording } from '../../../src/raft/driver/flight-recorder.ts';
+import { encodeFrame } from '../../../src/raft/driver/frames.ts';
+import { LAB_SETTINGS, bornLab, type LabNode, type NodeLab } from '../../raft/driver/support/node-lab.ts';
+
+const recordingOf = ({ node }: LabNode): Recording => JSON.parse(node.recording ?? '') as Recording;
+const replayOf = (nodes: readonly LabNode[]) => replay({ recordings: nodes.map(recordingOf), missing: [] });
+const rowsOf = (page: string): readonly string[] =>
+  [...page.matchAll(/<h3>(.*?)<\/h3>/g)].map(([, row]) => row!);
+const CLEAN = { warnings: [], violations: [] };
+
+/** The leader dies, and another is elected. */
+function failOver(lab: NodeLab): {
+  readonly old: LabNode;
+  readonly next: LabNode;
+  readonly others: readonly LabNode[];
+} {
+  const old = lab.leader!;
+  lab.kill(old);
+  expect(lab.pass(200, () => lab.leader !== undefined)).toBe(true);
+  lab.pass(5);
+  const next = lab.leader!;
+  return { old, next, others: lab.running.filter((node) => node !== next) };
+}
+
+function submit(lab: NodeLab, count: number, body: (at: number) => string = String): void {
+  for (let at = 0; at < count; at += 1) {
+    lab.submit(lab.leader!, body(at));
+    lab.settle();
+  }
+}
+
+describe('a replay', () => {
+  it('shows a failover from the last heartbeat to the first commit', () => {
+    const lab = bornLab(3);
+    const { old, next, others } = failOver(lab);
+    const { page, title, ...rest } = replayOf(lab.running);
+    expect(rest).toEqual(CLEAN);
+    expect(title).toMatch(`${old.id} fell silent. ${next.id} took over in`);
+    const expected = [
+      `${old.id} leads term 2, and is heard for the last time`,
+      `${next.id} asks: would you vote for me?`,
+      `${others[0]!.id} would vote for ${next.id}`,
+      `${next.id} requests votes in term 3`,
+      `${others[0]!.id} votes for ${next.id}`,
+      `${next.id} has 2 of 3 votes, and leads term 3`,
+      `${others[0]!.id} follows ${next.id}`,
+    ];
+    expect([...new Set(rowsOf(page))].filter((row) => expected.includes(row))).toEqual(expected);
+    expect(rowsOf(page)).toContainEqual(expect.stringMatching(/^Entry \d+ is committed/));
+  });
+
+  it('shows it from one voter, if the winner has no recording', () => {
+    const { old, next, others } = failOver(bornLab(5));
+    const { title, page } = replayOf(others.slice(0, 1));
+    expect(title).toMatch(`${old.id} fell silent. ${next.id} took over`);
+    expect(rowsOf(page)).toContain(`${others[0]!.id} votes for ${next.id}`);
+  });
+
+  it('shows a leadership transfer, and the first election of a single node', () => {
+    const lab = bornLab(3);
+    const old = lab.leader!;
+    old.node.transfer(null);
+    lab.pass(5);
+    expect(replayOf(lab.nodes).title).toMatch(`${old.id} handed over to ${lab.leader!.id}`);
+    expect(replayOf(bornLab(1).nodes)).toMatchObject({ ...CLEAN, title: 'n1 was elected for term 2.' });
+  });
+
+  it('keeps the election through a long load, in which the old leader catches up from far behind', () => {
+    const lab = bornLab(3, { settings: { ...LAB_SETTINGS, maxAppendBytes: 900, maxInflightBytes: 3_000 } });
+    const { old, next } = failOver(lab);
+    submit(lab, 9_000, (at) => 'x'.repeat(at % 97));
+    lab.start(old);
+    expect(lab.pass(50, () => lab.isSettled)).toBe(true);
+    expect(runAgain(recordingOf(next)).stretches).toHaveLength(2);
+    expect(replayOf(lab.nodes)).toMatchObject({
+      ...CLEAN,
+      title: expect.stringContaining(`${old.id} fell silent`),
+    });
+  });
+
+  it('judges every step of a node that installs a snapshot, and of a membership change', () => {
+    const lab = bornLab(3);
+    const { old, next, others } = failOver(lab);
+    submit(lab, 5);
+    next.node.administer({ kind: 'take-snapshot' }, () => undefined);
+    lab.pass(5);
+    lab.start(old);
+    lab.pass(30);
+    next.node.administer({ kind: 'remove-member', id: others[0]!.id }, () => undefined);
+    lab.pass(30);
+    expect(old.events.map(({ kind }) => kind)).toEqual(
+      expect.arrayContaining(['snapshot-installed', 'member-removed']),
+    );
+    const { page, ...rest } = replayOf(lab.nodes);
+    expect(rest).toMatchObject(CLEAN);
+    expect(page).toMatch(/>(\d+) of \1 steps passed/);
+  });
+
+  it('reports two leaders of one term', () => {
+    const [one, other] = [bornLab(3), bornLab(3)];
+    const old = one.leader!;
+    const [first, second] = one.nodes.filter((node) => node !== old);
+    one.leader!.node.transfer(first!.id);
+    other.leader!.node.transfer(second!.id);
+    for (const lab of [one, other]) lab.pass(5);
+    const { violations, title } = replayOf([first!, other.get(second!.id)]);
+    expect(violations).toEqual([expect.stringContaining('Election Safety')]);
+    expect(title).toBe(`${second!.id} broke a rule of Raft.`);
+  });
+
+  it('leaves out a segment with which the core disagrees, and warns', () => {
+    const { next, others } = failOver(bornLab(3));
+    const recording = recordingOf(next);
+    const segments = recording.segments.map((segment) => ({
+      ...segment,
+      start: segment.start.replace('"heartbeatTicks":2', '"heartbeatTicks":3'),
+    }));
+    const { warnings, page } = replay({
+      recordings: [{ ...recording, segments }, recordingOf(others[0]!)],
+      missing: [],
+    });
+    expect(warnings).toEqual([expect.stringContaining(`Left out 1 segments of ${next.id}`)]);
+    expect(rowsOf(page).filter((row) => row.startsWith(next.id))).toEqual([]);
+  });
+
+  it('shows the input with which a node stopped, from the recording that it left', () => {
+    const lab = bornLab(3);
+    const leader = lab.leader!;
+    const other = lab.nodes.find((node) => node !== leader)!;
+    const message = {
+      kind: 'append-entries-accepted',
+      term: leader.node.core!.term,
+      matchIndex: logIndex(99),
+    } as const;
+    lab.receive(leader, other.id, encodeFrame({ kind: 'raft', message }));
+    expect(() => lab.settle()).toThrow(RaftInvariantError);
+    const { title, page, ...rest } = replay({
+      recordings: recordingsIn(leader.recording ?? '', 'file'),
+      missing: [],
+    });
+    expect(rest).toEqual(CLEAN);
+    expect(title).toMatch(new RegExp(`^${leader.id} stopped: .* has entry 99`));
+    expect(page).toMatch(/receives append-entries-accepted[^\n]*matchIndex 99[^\n]*>illegal<[^\n]*<svg/);
+  });
+});
+
+describe('a recording', () => {
+  it('holds neither commands nor addresses', () => {
+    const lab = bornLab(3);
+    submit(lab, 3, () => 'secret');
+    for (const { node } of lab.nodes) expect(node.recording).not.toMatch(/secret|115,101,99|n\d:1|Buffer/);
+  });
+
+  it('cannot put markup into the page', () => {
+    const lab = bornLab(1);
+    const json = lab.at(0).node.recording!.replaceAll('n1@', '</script><img src=x>@');
+    expect(replay({ recordings: recordingsIn(json, 'file'), missing: [] }).page).not.toContain('<img');
+  });
+
+  it.each([
+    ['no JSON', '<html>', 'cannot replay file: it is not a valid recording.'],
+    ['other JSON', '{"format":1}', 'not a valid recording'],
+    ['a later format', '{"format":2}', 'recorded by a later release'],
+  ])('is refused if it is %s', (_, text, error) => {
+    expect(() => recordingsIn(text, 'file')).toThrow(error);
+  });
+});
+
+/* Pages of real clusters. If one fails after a deliberate change of the core, record it again: see docs/raft.md. */
+const FOLDER = new URL('recordings/', import.meta.url);
+
+it.each(readdirSync(FOLDER))('the core still does what %s has recorded, and all of it is legal', (name) => {
+  const recordings = recordingsIn(readFileSync(new URL(name, FOLDER), 'utf8'), name);
+  expect(replay({ recordings, missing: [] })).toMatchObject(CLEAN);
+});

@@ -1,0 +1,67 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, describe, expect, it } from 'vitest';
+import { unpackProgram } from '../releases/stored-release.ts';
+import { Command, type CommandResult } from '../support/command.ts';
+import { IS_DEEP } from '../support/random-runs.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+import { until } from '../support/until.ts';
+
+let cluster: RealCluster;
+
+afterEach(() => cluster.remove());
+
+async function conclave(...args: readonly string[]): Promise<CommandResult> {
+  const command = new Command(args, cluster.folder);
+  return { ...(await command.ended), stdout: command.stdout, stderr: command.stderr };
+}
+
+const read = (name: string): string => readFileSync(join(cluster.folder, name), 'utf8');
+
+describe('conclave replay', () => {
+  it('shows the election after kill -9 of the leader, and again from the page alone', async () => {
+    cluster = await RealCluster.raise();
+    const old = await cluster.leader();
+    await cluster.kill(old);
+    await cluster.leader();
+    const result = await conclave('replay');
+    expect(result).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining(`No recording of ${old}: it is down.`),
+    });
+    expect(read('replay.html')).toMatch(
+      /has 2 of 3 votes[^]*at (\d+) of \1 checkpoints[^]*>(\d+) of \2 steps passed/,
+    );
+    await cluster.killAll();
+    const again = await conclave('replay', 'again.html', '--from', 'replay.html');
+    expect(again).toMatchObject({ code: 0, stdout: result.stdout.replace('replay.html', 'again.html') });
+  });
+
+  it.runIf(IS_DEEP)(
+    'works while nodes run a release that does not record, even if one of them wins',
+    async () => {
+      cluster = await RealCluster.prepare();
+      const old = unpackProgram('0.5.1', join(cluster.folder, 'old'));
+      for (const id of cluster.ids) cluster.start(id, old);
+      await cluster.untilReady();
+      expect(await conclave('replay')).toMatchObject({
+        code: 2,
+        stderr: expect.stringMatching(/no election is recorded.*No recording of n1/),
+      });
+      await cluster.kill('n1', 'SIGTERM');
+      cluster.start('n1');
+      await cluster.untilNodeReady('n1');
+      for (const next of ['n1', 'n2'])
+        await until(`${next} leads`, async () => {
+          await conclave('transfer', next);
+          return (await cluster.leader()) === next;
+        });
+      const result = await conclave('replay');
+      expect(result).toMatchObject({
+        code: 0,
+        stdout: expect.stringMatching(/^n1 handed over to n2 in \d+ ms/),
+      });
+      expect(read('replay.html')).toContain('n1 votes for n2');
+    },
+  );
+});

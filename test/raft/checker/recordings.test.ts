@@ -1,0 +1,40 @@
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { judge } from '../../../src/cli/replay/judge.ts';
+import { runAgain } from '../../../src/cli/replay/run-again.ts';
+import { storyOf } from '../../../src/cli/replay/story.ts';
+import type { Recording } from '../../../src/raft/driver/flight-recorder.ts';
+import { randomRuns } from '../../support/random-runs.ts';
+import { CHOICES, ChangingSchedule } from '../core/support/changing-schedule.ts';
+import { n1, n2, n3, n4, n5 } from '../core/support/server.ts';
+
+const choices = fc.array(fc.noBias(fc.nat(CHOICES * 1000)), { minLength: 600, maxLength: 2000, size: 'max' });
+
+it('replays and judges the recordings of random schedules, with snapshots and membership changes, from any step on', () => {
+  const seen = new Set<string>();
+  const check = (list: readonly number[]): void => {
+    const schedule = new ChangingSchedule([n1, n2, n3], [n4, n5]);
+    const recorders = () => schedule.cluster.ids.map((id) => schedule.cluster.core(id).recorder);
+    for (const [place, choice] of list.entries()) {
+      if (place % 97 === 0) for (const recorder of recorders()) recorder.endSegment();
+      schedule.play([choice]);
+    }
+    schedule.heal();
+    const recordings = recorders().map(
+      (recorder) => JSON.parse(JSON.stringify(recorder.recording(0))) as Recording,
+    );
+    const alone = recordings.flatMap((one) =>
+      one.segments.map((segment) => ({ ...one, segments: [segment] })),
+    );
+    for (const some of [recordings, alone]) {
+      const replays = some.map(runAgain);
+      const judgement = judge(replays);
+      expect(replays.flatMap(({ disagreements }) => disagreements)).toEqual([]);
+      expect(judgement.illegal.map(({ why }) => why)).toEqual([]);
+      for (const { input } of judgement.legal) seen.add(input.kind);
+      if (some === recordings && storyOf(replays, judgement) !== null) seen.add('story');
+    }
+  };
+  fc.assert(fc.property(choices, check), { numRuns: Math.max(randomRuns(120), 10), endOnFailure: true });
+  expect([...seen]).toEqual(expect.arrayContaining(['snapshot-taken', 'story']));
+});
