@@ -33,7 +33,10 @@ export interface RaftOptions extends CoreOptions {
 
 /** One server of a Raft group (Figure 2), without I/O, clock or chance of its own. */
 export interface Raft extends Pick<Core, Exclude<keyof Core, 'step'>> {
-  /** Takes one input. The effects are to be carried out in their order. Throws `RaftInvariantError` if Raft's promises are broken. */
+  /**
+   * Takes one input, and returns effects to execute in order. Report `persisted` only once the data is on disk. The first entry of every log
+   * names the members. Throws `RaftInvariantError` if an invariant is broken; the node must then stop.
+   */
   step(input: Input): readonly Effect[];
 }
 export const Raft: new (options: RaftOptions) => Raft = Core;
@@ -52,7 +55,16 @@ export interface ClusterNodeParts<Result> extends NodeParts<Result> {
   readonly rememberSettledMembers?: (index: number) => void;
 }
 
-/** One node of a cluster, from an empty folder on. A machine without I/O: call `turn` when it has asked for one. */
+/**
+ * One node of a cluster, without I/O: call `turn` when it has asked for one. `library/start-replica.ts` shows how to assemble one.
+ * `replicaSettings()` returns the settings of `startReplica`, and `PromisedLog` turns its answers into promises.
+ *
+ * Given `tickMs`, it sleeps while nothing is due: call `tick` at `nextTickMs`, which each turn may change. A `Ticker` does that if you give it
+ * `() => node.nextTickMs` and call its `look` after each turn.
+ *
+ * If a later release of your program applies commands differently, give it a `program`. Once all members support the new rules and an
+ * operator asks for `raise-version`, `behaviourChanged` is called at the same index everywhere.
+ */
 export type ClusterNode<Result> = Node<Result>;
 export const ClusterNode: new <Result>(
   parts: ClusterNodeParts<Result>,

@@ -55,7 +55,19 @@ export interface PeerAddress {
   readonly places?: readonly string[];
 }
 
-/** Carries frames between nodes: keeps one outgoing connection a peer, reconnects for ever, loses frames when a connection dies. */
+/**
+ * Carries frames between nodes, and reconnects for ever. It may lose, delay, duplicate and reorder frames. Safety depends on these rules:
+ *
+ * - Frames arrive unaltered, and are attributed to the peer whose greeting was admitted.
+ * - Before any frame, each side sends its `greetingFor`. Each checks that `to` is itself, that `from` is the peer it dialled and that the
+ *   `versions` overlap, and then calls `admit`. The connection stands only if both admit. After a refusal, try again later.
+ * - Call `accepted` when a peer has connected. From then on, deliver only what arrives on that peer's newest connection: an older one may
+ *   belong to a former process with another folder.
+ * - Call `connected` when frames can be sent to a peer, and `disconnected` when they no longer can. `unreachable` is an optional hint.
+ * - Never call the listener from within `send` or `setPeers`. Frames may be kept until they are written, but not changed.
+ *
+ * A frame has about 1 MiB at most, unless a single entry is larger: see `ReplicaNetwork.maxCommandBytes`.
+ */
 export interface PeerNetwork {
   /** Queues frames for a peer and writes them with one write. Drops them if there is no connection, or if too much waits already. */
   send(to: NodeId, frames: readonly Uint8Array[]): void;

@@ -50,7 +50,7 @@ export interface ReplicaOptions<Result> {
   readonly tickMs?: number;
   /**
    * Bytes of log after which a snapshot is taken, or a quarter of the bytes of the last one if that is more; at least 1, 64 MiB unless
-   * given. A quarter of it stays in the log behind each.
+   * given. A quarter of it stays in the log behind each. A command larger than a log file (16 MiB) gets a file of its own.
    */
   readonly snapshotEveryBytes?: number;
 }
@@ -153,7 +153,8 @@ export type OptionalMethod = 'genesis' | 'incarnationChanged' | 'stateHash' | 'b
 
 /**
  * What `startReplica` asks of a state machine: `apply`, `takeSnapshot` and `beginRestore`. The other methods may be left out by a
- * machine that has nothing to do in them; without `stateHash` replicas cannot be compared by it.
+ * machine that has nothing to do in them; without `stateHash` replicas cannot be compared by it. Each `snapshot()` calls
+ * `stateHash`, so keep the hash up to date instead of computing it.
  */
 export interface ReplicaMachine<Result>
   extends
@@ -225,7 +226,7 @@ function* goOn(
 
 /** A network for one replica. */
 export interface ReplicaNetwork extends PeerNetwork {
-  /** Bytes of the largest command that it can carry: the replica takes no larger one. Any size unless given. */
+  /** Bytes of the largest command that it can carry, a little below its limit for frames: `propose` refuses larger ones. Any size unless given. */
   readonly maxCommandBytes?: number;
   /** Whether it could reach a new node of this name at this address. Anywhere unless given. */
   readonly takesAddress?: (id: string, address: string) => boolean;
