@@ -13,7 +13,7 @@ let chat: Chat;
 let exports = 0;
 beforeEach(() => {
   place = new Workplace();
-  chat = nextChat();
+  chat = nextChat({ storedMessages: 10_000, stateBytes: 10_000_000 });
   chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: Date.now() });
 });
 afterEach(() => place.remove());
@@ -359,6 +359,19 @@ describe('importing again', () => {
     const text = await report(days(14, 16));
     expect(text).toMatch(/#a1: 1 older message \(2020-09-14\)[^]*#a1: 1 newer message \(2020-09-16\)/);
     expect(text).not.toContain('$ import');
+  });
+
+  it('reads the times of a long room in pages', async () => {
+    const messages = Array.from({ length: 2_100 }, (_, at) => ({
+      user: 'ann',
+      text: 'hi',
+      ts: `${1_600_000_000 + at}`,
+    }));
+    await imported(slack([channel('a1', ['ann'])], USERS, { 'a1/2020-09-13.json': messages }));
+    const first = chat.machine.whole().importedLines('slack T1 C-a1', 0);
+    const second = chat.machine.whole().importedLines('slack T1 C-a1', first.next ?? 0);
+    expect([...first.times, ...second.times]).toEqual(messages.map(({ ts }) => 1_000 * Number(ts)));
+    expect(second.next).toBeNull();
   });
 
   it('finds an import that was filed under the team of an external user', async () => {
