@@ -9,6 +9,7 @@ import { Outbox } from './outbox.ts';
 import type { PasswordJobId, PipeListener, SocketId } from './pipe-context.ts';
 import type { Feed } from './pushes.ts';
 import { TokenBucket, placeOf, type Pace, type Quota } from './rate-limits.ts';
+import { isCostly } from './request-rules.ts';
 
 /** The identity of a connection, as far as its own commands have shown it. */
 export type Role =
@@ -262,10 +263,16 @@ export class RequestQueue {
   #nextToStart = 0;
   #end = 0;
   #characters = 0;
+  #costly = 0;
 
   /** The length of all its commands together. */
   get characters(): number {
     return this.#characters;
+  }
+
+  /** How many of its commands have a cost that grows with the state. */
+  get costly(): number {
+    return this.#costly;
   }
 
   get length(): number {
@@ -286,6 +293,7 @@ export class RequestQueue {
     this.#ring[this.#end & (this.#ring.length - 1)] = request;
     this.#end += 1;
     this.#characters += request.command.length;
+    if (isCostly(request.request)) this.#costly += 1;
   }
 
   started(): void {
@@ -294,7 +302,9 @@ export class RequestQueue {
 
   /** Removes the front. */
   shift(): void {
-    this.#characters -= this.front?.command.length ?? 0;
+    const { front } = this;
+    this.#characters -= front?.command.length ?? 0;
+    if (front !== undefined && isCostly(front.request)) this.#costly -= 1;
     this.#ring[this.#front & (this.#ring.length - 1)] = undefined;
     this.#front += 1;
     if (this.#nextToStart < this.#front) this.#nextToStart = this.#front;

@@ -8,6 +8,8 @@ import type { PipeService } from './pipe-service.ts';
 
 /** The limit for one connection's unanswered commands, so that a sender of many long texts does not delay all others. */
 const PIPELINED_CHARACTERS = 64 * 1024;
+/** The same for commands whose cost grows with the state. Each may take a millisecond, and everything behind it in the log waits. */
+const PIPELINED_COSTLY = 32;
 
 /** Processes a connection's requests: lines in, in order, and replies out, in the same order. */
 export class RequestFlow {
@@ -94,8 +96,9 @@ export class RequestFlow {
       connection.queue.length === 0 &&
       !connection.framer.hasBacklog
     ) {
-      this.#turns.spend(END_WEIGHT);
+      const { bufferedBytes } = connection.outbox;
       this.#service.pushes.look(connection);
+      this.#turns.spend(END_WEIGHT + (connection.outbox.bufferedBytes - bufferedBytes) / LAST_BYTES_PER_LINE);
       this.#service.signOff.begin(connection, '');
     }
     this.#steerReading(connection);
@@ -135,6 +138,7 @@ export class RequestFlow {
     return (
       queue.length < maxPipelined &&
       queue.characters < PIPELINED_CHARACTERS &&
+      queue.costly < PIPELINED_COSTLY &&
       outbox.bufferedBytes < maxBufferedBytes
     );
   }
@@ -270,6 +274,8 @@ const CHARACTERS_PER_LINE = 512;
 
 /** The weight of a connection's end. */
 const END_WEIGHT = 16;
+/** What is written to a connection as it ends weighs, too. */
+const LAST_BYTES_PER_LINE = 128;
 
 /** The weight of `help`, which is answered at once with a line for each command. */
 const HELP_WEIGHT = 64;

@@ -149,6 +149,14 @@ export const standsAlone = (connection: Connection, { kind }: Request): boolean 
   return alone === 'always' || (alone === 'if-logged-in' && connection.needsLogout);
 };
 
+/** Whether several such commands can be in the log at once, each with a cost that grows with the state. That of a message or a receipt does not. */
+export const isCostly = ({ kind }: Request): boolean =>
+  kind !== 'send' &&
+  kind !== 'acknowledge' &&
+  kind !== 'hello' &&
+  TRAITS[kind].alone === 'never' &&
+  !(kind in OTHERS);
+
 /** Whether the request ends the connection's login, so that mail which its socket has not taken goes back to the mailbox. */
 export const endsLogin = ({ kind }: Request): boolean => TRAITS[kind].binds === 'login';
 

@@ -34,6 +34,28 @@ describe('a flood of `help` from a connection that is not logged in', () => {
   });
 });
 
+describe('a connection that sends many commands at once', () => {
+  const aheadOfOthers = (line: (at: number) => string): number => {
+    const chat = new PipeHarness();
+    const ann = chat.person('ann');
+    ann.says('create|#hall');
+    ann.sends(Array.from({ length: 500 }, (_, at) => `${line(at)}\n`).join(''));
+    chat.n1.service.flush();
+    const { open } = chat.n1.log;
+    chat.settle();
+    expect(ann.read()).toHaveLength(500);
+    return open;
+  };
+
+  it('has 32 of them in the log at a time, if their cost grows with the state', () => {
+    expect(aheadOfOthers((at) => `topic|#hall|${at}`)).toBe(32);
+  });
+
+  it('has all of them there, if they are messages', () => {
+    expect(aheadOfOthers((at) => `3|#hall|${at}`)).toBe(500);
+  });
+});
+
 describe('of many people at one node', () => {
   it('some hear a line in this turn and others in the next, and nobody else waits for all of them', () => {
     const chat = new PipeHarness();
