@@ -30,6 +30,23 @@ export function boundBodies(app: FastifyInstance, withinMs: number): void {
   });
 }
 
+/** What handlers may take of a turn of the event loop. */
+const TURN_MS = 5;
+
+/** Makes requests wait for a later turn once handlers have used up this one. Otherwise a node would handle all that arrive together without a break. */
+export function takeTurns(app: FastifyInstance): void {
+  let untilMs: number | null = null;
+  const admit = (handle: () => void): void => {
+    if (untilMs === null) {
+      untilMs = performance.now() + TURN_MS;
+      setImmediate(() => (untilMs = null));
+    }
+    if (performance.now() < untilMs) handle();
+    else setImmediate(admit, handle);
+  };
+  app.addHook('preHandler', (_request, _reply, done) => admit(done));
+}
+
 const hasBody = ({ headers }: IncomingMessage): boolean =>
   (headers['content-length'] ?? '0') !== '0' || headers['transfer-encoding'] !== undefined;
 

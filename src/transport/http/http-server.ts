@@ -20,7 +20,7 @@ import {
 } from './admin-guard.ts';
 import { addAdminRoutes } from './admin-routes.ts';
 import type { AdminSource } from './admin-answers.ts';
-import { FairPlaces, boundBodies } from './http-limits.ts';
+import { FairPlaces, boundBodies, takeTurns } from './http-limits.ts';
 import { EventSockets, addEventsRoute, type EventStream } from './event-routes.ts';
 import { BUSY, FREE, addFileRoutes, type FileRouteSource } from './file-routes.ts';
 import { addHookRoute, isHookRequest, type HookSource } from './webhooks.ts';
@@ -199,6 +199,7 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
   app.decorateRequest('operator', '');
 
   boundBodies(app, REQUEST_TIMEOUT_MS);
+  takeTurns(app);
   app.addHook('onRequest', async (request, reply) => {
     setSafetyHeaders(reply);
     const count = (requests.get(request.socket) ?? 0) + 1;
