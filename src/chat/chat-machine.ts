@@ -41,7 +41,7 @@ import {
   type CredentialView,
   type FrozenNames,
 } from './views/chat-views.ts';
-import { currentClient } from './state/presence.ts';
+import { currentClient, touchReaders } from './state/presence.ts';
 import { accountWithId } from './state/people.ts';
 
 /**
@@ -219,6 +219,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   takeConcerned(): Iterable<NodeId> {
+    touchReaders(this.#state);
     const { concerned } = this.#state;
     if (concerned.size === 0) return [];
     const nodes = [...concerned];
@@ -228,6 +229,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
 
   /** In ascending order. Deliveries and acknowledgements, which the node reported itself, do not touch a connection. */
   takeTouched(node: NodeId): readonly ConnectionNumber[] {
+    touchReaders(this.#state);
     const touched = this.#state.nodes.get(node)?.touched;
     if (touched === undefined || touched.size === 0) return [];
     const numbers = [...touched].sort((a, b) => a - b);

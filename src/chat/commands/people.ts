@@ -29,8 +29,8 @@ export const people = question<'people', People>('people', {
     help: 'find users by a part of their name',
     page: 'people',
   },
-  answer({ views, account, reader }, asked) {
-    const { people, next } = views.findPeople(asked);
+  *answer({ views, account, reader }, asked) {
+    const { people, next } = yield* views.findPeople(asked);
     const own = views.nameOf(account);
     const words = counted(people.length, 'person', 'people');
     return {

@@ -1,3 +1,4 @@
+import { placeAbove } from '../state/containers/message-lists.ts';
 import { blocksOf, isBlocked, memberOf, otherSide, type Block } from '../state/conversation.ts';
 import { timeOfLine, type NewLine } from '../state/change-lines.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -124,17 +125,21 @@ export function setBlock<const Deed extends 'blocked' | 'unblocked'>(
 /** Active blocks, and the newest ended ones that still hide messages. */
 function worthKeeping(state: ChatState, blocks: readonly Block[], limit: number): readonly Block[] {
   const { forgottenTo } = state.conversations;
-  const hiding = blocks.filter(
-    (it) => it.upTo !== null && (it.upTo > Math.max(it.after, forgottenTo) || mayHidePinned(state, it)),
-  );
+  let pinned: readonly MessageId[] | undefined;
+  const hiding = blocks.filter(({ after, upTo }) => {
+    if (upTo === null || upTo <= after) return false;
+    if (upTo > forgottenTo) return true;
+    pinned ??= forgottenPins(state);
+    return (pinned[placeAbove(pinned, 0, pinned.length, after)] ?? Infinity) <= upTo;
+  });
   const kept = new Set(hiding.slice(-limit));
   return blocks.filter((it) => it.upTo === null || kept.has(it));
 }
 
-/** What is pinned stays longer than the rest of history. */
-function mayHidePinned({ pins }: ChatState, { after, upTo }: Block): boolean {
-  if (pins.size === 0) return false;
+/** What is pinned stays longer than the rest of history. Ascending. */
+function forgottenPins({ pins, conversations }: ChatState): readonly MessageId[] {
+  const ids: MessageId[] = [];
   for (const { messages } of pins.values())
-    if (messages.some((id) => id > after && id <= (upTo ?? Infinity))) return true;
-  return false;
+    ids.push(...messages.filter((id) => id <= conversations.forgottenTo));
+  return ids.sort((a, b) => a - b);
 }

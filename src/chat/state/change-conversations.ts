@@ -27,7 +27,7 @@ import { deliverNew } from './change-mail.ts';
 import type { ChatState } from './chat-state.ts';
 import { addLine, alterConversation, endConversation, sentUnread, type NewLine } from './change-lines.ts';
 import type { ConnectionRef } from './records.ts';
-import { touchDevices, touchReaders } from './presence.ts';
+import { touchDevices, touchReader } from './presence.ts';
 
 /** Adds a direct message to the conversation, and sends it to the recipient. */
 export function tell(state: ChatState, to: AccountIndex, line: NewLine, pushTo: ConnectionRef | null): void {
@@ -170,7 +170,7 @@ export function foundRoom(state: ChatState, founded: NewRoom): void {
 /** Adds a line for all members. */
 export function say(state: ChatState, room: ConversationIndex, line: NewLine): void {
   addLine(state, room, line);
-  touchReaders(state, room);
+  state.roomsWithNews.add(room);
 }
 
 /** The name above lines of operators of the cluster. */
@@ -214,6 +214,7 @@ export function setPlace(
   if (before === undefined && place !== null) state.conversations.joined(account, index);
   if (before !== undefined && place === null) state.conversations.parted(account, index);
   if (place?.kind !== 'member') dropLevel(state, index, account);
+  if (!isMember && state.presence.inRoom(index).has(account)) touchReader(state, account);
   state.presence.roomChanged(state, index, account);
   state.news.marks(account, index);
   if (room.members === 0) closeRoom(state, index);

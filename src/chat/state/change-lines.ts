@@ -10,6 +10,7 @@ import {
   type ConversationIndex,
   type MessageId,
 } from '../ids.ts';
+import { placeAbove } from './containers/message-lists.ts';
 import type { ChatState } from './chat-state.ts';
 import type { LineHead, LineKind } from './message-codec.ts';
 
@@ -137,8 +138,9 @@ function latestOf({ conversations, messages }: ChatState, index: ConversationInd
 /** Removes the conversation. */
 function removeConversation(state: ChatState, conversation: Readonly<Conversation>): void {
   const { conversations, hash } = state;
-  if (!conversations.ended.includes(conversation.index)) conversations.unindex(conversation);
-  conversations.ended = conversations.ended.filter((it) => it !== conversation.index);
+  const place = conversations.ended.indexOf(conversation.index);
+  if (place === -1) conversations.unindex(conversation);
+  else conversations.ended = conversations.ended.toSpliced(place, 1);
   hash.remove(conversationFact(conversation));
   if (conversation.kind === 'pair')
     for (const { account } of [conversation.first, conversation.second])
@@ -158,7 +160,8 @@ export function endConversation(state: ChatState, index: ConversationIndex): voi
     return;
   }
   conversations.unindex(conversation);
-  conversations.ended = [...conversations.ended, index].sort((a, b) => a - b);
+  const { ended } = conversations;
+  conversations.ended = ended.toSpliced(placeAbove(ended, 0, ended.length, index), 0, index);
   // Whoever loads a snapshot would take the room for one that still comes.
   if (conversation.origin !== '')
     alterConversation(state, index, (it) => {

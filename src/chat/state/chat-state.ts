@@ -22,6 +22,7 @@ import {
   messageId,
   type AccountIndex,
   type ClientKey,
+  type ConversationIndex,
   type ConnectionNumber,
   type MessageId,
   type NodeId,
@@ -85,6 +86,8 @@ export class ChatState {
   readonly nodes = new Map<NodeId, NodeRecord>();
   /** A hint, not part of the state: nodes with connections that were touched since they last asked. */
   readonly concerned = new Set<NodeId>();
+  /** A hint, too: rooms with new lines, whose readers were not touched yet. */
+  readonly roomsWithNews = new Set<ConversationIndex>();
   /** Counts the uses of clients, so that they can be told apart by age. */
   clientUses = 0;
   readonly conversations = new ConversationTables();

@@ -256,8 +256,9 @@ export class ConversationTables implements ConversationScalars {
     const before = this.#ofAccount.get(account);
     const place = before?.indexOf(conversation) ?? -1;
     if (before === undefined || place === -1) return;
-    if (before.length === 1) this.#ofAccount.delete(account);
-    else before.splice(place, 1);
+    const last = before.pop();
+    if (before.length === 0) this.#ofAccount.delete(account);
+    else if (last !== undefined && place < before.length) before[place] = last;
   }
 
   freeze(): FrozenConversations {

@@ -305,15 +305,33 @@ const NONE: readonly Block[] = [];
 export const blocksOf = ({ conversations }: ChatState, account: AccountIndex): readonly Block[] =>
   conversations.blocks.get(account)?.blocks ?? NONE;
 
+/** Lists of blocks are replaced and never changed, so the index of a list is always right. */
+const indexes = new WeakMap<readonly Block[], ReadonlyMap<AccountIndex, readonly Block[]>>();
+
+/** The blocks in this list that are against one account. */
+export function against(blocks: readonly Block[], whom: AccountIndex): readonly Block[] {
+  if (blocks.length === 0) return NONE;
+  const known = indexes.get(blocks);
+  if (known !== undefined) return known.get(whom) ?? NONE;
+  const index = new Map<AccountIndex, Block[]>();
+  for (const it of blocks) {
+    const same = index.get(it.whom);
+    if (same === undefined) index.set(it.whom, [it]);
+    else same.push(it);
+  }
+  indexes.set(blocks, index);
+  return index.get(whom) ?? NONE;
+}
+
 /** Whether the first account blocks the second now. */
 export const isBlocked = (state: ChatState, account: AccountIndex, by: AccountIndex): boolean =>
   // Blocks are rare.
   state.conversations.blocks.size > 0 &&
-  blocksOf(state, account).some(({ whom, upTo }) => whom === by && upTo === null);
+  against(blocksOf(state, account), by).some(({ upTo }) => upTo === null);
 
 /** Whether the block was active when the sender wrote this line. */
 export const isHidden = (blocks: readonly Block[], sender: AccountIndex, id: number): boolean =>
-  blocks.some(({ whom, after, upTo }) => whom === sender && id > after && id <= (upTo ?? Infinity));
+  against(blocks, sender).some(({ after, upTo }) => id > after && id <= (upTo ?? Infinity));
 
 /** Limits of what conversations may take. Part of the state, like the others, and changed by a command of an operator. */
 export type ConversationLimits = ValueOf<typeof conversationLimits>;

@@ -166,13 +166,21 @@ export function touchDevices(state: ChatState, account: AccountIndex): void {
 }
 
 /** The same for all connections that show the account's rooms. */
-export function touchReaders(state: ChatState, room: ConversationIndex): void {
-  for (const account of state.presence.inRoom(room)) {
-    touchDevices(state, account);
-    const record = state.accounts.get(account);
-    const at = record === undefined ? undefined : onlineConnection(state, record);
-    if (at !== undefined) state.touch(at.ref);
-  }
+export function touchReader(state: ChatState, account: AccountIndex): void {
+  touchDevices(state, account);
+  const record = state.accounts.get(account);
+  const at = record === undefined ? undefined : onlineConnection(state, record);
+  if (at !== undefined) state.touch(at.ref);
+}
+
+/** Touches the readers of all rooms with new lines. Done once for many commands, so that a line costs the same in a room of any size. */
+export function touchReaders(state: ChatState): void {
+  if (state.roomsWithNews.size === 0) return;
+  const readers = new Set<AccountIndex>();
+  for (const room of state.roomsWithNews)
+    for (const account of state.presence.inRoom(room)) readers.add(account);
+  state.roomsWithNews.clear();
+  for (const account of readers) touchReader(state, account);
 }
 
 /** What a node may have to tell its connections besides lines. A hint, not part of the state. */

@@ -139,7 +139,7 @@ export function leaveToOperator(state: ChatState): void {
 }
 
 export function undecided({ settings, hooks, people }: ChatState): Undecided {
-  const isOff = hooks.ascending().filter(({ account }) => people.personOf(account).ban === RESTORED);
+  const isOff = [...hooks.values()].filter(({ account }) => people.personOf(account).ban === RESTORED);
   const wasOn = (name: string): boolean => settings.get(name)?.value === RESTORED;
   return {
     push: wasOn(PUSH),

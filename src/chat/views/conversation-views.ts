@@ -17,14 +17,21 @@ import { unreceivedBy, type News } from '../state/presence.ts';
 import type { Refusal } from '../state/result.ts';
 import { needsTrimming } from '../state/retention.ts';
 import { activityOf, withOlderMentions, type Activity } from './activity.ts';
-import { findPeople, ownFacts, type FoundPeople, type OwnFacts, type PeopleQuery } from './people-views.ts';
+import { AccountLines, type LinesQuery, type NextLines } from './next-lines.ts';
+import {
+  cardCalled,
+  findPeople,
+  ownFacts,
+  type PersonCard,
+  type FoundPeople,
+  type OwnFacts,
+  type PeopleQuery,
+} from './people-views.ts';
 import {
   Remembered,
   firstSince,
-  idsAfter,
   pageOf,
   queryFor,
-  readOldMail,
   searchStep,
   summaryOf,
   threadOf,
@@ -44,7 +51,7 @@ import {
   reactionsTo,
   roomFor,
   roomsFor,
-  roomsOf,
+  roomNamesOf,
   shareRoom,
   writtenBelow,
 } from './room-views.ts';
@@ -206,22 +213,6 @@ export interface HookSummary {
   readonly usedMs: number;
 }
 
-/** `looks`: at so many lines at most. */
-interface LinesQuery {
-  readonly max: number;
-  readonly of: 'all' | 'rooms';
-  readonly looks: number;
-}
-
-/** Lines that come next for a connection. */
-interface NextLines {
-  readonly lines: readonly Line[];
-  /** Everything up to this ID was looked at. */
-  readonly upTo: number;
-}
-
-const LOOKS_FOR_A_LINE = 5;
-
 /** What a node may read of conversations, as they are now. Everything here is derived from the state. */
 export class ConversationViews {
   readonly #state: ChatState;
@@ -260,26 +251,13 @@ export class ConversationViews {
   }
 
   /** The same, but it looks at so many lines at most, those included that the account may not see. */
-  nextLines(account: AccountIndex, after: number, { max, of, looks }: LinesQuery): NextLines {
-    const lines: Line[] = [];
-    let upTo = after;
-    let left = looks;
-    for (const id of idsAfter(this.#state, account, after, of)) {
-      if (lines.length === max || left === 0) return { lines, upTo };
-      const line = this.#read(account, id);
-      if (line !== null && (of === 'all' || line.conversation.startsWith('#'))) lines.push(line);
-      upTo = id;
-      left -= 1;
-    }
-    return { lines, upTo: Math.max(after, this.last) };
+  nextLines(account: AccountIndex, after: number, query: LinesQuery): NextLines {
+    return this.#linesOf(account).after(after, query);
   }
 
   /** Whether it is more than `max` lines behind, or five times as many with those that it may not see. */
   isBehind(account: AccountIndex, after: number, max: number): boolean {
-    if (this.#state.messages.length - after <= max) return false;
-    const looks = LOOKS_FOR_A_LINE * max;
-    const { lines, upTo } = this.nextLines(account, after, { max: max + 1, of: 'all', looks });
-    return lines.length > max || upTo < this.last;
+    return this.#linesOf(account).isBehind(after, max);
   }
 
   /** The IDs of all direct messages that the account has not received yet, in order. */
@@ -290,7 +268,7 @@ export class ConversationViews {
   /** Direct messages that were not received yet, above one ID and up to another, in order, `max` at most. */
   waiting(account: AccountIndex, after: number, upTo: number, max: number): readonly Line[] {
     const waiting = unreceivedBy(this.#state, account).filter((id) => id > after && id <= upTo);
-    return waiting.slice(0, max).flatMap((id) => this.#read(account, id) ?? []);
+    return waiting.slice(0, max).flatMap((id) => this.#linesOf(account).read(id) ?? []);
   }
 
   /** `looks`: at about so many lines at most, where nothing is found. */
@@ -340,9 +318,9 @@ export class ConversationViews {
     return roomsFor(this.#state, account);
   }
 
-  /** The rooms that the account is a member of. */
-  roomsOf(account: AccountIndex): readonly RoomSummary[] {
-    return roomsOf(this.#state, account);
+  /** The names of the rooms that the account is a member of, in no particular order. */
+  roomNamesOf(account: AccountIndex): readonly string[] {
+    return roomNamesOf(this.#state, account);
   }
 
   /** One of them, also by its last name; null if there is none for the account. */
@@ -385,8 +363,13 @@ export class ConversationViews {
   }
 
   /** People by a part of a name. */
-  findPeople(query: PeopleQuery): FoundPeople {
+  findPeople(query: PeopleQuery): Generator<undefined, FoundPeople> {
     return findPeople(this.#state, query);
+  }
+
+  /** One person, by name or ID. */
+  card(name: string): PersonCard | null {
+    return cardCalled(this.#state, name);
   }
 
   /** The message and what answers it; null if the account does not see it. Yields about every millisecond. */
@@ -493,12 +476,7 @@ export class ConversationViews {
     return this.#state.presence.online.has(account);
   }
 
-  /** What the account is shown of a line without asking for it. */
-  #read(account: AccountIndex, id: MessageId): Line | null {
-    const { conversations, messages } = this.#state;
-    if (id < conversations.firstLine) return readOldMail(this.#state, id);
-    const index = messages.lineHead(id)?.conversation;
-    const viewer = index === undefined ? null : viewerIn(this.#state, this.#remembered.edits, account, index);
-    return viewer === null || id < viewer.shownFrom ? null : seen(viewer, id);
+  #linesOf(account: AccountIndex): AccountLines {
+    return new AccountLines(this.#state, this.#remembered.edits, account);
   }
 }

@@ -169,10 +169,10 @@ export class PeopleViews {
     return this.#state.conversations.roomCalled(name) !== undefined;
   }
 
-  /** The account with this creation index, if it is there. */
-  at(index: number): PersonSummary | null {
+  /** The account with this creation index, if it is there and has `part` in its name, in lower case. */
+  at(index: number, part = ''): PersonSummary | null {
     const account = this.#state.accounts.get(accountIndex(index));
-    return account === undefined ? null : this.#summary(account);
+    return account?.name.toLowerCase().includes(part) === true ? this.#summary(account) : null;
   }
 
   #summary({ index, name, passwordHash, mailbox, outstanding, session, devices }: Readonly<Account>) {
@@ -247,19 +247,25 @@ export interface FoundPeople {
 }
 
 const MAX_FOUND = 100;
-/** The most accounts that one answer looks at, which takes a millisecond or two. The next question continues from there. */
+/** The most accounts that one answer looks at. The next question continues from there. */
 const MAX_LOOKS = 10_000;
+/** Accounts that are looked at before others have their turn. */
+const SOME_ACCOUNTS = 250;
 
 /** People with these words in one of their names, in the order in which their accounts were created. */
-export function findPeople(state: ChatState, { words, after }: PeopleQuery): FoundPeople {
+export function* findPeople(
+  state: ChatState,
+  { words, after }: PeopleQuery,
+): Generator<undefined, FoundPeople> {
   const { accounts, nameList } = state;
   if (words.startsWith('@')) {
-    const one = accountCalled(state, words.slice(1));
-    return { people: one === undefined ? [] : [cardOf(state, one)], next: 0 };
+    const one = cardCalled(state, words.slice(1));
+    return { people: one === null ? [] : [one], next: 0 };
   }
   const found: PersonCard[] = [];
   const end = Math.min(nameList.length, after + MAX_LOOKS);
   for (let at = after + 1; at <= end; at += 1) {
+    if (at % SOME_ACCOUNTS === 0) yield;
     const account = accounts.get(accountIndex(at));
     if (account === undefined) continue;
     const card = cardOf(state, account);
@@ -268,6 +274,11 @@ export function findPeople(state: ChatState, { words, after }: PeopleQuery): Fou
     if (found.length === MAX_FOUND) return { people: found, next: at < nameList.length ? at : 0 };
   }
   return { people: found, next: end < nameList.length ? end : 0 };
+}
+
+export function cardCalled(state: ChatState, name: string): PersonCard | null {
+  const account = accountCalled(state, name);
+  return account === undefined ? null : cardOf(state, account);
 }
 
 function cardOf({ people, presence }: ChatState, { index, name }: Readonly<Account>): PersonCard {

@@ -1,4 +1,4 @@
-import { blocksOf, isOperatorOf, memberOf, type Room } from '../state/conversation.ts';
+import { against, blocksOf, isOperatorOf, memberOf, type Room } from '../state/conversation.ts';
 import { conversationCalled, knowsRoom, nameFor } from '../state/conversation-tables.ts';
 import { accountCalled } from '../state/people.ts';
 import type { Refusal } from '../state/result.ts';
@@ -33,18 +33,14 @@ export function roomsFor(state: ChatState, account: AccountIndex): readonly Room
   return rooms.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** The rooms that the account is in. */
-export function roomsOf(state: ChatState, account: AccountIndex): readonly RoomSummary[] {
-  const { conversations } = state;
-  return conversations
-    .of(account)
-    .flatMap((index) => {
-      const room = conversations.table.get(index);
-      return room?.kind === 'room' && memberOf(room, account) !== null
-        ? (summaryFor(state, room, account) ?? [])
-        : [];
-    })
-    .sort((a, b) => (a.name < b.name ? -1 : 1));
+/** The names of the rooms that the account is in, in no particular order. */
+export function roomNamesOf({ conversations }: ChatState, account: AccountIndex): readonly string[] {
+  const names: string[] = [];
+  for (const index of conversations.of(account)) {
+    const room = conversations.table.get(index);
+    if (room?.kind === 'room' && memberOf(room, account) !== null) names.push(room.name);
+  }
+  return names;
 }
 
 /** One of these rooms. */
@@ -71,8 +67,22 @@ function summaryFor(state: ChatState, room: Readonly<Room>, account: AccountInde
   if (role === 'none' && entry === 'invited') return null;
   const speaks = memberOf(room, account)?.speaks ?? false;
   const rank = rankIn(room, account);
-  const talk = talkersIn(state, room, account);
-  return { name, entry, shows, members, topic, role, rank, writes, topics, speaks, talk };
+  return {
+    name,
+    entry,
+    shows,
+    members,
+    topic,
+    role,
+    rank,
+    writes,
+    topics,
+    speaks,
+    // Computed on demand: it is most of the cost of a long list, whose lines are written in portions.
+    get talk() {
+      return talkersIn(state, room, account);
+    },
+  };
 }
 
 /** The others for whom a talk was begun and who still have an account; null: it is none. */
@@ -85,9 +95,10 @@ export const talkersIn = (
     ? null
     : talk.flatMap((it) => (it === account ? [] : (accounts.get(it)?.name ?? []))).toSorted();
 
-/** Looks at the rooms of one account, and at no list of members. */
+/** Looks at the rooms of the account that has fewer, and at no list of members. */
 export function shareRoom(state: ChatState, account: AccountIndex, other: AccountIndex): boolean {
-  for (const index of state.conversations.of(account)) {
+  const [ours, theirs] = [state.conversations.of(account), state.conversations.of(other)];
+  for (const index of ours.length < theirs.length ? ours : theirs) {
     const room = state.conversations.table.get(index);
     if (room?.kind === 'room' && memberOf(room, account) !== null && memberOf(room, other) !== null)
       return true;
@@ -251,23 +262,39 @@ function reactionsFor(viewer: Viewer, id: MessageId, mostNames: number): Message
   const { state, account, conversation } = viewer;
   const head = state.messages.lineHead(id);
   if (head === undefined || !seesText(viewer, id, head)) return null;
-  const blocked = new Set<AccountIndex>();
-  for (const { whom, upTo } of blocksOf(state, account)) if (upTo === null) blocked.add(whom);
+  const blocks = blocksOf(state, account);
+  const isShown = (it: AccountIndex): boolean => !against(blocks, it).some(({ upTo }) => upTo === null);
   const summary = ({ emoji, by }: Reaction): ReactionSummary[] => {
-    const names: string[] = [];
-    let count = 0;
-    for (const it of by) {
-      const name = blocked.has(it) && it !== account ? undefined : state.accounts.get(it)?.name;
-      if (name === undefined) continue;
-      count += 1;
-      // The account's own name comes first, so that it always knows what it gave.
-      if (it === account) names.unshift(name);
-      else if (names.length < mostNames) names.push(name);
-    }
-    return count === 0 ? [] : [{ emoji, count, names: names.slice(0, mostNames) }];
+    const shown = blocks.length === 0 ? by : by.filter(isShown);
+    // The account's own name comes first, so that it always knows what it gave.
+    const named = new Set([...(shown.includes(account) ? [account] : []), ...shown.slice(0, mostNames)]);
+    const names = [...named].slice(0, mostNames).map((it) => state.accounts.get(it)?.name ?? '');
+    return shown.length === 0 ? [] : [{ emoji, count: shown.length, names }];
   };
-  const reactions = together(state.margins.get(id)?.reactions ?? []);
+  const reactions = ofLivingAccounts(state, state.margins.get(id)?.reactions ?? []);
   return { id, conversation: nameFor(state, account, conversation), reactions: reactions.flatMap(summary) };
+}
+
+/** By a message's reactions, which are replaced and never changed. `deleted`: how many accounts had been deleted then. */
+const living = new WeakMap<
+  readonly Reaction[],
+  { readonly deleted: number; readonly reactions: readonly Reaction[] }
+>();
+
+/** Cached, because each device in a room is sent the reactions whenever they change. */
+function ofLivingAccounts(
+  { accounts, nameList }: ChatState,
+  stored: readonly Reaction[],
+): readonly Reaction[] {
+  const deleted = nameList.length - accounts.size;
+  const known = living.get(stored);
+  if (known?.deleted === deleted) return known.reactions;
+  const reactions = together(stored).map(({ emoji, by }) => ({
+    emoji,
+    by: by.filter((it) => accounts.get(it) !== undefined),
+  }));
+  living.set(stored, { deleted, reactions });
+  return reactions;
 }
 
 /** Up to version 0.4.0, one emoji could be kept in several ways of writing it. Here it is one. */

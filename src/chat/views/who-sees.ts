@@ -1,4 +1,5 @@
 import {
+  against,
   blocksOf,
   firstReadable,
   isHidden,
@@ -79,7 +80,7 @@ function sightOf(viewer: Viewer, message: MessageId, sender: AccountIndex): Sigh
   const { blocks } = viewer;
   if (!isWrittenFor(viewer, message, sender)) return 'unseen';
   // Without blocks, the time of an edit does not matter. That is the usual case.
-  if (!blocks.some(({ whom }) => whom === sender)) return 'whole';
+  if (against(blocks, sender).length === 0) return 'whole';
   const lastEdit = lastEditOf(viewer, message);
   return lastEdit !== 0 && isHidden(blocks, sender, lastEdit) ? 'taken-back' : 'whole';
 }

@@ -77,8 +77,8 @@ export function addPeopleRoutes(
       const end = Math.min(views.last, after + MAX_LOOKS);
       while (at < end && people.length < max) {
         at += 1;
-        const person = views.at(at);
-        if (person?.name.toLowerCase().includes(wanted) === true) people.push(person);
+        const person = views.at(at, wanted);
+        if (person !== null) people.push(person);
       }
       return { people: people.map(shown), next: at < views.last ? at : null };
     }),

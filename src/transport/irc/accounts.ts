@@ -97,7 +97,7 @@ function* replaceGuest(session: IrcSession, guest: Person, login: Flow<ChatReply
     return reply;
   }
   // A client cannot merge two members of a room, so it leaves the rooms that the account is already in.
-  const known = new Set(session.views.roomsOf(session.account).map(({ name }) => name.toLowerCase()));
+  const known = new Set(session.views.roomNamesOf(session.account).map((name) => name.toLowerCase()));
   for (const room of rooms.all) if (known.has(room.toLowerCase())) rooms.forget(room, mask);
   for (const room of rooms.all) yield* ask(session, `join|${room}`);
   yield* wait<void>((done) => session.endGuest(guest, `is ${session.nick} now`, done));

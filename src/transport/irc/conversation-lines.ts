@@ -198,8 +198,8 @@ function tagsOf(session: IrcSession, line: Line, place = 0): Readonly<Record<str
 
 /** A person's profile, by the exact name. `ann123` is ann's ID in the chat, not a nick. */
 export function cardOf({ views }: IrcSession, name: string): PersonCard | null {
-  const [card] = views.findPeople({ words: `@${name}`, after: 0 }).people;
-  return card !== undefined && isSameName(card.name, name) ? card : null;
+  const card = views.card(name);
+  return card !== null && isSameName(card.name, name) ? card : null;
 }
 
 /** The account with this name, if its owner logs in with a password; null for guests and other accounts without one. */

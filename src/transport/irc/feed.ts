@@ -219,7 +219,7 @@ export class Feed {
         return lines;
       case 'joined': {
         if (session.isMe(from)) {
-          rooms.refresh();
+          rooms.joined(conversation);
           return [];
         }
         rooms.cameBack(from);

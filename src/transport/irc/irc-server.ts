@@ -22,6 +22,8 @@ const STALLED_AFTER_MS = 120_000;
 /** The work for all clients in one turn of the event loop: some milliseconds. */
 const LINES_PER_TURN = 512;
 const LINES_AT_A_TIME = 64;
+/** The same as time: in a large chat, one line can take a millisecond. */
+const TURN_MS = 5;
 /** How long an ended connection may take what it was sent last. */
 const LINGER_MS = 2_000;
 /** Some clients stay away for good if a connection ends this soon after its login. */
@@ -197,11 +199,13 @@ export class IrcServer {
 
   #takeTurns(): void {
     let left = LINES_PER_TURN;
+    const untilMs = performance.now() + TURN_MS;
+    const hasTime = (): boolean => performance.now() < untilMs;
     // Whoever is not done comes again behind the others.
     for (const connection of this.#waiting) {
-      if (left <= 0) break;
+      if (left <= 0 || !hasTime()) break;
       this.#waiting.delete(connection);
-      left -= connection.work(LINES_AT_A_TIME);
+      left -= connection.work(LINES_AT_A_TIME, hasTime);
     }
     const [next] = this.#waiting;
     if (next !== undefined) this.#wake(next);
@@ -252,10 +256,11 @@ class IrcConnection implements SessionOutput {
   }
 
   /** Goes on for some lines. @returns how many it were. */
-  work(lines: number): number {
+  work(lines: number, hasTime: () => boolean): number {
     let done = 0;
     this.#safely(() => {
-      done = this.session.work(lines);
+      do done += this.session.work(1);
+      while (done < lines && this.session.hasWork && hasTime());
     });
     this.#steer();
     return done;

@@ -20,7 +20,7 @@ export const POLL_EVERY_MS = 5_000;
 const LEFT_FOR_MS = 10_000;
 /** Accounts in one look, and those among them for which it takes some calculation. */
 const MAX_NAMES = 5_000;
-const MAX_WITHOUT_PASSWORD = 100;
+const MAX_WITHOUT_PASSWORD = 40;
 /** Deleted at a time. */
 const MAX_AT_ONCE = 50;
 

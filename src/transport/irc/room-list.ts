@@ -43,17 +43,32 @@ export class RoomList {
 
   /** Lines say who removed somebody, or renamed a room, and may arrive a little later than the news of it. */
   tick(nowMs: number): void {
-    if (this.#changedAtMs !== null && nowMs - this.#changedAtMs >= LINES_WITHIN_MS) this.refresh();
+    if (this.#changedAtMs === null || nowMs - this.#changedAtMs < LINES_WITHIN_MS) return;
+    this.#changedAtMs = null;
+    // All clients are ticked in one turn of the event loop, so the work waits for this one's turn.
+    this.#session.begin(this.#refreshLater());
+  }
+
+  *#refreshLater(): Steps {
+    yield;
+    this.refresh();
   }
 
   /** Tells the client of rooms that its account has joined or left by now. */
   refresh(): void {
     this.#changedAtMs = null;
     const { views, account } = this.#session;
-    const present = views.roomsOf(account);
-    const names = new Set(present.map(({ name }) => name.toLowerCase()));
+    const present = views.roomNamesOf(account);
+    const names = new Set(present.map((name) => name.toLowerCase()));
     for (const name of this.all) if (!names.has(name.toLowerCase())) this.#goneOrRenamed(name);
-    for (const room of present) if (!this.has(room.name)) this.#join(room);
+    this.#session.begin(this.#joinAll(present.filter((name) => !this.has(name)).sort()));
+  }
+
+  *#joinAll(names: readonly string[]): Steps {
+    for (const name of names) {
+      this.joined(name);
+      yield;
+    }
   }
 
   /** The account has joined this room. */

@@ -179,7 +179,7 @@ function missedBy(
 ): Missed | null {
   const shown = (name: string): string => calledIn(people.called(name), name);
   const open = new Set(
-    conversations.roomsOf(account).flatMap((it) => (it.entry === 'open' ? [it.name] : [])),
+    conversations.roomNamesOf(account).filter((name) => conversations.room(account, name)?.entry === 'open'),
   );
   const lines: string[] = [];
   let [count, elsewhere, upTo] = [0, 0, 0 as MessageId | 0];

@@ -29,6 +29,8 @@ import { TurnShare } from './request-flow.ts';
 
 /** How many messages are read from the state at a time. */
 const BATCH = 64;
+/** Fewer, if they are long. */
+const BATCH_CHARACTERS = 16_384;
 
 /** What messages and notices may take of a turn: 500 people who hear a line, or come back at one moment, must not keep all others waiting. */
 const TURN_MS = 5;
@@ -290,7 +292,12 @@ class Feeds {
       if (this.#isFull(connection)) return 'held';
       if (batches === BATCHES_PER_TURN) return 'more';
       const max = batchFor(connection);
-      const { lines, upTo } = views.nextLines(account, feed.upTo, { max, of, looks: 4 * BATCH });
+      const { lines, upTo } = views.nextLines(account, feed.upTo, {
+        max,
+        of,
+        looks: 4 * BATCH,
+        characters: BATCH_CHARACTERS,
+      });
       this.#writeAll(connection, lines, format);
       feed.upTo = upTo;
     }

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { finished } from '../../support/finished.ts';
 import { ALL, Typed } from './typed.ts';
 
 const CODE = 'a-code-that-nobody-guesses';
@@ -31,7 +32,9 @@ describe('a webhook', () => {
       text: 'disk full',
     });
     expect(namesIn(talk)).toEqual(['alerts-bot', 'ann', 'bob']);
-    expect(talk.views.findPeople({ words: 'alerts', after: 0 }).people).toMatchObject([{ isBot: true }]);
+    expect(finished(talk.views.findPeople({ words: 'alerts', after: 0 })).people).toMatchObject([
+      { isBot: true },
+    ]);
     expect(hooksOf(talk)).toMatchObject([{ name: 'alerts', bot: 'alerts-bot', by: 'ann' }]);
   });
 

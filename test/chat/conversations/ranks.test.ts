@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
+import { finished } from '../../support/finished.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { RULES } from '../../../src/chat/rules.ts';
 import { folded } from '../../../src/chat/text/search-terms.ts';
@@ -193,7 +194,8 @@ describe('people', () => {
     const talk = new Typed('ann', 'bob');
     for (let n = 0; n < 90; n += 1) talk.chat.person(`guest${n}`);
     talk.all('ann', 'profile|name|  Anna   Müller ', 'profile|status|tea', 'profile|away|back soon');
-    const found = (words: string, after = 0) => talk.views.findPeople({ words: folded(words), after });
+    const found = (words: string, after = 0) =>
+      finished(talk.views.findPeople({ words: folded(words), after }));
     expect(found('müll')).toEqual({
       people: [
         {

@@ -193,7 +193,7 @@ export class IdList {
 }
 
 /** The place of the first ID above this one, from `start` to `end`. */
-function placeAbove(ids: readonly MessageId[], start: number, end: number, id: number): number {
+export function placeAbove(ids: readonly number[], start: number, end: number, id: number): number {
   let low = start;
   let high = end;
   while (low < high) {

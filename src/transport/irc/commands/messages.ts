@@ -384,7 +384,9 @@ function* targets(session: IrcSession, [from = '', to = '', count = '']: readonl
     return;
   }
   const found: { readonly name: string; readonly lastMs: number }[] = [];
-  for (const { name, last, lastMs } of session.views.chats(session.account)) {
+  for (const conversation of session.views.conversationsOf(session.account)) {
+    const { name = '', last = 0, lastMs = 0 } = session.views.chat(session.account, conversation) ?? {};
+    yield;
     // Nothing in it is later than its last line, which may only say that somebody joined.
     const saidMs = last === 0 || lastMs <= low ? 0 : yield* lastSaid(session, name, last);
     if (saidMs > low && saidMs < high) found.push({ name, lastMs: saidMs });

@@ -1,0 +1,83 @@
+import type { AccountIndex, MessageId } from '../ids.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import type { Line } from './conversation-views.ts';
+import { idsAfter, readOldMail } from './history-views.ts';
+import { seen, sees, viewerIn, type LastEdits, type Viewer } from './who-sees.ts';
+
+/** The limits of one read. */
+export interface LinesQuery {
+  readonly max: number;
+  readonly of: 'all' | 'rooms';
+  /** Lines to look at, including those that the account may not see. */
+  readonly looks: number;
+  /** The read ends once its texts are this long together. */
+  readonly characters?: number;
+}
+
+/** Lines that come next for a connection. */
+export interface NextLines {
+  readonly lines: readonly Line[];
+  /** Everything up to this ID was looked at. */
+  readonly upTo: number;
+}
+
+const LOOKS_FOR_A_LINE = 5;
+
+/** The lines that an account is sent without asking for them, over all its conversations. */
+export class AccountLines {
+  readonly #state: ChatState;
+  readonly #edits: LastEdits;
+  readonly #account: AccountIndex;
+
+  constructor(state: ChatState, edits: LastEdits, account: AccountIndex) {
+    this.#state = state;
+    this.#edits = edits;
+    this.#account = account;
+  }
+
+  after(after: number, { max, of, looks, characters = Infinity }: LinesQuery): NextLines {
+    const lines: Line[] = [];
+    let [upTo, looked, length] = [after, 0, 0];
+    for (const id of idsAfter(this.#state, this.#account, after, of)) {
+      if (lines.length === max || looked === looks || length >= characters) return { lines, upTo };
+      const line = this.read(id);
+      if (line !== null && (of === 'all' || line.conversation.startsWith('#'))) lines.push(line);
+      upTo = id;
+      looked += 1;
+      length += line?.text.length ?? 0;
+    }
+    return { lines, upTo: Math.max(after, this.#state.messages.length) };
+  }
+
+  /** Decodes no texts: a thousand long ones would take a whole turn. */
+  isBehind(after: number, max: number): boolean {
+    const { messages } = this.#state;
+    if (messages.length - after <= max) return false;
+    let [shown, looked] = [0, 0];
+    for (const id of idsAfter(this.#state, this.#account, after, 'all')) {
+      if (this.#isShown(id)) shown += 1;
+      looked += 1;
+      if (shown > max || looked > LOOKS_FOR_A_LINE * max) return true;
+    }
+    return false;
+  }
+
+  read(id: MessageId): Line | null {
+    if (id < this.#state.conversations.firstLine) return readOldMail(this.#state, id);
+    const viewer = this.#viewerOf(id);
+    return viewer === null ? null : seen(viewer, id);
+  }
+
+  #isShown(id: MessageId): boolean {
+    const { conversations, messages } = this.#state;
+    if (id < conversations.firstLine) return messages.has(id);
+    const [viewer, head] = [this.#viewerOf(id), messages.lineHead(id)];
+    return viewer !== null && head !== undefined && sees(viewer, id, head);
+  }
+
+  #viewerOf(id: MessageId): Viewer | null {
+    const index = this.#state.messages.lineHead(id)?.conversation;
+    const viewer = index === undefined ? null : viewerIn(this.#state, this.#edits, this.#account, index);
+    return viewer === null || id < viewer.shownFrom ? null : viewer;
+  }
+}
