@@ -1,0 +1,99 @@
+import { randomBytes } from 'node:crypto';
+import { connect, type Socket } from 'node:net';
+import type { Address } from '../../../src/config/address.ts';
+import { within } from '../../support/until.ts';
+
+/** A connection that writes many lines at once, and keeps nothing that it was not waiting for. */
+abstract class Flooder {
+  readonly #socket: Socket;
+  #rest = '';
+  #onLine: (line: string) => void = () => undefined;
+  #onClose: () => void = () => undefined;
+
+  constructor({ host, port }: Address) {
+    this.#socket = connect({ host, port, noDelay: true }).setEncoding('utf8');
+    this.#socket.on('error', () => undefined).on('close', () => this.#onClose());
+    this.#socket.on('data', (text: string) => {
+      const lines = (this.#rest + text).split('\n');
+      this.#rest = lines.pop() ?? '';
+      for (const line of lines) {
+        if (line.startsWith('PING ')) this.#socket.write(`PONG ${line.slice(5)}\n`);
+        else this.#onLine(line);
+      }
+    });
+  }
+
+  /** Resolves with the lines that come until `isLast` says so, or the connection ends. */
+  protected async exchange(lines: readonly string[], isLast: (line: string) => boolean): Promise<string[]> {
+    if (this.#socket.destroyed) throw new Error(`the connection was closed before ${lines[0]}`);
+    const heard: string[] = [];
+    const over = new Promise<void>((resolve) => {
+      this.#onClose = resolve;
+      this.#onLine = (line) => {
+        heard.push(line);
+        if (isLast(line)) resolve();
+      };
+    });
+    this.#socket.write(`${lines.join('\n')}\n`);
+    await within(`${lines[0]?.slice(0, 80)} was answered`, over);
+    this.#onLine = () => undefined;
+    return heard;
+  }
+
+  close(): void {
+    this.#socket.destroy();
+  }
+}
+
+export class PipeFlooder extends Flooder {
+  #clientId: string | null = null;
+  #next = 1;
+
+  /** Becomes a device, and logs in as the account. */
+  async asDevice(name: string): Promise<this> {
+    this.#clientId = randomBytes(18).toString('base64url');
+    await this.send([`0|${name}123`]);
+    return this;
+  }
+
+  /** Resolves with the last line of each reply, without its tag. */
+  async send(commands: readonly string[]): Promise<readonly string[]> {
+    const hello = this.#clientId === null ? [] : [`hello|${this.#clientId}|${this.#next}|device`];
+    const tagged = commands.map((command) => `#${this.#next++}|${command}`);
+    const last = `#${this.#next - 1}|`;
+    const isEnd = (line: string): boolean => /^#\d+\|[a-z]/.test(line);
+    const heard = await this.exchange([...hello, ...tagged], (line) => line.startsWith(last) && isEnd(line));
+    return heard.filter(isEnd).map((line) => line.slice(line.indexOf('|') + 1, 200));
+  }
+}
+
+export class IrcFlooder extends Flooder {
+  /** Resolves with the last lines once the client has been put into so many rooms. */
+  async logIn(name: string, password: string, rooms: number): Promise<readonly string[]> {
+    const capabilities =
+      'batch labeled-response message-tags echo-message server-time draft/chathistory away-notify';
+    const lines = [
+      `CAP REQ :${capabilities}`,
+      `PASS ${password}`,
+      `NICK ${name}`,
+      'USER a 0 * :a',
+      'CAP END',
+    ];
+    let left = rooms;
+    const heard = await this.exchange(lines, (line) => line.includes(' 366 ') && --left === 0);
+    return heard.slice(-3);
+  }
+
+  /** Resolves with the lines up to the end of the last answer. Its label finds that: a `PING` would have to wait for the rate limit. */
+  send(commands: readonly string[]): Promise<readonly string[]> {
+    const last = commands.at(-1)!;
+    const labelled = last.startsWith('@') ? `@label=last;${last.slice(1)}` : `@label=last ${last}`;
+    let batch: string | undefined;
+    return this.exchange([...commands.slice(0, -1), labelled], (line) => {
+      if (batch !== undefined) return new RegExp(`BATCH :?-${batch}\\s*$`).test(line);
+      if (!line.includes('label=last')) return false;
+      batch = /BATCH \+(\S+)/.exec(line)?.[1];
+      return batch === undefined;
+    });
+  }
+}

@@ -1,0 +1,422 @@
+import { randomBytes } from 'node:crypto';
+import type { PipeFlooder } from './flooder.ts';
+import {
+  EMOJI,
+  FIRST_BLOCKED,
+  LONERS,
+  MEMBERS,
+  VICTIMS,
+  hookCode,
+  longText,
+  person,
+  times,
+  type Landmarks,
+} from './worst-chat.ts';
+
+/** What one attempt at a step can use. */
+export interface Attempt extends Landmarks {
+  /** 0, 1 or 2. */
+  readonly round: number;
+  /** The actor, with a device that is logged in. */
+  readonly name: string;
+  readonly device: PipeFlooder;
+  /** A new connection, which is closed after the attempt. */
+  connect(): PipeFlooder;
+  /** As an operator. Resolves with the status, a blank and the body. */
+  http(method: string, path: string, body?: object): Promise<string>;
+  /** As anybody. Resolves with the status and a blank. */
+  get(path: string, method?: string): Promise<string>;
+  /** As anybody, with these bytes. */
+  post(path: string, type: string, body: string): Promise<string>;
+}
+
+/** Resolves with the answers. At least one must match `expects`, so that a step cannot decay into a cheap refusal unnoticed. */
+export interface Step {
+  readonly run: (attempt: Attempt) => Promise<readonly string[]>;
+  readonly expects: RegExp;
+}
+
+const OK = /^ok\|/;
+/** Commands that are sent at once. */
+const MANY = 100;
+const FEW = 3;
+
+type Line = (at: number, attempt: Attempt) => string | readonly string[];
+
+const linesOf = (count: number, line: Line, attempt: Attempt): readonly string[] =>
+  times(count, (at) => line(at, attempt)).flat();
+
+const device = (count: number, line: Line, expects = OK): Step => ({
+  run: (attempt) => attempt.device.send(linesOf(count, line, attempt)),
+  expects,
+});
+
+/** On a plain connection that is not logged in. */
+const stranger = (count: number, line: Line, expects = OK): Step => ({
+  run: (attempt) => attempt.connect().send(linesOf(count, line, attempt)),
+  expects,
+});
+
+const code = (): string => randomBytes(18).toString('base64url');
+const own = (at: number, { own: all, name }: Attempt): number => all.get(name)![at]!;
+/** Different people in each round. */
+const nth = (first: number, at: number, { round }: Attempt): string => person(first + round * MANY + at);
+const victim = (step: number, { round }: Attempt): string => VICTIMS[3 * step + round]!;
+const react = (word: string): Step =>
+  device(MANY, (at, { reactedTo }) => times(5, (it) => `${word}|${reactedTo[at]}|${EMOJI[it]}`));
+
+async function upload(attempt: Attempt, bytes: string): Promise<string> {
+  const [ticket = ''] = await attempt.device.send([`upload|${Buffer.byteLength(bytes)}`]);
+  const answer = await attempt.post(
+    `${ticket.slice(ticket.indexOf('/files'))}&name=a.txt`,
+    'text/plain',
+    bytes,
+  );
+  return /"id":"(\w+)"/.exec(answer)?.[1] ?? answer;
+}
+
+const withFile = (line: (id: string, attempt: Attempt) => string): Step => ({
+  run: async (attempt) => attempt.device.send([line(await upload(attempt, code()), attempt)]),
+  expects: OK,
+});
+
+/** One step for each command and question, in the order in which they run. Mail, single sign-on and push are off: they would talk to other servers. */
+export const PIPE_STEPS: Readonly<Record<string, Step>> = {
+  help: stranger(2_000, () => 'help'),
+  unknown: stranger(MANY, (at) => longText(at), /^invalid/),
+  collect: stranger(1, (_, { name }) => `4|${name}123`),
+  hello: {
+    run: async (attempt) => {
+      await Promise.all(times(6, () => attempt.connect().asDevice(attempt.name)));
+      return attempt.device.send(['blocked']);
+    },
+    expects: OK,
+  },
+  login: stranger(MANY, (at) => `0|${VICTIMS[at % 2]}123`),
+  create: stranger(MANY, (at, { round }) => `1|new${round}x${at}`),
+  register: stranger(
+    MANY,
+    (at, { round }) => `register|${code()}|invited${round}x${at}|`,
+    /^(ok|denied|not-found)/,
+  ),
+  list: device(FEW, () => ['2', `2|${'(.*e?)'.repeat(20)}x`]),
+  chats: device(1, () => 'chats'),
+  rooms: device(FEW, () => 'rooms'),
+  activity: device(FEW, () => 'activity'),
+  members: device(FEW, () => 'members|#big'),
+  outsiders: device(FEW, () => 'outsiders|#big'),
+  hooks: device(FEW, () => 'hooks|#room0'),
+  history: device(FEW, () => 'history|#big|before|99999999|100'),
+  show: device(MANY, (at, { reactedTo }) => `show|${reactedTo[at]}`),
+  thread: device(FEW, (at, { thread }) => `thread|${thread}|${thread + 2_400 * at}`),
+  reactions: device(FEW, (_, { reactedTo }) => [
+    'reactions|#big',
+    `reactions|#big|${reactedTo[0]}`,
+    'reactions|#big|1|99999999',
+  ]),
+  pins: device(FEW, () => 'pins|#big'),
+  search: device(1, () => [
+    'search|nowhere',
+    'search|x after:2020-01-01 has:file',
+    `search|${'x '.repeat(1_500)}|#big`,
+  ]),
+  people: device(FEW, () => ['people|nobody', 'people|ünï', `people|${'é'.repeat(60)}`]),
+  who: device(FEW, () => 'who'),
+  blocked: device(FEW, () => 'blocked'),
+  send: device(MANY, (at) => [`3|#big|${longText(at)}`, `3|${person(at)}|${longText(at)}`, '3|#big|@all']),
+  notice: device(MANY, (at) => `notice|#big|${longText(at)}`),
+  reply: device(MANY, (at, { reactedTo }) => `reply|${reactedTo[at]}|${longText(at)}`),
+  edit: device(MANY, (at, attempt) => `edit|${own(at, attempt)}|${longText(at + 1)}`),
+  erase: device(MANY, (at, attempt) => `delete|${own(at, attempt)}`),
+  upload: device(MANY, () => 'upload|1000'),
+  file: withFile((id) => `file|#big|${id}|${longText(1).slice(0, 7_000)}`),
+  answer: withFile((id, { thread }) => `answer|${thread}|${id}|${longText(1).slice(0, 7_000)}`),
+  react: react('react'),
+  unreact: react('unreact'),
+  pin: device(MANY, (_, { thread }) => [`pin|${thread}`, `unpin|${thread}`]),
+  unpin: device(MANY, (_, { reactedTo }) => [`unpin|${reactedTo[0]}`, `pin|${reactedTo[0]}`]),
+  unread: device(MANY, (at, { thread }) => `unread|${thread + at}`),
+  read: device(3 * MANY, (at) => `read|#room${at}|99999999`),
+  star: device(3 * MANY, (at) => `star|#room${at}|yes`),
+  notify: device(3 * MANY, (at) => `notify|#room${at}|all`),
+  acknowledge: device(MANY, (at, { reactedTo }) => `6|${reactedTo[at]}`),
+  block: device(MANY, (at) => [`block|${person(at)}`, `unblock|${person(at)}`]),
+  unblock: device(MANY, (at) => [
+    `unblock|${person(FIRST_BLOCKED + at)}`,
+    `block|${person(FIRST_BLOCKED + at)}`,
+  ]),
+  profile: device(MANY, (at, { name }) => [
+    `profile|name|${'é'.repeat(50)}${name}${at}`,
+    `profile|status|${at}`,
+  ]),
+  found: device(MANY, (_, { name }) => [`create|#${name}`, `leave|#${name}`]),
+  talk: device(MANY, (at, attempt) => `talk|${VICTIMS.join()},${nth(5_000, at, attempt)}`),
+  join: stranger(1, (_, attempt) => [
+    `0|${nth(6_000, 0, attempt)}123`,
+    ...times(3 * MANY, (at) => `join|#room${at}`),
+  ]),
+  leave: stranger(1, (_, attempt) => [
+    `0|${nth(1_000, 0, attempt)}123`,
+    ...times(MANY, () => ['leave|#big', 'join|#big']).flat(),
+  ]),
+  welcome: device(MANY, () => 'welcome'),
+  topic: device(MANY, (at) => `topic|#big|${'é'.repeat(240)}${at}`),
+  invite: device(MANY, (at, attempt) => [
+    `invite|#big|${nth(7_000, at, attempt)}`,
+    `rank|#big|${nth(7_000, at, attempt)}|none`,
+  ]),
+  remove: device(MANY / 2, (at, attempt) => `remove|#big|${nth(MEMBERS - 3 * MANY, at, attempt)}`),
+  rank: device(MANY, (at) => [
+    `rank|#big|${person(200 + at)}|speaker`,
+    `rank|#big|${person(200 + at)}|member`,
+  ]),
+  'hand-on': stranger(MANY / 2, (_, { name }) => [
+    `0|${person(0)}123`,
+    `owner|#big|${name}`,
+    `0|${name}123`,
+    `owner|#big|${person(0)}`,
+  ]),
+  room: device(MANY / 4, () =>
+    ['shows|joining', 'shows|all', 'name|#large', 'name|#big'].map((it) => `room|#big|${it}`),
+  ),
+  hook: device(MANY, (_, { name }) => `hook|#big|${name}|${code()}`),
+  unhook: device(MANY, (at, { round }) => `unhook|#room${at}|h${at}x${round}`),
+  'make-pass': device(MANY, () => `pass|${code()}`),
+  enter: stranger(1, (_, { name }) => `enter|${name}123|${code()}`, /^denied/),
+  'change-password': stranger(1, (_, attempt) => [`0|${victim(0, attempt)}123`, `password||${code()}`]),
+  app: device(MANY, (at) => `app|app${at % 5}|${code()}`),
+  apps: device(FEW, () => 'apps'),
+  unapp: device(5, (at) => `unapp|app${at}`),
+  vouch: stranger(MANY, () => `vouch|${code().repeat(100)}|${code()}`, /^(invalid|denied|not-found)/),
+  mail: device(MANY, () => `mail|${'a'.repeat(200)}@example.com`, /^(invalid|denied|unavailable)/),
+  push: device(
+    MANY,
+    () => `push|https://localhost/${code()}|BA${'a'.repeat(85)}|${'a'.repeat(22)}`,
+    /^denied/,
+  ),
+  unpush: device(MANY, () => `unpush|https://localhost/${code()}`),
+  'push-key': device(FEW, () => 'push-key', /^denied/),
+  'delete the last member': stranger(1, (_, { round }) => `5|${LONERS[round]}123`),
+  delete: stranger(1, (_, attempt) => `5|${victim(1, attempt)}123`),
+};
+
+const list = (word: (at: number) => string): string => times(10, word).join();
+const IRC_TEXT = 'é @all '.repeat(50);
+
+/** Each is sent by an actor, who is in all its rooms and talks. */
+export const IRC_STEPS: Readonly<Record<string, readonly string[]>> = {
+  PRIVMSG: [`PRIVMSG #big :${IRC_TEXT}`, `PRIVMSG ${list(person)} :hello`],
+  NOTICE: [`NOTICE #big :${IRC_TEXT}`],
+  TAGMSG: ['@+typing=active TAGMSG #big'],
+  REDACT: ['REDACT #big 1'],
+  SQUERY: ['SQUERY ChanServ :ACCESS #big'],
+  NS: ['NS INFO victim0'],
+  NICKSERV: [`NICKSERV STATUS ${times(30, person).join(' ')}`],
+  CS: ['CS INFO #big'],
+  CHANSERV: ['CHANSERV ACCESS #big'],
+  PART: [`PART ${list((at) => `#room${200 + at}`)}`],
+  JOIN: [`JOIN ${list((at) => `#room${200 + at}`)}`],
+  TOPIC: ['TOPIC #big', `TOPIC #big :${'é'.repeat(200)}`],
+  NAMES: ['NAMES #big', 'NAMES'],
+  LIST: [`LIST ${'*a,'.repeat(10)}#room*`],
+  INVITE: ['INVITE', `INVITE ${person(8_000)} #big`],
+  KICK: [`KICK #big ${list((at) => person(600 + at))}`],
+  MODE: ['MODE #big', 'MODE #big b', `MODE #big +vvvv ${times(4, person).join(' ')}`],
+  RENAME: ['RENAME #big #large', 'RENAME #large #big'],
+  WHO: ['WHO #big', 'WHO *', `WHO ${'*u'.repeat(240)}`],
+  WHOIS: ['WHOIS victim0'],
+  WHOWAS: ['WHOWAS victim0'],
+  ISON: [`ISON ${times(45, person).join(' ')}`],
+  USERHOST: [`USERHOST ${times(45, person).join(' ')}`],
+  MONITOR: [`MONITOR + ${list(person)}`, 'MONITOR S', 'MONITOR L'],
+  AWAY: ['AWAY :out', 'AWAY'],
+  SETNAME: [`SETNAME :${'é'.repeat(60)}`],
+  MARKREAD: ['MARKREAD #big', 'MARKREAD #big timestamp=2100-01-01T00:00:00.000Z'],
+  CAP: ['CAP LS 302', `CAP REQ :${'batch '.repeat(80)}`],
+  // These read nothing that grows, and are refused or answered in a few lines.
+  ...Object.fromEntries(
+    `AUTHENTICATE PASS NICK USER REGISTER VERIFY IDENTIFY PING PONG MOTD LUSERS VERSION TIME INFO ADMIN LINKS STATS USERS SUMMON OPER WALLOPS KILL CONNECT
+      SQUIT REHASH RESTART DIE HELP HELPOP`
+      .split(/\s+/)
+      .map((word) => [word, [`${word} ${'a '.repeat(200)}`]]),
+  ),
+  QUIT: [`QUIT :${IRC_TEXT}`],
+  // Last, because the rate limit holds the client back for a minute after it.
+  CHATHISTORY: [
+    'CHATHISTORY LATEST #big * 100',
+    'CHATHISTORY TARGETS timestamp=1970-01-01T00:00:00Z timestamp=2100-01-01T00:00:00Z 100',
+  ],
+};
+
+const DONE = /^200 /;
+const REFUSED = /^[45]\d\d /;
+
+const request = (ask: (attempt: Attempt) => Promise<string>, expects = DONE, count = 1): Step => ({
+  run: (attempt) => Promise.all(times(count, () => ask(attempt))),
+  expects,
+});
+
+const get = (path: string, expects = DONE, count = FEW): readonly [string, Step] => [
+  `GET ${path.replace(/\?.*/, '')}`,
+  request((attempt) => attempt.http('GET', path), expects, count),
+];
+
+const post = (path: string, body: object, expects = DONE): readonly [string, Step] => [
+  `POST ${path}`,
+  request((attempt) => attempt.http('POST', path, body), expects),
+];
+
+/** An order about one of the victims. */
+const order = (verb: string, step: number, body: object = {}): readonly [string, Step] => [
+  `POST /people/:name/${verb}`,
+  request((attempt) => attempt.http('POST', `/people/${victim(step, attempt)}/${verb}`, body)),
+];
+
+const HOOK_BODIES: readonly (readonly [type: string, body: string])[] = [
+  ['application/json', JSON.stringify({ text: '\\'.repeat(120_000) })],
+  ['application/json', JSON.stringify({ text: '<a|'.repeat(80_000) })],
+  ['application/json', JSON.stringify({ attachments: times(12_000, () => ({ text: '*a*' })) })],
+  ['application/json', `${'['.repeat(120_000)}${']'.repeat(120_000)}`],
+  ['application/x-www-form-urlencoded', 'a=%5C&'.repeat(40_000)],
+  ['text/plain', '\u200b\n'.repeat(60_000)],
+];
+
+const IMPORTED_LINE = { by: 0, laterMs: 1, answersBeforeMs: 1, kind: 'text', file: null, isPinned: false };
+
+/** One step for each route. No address in them leads anywhere: nodes, providers and mail servers are only named in requests that are refused. */
+export const HTTP_STEPS: Readonly<Record<string, Step>> = Object.fromEntries([
+  ...['/status', '/healthz', '/readyz', '/metrics', '/metrics/targets', '/nodes', '/settings', '/limits'].map(
+    (path) => [`GET ${path}`, request((attempt) => attempt.get(path), DONE, 100)] as const,
+  ),
+  ...['/registration', '/invitations', '/webhooks', '/journal', '/files', '/import', '/recording'].map(
+    (path) => get(path, DONE, 1),
+  ),
+  get('/people?name=nobody', DONE, 1),
+  get('/backup', DONE, 1),
+  get('/checks', /^\d/),
+  ...['/login', '/login/done', '/mail/confirm', '/mail/end'].map((path) =>
+    get(`${path}?ticket=${'a'.repeat(8_000)}`, /^\d/),
+  ),
+  ['GET *', request((attempt) => attempt.get(`/${'a/'.repeat(4_000)}`), REFUSED, 20)],
+  ['GET /events', request((attempt) => attempt.get('/events'), DONE, 20)],
+  ['GET /people/:name', request((attempt) => attempt.http('GET', `/people/${attempt.name}`))],
+  ['OPTIONS /files', request((attempt) => attempt.get('/files', 'OPTIONS'), /^20/)],
+  ['POST /files', request((attempt) => upload(attempt, 'x'.repeat(20e6)), /^[\da-f]{32}$/)],
+  [
+    'GET /files/:id/:name',
+    request(async (attempt) => {
+      const id = await upload(attempt, 'y'.repeat(5e6));
+      await attempt.device.send([`file|#big|${id}|`]);
+      return attempt.http('GET', `/files/${id}/a.txt`);
+    }),
+  ],
+  [
+    'POST /hooks/:code',
+    {
+      run: (attempt) =>
+        Promise.all(HOOK_BODIES.map(([type, body]) => attempt.post(`/hooks/${hookCode(-1, 0)}`, type, body))),
+      expects: DONE,
+    },
+  ],
+  ...['/members', '/login', '/mail'].map((path) => post(path, { junk: 'a'.repeat(1_000) }, REFUSED)),
+  ...['/mail/confirm', '/mail/end'].map(
+    (path) =>
+      [
+        `POST ${path}`,
+        request(
+          (attempt) => attempt.post(`${path}?ticket=${'a'.repeat(8_000)}`, 'application/json', '{}'),
+          REFUSED,
+        ),
+      ] as const,
+  ),
+  [
+    'POST /members/:id/replace',
+    request((attempt) => attempt.http('POST', '/members/n1/replace', {}), REFUSED),
+  ],
+  ['DELETE /members/:id', request((attempt) => attempt.http('DELETE', '/members/n9'), /^\d/)],
+  post('/transfer', {}, /^\d/),
+  post('/upgrade', {}, /^\d/),
+  post('/snapshot', {}),
+  post('/registration', { registration: 'open' }),
+  post('/invitations', {}),
+  [
+    'DELETE /invitations/:number',
+    request((attempt) => attempt.http('DELETE', `/invitations/${attempt.round + 2}`), /^\d/),
+  ],
+  post('/welcome', { rooms: '#big' }),
+  post('/push', { push: 'off' }),
+  post('/push/services', { services: '' }, /^\d/),
+  [
+    'POST /webhooks',
+    request((attempt) => attempt.http('POST', '/webhooks', { room: '#big', name: `by-${attempt.name}` })),
+  ],
+  [
+    'DELETE /webhooks/:room/:name',
+    request((attempt) => attempt.http('DELETE', `/webhooks/big/by-${attempt.name}`)),
+  ],
+  ['POST /people', request((attempt) => attempt.http('POST', '/people', { name: `added-${attempt.name}` }))],
+  [
+    'POST /import/people',
+    request((attempt) =>
+      attempt.http('POST', '/import/people', {
+        from: 'slack',
+        people: times(500, (at) => {
+          const name = `brought${attempt.round}x${at}`;
+          return {
+            origin: `slack ${name}`,
+            account: 0,
+            name,
+            displayName: name,
+            mail: '',
+            passwordHash: 'x',
+            forMs: 1,
+          };
+        }),
+      }),
+    ),
+  ],
+  [
+    'POST /import',
+    request((attempt) =>
+      attempt.http('POST', '/import', {
+        origin: `slack C${attempt.round}`,
+        beginning: { kind: 'room', name: `#brought${attempt.round}`, topic: '', aside: '' },
+        after: 0,
+        authors: [{ account: 1, name: 'ann' }],
+        lines: times(500, (at) => ({
+          ...IMPORTED_LINE,
+          text: longText(at).slice(0, 300),
+          reactions: [{ emoji: '👍', by: times(50, (by) => by + 1) }],
+        })),
+        opening: {
+          members: times(1_900, (at) => ({ account: at + 100, rank: 'member' })),
+          entry: 'open',
+          shows: 'all',
+          writes: 'all',
+          topics: 'all',
+        },
+      }),
+    ),
+  ],
+  get('/import/lines?origin=slack+C0', DONE, 1),
+  post('/import/ticket', { id: 'f'.repeat(32), account: 1 }),
+  [
+    'POST /import/undo',
+    request((attempt) =>
+      attempt.http('POST', '/import/undo', { from: 'slack', origins: [`slack C${attempt.round}`] }),
+    ),
+  ],
+  order('export', 2),
+  order('address', 2, { mail: '' }),
+  order('clear', 2, { mail: 'sent' }),
+  order('logout', 2),
+  order('password', 2),
+  order('ban', 2),
+  order('unban', 2),
+  order('unsay', 3),
+  ['DELETE /people/:name', request((attempt) => attempt.http('DELETE', `/people/${victim(4, attempt)}`))],
+  [
+    'POST /limits',
+    request((attempt) => attempt.http('POST', '/limits', { historyLines: 1_000 / 10 ** attempt.round })),
+  ],
+]);

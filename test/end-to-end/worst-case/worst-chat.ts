@@ -1,0 +1,186 @@
+import { ChatMachine } from '../../../src/chat/chat-machine.ts';
+import type { CommandBody } from '../../../src/chat/commands/index.ts';
+import { messageId, type MessageId } from '../../../src/chat/ids.ts';
+import { nodeDataDir, type ClusterConfig } from '../../../src/config/cluster-config.ts';
+import { memberAddresses } from '../../../src/node/members.ts';
+import { THIS_RELEASE } from '../../../src/node/release.ts';
+import { sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
+import { logIndex, term } from '../../../src/raft/core/ids.ts';
+import { Applier } from '../../../src/raft/driver/applier.ts';
+import { encodeVersions } from '../../../src/raft/driver/payloads.ts';
+import { foundWithState } from '../../../src/raft/runtime/raft-folder.ts';
+import { hookKeyOf } from '../../../src/transport/pipe/client-identity.ts';
+import { Chat, n1, n2, type Seat } from '../../chat/harness.ts';
+
+export const times = <It>(count: number, make: (at: number) => It): It[] =>
+  Array.from({ length: count }, (_, at) => make(at));
+
+/** Accounts with the same worst state. Each attempt at a step uses another one, so that no cache helps it. */
+export const ACTORS = ['ann', 'ben', 'cleo'] as const;
+/** They are in all talks, too, and are deleted, banned or cleared in the end. */
+export const VICTIMS = times(15, (at) => `victim${at}`);
+/** Each is the last member of many talks, which end with the account. */
+export const LONERS = times(3, (at) => `loner${at}`);
+export const person = (at: number): string => `user${at}x`;
+
+const PEOPLE = 20_000;
+export const TALKS = 4_500;
+const PAIRS = 3_000;
+export const ROOMS = 300;
+/** In #big: `person(0)` and the following. The next ones are invited. */
+export const MEMBERS = 1_800;
+/** The actors block the last people. */
+export const FIRST_BLOCKED = PEOPLE - 900;
+
+export const EMOJI = times(20, (at) => String.fromCodePoint(0x1f600 + at));
+export const hookCode = (room: number, at: number): string => `a-code-for-a-webhook-${room}-${at}`;
+
+/** Texts of almost 8 kB that are costly in different ways. */
+const LONG_TEXTS = [
+  'x '.repeat(3_900),
+  '@ann @ben @cleo '.repeat(480),
+  '@'.repeat(7_800),
+  '`a` *b* _c_ '.repeat(650),
+  `a${'\u0301'.repeat(3_900)}`,
+  '👩‍👩‍👧‍👦'.repeat(300),
+  '\u200b'.repeat(2_600),
+  '/files/'.repeat(1_100),
+  'http://['.repeat(970),
+  'ß\\n'.repeat(1_900),
+];
+export const longText = (at: number): string => LONG_TEXTS[at % LONG_TEXTS.length]!;
+
+/** Messages in #big that the steps refer to. */
+export interface Landmarks {
+  /** It has 5,000 replies, each of which answers the one before. */
+  readonly thread: MessageId;
+  /** Long messages with 940 reactions each. */
+  readonly reactedTo: readonly MessageId[];
+  /** Long messages of each actor. */
+  readonly own: ReadonlyMap<string, readonly MessageId[]>;
+}
+
+class Builder {
+  readonly machine = new ChatMachine({ rules: THIS_RELEASE.rules });
+  readonly chat = new Chat(
+    { accounts: 200_000, storedMessages: 2_000_000, mailboxMessages: 10_000, clientsWithoutAccount: 1_000 },
+    this.machine,
+  );
+  readonly #seats = new Map<string, Seat>();
+
+  constructor() {
+    this.machine.behaviourChanged(THIS_RELEASE.program.behaviour);
+    for (const name of [...ACTORS, ...VICTIMS, ...LONERS, ...times(PEOPLE, person)]) {
+      this.#seats.set(name, this.chat.person(name, n2));
+      this.do(name, { kind: 'profile', part: 'name', words: `${'Ünïcödé '.repeat(6)}${name}` });
+    }
+  }
+
+  /** Returns the ID of the last line. */
+  do(name: string, body: CommandBody): MessageId {
+    const result = this.chat.do(this.#seats.get(name)!, body);
+    if (result.kind !== 'done' && result.kind !== 'sent')
+      throw new Error(`${body.kind} by ${name}: ${JSON.stringify(result)}`);
+    return messageId(this.machine.conversations()!.last);
+  }
+
+  say(name: string, to: string, text: string): MessageId {
+    return this.do(name, { kind: 'send', to, text, wallTimeMs: 0 });
+  }
+
+  rooms(): void {
+    for (let at = 0; at < ROOMS; at += 1) {
+      const room = `#room${at}`;
+      this.do(person(at), { kind: 'found', room, entry: 'open', shows: 'all' });
+      this.do(person(at), { kind: 'topic', room, topic: 'é'.repeat(250) });
+      for (const name of [...ACTORS, ...VICTIMS]) this.do(name, { kind: 'join', room });
+      for (const name of ACTORS) this.do(person(at), { kind: 'rank', room, name, rank: 'operator' });
+      for (let hook = 0; hook < 9; hook += 1)
+        this.do(person(at), {
+          kind: 'hook',
+          room,
+          name: `h${at}x${hook}`,
+          key: hookKeyOf(hookCode(at, hook)),
+        });
+      for (let line = 0; line < 100; line += 1) this.say(person(at), room, `@all line ${line}`);
+    }
+    for (let at = 0; at < TALKS; at += 1)
+      this.do(person(at), { kind: 'talk', names: [...ACTORS, ...VICTIMS] });
+    for (const name of [...ACTORS, ...VICTIMS]) {
+      for (let at = 0; at < PAIRS; at += 1) this.say(name, person(at), 'hello');
+      for (let at = FIRST_BLOCKED; at < PEOPLE; at += 1)
+        if (!VICTIMS.includes(name)) this.do(name, { kind: 'block', name: person(at) });
+    }
+  }
+
+  abandonedTalks(): void {
+    for (let at = 0; at < 2_400; at += 1) {
+      const [first, second] = [person(10_000 + at), person(13_000 + at)];
+      const names = [second, LONERS[at % LONERS.length]!];
+      const result = this.chat.do(this.#seats.get(first)!, { kind: 'talk', names });
+      for (const name of [first, second])
+        this.do(name, { kind: 'leave', room: result.kind === 'done' ? result.subject : '' });
+    }
+  }
+
+  bigRoom(): Landmarks {
+    const room = '#big';
+    const owner = person(0);
+    this.do(owner, { kind: 'found', room, entry: 'open', shows: 'all' });
+    for (const name of [...ACTORS, ...VICTIMS, ...times(MEMBERS - 1, (at) => person(at + 1))])
+      this.do(name, { kind: 'join', room });
+    for (const name of ACTORS) this.do(owner, { kind: 'rank', room, name, rank: 'operator' });
+    this.do(owner, { kind: 'hook', room, name: 'big', key: hookKeyOf(hookCode(-1, 0)) });
+    for (let at = 0; at < 1_800; at += 1)
+      this.do(owner, { kind: 'invite', room, name: person(MEMBERS + at) });
+    const thread = this.say('ann', room, 'a thread');
+    for (let at = 0, message = thread; at < 5_000; at += 1)
+      message = this.do(person(at % 100), { kind: 'reply', message, text: '@ann @ben @cleo' });
+    for (let at = 0; at < 3_000; at += 1) {
+      const id = at.toString(16).padStart(32, '0');
+      const file = { id, name: 'a.jpg', type: 'image/jpeg', bytes: 1, checksum: id + id };
+      const text = `/files/${id}/a.jpg?bytes=1&type=image/jpeg`;
+      this.do(VICTIMS[at % VICTIMS.length]!, { kind: 'file', to: room, text, file });
+    }
+    const own = new Map(ACTORS.map((name) => [name, times(100, (at) => this.say(name, room, longText(at)))]));
+    const reactedTo = times(100, (at) => this.say(owner, room, longText(at)));
+    for (const message of reactedTo)
+      for (let at = 0; at < 940; at += 1)
+        this.do(person(at), { kind: 'react', message, emoji: EMOJI[at % EMOJI.length]! });
+    for (const message of reactedTo.slice(0, 19)) this.do(owner, { kind: 'pin', message });
+    return { thread, reactedTo, own };
+  }
+
+  /** Ends all connections, and fills the actors' mailboxes. */
+  goOffline(): void {
+    this.chat.restart(n2);
+    this.#seats.set('sender', this.chat.person('sender', n2));
+    for (const name of ACTORS) for (let at = 0; at < 1_000; at += 1) this.say('sender', name, longText(at));
+    this.chat.restart(n2);
+  }
+}
+
+/** Writes the data folder of n1, with a chat that is near its default limits wherever a command has to go through something. */
+export async function foundWorstChat(config: ClusterConfig): Promise<Landmarks> {
+  const builder = new Builder();
+  builder.rooms();
+  builder.abandonedTalks();
+  const landmarks = builder.bigRoom();
+  builder.goOffline();
+  const { program } = THIS_RELEASE;
+  const applier = new Applier(builder.machine, program);
+  const payload = encodeVersions({ writes: program.reads.highest, behaviour: program.behaviour });
+  const entry = sealEntry(term(1), logIndex(1), {
+    kind: 'version',
+    clusterTimeMs: builder.chat.nowMs,
+    payload,
+  });
+  applier.apply(entry, { command() {}, incarnationChanged() {}, versionRaised() {} });
+  await foundWithState(applier, {
+    path: nodeDataDir(config, n1),
+    founder: n1,
+    nodes: config.nodes.map(memberAddresses),
+    segmentBytes: config.storage.segmentBytes,
+  });
+  return landmarks;
+}
