@@ -1,0 +1,47 @@
+import { once } from 'node:events';
+import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { Arrivals } from '../../../src/transport/pipe/arrivals.ts';
+import { socketId } from '../../../src/transport/pipe/pipe-context.ts';
+
+/** Both ends of a TCP connection. */
+async function connection(): Promise<{ readonly tcp: Socket; readonly client: Socket }> {
+  const server = createServer({ allowHalfOpen: true }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
+  const [tcp] = (await once(server, 'connection')) as [Socket];
+  server.close();
+  onTestFinished(() => [tcp, client].forEach((it) => it.destroy()));
+  // Node caches the addresses at their first use, and a reset socket has none.
+  expect([tcp.remoteAddress, tcp.localPort]).not.toContain(undefined);
+  return { tcp: tcp.on('error', () => undefined), client };
+}
+
+/** Writes five bytes, and follows the socket until they have arrived or it closes. */
+function outcomeOfWrite(tcp: Socket): Promise<'arrived' | 'closed'> {
+  return new Promise((resolve) => {
+    const arrivals: Arrivals = new Arrivals(
+      () => ({ tcp, pipeSocket: { takenBytes: 5 } }),
+      (id, bytes) => (bytes === 5 ? resolve('arrived') : arrivals.follow(id, 'soon')),
+    );
+    onTestFinished(() => arrivals.stop());
+    tcp.once('close', () => resolve('closed'));
+    tcp.write('hello', () => arrivals.follow(socketId(1), 'at-once'));
+  });
+}
+
+describe.each(['listed', 'not listed'])('bytes for a socket that is %s in the kernel table', (how) => {
+  const hide = (tcp: Socket): Socket =>
+    how === 'listed' ? tcp : Object.defineProperty(tcp, 'remotePort', { value: 1 });
+
+  it('arrive at a client that is there', async () => {
+    expect(await outcomeOfWrite(hide((await connection()).tcp))).toBe('arrived');
+  });
+
+  it('do not arrive at a client that has closed, although the write succeeds', async () => {
+    const { tcp, client } = await connection();
+    client.destroy();
+    await once(tcp.resume(), 'end');
+    expect(await outcomeOfWrite(hide(tcp))).toBe('closed');
+  });
+});
