@@ -151,7 +151,7 @@ async function known(
     .flatMap(({ text, place }) => ('why' in place ? [`${text}: ${place.why}`] : []))
     .join('; ');
   throw new CliError(
-    `none of the nodes that ${file} names answers (${why}). Name another one: --ask ADDRESS.`,
+    `none of the nodes listed in ${file} responds (${why}). Specify another with --ask ADDRESS.`,
   );
 }
 
@@ -164,7 +164,7 @@ async function placeAt(
   if ('http' in found) return { place: found, ways };
   const place = found.isUnproved === true ? await placeOrWhy(text, PLAIN) : found;
   if (!('http' in place)) throw new CliError(`--ask ${text}: ${found.why}.`);
-  complain(`warning: the answers may be forged: ${found.why}`);
+  complain(`warning: the responses are not authenticated: ${found.why}`);
   return { place, ways: PLAIN };
 }
 
@@ -252,7 +252,7 @@ async function send(
   try {
     reply = await askHttp(at, path, { method, body, timeoutMs: TIMEOUT_MS, ways });
   } catch (error) {
-    const done = isUnsent(error) ? 'nothing was done' : 'it may still be done';
+    const done = isUnsent(error) ? 'nothing was done' : 'it may still take effect';
     throw new CliError(`${at} ${reasonOf(error)}; ${done}.`, { cause: error });
   }
   try {
@@ -264,7 +264,7 @@ async function send(
     // Said below: it is no answer of ours.
   }
   throw new CliError(
-    `what listens at ${at} does not answer as a node of this version does (status ${reply.status}).`,
+    `unexpected response from ${at} (status ${reply.status}). Check that it is a Conclave node of this version.`,
   );
 }
 
@@ -295,8 +295,8 @@ export async function runRequest(
 export function whyNone(answers: readonly NodeAnswer[]): string {
   const why = answers.flatMap((answer) => (answer.kind === 'down' ? [`${answer.node}: ${answer.why}`] : []));
   return why.length === answers.length
-    ? `no node answers (${why.join('; ')})`
-    : 'no node that answers belongs to a cluster yet';
+    ? `no node responds (${why.join('; ')})`
+    : 'the running nodes do not belong to a cluster yet';
 }
 
 /** What `conclave keys add` writes for an operator. */
@@ -323,12 +323,14 @@ function namedKey(): NamedKey | null {
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     const why = code === undefined ? 'is not valid JSON' : `cannot be read (${code})`;
-    throw new CliError(`CONCLAVE_KEY: ${file} ${why}; name the file that "conclave keys add" has written.`);
+    throw new CliError(
+      `CONCLAVE_KEY: ${file} ${why}. Set it to a file created by "npx --no conclave keys add".`,
+    );
   }
   const checked = KeyFile.safeParse(written);
   if (!checked.success)
     throw new CliError(
-      `CONCLAVE_KEY: ${file} is no operator's key; name the file that "conclave keys add" has written.`,
+      `CONCLAVE_KEY: ${file} is not an operator key. Set it to a file created by "npx --no conclave keys add".`,
     );
   warnOfRights(file);
   return { ...checked.data, file };
@@ -363,7 +365,7 @@ export function readerWays({ ask, ...options }: StartOptions & { readonly ask?: 
     const isNeeded =
       ask === undefined && (error as ConfigError).file === configFilePath(config, process.cwd());
     if (!(error instanceof ConfigError) || isNeeded) throw error;
-    complain(`warning: the answers may be forged, because they are read without a key: ${error.message}`);
+    complain(`warning: the responses are not authenticated, because no key is available: ${error.message}`);
     return PLAIN;
   }
 }

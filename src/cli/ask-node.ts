@@ -36,7 +36,7 @@ export async function askNode(
   ways: readonly Way[] = PLAIN,
 ): Promise<NodeAnswer> {
   const down = (why: string): NodeAnswer => ({ kind: 'down', node, why });
-  if (http.port === 0) return down('its HTTP port is 0 in the configuration: any free one, unknown here');
+  if (http.port === 0) return down('its HTTP port is unknown, because the configuration sets it to 0');
   const answer = await askAddress(http, waysTo(node, ways));
   if (answer.kind === 'down') return { ...answer, node };
   if (answer.status?.node !== node) return down(`${atOf(http)} is not node ${node}`);
@@ -80,7 +80,7 @@ function atOf(http: Address): string {
 
 /** Why a request came to nothing, as the end of a sentence that begins with the address. */
 export function reasonOf(error: unknown): string {
-  return error instanceof RequestError ? error.message : 'cannot be asked';
+  return error instanceof RequestError ? error.message : 'cannot be queried';
 }
 
 /** Who belongs to the cluster, from the node that knows best: the leader, else the one that is furthest. Empty if no node knows. Pure. */
@@ -217,7 +217,7 @@ function ask(at: string, path: string, asked: HttpRequest, way: Way): Promise<Ht
         .on('data', (part: Buffer) => {
           parts.push(part);
           bytes += part.byteLength;
-          if (bytes > mostBytes) reply.destroy(new RequestError('answers without end', true));
+          if (bytes > mostBytes) reply.destroy(new RequestError('sent a response that is too large', true));
         })
         .on('error', fail)
         .on('end', () => {
@@ -264,7 +264,7 @@ function provingBy(key: SharedKey, timeoutMs: number): NonNullable<RequestOption
     const refuse = (cause?: Error): void =>
       fail(
         new UnprovedError(
-          'does not take the key of this command: the key was revoked, or the cluster.secret.json of the node is another one, or it has none',
+          "rejected this command's key. The key was revoked, or the node has a different cluster.secret.json, or none",
           false,
           { cause },
         ),
@@ -299,7 +299,7 @@ function replyOf(status: number, text: string): HttpReply {
       return harmless(value);
     } catch (error) {
       // Nobody nests as deep as that but to do harm.
-      throw new RequestError('does not answer with JSON of ours', true, { cause: error });
+      throw new RequestError('sent JSON that is not a Conclave response', true, { cause: error });
     }
   };
   return { status, exactJson, json };
@@ -316,6 +316,6 @@ function harmless(value: unknown): unknown {
 function whyNot(error: NodeJS.ErrnoException): string {
   const code = error.code ?? error.message;
   if (code === 'ECONNREFUSED') return 'refuses connections';
-  if (code === 'ECONNRESET') return 'broke the connection off';
+  if (code === 'ECONNRESET') return 'closed the connection';
   return code.startsWith('HPE_') ? 'does not speak HTTP' : `cannot be reached (${code})`;
 }

@@ -39,13 +39,13 @@ export async function backupCommand(file: string, options: BackupOptions): Promi
       const shown = shellPath(resolve(file), process.cwd());
       const files = await backupFiles(at, resolve(file), ways);
       say(
-        `${shown}: the whole chat, ${sizeWords(saved.bytes)}`,
-        `To check it:                     npx --no conclave backup --verify ${shown}`,
-        `To start a new cluster with it:  npx --no conclave restore ${shown}`,
+        `Saved the whole chat to ${shown} (${sizeWords(saved.bytes)}).`,
+        `To verify it:   npx --no conclave backup --verify ${shown}`,
+        `To restore it:  npx --no conclave restore ${shown}`,
       );
       if (files.brought > 0)
         say(
-          `${backupFilesFolder(shown)}: ${files.brought} files, ${sizeWords(files.bytes)}. Keep them beside it`,
+          `Saved ${files.brought} files to ${backupFilesFolder(shown)} (${sizeWords(files.bytes)}). Keep that folder next to the backup.`,
         );
       for (const sentence of filesInWords({ ...files, brought: 0 })) complain(`warning: ${sentence}`);
       return EXIT.ok;
@@ -67,7 +67,7 @@ async function saveFrom(at: string, file: string, ways: readonly Way[]): Promise
     const into = (): Writable =>
       createWriteStream(part, { mode: 0o600 }).on('error', (error) => problems.push(error));
     const reply = await askHttp(at, '/backup', { timeoutMs: TIMEOUT_MS, ways, into });
-    if (reply.status !== 200) return `${at} gave no backup: ${messageIn(reply.json())}`;
+    if (reply.status !== 200) return `${at} refused the backup: ${messageIn(reply.json())}`;
     const stored = await verifyFile(part);
     if (typeof stored === 'string') return `${at} sent a damaged backup: ${stored}.`;
     publishFile(part, file);
@@ -93,22 +93,22 @@ function discard(part: string): void {
 
 function whyNotWritten(file: string, problem: NodeJS.ErrnoException): string {
   return diskErrorCode(problem) === 'no-space'
-    ? `nothing was saved: the disk of ${file} is full (${systemCode(problem)}). Make room there, or name a file on another disk.`
+    ? `nothing was saved: the disk that holds ${file} is full (${systemCode(problem)}). Free up space, or choose another disk.`
     : `nothing was saved: ${file} cannot be written (${systemCode(problem)}).`;
 }
 
 async function verify(file: string): Promise<number> {
   const chat = await readBackup(file);
-  say(`${file} is complete. It holds ${describeChat(chat)}.`);
+  say(`${file} is complete. It contains ${describeChat(chat)}.`);
   return EXIT.ok;
 }
 
 /** An earlier backup makes way for a newer one, and nothing else does. */
 async function refuseOtherFile(file: string): Promise<void> {
   if (!existsSync(dirname(resolve(file))))
-    throw new CliError(`there is no folder ${dirname(resolve(file))}; make it first.`);
+    throw new CliError(`the folder ${dirname(resolve(file))} does not exist. Create it first.`);
   if (!existsSync(file) || typeof (await verifyFile(file)) !== 'string') return;
-  throw new CliError(`${file} exists, and is not a backup. Nothing was changed; name another file.`);
+  throw new CliError(`${file} already exists and is not a backup. Choose another file name.`);
 }
 
 /** All nodes that may have the whole chat, the best first. */
@@ -124,7 +124,7 @@ async function whereToAsk(options: ClusterOptions, ways: readonly Way[]): Promis
   const all = [...new Set([...named, ...places])];
   if (all.length > 0) return all;
   throw new CliError(
-    'nothing was saved: no node that is part of a cluster answers. Start the nodes, or see "conclave recover --help" if most of them are lost for good.',
+    'nothing was saved: no member of a cluster responds. Start the nodes. If most are permanently lost, see "npx --no conclave recover --help".',
   );
 }
 
@@ -187,9 +187,7 @@ async function listFrom(at: string, ways: readonly Way[]): Promise<readonly Name
     if (!(error instanceof RequestError)) throw error;
     why = error.message;
   }
-  throw new CliError(
-    `the messages were saved, and their pictures and files were not: ${at} ${why}. Try again.`,
-  );
+  throw new CliError(`the messages were saved, but their files were not: ${at} ${why}. Try again.`);
 }
 
 /** The folders of other backups in the same place. */
@@ -233,13 +231,13 @@ async function checksumOf(file: string): Promise<string> {
 
 /** What to tell of them, a line each; none if there are no files. */
 export function filesInWords({ brought, missing, problem }: BroughtFiles): readonly string[] {
-  const found = brought === 0 ? [] : [`With it: ${brought} ${brought === 1 ? 'file' : 'files'}.`];
+  const found = brought === 0 ? [] : [`It includes ${brought} ${brought === 1 ? 'file' : 'files'}.`];
   if (missing.length === 0) return found;
   // People have named them.
   const names = missing.slice(0, 5).map(visibleText).join(', ');
   const others = missing.length > 5 ? ` and ${missing.length - 5} more` : '';
   return [
     ...found,
-    `Missing: ${names}${others}${problem === null ? '' : ` (${problem})`}. Their messages are there.`,
+    `Missing files: ${names}${others}${problem === null ? '' : ` (${problem})`}. Their messages are intact.`,
   ];
 }

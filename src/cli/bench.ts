@@ -56,7 +56,8 @@ async function nodesToLoad(config: ClusterConfig, options: BenchOptions): Promis
   const answers = await Promise.all(config.nodes.map(({ id, http }) => askNode(id, http, ways)));
   const { leader, line } = judgeCluster(answers);
   const place = config.nodes.findIndex(({ id }) => id === leader);
-  if (place === -1) throw new CliError(`the cluster of ${config.file} cannot be put under load: ${line}.`);
+  if (place === -1)
+    throw new CliError(`the cluster in ${config.file} is not ready for a benchmark: ${line}.`);
   const nodes = [...config.nodes.slice(place), ...config.nodes.slice(0, place)];
   return options.spread === true ? nodes : nodes.slice(0, 1);
 }
@@ -68,12 +69,12 @@ function sentences(result: LoadResult, prefix: string): string {
   const messages = `${result.acknowledgedInAll} messages`;
   const kept = pushed === null ? `${messages} for them` : `${messages} between them where history is kept`;
   return [
-    `${Math.round(rate)} messages a second acknowledged, ${inFlight} in flight over ${connections} connections`,
-    `from sending to the acknowledgement: ${times(acknowledged)}`,
-    ...(pushed === null ? [] : [`from sending to the recipient: ${times(pushed)}`]),
-    ...(refused === 0 ? [] : [`${refused} were refused: is a limit of the cluster reached?`]),
+    `${Math.round(rate)} messages per second acknowledged, ${inFlight} in flight over ${connections} connections`,
+    `latency to the acknowledgement: ${times(acknowledged)}`,
+    ...(pushed === null ? [] : [`latency to the recipient: ${times(pushed)}`]),
+    ...(refused === 0 ? [] : [`${refused} were refused. Check whether the cluster has reached a limit.`]),
     ...(unanswered === 0 ? [] : [`${unanswered} were never answered`]),
-    `what stays in the cluster: the accounts of this load, whose names begin with ${prefix}, and ${kept}`,
+    `left in the cluster: the benchmark accounts, whose names start with ${prefix}, and ${kept}`,
   ].join('\n');
 }
 

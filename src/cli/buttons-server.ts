@@ -71,7 +71,7 @@ export function buildButtonsApp({
     const body = TokenBody.safeParse(request.body);
     const session = body.success ? tokens.redeem(body.data.token) : null;
     if (session === null)
-      return reply.code(403).send({ code: 'not-allowed', message: 'This link has been used already.' });
+      return reply.code(403).send({ code: 'not-allowed', message: 'This link has already been used.' });
     opened();
     return { session, replay: replayPath };
   });
@@ -166,12 +166,12 @@ function relayStreams(
  * rebound sends its own. And only this server's own page sends this server's origin.
  */
 export function whyRefused({ headers, method }: Pick<FastifyRequest, 'headers' | 'method'>): string | null {
-  if (!isAllowedHost(headers.host, [])) return 'This server answers only to localhost.';
+  if (!isAllowedHost(headers.host, [])) return 'This server accepts requests only for localhost.';
   const own = `http://${headers.host ?? ''}`;
   const { origin } = headers;
   if (origin !== undefined && origin.toLowerCase() !== own.toLowerCase())
-    return 'Other web pages have no business here.';
-  return method !== 'GET' && origin === undefined ? 'Only the cluster page may press buttons.' : null;
+    return 'Requests from other web pages are not allowed.';
+  return method !== 'GET' && origin === undefined ? 'Only the cluster page can control the nodes.' : null;
 }
 
 interface RelayOutput {

@@ -43,7 +43,7 @@ export async function listMembers(options: ClusterOptions & { readonly json?: bo
   const { answers, members } = await askCluster(options);
   if (members.length === 0) {
     const why = answers.map(
-      (answer) => `${answer.node}: ${answer.kind === 'down' ? answer.why : 'knows no cluster yet'}`,
+      (answer) => `${answer.node}: ${answer.kind === 'down' ? answer.why : 'is not in a cluster yet'}`,
     );
     throw new CliError(`no node could list the members (${why.join('; ')}).`);
   }
@@ -79,7 +79,7 @@ function bodyOf(id: string, options: NewNodeOptions): Readonly<Record<string, st
     const address = options[kind] ?? (configured === undefined ? undefined : formatAddress(configured[kind]));
     if (address !== undefined) return address;
     throw new CliError(
-      `where will ${id} listen? Give --peer, --client and --http, host:port each, or name ${id} in the configuration here.`,
+      `${id} needs addresses. Pass --peer, --client and --http (host:port), or add ${id} to the configuration.`,
     );
   };
   return { id, peer: addressOf('peer'), client: addressOf('client'), http: addressOf('http') };
@@ -139,8 +139,8 @@ function notesOf(member: MemberStatus, answers: readonly NodeAnswer[]): readonly
   const answer = answers.find(({ node }) => node === member.id);
   return [
     ...(leaderOf(answers)?.node === member.id ? ['leads'] : []),
-    ...(member.role === 'learner' && member.promote ? ['will vote once it has caught up'] : []),
-    ...(member.replaces === null ? [] : [`takes the place of ${member.replaces}`]),
+    ...(member.role === 'learner' && member.promote ? ['becomes a voter once it has caught up'] : []),
+    ...(member.replaces === null ? [] : [`replaces ${member.replaces}`]),
     ...(answer?.kind === 'down' ? [answer.why] : []),
   ];
 }
@@ -173,13 +173,15 @@ export function beforeUpgrade(answers: readonly NodeAnswer[]): readonly string[]
     const { node } = answer;
     if (answer.kind === 'up')
       return answer.status.versions.highestReadable < readable
-        ? [`Install the newer program on the machine of ${node}, and there: ${commandToRestart(node, up)}`]
+        ? [
+            `Install the new version on the machine of ${node}, then restart the node: ${commandToRestart(node, up)}`,
+          ]
         : [];
     // It runs, and its own words say what is wrong.
     if (answer.isUnproved === true) return [`${node}: ${answer.why}`];
     return [
-      `If ${node} is to stay, start it on its machine: ${commandToStart(node, up)}`,
-      `If it is gone for good, remove it here: npx --no conclave members remove ${node}`,
+      `To keep ${node}, start it on its machine: ${commandToStart(node, up)}`,
+      `If it is permanently lost, remove it: npx --no conclave members remove ${node}`,
     ];
   });
 }
@@ -194,7 +196,7 @@ export async function snapshotCommand(ids: readonly string[], options: ClusterOp
   if (members.length === 0) throw new CliError(`nothing was done: ${whyNone(answers)}.`);
   const unknown = ids.find((id) => members.every((member) => member.id !== id));
   if (unknown !== undefined)
-    throw new CliError(`there is no node ${unknown}; there are ${members.map(({ id }) => id).join(', ')}.`);
+    throw new CliError(`unknown node ${unknown} (nodes: ${members.map(({ id }) => id).join(', ')}).`);
   const up = answers.filter(({ kind }) => kind === 'up').map(({ node }): string => node);
   let exitCode: number = EXIT.ok;
   for (const { id, http } of members.filter(({ id }) => (ids.length === 0 ? up : ids).includes(id))) {
@@ -217,14 +219,15 @@ export async function limitsCommand(changes: readonly string[], options: Cluster
 
 function parseChange(text: string): readonly [string, number] {
   const [, name, value] = CHANGE.exec(text) ?? [];
-  if (name === undefined) throw new CliError(`${text}: write what to change as in historyDays=30.`);
+  if (name === undefined) throw new CliError(`${text}: expected NAME=VALUE, such as historyDays=30.`);
   return [name, Number(value)];
 }
 
 async function showLimits(options: ClusterOptions): Promise<number> {
   const { answers, members, ways } = await askCluster(options);
   const http = whomToAsk(answers, members);
-  if (http === null) throw new CliError('no node answers that belongs to a cluster.');
+  if (http === null)
+    throw new CliError('no member of a cluster responds. Check the nodes: npx --no conclave status');
   const reply = await askHttp(http, '/limits', { method: 'GET', timeoutMs: TIMEOUT_MS, ways });
   const limits = reply.json() as Readonly<Record<string, unknown>>;
   if (reply.status !== 200) throw new CliError(String(limits['message']));
@@ -241,7 +244,7 @@ export async function stopCommand(options: { readonly config?: string }): Promis
   const running = await stillRunning(nodes);
   throw new CliError(
     running.length === 0
-      ? 'there is no such command, and no node of this configuration runs on this machine.'
+      ? 'no node of this configuration is running on this machine.'
       : `nothing was stopped: ${howToStop(running)}`,
   );
 }

@@ -284,7 +284,7 @@ export class LineConnection {
     const greeting = await chat.#nextLine();
     if (greeting !== GREETING) {
       socket.destroy();
-      throw new CliError(`${formatAddress(address)} does not greet as a node does: "${greeting}".`);
+      throw new CliError(`${formatAddress(address)} is not a Conclave node. It sent: "${greeting}".`);
     }
     return chat;
   }
@@ -299,8 +299,7 @@ export class LineConnection {
   /** Makes an account and logs in as it. */
   async create(name: string): Promise<void> {
     const answer = await this.ask(`1|${name}`);
-    if (!answer.startsWith('Success '))
-      throw new CliError(`an account for the load could not be made: ${answer}`);
+    if (!answer.startsWith('Success ')) throw new CliError(`cannot create a test account: ${answer}`);
   }
 
   /** Gives the socket away; nothing is read from it here any more. */

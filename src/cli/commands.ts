@@ -24,20 +24,20 @@ type Ends = (command: Promise<number>) => Promise<void>;
 
 const CONFIG_OPTION = [
   '--config <file>',
-  'the configuration file (default: CONCLAVE_CONFIG, ./cluster.config.json, or the one that comes with the program)',
+  'configuration file (default: $CONCLAVE_CONFIG, ./cluster.config.json, or the built-in one)',
 ] as const;
 
-const DATA_OPTION = [
-  '--data <folder>',
-  'where to store data, instead of the dataDir of the configuration',
-] as const;
+const DATA_OPTION = ['--data <folder>', 'data folder (overrides dataDir in the configuration)'] as const;
 
 const NODES_DATA_OPTION = [
   '--data <folder>',
-  'where the nodes of this machine store data, if they were started with --data',
+  'data folder of the local nodes, if they were started with --data',
 ] as const;
 
-const ASK_OPTION = ['--ask <address>', 'the HTTP address of any node, instead of a configuration'] as const;
+const ASK_OPTION = [
+  '--ask <address>',
+  'HTTP address of any node, to use instead of a configuration',
+] as const;
 /** All commands with their options. Each loads its code only when it is called. */
 export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?: Release): Command {
   const program = new Command('conclave')
@@ -52,47 +52,47 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
   // Subcommands take over exitOverride from the program at the moment they are made.
   program
     .command('up')
-    .description('start all nodes of the configuration on this machine; Ctrl-C stops them')
+    .description('start all configured nodes on this machine; Ctrl-C stops them')
     .option(...CONFIG_OPTION)
     .option(...DATA_OPTION)
     .action(async (options: StartOptions) => ends((await import('./up.ts')).upCommand(options)));
   program
     .command('node')
-    .description('run one node, for example on a machine of its own, or to bring back one that was killed')
-    .argument('<id>', 'its name in the configuration, or the name with which it joins or has joined')
+    .description('run a single node')
+    .argument('<id>', "the node's id in the configuration, or the id it joins with")
     .option(...CONFIG_OPTION)
-    .option('--pretty', 'readable log lines, even if the output is not a terminal')
-    .option('--join <address>', 'join a running cluster: the HTTP address of any of its nodes')
-    .option('--replace <id>', 'with --join: take the place of this node')
-    .option('--peer <address>', 'with --join: host:port where the other nodes reach this one')
-    .option('--client <address>', 'with --join: host:port where people and programs connect')
-    .option('--http <address>', 'with --join: host:port of its HTTP')
+    .option('--pretty', 'print readable log lines instead of JSON, even without a terminal')
+    .option('--join <address>', 'join a running cluster through the HTTP address of any of its nodes')
+    .option('--replace <id>', 'with --join: replace this node')
+    .option('--peer <address>', 'with --join: host:port for other nodes')
+    .option('--client <address>', 'with --join: host:port for clients')
+    .option('--http <address>', 'with --join: host:port for HTTP')
     .option(...DATA_OPTION)
     .action(async (id: string, options: NodeOptions) =>
       ends((await import('./node.ts')).nodeCommand(id, options, release)),
     );
   program
     .command('chat')
-    .description('chat at a terminal or from a script; moves to another node when its own dies')
+    .description('chat in a terminal or from a script; reconnects to another node if one fails')
     .option(...CONFIG_OPTION)
     .option('--nodes <addresses...>', 'client addresses (host:port) to use instead of a configuration')
-    .option('--state <file>', 'save unanswered commands there, so that a later run continues with them')
+    .option('--state <file>', 'save unanswered commands in this file, so that the next run resumes them')
     .action(async (options: { config?: string; nodes?: string[]; state?: string }) =>
       ends((await import('./chat.ts')).chatCommand(options)),
     );
   program
     .command('status')
-    .description('show how every node is; exit code 0 if the cluster can take messages')
+    .description('show the state of every node; exits with 0 if the cluster accepts messages')
     .option(...CONFIG_OPTION)
     .option(...ASK_OPTION)
-    .option('--json', 'print everything that the nodes answered, as JSON')
+    .option('--json', 'print the full status of every node as JSON')
     .action(async (options: StatusOptions) => ends((await import('./status.ts')).statusCommand(options)));
   program
     .command('doctor')
-    .description('check the configuration and all nodes, and say what to do; exit code 0 if nothing')
+    .description('check the configuration and all nodes, and suggest fixes; exits with 0 if none are needed')
     .option(...CONFIG_OPTION)
     .option(...ASK_OPTION)
-    .option('--mail-to <address>', 'have each node send a letter there')
+    .option('--mail-to <address>', 'have each node send a test email to this address')
     .action(async (options: DoctorOptions) => ends((await import('./doctor.ts')).doctorCommand(options)));
   program
     .command('replay')
@@ -110,8 +110,8 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
   addMembers(program, ends);
   program
     .command('transfer')
-    .description('hand leadership to another node')
-    .argument('[id]', 'the next leader; by default any node that is up to date')
+    .description('transfer leadership to another node')
+    .argument('[id]', 'the new leader (default: any node that is up to date)')
     .option(...CONFIG_OPTION)
     .option(...ASK_OPTION)
     .action(async (id: string | undefined, options: ClusterOptions) =>
@@ -119,7 +119,7 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
     );
   program
     .command('upgrade')
-    .description('start using the newest data format that all nodes can read; this cannot be undone')
+    .description('switch to the newest data format that all nodes support; this cannot be undone')
     .option(...CONFIG_OPTION)
     .option(...ASK_OPTION)
     .action(async (options: ClusterOptions) =>
@@ -127,8 +127,8 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
     );
   program
     .command('snapshot')
-    .description('have nodes write a snapshot, so that their next start is quicker')
-    .argument('[ids...]', 'the nodes; all unless named')
+    .description('take a snapshot, which speeds up the next start')
+    .argument('[ids...]', 'the nodes (default: all)')
     .option(...CONFIG_OPTION)
     .option(...ASK_OPTION)
     .action(async (ids: string[], options: ClusterOptions) =>
@@ -136,8 +136,8 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
     );
   program
     .command('limits')
-    .description('show or change how long conversations are kept, and how many rooms there may be')
-    .argument('[changes...]', 'what to change, as in historyDays=30; without any, all are shown')
+    .description('show or change limits: history, files, memory, accounts, rooms')
+    .argument('[changes...]', 'NAME=VALUE pairs, such as historyDays=30; omit them to show all limits')
     .option(...CONFIG_OPTION)
     .option(...ASK_OPTION)
     .action(async (changes: string[], options: ClusterOptions) =>
@@ -161,19 +161,19 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
   program
     .command('bench')
     .description(
-      'measure messages per second and latency of a running cluster; the accounts and messages that this creates stay there',
+      'measure the throughput and latency of a running cluster; leaves test accounts and messages behind',
     )
     .option(...CONFIG_OPTION)
-    .option('--in-flight <n>', 'messages under way at any time', wholeNumber, 64)
+    .option('--in-flight <n>', 'number of messages in flight', wholeNumber, 64)
     .option('--connections <n>', 'number of connections', wholeNumber, 16)
     .option('--seconds <n>', 'duration', wholeNumber, 5)
     .option('--spread', 'connect to all nodes, not only to the leader')
-    .option('--online', 'recipients are online; also measure how long messages take to reach them')
+    .option('--online', 'keep recipients online, and also measure delivery latency')
     .option('--json', 'print the results as JSON')
     .action(async (options: BenchOptions) => ends((await import('./bench.ts')).benchCommand(options)));
   program
     .command('stop', { hidden: true })
-    .description('say how to stop the nodes of this machine')
+    .description('show how to stop the nodes on this machine')
     .option(...CONFIG_OPTION)
     .action(async (options: { config?: string }) =>
       ends((await import('./change-cluster.ts')).stopCommand(options)),
@@ -196,29 +196,26 @@ function addMembers(program: Command, ends: Ends): void {
   const withCluster = (command: Command): Command => command.option(...CONFIG_OPTION).option(...ASK_OPTION);
   members
     .command('list', { isDefault: true })
-    .description('list them (the default)')
+    .description('list the nodes (default)')
     // What is no command of members comes here, too.
     .allowExcessArguments()
     .action(async (_options: unknown, command: Command) => {
       const [unknown] = command.args;
       if (unknown !== undefined)
         command.error(
-          `error: unknown command 'members ${unknown}'; there are ${members.commands.map((one) => one.name()).join(', ')}`,
+          `error: unknown command 'members ${unknown}' (commands: ${members.commands.map((one) => one.name()).join(', ')})`,
         );
       return ends((await import('./change-cluster.ts')).listMembers(command.optsWithGlobals()));
     });
   const withAddresses = (command: Command): Command =>
     withCluster(command)
-      .option(
-        '--peer <address>',
-        'host:port where the other nodes reach it (default: as the configuration says)',
-      )
-      .option('--client <address>', 'host:port where people and programs connect')
-      .option('--http <address>', 'host:port of its HTTP');
+      .option('--peer <address>', 'host:port for other nodes (default: from the configuration)')
+      .option('--client <address>', 'host:port for clients')
+      .option('--http <address>', 'host:port for HTTP');
   withAddresses(
     members
       .command('add')
-      .description('add a node; it votes once it has copied everything')
+      .description('add a node; it becomes a voter once it has caught up')
       .argument('<id>', 'the id of the new node'),
   ).action(async (id: string, _options: unknown, command: Command) =>
     ends((await import('./change-cluster.ts')).addMember(id, command.optsWithGlobals())),
@@ -232,7 +229,7 @@ function addMembers(program: Command, ends: Ends): void {
   withAddresses(
     members
       .command('replace')
-      .description('add a node, and remove the old one once the new one votes')
+      .description('add a node, then remove the old one once the new one is a voter')
       .argument('<old>', 'the node to remove')
       .argument('<new>', 'the node to add'),
   ).action(async (old: string, id: string, _options: unknown, command: Command) =>
@@ -244,9 +241,9 @@ function addMembers(program: Command, ends: Ends): void {
 function addBackupCommands(program: Command, ends: Ends): void {
   program
     .command('backup')
-    .description('save the whole chat of a running cluster in a file')
+    .description('back up the chat of a running cluster to a file')
     .argument('<file>', 'the file to write')
-    .option('--verify', 'check a backup instead of making one')
+    .option('--verify', 'verify an existing backup instead of creating one')
     .option(...CONFIG_OPTION)
     .option(...NODES_DATA_OPTION)
     .option(...ASK_OPTION)
@@ -255,9 +252,9 @@ function addBackupCommands(program: Command, ends: Ends): void {
     );
   program
     .command('restore')
-    .description('start a new cluster with the chat of a backup; nodes must be stopped')
-    .argument('<file>', 'the backup')
-    .option('--node <id>', 'the node to start it with (default: the first one on this machine)')
+    .description('create a new cluster from a backup; stop the nodes first')
+    .argument('<file>', 'the backup file')
+    .option('--node <id>', 'the node to restore to (default: the first one on this machine)')
     .option(...CONFIG_OPTION)
     .option(...DATA_OPTION)
     .action(async (file: string, given: StartOptions & { node?: string }) =>
@@ -265,12 +262,14 @@ function addBackupCommands(program: Command, ends: Ends): void {
     );
   program
     .command('recover')
-    .description('start a new cluster from one surviving node, if most nodes have lost their data for good')
-    .argument('[id]', 'the node whose data to use (default: the one on this machine that has most)')
-    .option('--yes', 'do it; without this, only say what would be missing')
+    .description(
+      'create a new cluster from one surviving node, after a majority has permanently lost its data',
+    )
+    .argument('[id]', 'the node whose data to use (default: the most up-to-date one on this machine)')
+    .option('--yes', 'recover; without this flag, only show what might be lost')
     .option(
       '--without <ids>',
-      'give up these nodes, although they could not be asked whether they still have the data',
+      'abandon these unreachable nodes, even though they may still have data (comma-separated)',
     )
     .option(...CONFIG_OPTION)
     .option(...DATA_OPTION)
@@ -319,57 +318,54 @@ function addMoving(program: Command, ends: Ends): void {
 function addKeysCommands(program: Command, ends: Ends): void {
   program
     .command('init')
-    .description('write the configuration and the secret of a new cluster on several machines')
+    .description('create the configuration and secret for a new cluster on several machines')
     .argument('[hosts...]', 'the address or host name of each machine')
-    .option(
-      '--cert <file>',
-      'a certificate in PEM, at this path on every machine: people may connect with TLS',
-    )
-    .option('--key <file>', 'its private key')
-    .option('--data <folder>', 'where the nodes store data, on every machine (default: ./data)')
+    .option('--cert <file>', 'path of the TLS certificate (PEM) on every machine; enables TLS for clients')
+    .option('--key <file>', "path of the certificate's private key")
+    .option('--data <folder>', 'data folder on every machine (default: ./data)')
     .option('--start', 'copy both files to the other machines with ssh, and start all nodes')
     .action(async (hosts: string[], options: InitOptions) =>
       ends((await import('./init.ts')).initCommand(hosts, options)),
     );
-  const secret = program.command('secret').description('show or change the secret of the cluster');
+  const secret = program.command('secret').description('show or change the cluster secret');
   const secrets = () => import('./keys.ts');
   secret
     .command('show', { isDefault: true })
-    .description('say which secret is in use, not what it is (the default)')
+    .description('show the ID of the current secret, but not the secret itself (default)')
     .option(...CONFIG_OPTION)
     .action(async (options: SecretOptions) => ends(secrets().then(({ showSecret }) => showSecret(options))));
   secret
     .command('new')
-    .description('give the cluster its first secret, or another one; it goes on working meanwhile')
+    .description('create or rotate the secret without downtime')
     .option(...CONFIG_OPTION)
     .action(async (options: SecretOptions) => ends(secrets().then(({ makeSecret }) => makeSecret(options))));
   secret
     .command('finish')
-    .description('when all nodes have the new secret: take nothing else any more')
+    .description('stop accepting the old secret, once all nodes have the new one')
     .option(...CONFIG_OPTION)
     .action(async (options: SecretOptions) =>
       ends(secrets().then(({ finishSecret }) => finishSecret(options))),
     );
   const keys = program
     .command('keys')
-    .description('list, add or revoke the keys of operators, who may change the cluster from anywhere');
+    .description('list, add or revoke operator keys, which allow remote administration');
   const operators = () => import('./keys.ts');
   keys
     .command('list', { isDefault: true })
-    .description('list who has a key (the default)')
+    .description('list the operators who have a key (default)')
     .option(...CONFIG_OPTION)
     .action(async (options: SecretOptions) => ends(operators().then(({ listKeys }) => listKeys(options))));
   keys
     .command('add')
-    .description('make a key for an operator')
-    .argument('<name>', "the operator's name, as the logs show it")
+    .description('create a key for an operator')
+    .argument('<name>', "the operator's name, as it appears in logs")
     .option(...CONFIG_OPTION)
     .action(async (name: string, options: SecretOptions) =>
       ends(operators().then(({ addKey }) => addKey(name, options))),
     );
   keys
     .command('revoke')
-    .description('make the key of an operator useless')
+    .description("revoke an operator's key")
     .argument('<name>', 'whose')
     .option(...CONFIG_OPTION)
     .action(async (name: string, options: SecretOptions) =>
@@ -391,26 +387,26 @@ function addPeople(
 ): void {
   const group = program
     .command('people')
-    .description('look after accounts: list, reset passwords, ban, delete, and say who may create one');
+    .description('manage accounts: list, reset passwords, ban, delete, and control sign-up');
   const add = (name: string, description: string): Command =>
     withCluster(group.command(name)).description(description);
 
   add('list', 'list accounts')
-    .argument('[text]', 'only those whose names contain this', '')
-    .option('--json', 'print one JSON object a line')
+    .argument('[text]', 'list only names that contain this text', '')
+    .option('--json', 'print one JSON object per line')
     .action(async (text: string, options) => ends((await show()).listPeople(text, options)));
-  add('show', 'show what is known of an account')
+  add('show', 'show the details of an account')
     .argument('<name>')
     .action(async (name: string, options) => ends((await show()).showPerson(name, options)));
   for (const order of orders) if (order.since <= NEWEST) addOrder(order, add, ends);
-  add('invitations', 'list the invitations that are still good').action(async (options) =>
+  add('invitations', 'list valid invitations').action(async (options) =>
     ends((await show()).showInvitations(options)),
   );
-  add('hooks', 'list the webhooks at which other programs post into rooms, or turn all of them on or off')
+  add('hooks', 'list webhooks, or turn them all on or off')
     .addArgument(
-      new Argument('[on-or-off]', 'off: they take no posts, and keep their addresses').choices(['on', 'off']),
+      new Argument('[on-or-off]', 'off: webhooks reject posts but keep their URLs').choices(['on', 'off']),
     )
-    .option('--json', 'print one JSON object a line')
+    .option('--json', 'print one JSON object per line')
     .action(async (state: 'on' | 'off' | undefined, options) =>
       ends(
         state === undefined
@@ -418,8 +414,8 @@ function addPeople(
           : (await import('./people.ts')).turnHooks(state, options),
       ),
     );
-  add('journal', 'show what operators did')
-    .option('--json', 'print one JSON object a line')
+  add('journal', 'show the audit log of operator actions')
+    .option('--json', 'print one JSON object per line')
     .action(async (options) => ends((await show()).showJournal(options)));
 }
 
@@ -456,7 +452,7 @@ function addOrder(order: OrderKind, add: (name: string, description: string) => 
 
 function wholeNumber(text: string): number {
   if (!/^[1-9][0-9]{0,6}$/.test(text))
-    throw new InvalidArgumentError('It is a whole number from 1 to 9999999.');
+    throw new InvalidArgumentError('It must be a whole number from 1 to 9999999.');
   return Number(text);
 }
 

@@ -39,23 +39,23 @@ export async function demoCommand(): Promise<number> {
     stopNow: () => cluster.kill(),
   });
   const timer = setTimeout(
-    () => ending.abort(new Error(`not done after ${LONGEST_MS / 1_000} s`)),
+    () => ending.abort(new Error(`timed out after ${LONGEST_MS / 1_000} s`)),
     LONGEST_MS,
   );
   try {
-    say(`A cluster of three is started in ${folder.path}.`);
+    say(`Starting a three-node cluster in ${folder.path}.`);
     const demo = runDemo({ config: folder.config, cluster, say, signal: ending.signal });
     const clean = await Promise.race([demo, aborted(ending.signal)]);
     say(
       clean
-        ? paint('green', 'Nothing that was acknowledged was lost or doubled.')
-        : paint('red', 'The promise was broken.'),
+        ? paint('green', 'Passed: no acknowledged message was lost or duplicated.')
+        : paint('red', 'Failed: see the lost, duplicated or unexpected messages above.'),
     );
     if (!clean) process.stderr.write(`${lines.join('\n')}\n`);
     return clean ? EXIT.ok : EXIT.failed;
   } catch (error) {
     if (ending.signal.reason instanceof Stopped) {
-      say('Stopped; nothing is left behind.');
+      say('Stopped, and deleted the temporary cluster.');
       return EXIT.failed;
     }
     process.stderr.write(
@@ -109,17 +109,17 @@ async function runDemo({ config, cluster, say, signal }: DemoStage): Promise<boo
   await failIfAnyEnds(cluster, cluster.untilReady(signal));
   const leader = await leaderOf(config, cluster);
   const pids = cluster.processes.map((process) => `${process.node} is process ${process.pid}`).join(', ');
-  say(`Three nodes are up: ${pids}. ${leader.node} leads.`);
+  say(`Three nodes are up: ${pids}. ${leader.node} is the leader.`);
 
   const speakers = await gather(config);
   say(
-    `${SPEAKERS.join(', ')} send messages to ${READER}, who is away, each over another node, as fast as they are acknowledged.`,
+    `${SPEAKERS.join(', ')} each connect to a different node and send messages to ${READER}, who is offline.`,
   );
   for (const speaker of speakers) speaker.startTalking();
   await sleep(TALK_BEFORE_MS, undefined, { signal });
 
   const before = acknowledgements(speakers);
-  say(`${before} messages are acknowledged. Now the leader is killed: kill -9 ${leader.pid}.`);
+  say(`${before} messages acknowledged so far. Killing the leader: kill -9 ${leader.pid}.`);
   const killedAt = performance.now();
   leader.signal('SIGKILL');
   await leader.exited;
@@ -131,13 +131,13 @@ async function runDemo({ config, cluster, say, signal }: DemoStage): Promise<boo
   );
   const successor = (await cluster.verdict()).leader ?? 'no node';
   say(
-    `The chat stood still for ${Math.round(gap)} ms; then ${successor} led, and ${acknowledgements(speakers) - before} more messages were acknowledged.`,
+    `The chat paused for ${Math.round(gap)} ms. Then ${successor} took over, and ${acknowledgements(speakers) - before} more messages were acknowledged.`,
   );
 
   cluster.start(nodeNamed(config, leader.node));
   await failIfAnyEnds(cluster, cluster.untilReady(signal));
   say(
-    `${leader.node} was started again and has caught up. ${READER} comes back, connects to ${leader.node}, and reads everything.`,
+    `${leader.node} has restarted and caught up. ${READER} connects to ${leader.node} and reads all messages.`,
   );
   const account = await reckon(speakers, addressesFrom(config, leader.node));
   for (const speaker of speakers) await speaker.close();
@@ -177,12 +177,12 @@ function tell(account: Account, speakers: readonly Speaker[], say: (sentence: st
   const acknowledged = acknowledgements(speakers);
   const surprises = speakers.flatMap((speaker) => speaker.surprises);
   say(
-    `${acknowledged} messages were acknowledged: ${account.lost.length} of them are lost, ${account.doubled.length} doubled.`,
+    `${acknowledged} messages were acknowledged: ${account.lost.length} lost, ${account.doubled.length} duplicated.`,
   );
   for (const text of account.lost.slice(0, 5)) say(`lost: ${text}`);
   for (const text of account.doubled.slice(0, 5)) say(`doubled: ${text}`);
   for (const text of account.invented.slice(0, 5)) say(`received, but never sent: ${text}`);
-  for (const answer of surprises.slice(0, 5)) say(`an unexpected answer: ${answer}`);
+  for (const answer of surprises.slice(0, 5)) say(`unexpected reply: ${answer}`);
   return isClean(account) && surprises.length === 0;
 }
 
@@ -193,7 +193,7 @@ function acknowledgements(speakers: readonly Speaker[]): number {
 async function leaderOf(config: ClusterConfig, cluster: LocalCluster): Promise<NodeProcess> {
   const { leader } = await cluster.verdict();
   const process = cluster.process(nodeNamed(config, leader ?? '').id);
-  if (process === undefined) throw new Error('the leader is gone already');
+  if (process === undefined) throw new Error('the leader has already exited');
   return process;
 }
 
@@ -220,7 +220,7 @@ async function failIfAnyEnds<T>(cluster: LocalCluster, wait: Promise<T>): Promis
   const living = cluster.processes.filter((process) => !process.isOver);
   const ended = living.map(async (process) => {
     await process.exited;
-    throw new Error(`${process.node} has ended: ${process.failure?.sentence ?? 'it did not say why'}`);
+    throw new Error(`${process.node} exited: ${process.failure?.sentence ?? 'no reason given'}`);
   });
   return Promise.race([wait, ...ended]);
 }

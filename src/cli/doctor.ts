@@ -23,6 +23,7 @@ import {
   type Verdict,
 } from './status.ts';
 import { filesText, lackingText } from '../transport/http/stream-message.ts';
+import { inWords } from '../node/in-words.ts';
 
 const TIMEOUT_MS = 1_000;
 /** The node waits for others itself. */
@@ -61,7 +62,7 @@ export async function doctorCommand(options: DoctorOptions): Promise<number> {
 
 /** Only their reader knows whether they came. */
 const lettersTo = (address = ''): readonly string[] =>
-  address === '' ? [] : [`Each node was to send a letter to ${address}. Its subject names the node`];
+  address === '' ? [] : [`Asked each node to send a test email to ${address}. The subject names the node`];
 
 export interface DoctorOptions extends ClusterOptions {
   /** Gets a letter from each node. */
@@ -182,8 +183,8 @@ export function examine(examination: Examination): Findings {
         ? []
         : [
             splitBetween(up) === null
-              ? `The cluster takes no new messages: ${verdict.line}`
-              : `People are divided: ${verdict.line}`,
+              ? `The cluster does not accept messages: ${verdict.line}`
+              : `Users are split across clusters: ${verdict.line}`,
           ]),
       ...verdict.warnings,
       ...judgeKeys(up).hints,
@@ -221,7 +222,7 @@ function silentNodes(examination: Examination): readonly string[] {
   return answers.flatMap((answer) => {
     if (answer.kind === 'up') return [];
     return answer.isUnproved === true
-      ? [`${answer.node}: ${answer.why}. Copy the newest to that machine`]
+      ? [`${answer.node}: ${answer.why}. Copy the current cluster.secret.json to that machine`]
       : [
           `${answer.node}: does not answer (${answer.why}). Start it on its machine: ${commandToStart(answer.node, up)}`,
         ];
@@ -244,8 +245,8 @@ function outdatedFile(examination: Examination): readonly string[] {
   const missing = members.filter(({ id }) => !named.has(id)).map(({ id }) => id);
   const gone = [...named].filter((id) => members.every((member) => member.id !== id));
   const cures = [
-    ...(missing.length === 0 ? [] : [`add ${missing.join(' and ')}`]),
-    ...(gone.length === 0 ? [] : [`remove ${gone.join(' and ')}`]),
+    ...(missing.length === 0 ? [] : [`add ${inWords(missing)}`]),
+    ...(gone.length === 0 ? [] : [`remove ${inWords(gone)}`]),
   ];
   return cures.length === 0 ? [] : [`${config.file} is out of date: ${cures.join(', ')}`];
 }
@@ -254,14 +255,14 @@ function evenVoters({ members }: Examination): readonly string[] {
   const voters = members.filter(({ role }) => role === 'voter').length;
   if (voters === 0 || voters % 2 !== 0) return [];
   return [
-    `${voters} voting nodes survive no more failures than ${voters - 1}. Add a node, or remove one: npx --no conclave members`,
+    `${voters} voting nodes tolerate no more failures than ${voters - 1}. Add or remove a node: npx --no conclave members --help`,
   ];
 }
 
 function certificate(leftMs: number): readonly string[] {
   const days = leftMs / DAY_MS;
   return days > CERTIFICATE_DAYS.alarm && days <= CERTIFICATE_DAYS.doctor
-    ? [`the certificate for clients ends in ${durationText(leftMs)}. Renew it`]
+    ? [`the TLS certificate expires in ${durationText(leftMs)}. Renew it`]
     : [];
 }
 
@@ -269,7 +270,7 @@ function slowSyncs(slowSyncMs: number): readonly string[] {
   return slowSyncMs <= SLOW_SYNC_MS
     ? []
     : [
-        `one in a hundred writes to its disk takes longer than ${SLOW_SYNC_MS} ms, and messages wait for that. Look what else uses the disk, or use a faster one`,
+        `1% of disk writes take longer than ${SLOW_SYNC_MS} ms, which delays messages. Check what else uses the disk, or use a faster one`,
       ];
 }
 
@@ -285,7 +286,7 @@ function fewFiles({
   return limit === null || clients >= FEW_CLIENTS || isWanted
     ? []
     : [
-        `it may open only ${limit} files, so it takes at most ${clients} clients. Raise the limit (ulimit -n, or LimitNOFILE in a systemd unit) and restart it`,
+        `the limit of ${limit} open files allows only ${clients} clients. Raise it (ulimit -n, or LimitNOFILE in a systemd unit) and restart the node`,
       ];
 }
 
@@ -308,7 +309,7 @@ function differentSettings(all: readonly SettingsOf[], up: readonly NodeStatus[]
     .filter(([key, values]) => values.size > 1 && !waiting.has(key))
     .map(([key, values]) => {
       const who = [...values].map(([value, names]) => `${value} (${names.join(', ')})`);
-      return `${key} is not the same everywhere: ${who.join(', ')}. Correct the files that say something else`;
+      return `${key} differs between nodes: ${who.join(', ')}. Set the same value in all files`;
     });
 }
 
@@ -333,9 +334,7 @@ function disks(up: readonly NodeStatus[]): Findings {
   return {
     toDo: saidBy(up, (status) => (status.disk ? littleRoom(status.disk, status) : [])),
     unknown:
-      young.length === 0
-        ? []
-        : [`when the disks of ${young.join(' and ')} will be full: they were watched for less than an hour`],
+      young.length === 0 ? [] : [`when the disks of ${inWords(young)} will be full (needs an hour of data)`],
   };
 }
 
@@ -346,14 +345,14 @@ function littleRoom(
   // There is an alarm already.
   if (diskFull) return [];
   const leftMs = fullInMs(freeBytes, shrunk);
-  const free = `its disk has ${sizeWords(freeBytes)} left`;
+  const free = `the disk has ${sizeWords(freeBytes)} free`;
   if (leftMs !== null && leftMs < SOON_MS)
     return [
-      `${free}, ${sizeWords(shrunk.bytes)} less than ${durationText(shrunk.inMs)} ago: it will be full in about ${durationText(leftMs)}. Make room, or use a larger disk`,
+      `${free}, ${sizeWords(shrunk.bytes)} less than ${durationText(shrunk.inMs)} ago. It will be full in about ${durationText(leftMs)}. Free up space, or use a larger disk`,
     ];
   // While a snapshot is written, the one before is there, too.
   const needed = LEAST_BYTES + 2 * (snapshot?.bytes ?? 0);
-  return freeBytes < needed ? [`${free}, and should have ${sizeWords(needed)}. Make room`] : [];
+  return freeBytes < needed ? [`${free}, but needs ${sizeWords(needed)}. Free up space`] : [];
 }
 
 /** If the disk goes on filling as it did; null if it does not, or if that is not known. */
@@ -371,18 +370,21 @@ function files(up: readonly NodeStatus[], { copies, spare }: Verdict): Findings 
   if (first === undefined || known.every(({ count }) => count === 0)) return { toDo: [], unknown: [] };
   const most = known.reduce((one, other) => (other.count > one.count ? other : one), first);
   const left = (most.mostBytes ?? most.bytes) - most.bytes;
-  const room = left <= 0 ? 'New ones push out the oldest' : `They may take ${sizeWords(left)} more`;
+  const room =
+    left <= 0
+      ? 'The limit is reached, so new files replace the oldest'
+      : `The limit allows ${sizeWords(left)} more`;
   return {
     toDo: [
       ...(copies.lacking.length === 0
         ? []
         : [
-            `${spare === 0 ? 'Do not stop another node' : 'Replace no other disk or machine'} yet: ${lackingText(copies)}. It is fetched from the other nodes; if the number does not fall, look into the log, and start the nodes that are down`,
+            `${spare === 0 ? 'Do not stop another node' : 'Do not replace another disk or machine'} yet: ${lackingText(copies)}. Missing files are copied from the other nodes. If the number does not fall, check the log and start any nodes that are down`,
           ]),
       ...saidBy(up, tooSmall),
     ],
     unknown: [],
-    known: [`${filesText(most.count)} take ${sizeWords(most.bytes)} on each node. ${room}`],
+    known: [`Each node stores ${filesText(most.count)} (${sizeWords(most.bytes)}). ${room}`],
   };
 }
 
@@ -393,13 +395,13 @@ function tooSmall({ files: held, disk }: NodeStatus): readonly string[] {
   return disk.freeBytes >= toCome
     ? []
     : [
-        `its disk has ${sizeWords(disk.freeBytes)} left, and files may take ${sizeWords(toCome)} more. Lower their limit, as in npx --no conclave limits filesMB=2000, or use a larger disk`,
+        `the disk has ${sizeWords(disk.freeBytes)} free, but the file limit allows ${sizeWords(toCome)} more. Use a larger disk, or lower the limit, for example: npx --no conclave limits filesMB=2000`,
       ];
 }
 
 /** As the alert `ConclaveNoBackup` has it: one is made every night. */
 const RECENT_MS = 2 * 24 * 3_600_000;
-const CURE = 'Make one, and keep it on another machine: npx --no conclave backup FILE';
+const CURE = 'Create one, and store it on another machine: npx --no conclave backup FILE';
 
 /** Whether there is a recent backup. Each node remembers the last one that it gave out. Pure. */
 function backups(up: readonly NodeStatus[], nowMs: number): Findings {
@@ -415,13 +417,15 @@ function backups(up: readonly NodeStatus[], nowMs: number): Findings {
   if (rememberedMs < RECENT_MS)
     return {
       toDo: [],
-      unknown: ['whether there is a recent backup: a node began with an empty folder less than two days ago'],
+      unknown: [
+        'whether there is a recent backup (a node started with an empty data folder in the last two days)',
+      ],
     };
   const sinceMs = Math.min(ageMs, rememberedMs);
-  return { toDo: [`No backup was made for at least ${durationText(sinceMs)}. ${CURE}`], unknown: [] };
+  return { toDo: [`There has been no backup for at least ${durationText(sinceMs)}. ${CURE}`], unknown: [] };
 }
 
-const CLIENTS = { irc: 'clients on its own machine', ircTls: 'clients with TLS' } as const;
+const CLIENTS = { irc: 'local clients', ircTls: 'TLS clients' } as const;
 
 /** Nodes without a port for IRC clients, where others have one: their clients cannot move there when a node dies. Pure. */
 function missingIrcPorts(config: ClusterConfig | null): readonly string[] {
@@ -430,7 +434,7 @@ function missingIrcPorts(config: ClusterConfig | null): readonly string[] {
     const without = config.nodes.filter((node) => node[key] === undefined).map(({ id }) => id);
     if (without.length === 0 || without.length === config.nodes.length) return [];
     return [
-      `${without.join(' and ')}: IRC (${CLIENTS[key]}) finds no port there, and the other nodes have one. Add ${key} to the configuration, and start the node again`,
+      `${inWords(without)}: no IRC port for ${CLIENTS[key]}, although other nodes have one. Add ${key} to the configuration and restart the node`,
     ];
   });
 }
@@ -442,8 +446,8 @@ const abandonedWebhooks = (webhooks: readonly WebhookSummary[]): readonly string
     .map(({ room, name, by }) => {
       const which = `${room.slice(1)} ${name}`;
       return (
-        `Nobody looks after the webhook ${name} in ${room}: ${by}, who made it and knows its code, is not in the room any more. ` +
-        `Give it another code: npx --no conclave people hook ${which}. Or end it: npx --no conclave people unhook ${which}`
+        `The webhook ${name} in ${room} has no owner: ${by} created it, knows its URL, and has left the room. ` +
+        `To change its URL: npx --no conclave people hook ${which}. To delete it: npx --no conclave people unhook ${which}`
       );
     });
 
@@ -453,7 +457,7 @@ export function report(
   answers: readonly NodeAnswer[],
   paint: Colours,
 ): string {
-  const well = `Nothing to do: ${answers.length === 1 ? 'the node is' : `all ${answers.length} nodes are`} well (${judgeCluster(answers).line}).`;
+  const well = `Nothing to do: ${answers.length === 1 ? 'the node is' : `all ${answers.length} nodes are`} healthy (${judgeCluster(answers).line}).`;
   return [
     ...toDo.map((sentence) => paint('yellow', sentence)),
     ...(toDo.length === 0 ? [paint('green', well)] : []),

@@ -125,8 +125,10 @@ function startAll(nodes: readonly NodeConfig[], files: readonly string[]): numbe
 function adviceOn(nodes: number): readonly string[] {
   if (nodes % 2 === 1) return [];
   const survives =
-    nodes === 2 ? 'no failure: when one machine dies, the chat stops' : `no more failures than ${nodes - 1}`;
-  return [`${nodes} nodes survive ${survives}. Consider running init again with ${nodes + 1} machines.`, ''];
+    nodes === 2
+      ? 'no failures, so the chat stops when either machine dies'
+      : `no more failures than ${nodes - 1}`;
+  return [`${nodes} nodes tolerate ${survives}. Consider running init again with ${nodes + 1} machines.`, ''];
 }
 
 /** It is not copied: each machine may have its own. */

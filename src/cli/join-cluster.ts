@@ -56,7 +56,7 @@ export async function joinCluster(self: NodeId, options: JoinOptions, local: Loc
   const at = parseAddress(options.join);
   if (at === undefined)
     throw new CliError(
-      `--join ${options.join}: it is the HTTP address of a member, and ${addressRule(options.join, 'such as 127.0.0.1:8001')}.`,
+      `--join ${options.join}: the HTTP address of a member ${addressRule(options.join, 'such as 127.0.0.1:8001')}.`,
     );
   const { ways = PLAIN } = local;
   const status = await askMember(at, ways);
@@ -65,7 +65,7 @@ export async function joinCluster(self: NodeId, options: JoinOptions, local: Loc
     throw new CliError(unreadable(self, versions.writes, local.reads));
   if ((status.keys ?? null) !== null && (local.keys?.secretFile ?? null) === null)
     throw new CliError(
-      `--join ${options.join}: the cluster has a secret, and this machine does not know it. Copy cluster.config.json and cluster.secret.json from another node into this folder, and type the same again.`,
+      `--join ${options.join}: this machine does not have the cluster secret. Copy cluster.config.json and cluster.secret.json from another node into this folder, then try again.`,
     );
   const settings = await askSettings(at, ways);
   const tooSmall = tooSmallFor(self, status, settings, local.heapBytes ?? Infinity);
@@ -107,7 +107,7 @@ function tooSmallFor(
   const most = mostChatBytes(heapBytes, limits.stateHeapPercent);
   if (room.limitBytes <= most) return null;
   const [wanted, here] = [room.limitBytes, most].map((bytes) => Math.floor(bytes / 2 ** 20));
-  return `${self} is too small, and nothing was done: the chat of this cluster may take ${wanted} MB of memory, and this process can hold ${here} MB. ${heapAdvice(room.limitBytes)}, or lower the limit first: npx --no conclave limits memoryMB=${here}`;
+  return `${self} has too little memory to join: the chat may use ${wanted} MB, but this process can hold only ${here} MB. ${heapAdvice(room.limitBytes)}, or lower the limit first: npx --no conclave limits memoryMB=${here}`;
 }
 
 /** Where an earlier `--join` of this node said that it listens. Nothing of a file that cannot be read is needed: it is written anew. */
@@ -119,12 +119,12 @@ function whatWasKept(
     return { earlier: loadJoined(dataDir, self)?.nodes.find(({ id }) => id === self), spoiled: [] };
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    return { earlier: undefined, spoiled: [`${error.file} could not be read, and is written anew.`] };
+    return { earlier: undefined, spoiled: [`${error.file} was unreadable and has been rewritten.`] };
   }
 }
 
 function unreadable(self: NodeId, writes: number, reads: VersionRange): string {
-  return `the cluster writes version ${writes}, and this program reads ${rangeWords(reads)}: ${self} cannot take part, and nothing was done. Start it with the program that the other nodes run.`;
+  return `${self} cannot join: the cluster uses data format ${writes}, but this version supports ${rangeWords(reads)}. Install the version that the other nodes run.`;
 }
 
 async function askMember(at: Address, ways: readonly Way[]): Promise<NodeStatus> {
@@ -133,12 +133,12 @@ async function askMember(at: Address, ways: readonly Way[]): Promise<NodeStatus>
   if (answer.kind === 'down' && answer.isUnproved === true)
     throw new CliError(`--join ${where}: ${answer.why}. Copy the file from a machine of the cluster.`);
   if (answer.kind === 'down')
-    throw new NotYetError(`--join ${where}: ${answer.why}; name the HTTP address of a node that runs.`);
+    throw new NotYetError(`--join ${where}: ${answer.why}. Specify the HTTP address of a running node.`);
   if (answer.status === null)
     throw new CliError(`--join ${where}: the program that answers there is not a Conclave node.`);
   if (answer.status.members.length === 0) {
     throw new NotYetError(
-      `--join ${where}: ${answer.status.node} is not in a cluster yet; start the cluster first, or name another node.`,
+      `--join ${where}: ${answer.status.node} is not in a cluster yet. Start the cluster first, or specify another node.`,
     );
   }
   return answer.status;
@@ -182,12 +182,12 @@ async function takeIn(
     case 'not-allowed': {
       const verb = replace === undefined ? `add ${mine.id}` : `replace ${replace} ${mine.id}`;
       const leader = status.members.find(({ id }) => id === status.leader);
-      const whose = leader === undefined ? '' : `: that of ${leader.id}`;
+      const whose = leader === undefined ? '' : ` (${leader.id})`;
       // The HTTP address of a node that listens on any free port is not known.
       const ask = leader === undefined || leader.http === '' ? formatAddress(at) : leader.http;
       return [
-        `Only the leader's own machine may add a node${whose}. There, in its folder, run: npx --no conclave members ${verb} --peer ${body.peer} --client ${body.client} --http ${body.http} --ask ${ask}`,
-        `${mine.id} waits, and joins as soon as that was done.`,
+        `Nodes can be added only from the leader's machine${whose}. Run this there, in the node's folder: npx --no conclave members ${verb} --peer ${body.peer} --client ${body.client} --http ${body.http} --ask ${ask}`,
+        `${mine.id} is waiting, and will join as soon as it has been added.`,
       ];
     }
     case 'no-leader':
@@ -208,12 +208,12 @@ function awaitedAt(member: MemberStatus | undefined): NodeConfig | undefined {
 
 function knownAlready(member: MemberStatus, mine: NodeConfig, earlier: NodeConfig | undefined): string {
   const peer = formatAddress(mine.peer);
-  if (member.peer === peer) return `${member.id} is a member already.`;
+  if (member.peer === peer) return `${member.id} is already a member.`;
   // It joined with this very folder.
   if (earlier !== undefined)
-    return `${member.id} is a member already, and tells the others that it has moved to ${peer}.`;
+    return `${member.id} is already a member. It will announce its new address, ${peer}, to the other nodes.`;
   throw new CliError(
-    `${member.id} is a member already, and listens for the others on ${member.peer}, not on ${peer}; choose another id, or remove that one first: npx --no conclave members remove ${member.id}`,
+    `${member.id} is already a member with the peer address ${member.peer}, not ${peer}. Choose another id, or remove that member first: npx --no conclave members remove ${member.id}`,
   );
 }
 
@@ -248,7 +248,7 @@ export async function ownAddresses(
     if (isLoopback(joined.host) || joined.host === 'localhost')
       return { host: '127.0.0.1', port: free[endpoint] ?? 0 };
     throw new CliError(
-      `--${endpoint}: say where ${self} listens, as host:port that the others reach; the cluster is on other machines.`,
+      `--${endpoint} is required, because the cluster runs on other machines. Specify a host:port at which they can reach ${self}.`,
     );
   };
   return { id: self, peer: addressOf('peer'), client: addressOf('client'), http: addressOf('http') };
@@ -257,6 +257,6 @@ export async function ownAddresses(
 function parsed(endpoint: string, text: string): Address {
   const address = parseAddress(text);
   if (address !== undefined && address.port > 0) return address;
-  const rule = address === undefined ? addressRule(text) : 'must be host:port with a port that is not 0';
+  const rule = address === undefined ? addressRule(text) : 'must be host:port with a nonzero port';
   throw new CliError(`--${endpoint} ${text}: ${rule}.`);
 }

@@ -13,9 +13,10 @@ import { decodeText } from '../config/config-error.ts';
 import { askCluster } from './ask-cluster.ts';
 import { isThisMachine } from './preflight.ts';
 import { programFile } from '../config/folders.ts';
+import { inWords } from '../node/in-words.ts';
 
 const ABOUT =
-  'The key of an operator of a Conclave cluster. Anyone who has this file can change the cluster, from anywhere. To use it, name it in the variable CONCLAVE_KEY.';
+  'An operator key for a Conclave cluster. Anyone who has this file can administer the cluster remotely. To use it, set CONCLAVE_KEY to its path.';
 
 /** `conclave keys`: who may change the cluster. */
 export function listKeys({ config }: SecretOptions): number {
@@ -23,7 +24,7 @@ export function listKeys({ config }: SecretOptions): number {
   const rows = operators.map(({ name, since }) => [name, since]);
   const lines =
     rows.length === 0
-      ? ['There are no keys yet. To make one: npx --no conclave keys add NAME']
+      ? ['There are no keys yet. To create one: npx --no conclave keys add NAME']
       : alignTable(['NAME', 'SINCE'], rows, new Set());
   say(...lines);
   return EXIT.ok;
@@ -33,13 +34,13 @@ export function listKeys({ config }: SecretOptions): number {
 export async function addKey(name: string, options: SecretOptions): Promise<number> {
   if (!OPERATOR_NAME.test(name))
     throw new CliError(
-      `${name}: a name has 1 to 32 of a-z, 0-9, ".", "_" and "-", and begins with a letter or digit.`,
+      `${name}: a name must be 1 to 32 of the characters a-z, 0-9, ".", "_" and "-", and start with a letter or digit.`,
     );
   const own = ownKeys(options.config);
   const { config, keys } = own;
   if (keys.operators.some((operator) => operator.name === name))
     throw new CliError(
-      `${name} has a key already. To make a new one, revoke that first: npx --no conclave keys revoke ${name}`,
+      `${name} already has a key. To replace it, revoke it first: npx --no conclave keys revoke ${name}`,
     );
   const operator: Operator = {
     name,
@@ -48,13 +49,13 @@ export async function addKey(name: string, options: SecretOptions): Promise<numb
   };
   const { identity, key } = operatorKey(keys.secrets[0] ?? '', operator);
   const file = resolve(`${name}.key.json`);
-  if (existsSync(file)) throw new CliError(`${file} exists already: move it away, and type this again.`);
+  if (existsSync(file)) throw new CliError(`${file} already exists. Move it away and try again.`);
   const places = await placesOfMembers(config);
   const nodes = places.filter(({ http }) => http.port !== 0).map(({ http }) => formatAddress(http));
   const contents = { about: ABOUT, identity, key: key.toString('base64url'), nodes };
   replaceFile(file, `${JSON.stringify(contents, null, 2)}\n`);
-  change(own, places, [...keys.operators, operator], `${file} is the key of ${name}.`, [
-    `Give the key to ${name} in a way that nobody else can read. There, this uses it:`,
+  change(own, places, [...keys.operators, operator], `Created ${name}'s key in ${file}.`, [
+    `Send the key to ${name} over a secure channel. To use it:`,
     [`CONCLAVE_KEY=${shellPath(file, process.cwd())} npx --no conclave members`],
   ]);
   return EXIT.ok;
@@ -65,9 +66,9 @@ export async function revokeKey(name: string, options: SecretOptions): Promise<n
   const own = ownKeys(options.config);
   const others = own.keys.operators.filter((operator) => operator.name !== name);
   if (others.length === own.keys.operators.length)
-    throw new CliError(`${name} has no key; conclave keys lists who has one.`);
+    throw new CliError(`${name} has no key. To list the keys: npx --no conclave keys`);
   const places = await placesOfMembers(own.config);
-  change(own, places, others, `The key of ${name} opens nothing any more on this machine.`);
+  change(own, places, others, `Revoked ${name}'s key on this machine.`);
   return EXIT.ok;
 }
 
@@ -81,7 +82,7 @@ function change(
   writeSecretFile(file, { ...keys, operators });
   const copies = copyCommands(nodes, [file]);
   const sentence =
-    'The other machines must know, too. Copy the list to them; running nodes notice within seconds:';
+    'Copy the updated secret file to the other machines. Running nodes reload it within seconds:';
   const lines = [what, '', ...steps([[sentence, copies], ...next])];
   say(lines.join('\n').trimEnd());
 }
@@ -100,9 +101,9 @@ export function showSecret({ config }: SecretOptions): number {
   const { file, keys } = ownKeys(config);
   const [newest = '', ...older] = keys.secrets.map(secretId);
   return answer(
-    `${file} holds the secret ${newest}${older.length === 0 ? '' : `, and still takes ${older.join(' and ')}`}.`,
+    `${file} contains the secret ${newest}${older.length === 0 ? '' : `, and still accepts ${inWords(older)}`}.`,
     keys.plainPeers === 'taken'
-      ? 'Nodes without a secret may still connect. When all have it: npx --no conclave secret finish'
+      ? 'Nodes without a secret can still connect. Once all nodes have it, run: npx --no conclave secret finish'
       : 'Nodes without it cannot connect.',
   );
 }
@@ -127,18 +128,18 @@ function takeUpFirst(config: ClusterConfig, nodes: readonly NodePlace[]): number
   }
   nameInConfig(config.file);
   return answer(
-    `${file} is made, and ${config.file} names it. Nothing has changed yet. Now:`,
+    `Created ${file} and added it to ${config.file}. The running nodes do not use it yet. Next:`,
     '',
     ...steps([
       [
-        'Copy both files to the other machines, into the folder of the configuration:',
+        'Copy both files to the configuration folder on the other machines:',
         copyCommands(nodes, [config.file, file]),
       ],
       [
-        'Restart the nodes, one after the other, each when the last one is a follower again. This says how:',
+        'Restart the nodes one at a time, and wait until each is a follower again. status shows the commands:',
         ['npx --no conclave status'],
       ],
-      ['When all run, encrypted connections become the only ones:', ['npx --no conclave secret finish']],
+      ['Once all nodes have restarted, require encrypted connections:', ['npx --no conclave secret finish']],
     ]),
   );
 }
@@ -158,9 +159,11 @@ function makeNamed(config: ClusterConfig, file: string, nodes: readonly NodePlac
   writeSecretFile(file, { secrets: [newSecret()], plainPeers: 'refused', operators: [] });
   if (existsSync(config.dataDir)) adoptPath(file, statSync(config.dataDir));
   return answer(
-    `${file} is made. If the cluster has a secret already, copy its file from another machine instead.`,
+    `Created ${file}. If the cluster already has a secret, replace this file with a copy from another machine.`,
     '',
-    ...steps([['All machines need the same file, before their nodes start:', copyCommands(nodes, [file])]]),
+    ...steps([
+      ['Copy the file to the other machines before you start their nodes:', copyCommands(nodes, [file])],
+    ]),
   );
 }
 
@@ -169,20 +172,20 @@ function changeSecret(config: ClusterConfig, file: string, nodes: readonly NodeP
   const keys = readSecretFile(file);
   if (keys.secrets.length > 1 || keys.plainPeers === 'taken')
     throw new CliError(
-      'the secret is being changed already: end that first, with npx --no conclave secret finish.',
+      'a secret change is already in progress. Complete it first: npx --no conclave secret finish',
     );
   const secrets = [newSecret(), ...keys.secrets];
   writeSecretFile(file, { ...keys, secrets });
   return answer(
-    `${file} holds a new secret, and still takes the old one. Now:`,
+    `Added a new secret to ${file}. The old one is still accepted. Next:`,
     '',
     ...steps([
       [
-        'Copy the file to the other machines. Running nodes notice within seconds:',
+        'Copy the file to the other machines. Running nodes reload it within seconds:',
         copyCommands(nodes, [file]),
       ],
       [
-        'When all have it, the old secret ends, and with it the keys of all operators:',
+        'Once all machines have it, revoke the old secret. This also revokes all operator keys:',
         ['npx --no conclave secret finish'],
       ],
     ]),
@@ -197,28 +200,26 @@ export async function finishSecret(options: SecretOptions): Promise<number> {
   const { config, file, keys } = ownKeys(options.config);
   const [newest = '', ...older] = keys.secrets;
   if (older.length === 0 && keys.plainPeers === 'refused')
-    return answer(`Nothing to do: ${file} holds one secret, and nodes without it cannot connect.`);
+    return answer(`Nothing to do: ${file} contains one secret, and nodes without it cannot connect.`);
   const nodes = await placesOfMembers(config);
   const { answers } = await askCluster({ config: config.file });
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
   const files = new Set(up.map((status) => status.keys?.file ?? null));
-  if (up.length === 0) throw new CliError('nothing was done: no node answers. Start the nodes first.');
+  if (up.length === 0) throw new CliError('no node responds. Start the nodes first.');
   if (files.size > 1 || files.has(null))
-    throw new CliError(
-      'nothing was done: not all nodes have the new secret yet. Type npx --no conclave status, which names them.',
-    );
+    throw new CliError('not all nodes have the new secret yet. To see which: npx --no conclave status');
   const down = answers.flatMap((answer) => (answer.kind === 'down' ? [answer.node] : []));
   // Their keys were made of the old secret.
   const operators = older.length === 0 ? keys.operators : [];
   writeSecretFile(file, { secrets: [newest], plainPeers: 'refused', operators });
   return answer(
-    `${file} holds one secret now, and the nodes here take nothing else.`,
+    `The nodes on this machine now accept only the new secret in ${file}.`,
     ...(operators.length < keys.operators.length
       ? ['Operators need new keys: npx --no conclave keys add NAME']
       : []),
     ...(down.length === 0
       ? []
-      : [`${down.join(' and ')} did not answer: copy the file there before the next start.`]),
+      : [`${inWords(down)} did not respond. Copy the file there before the next start.`]),
     '',
     ...steps([['Copy the file to the other machines:', copyCommands(nodes, [file])]]),
   );
@@ -253,7 +254,7 @@ function ownConfig(option: string | undefined): ClusterConfig {
   const file = configFilePath(option, process.cwd());
   if (option === undefined && file === programFile('cluster.config.json') && !isIn(process.cwd(), file))
     throw new CliError(
-      'there is no cluster.config.json here: type this on a machine of the cluster, in the folder of its configuration, or name the file with --config.',
+      'there is no cluster.config.json in this folder. Run this on a machine of the cluster, in its configuration folder or with --config FILE.',
     );
   return loadConfig(file);
 }
@@ -266,7 +267,7 @@ function ownKeys(option: string | undefined): OwnKeys {
   const { secretFile = null } = config;
   if (secretFile === null)
     throw new CliError(
-      `${config.file} names no secretFile: the cluster has no secret yet. Type npx --no conclave secret new.`,
+      `the cluster has no secret yet (${config.file} sets no secretFile). To create one: npx --no conclave secret new`,
     );
   return { config, file: secretFile, keys: readSecretFile(secretFile) };
 }

@@ -196,7 +196,7 @@ export class NodeProcess {
     });
     this.exited = new Promise((resolve) => {
       child.once('error', (error) => {
-        this.#failure ??= { sentence: `cannot be run: ${error.message}`, exitCode: 1 };
+        this.#failure ??= { sentence: `cannot be started: ${error.message}`, exitCode: 1 };
         this.#over = true;
         resolve({ code: null, signal: null });
       });
@@ -278,8 +278,8 @@ function unlistedAmong(nodes: readonly NodeId[], asked: ClusterAnswers): readonl
 /** What to do about a node that is not a member, as the end of a sentence that begins with its name. */
 export function unlistedAdvice({ id, past }: UnlistedNode, config: ClusterConfig, folder: string): string {
   const file = shellPath(config.file, folder);
-  if (past === 'removed') return `is no longer in the cluster: take it out of ${file}`;
-  return `does not belong to the cluster: take it out of ${file}, or take it in: ${takeInLine(id, config, folder)}`;
+  if (past === 'removed') return `is no longer in the cluster: remove it from ${file}`;
+  return `is not a member of the cluster: remove it from ${file}, or add it: ${takeInLine(id, config, folder)}`;
 }
 
 function takeInLine(id: NodeId, config: ClusterConfig, folder: string): string {

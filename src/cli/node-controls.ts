@@ -70,7 +70,7 @@ export class NodeControls {
     const node = this.#options.nodes.find((candidate) => candidate.id === id);
     const process = node === undefined ? undefined : this.#options.cluster.process(node.id);
     if (node === undefined || process === undefined)
-      return refused(`There is no node ${id} that conclave up has started.`);
+      return refused(`conclave up has not started a node named ${id}.`);
     const answer = await this.#actOn(node, process, action);
     if (answer.kind === 'done') this.changed();
     return answer;
@@ -79,7 +79,7 @@ export class NodeControls {
   async #actOn(node: NodeConfig, process: NodeProcess, action: ControlAction): Promise<ControlAnswer> {
     const state = this.#stateOf(process);
     if (action === 'bring-back') return this.#bringBack(node, process, state);
-    if (state === 'ended') return refused(`${node.id} does not run: bring it back first.`);
+    if (state === 'ended') return refused(`${node.id} is not running. Bring it back first.`);
     switch (action) {
       case 'kill':
         this.#killed.add(process);
@@ -87,15 +87,15 @@ export class NodeControls {
         process.signal('SIGKILL');
         return DONE;
       case 'pause':
-        if (state !== 'running') return refused(`${node.id} is ${state} already.`);
+        if (state !== 'running') return refused(`${node.id} is already ${state}.`);
         this.#hindered.set(process, 'paused');
         this.#options.tell(node.id, `paused from the cluster page: kill -STOP ${process.pid}`);
         process.signal('SIGSTOP');
         return DONE;
       case 'cut-off':
-        if (state !== 'running') return refused(`${node.id} is ${state} already.`);
+        if (state !== 'running') return refused(`${node.id} is already ${state}.`);
         this.#hindered.set(process, 'cut-off');
-        this.#options.tell(node.id, 'cut off from the other nodes and from clients, from the cluster page');
+        this.#options.tell(node.id, 'cut off from the network by the cluster page');
         process.tell({ kind: 'network', state: 'off' });
         return DONE;
       default:
@@ -106,15 +106,15 @@ export class NodeControls {
   async #bringBack(node: NodeConfig, process: NodeProcess, state: ProcessState): Promise<ControlAnswer> {
     switch (state) {
       case 'running':
-        return refused(`${node.id} runs already.`);
+        return refused(`${node.id} is already running.`);
       case 'paused':
         this.#hindered.delete(process);
-        this.#options.tell(node.id, `goes on: kill -CONT ${process.pid}`);
+        this.#options.tell(node.id, `resumed: kill -CONT ${process.pid}`);
         process.signal('SIGCONT');
         return DONE;
       case 'cut-off':
         this.#hindered.delete(process);
-        this.#options.tell(node.id, 'is connected again');
+        this.#options.tell(node.id, 'reconnected to the network');
         process.tell({ kind: 'network', state: 'on' });
         return DONE;
       case 'ended':
@@ -125,13 +125,13 @@ export class NodeControls {
   }
 
   async #startAgain(node: NodeConfig): Promise<ControlAnswer> {
-    if (this.#starting.has(node.id)) return refused(`${node.id} is being brought back already.`);
+    if (this.#starting.has(node.id)) return refused(`${node.id} is already restarting.`);
     this.#starting.add(node.id);
     try {
       if (await this.#options.isUp(node))
-        return refused(`${node.id} runs already: it was started in another terminal.`);
+        return refused(`${node.id} is already running in another terminal.`);
       const { pid } = this.#options.cluster.start(node);
-      this.#options.tell(node.id, `brought back from the cluster page, as process ${pid}`);
+      this.#options.tell(node.id, `restarted from the cluster page as process ${pid}`);
       return DONE;
     } finally {
       this.#starting.delete(node.id);

@@ -111,7 +111,7 @@ function foundIn(config: ClusterConfig, id: string, sentences: readonly string[]
   if (node !== undefined) return { config, node, sentences };
   const known = config.nodes.map((candidate) => candidate.id).join(', ');
   throw new CliError(
-    `there is no node "${id}" in ${config.file}; it has ${known}. A new node joins with --join ADDRESS, the HTTP address of any of them.`,
+    `unknown node "${id}" in ${config.file} (nodes: ${known}). To add a new node, pass --join with the HTTP address of any member.`,
   );
 }
 
@@ -136,7 +136,7 @@ async function runNode(run: Run, parent: ParentChannel | null): Promise<number> 
       logger.info('stopped');
       return EXIT.ok;
     }
-    logger.error(`not done with stopping in good order after ${STOP_WITHIN_MS / 1_000} s: ends as it is`);
+    logger.error(`the shutdown did not finish within ${STOP_WITHIN_MS / 1_000} s; exiting anyway`);
     return EXIT.failed;
   };
   // Only a parent can ask for it to be pulled.
@@ -148,14 +148,14 @@ async function runNode(run: Run, parent: ParentChannel | null): Promise<number> 
     await parent?.tell({ kind: 'started', addresses: running.addresses });
     void tellSystemd(running);
     const failure = await running.failed;
-    logger.fatal({ err: failure }, 'the node had to stop');
+    logger.fatal({ err: failure }, 'the node stopped because of an error');
     await tellFailure(failure.message, EXIT.failed, parent);
     return EXIT.failed;
   };
   const asked = new Promise<number>((resolve, reject) => {
     const stop = (reason: string): void => void stopInOrder(reason).then(resolve, reject);
     onStopSignals({ stop, stopNow: () => resolve(EXIT.failed) });
-    parent?.onParentGone(() => stop('the process that started it has ended'));
+    parent?.onParentGone(() => stop('the parent process exited'));
   });
   return Promise.race([asked, live()]);
 }

@@ -89,7 +89,7 @@ export async function showJournal(options: ListOptions): Promise<number> {
 const AFTER: Readonly<Record<WebhookSummary['madeBy'], string>> = {
   operator: '',
   member: '',
-  'nobody-there': 'nobody looks after it',
+  'nobody-there': 'no owner',
 };
 
 /** `conclave people hooks`: all webhooks, and when each was last used. */
@@ -110,7 +110,7 @@ export async function showHooks(options: ListOptions): Promise<number> {
     visibleText(by),
     day(createdMs),
     day(usedMs),
-    [...(ban === undefined ? [] : [`takes no posts: ${visibleText(ban)}`]), AFTER[madeBy]]
+    [...(ban === undefined ? [] : [`disabled: ${visibleText(ban)}`]), AFTER[madeBy]]
       .filter((note) => note !== '')
       .join('; '),
   ]);
@@ -176,13 +176,13 @@ export async function turnHooks(state: 'on' | 'off', options: ClusterOptions): P
   const banned = webhooks.filter((webhook) => webhook.ban !== undefined && !isForAll(webhook));
   const taking = webhooks.length - banned.length;
   if (state === 'off')
-    say('No webhook takes posts. They keep their addresses: npx --no conclave people hooks on');
+    say('All webhooks are off. They keep their URLs. To turn them on: npx --no conclave people hooks on');
   else
     say(
-      taking === 1 ? '1 webhook takes posts.' : `${taking} webhooks take posts.`,
+      taking === 1 ? '1 webhook is on.' : `${taking} webhooks are on.`,
       ...banned.map(({ name }) => {
         const bot = botOf(name);
-        return `${bot} stays banned. To end that: npx --no conclave people unban ${bot}`;
+        return `${bot} is still banned. To lift the ban: npx --no conclave people unban ${bot}`;
       }),
     );
   return EXIT.ok;
@@ -236,7 +236,7 @@ async function clearMail(
     removed += count;
     if (count === 0) break;
   }
-  process.stdout.write(`${removed} unread messages ${mail === 'sent' ? 'of' : 'for'} ${name} are removed.\n`);
+  process.stdout.write(`Deleted ${removed} unread messages ${mail === 'sent' ? 'from' : 'for'} ${name}.\n`);
   return EXIT.ok;
 }
 
@@ -271,7 +271,8 @@ export async function nodesToAsk(options: ClusterOptions, ways: readonly Way[]):
     return kind === 'up' && http !== undefined && http !== '' ? [http] : [];
   });
   const nodes = [...new Set(first === null ? others : [first, ...others])];
-  if (nodes.length === 0) throw new CliError('nothing was done: no node answers that belongs to a cluster.');
+  if (nodes.length === 0)
+    throw new CliError('no member of a cluster responds. Check the nodes: npx --no conclave status');
   return nodes;
 }
 
@@ -294,7 +295,7 @@ async function ask(options: ClusterOptions, request: AdminRequest): Promise<Peop
 }
 
 const EARLIER_PROGRAM =
-  'The nodes run an earlier program, which cannot do this. Install this one on all machines, and then run npx --no conclave upgrade.';
+  'The nodes run an older version that does not support this. Install this version on all machines, then run npx --no conclave upgrade.';
 
 /** A node of an earlier release has no such route. */
 const isUnknown = ({ code }: { readonly code: string }): boolean => code === 'not-found';

@@ -20,6 +20,7 @@ import { ConfigError } from '../config/config-error.ts';
 import { isLoopback } from '../transport/http/admin-guard.ts';
 import { ListenError } from '../transport/listen-error.ts';
 import { askNode } from './ask-node.ts';
+import { inWords } from '../node/in-words.ts';
 
 export interface StartOptions {
   /** The file that `--config` names. */
@@ -86,18 +87,18 @@ function besideProgram(
   const moved: ClusterConfig = { ...config, dataDir: here, dataDirBy: 'folder' };
   if (!isIn(earlier)) return moved;
   if (!isBelowNodeModules(earlier)) return isIn(here) ? moved : config;
-  const found = `An earlier release left messages in ${earlier}, where the next install deletes them.`;
+  const found = `An earlier release stored messages in ${earlier}, where the next install will delete them.`;
   if (isIn(here)) return { ...moved, notices: [`${found} Move that folder to a safe place, or delete it.`] };
   const target = shellPath(here, folder);
   throw new CliError(
-    `${found} Stop the nodes that use them, if any run, and type: mkdir -p ${target} && mv ${shellQuote(earlier)}/* ${target}/ (or start without them: --data ${target})`,
+    `${found} Stop any nodes that use them, then run: mkdir -p ${target} && mv ${shellQuote(earlier)}/* ${target}/ (or start without them: --data ${target})`,
   );
 }
 
 /** The id as it was typed, if a node can have it. @throws CliError that says what an id must be */
 export function checkedNodeId(id: string): string {
   if (NODE_ID_PATTERN.test(id)) return id;
-  throw new CliError(`"${id}" cannot be the id of a node: it must be 1 to 16 of a-z, 0-9 and -.`);
+  throw new CliError(`invalid node id "${id}": it must be 1 to 16 of the characters a-z, 0-9 and -.`);
 }
 
 const ENDPOINTS = ['peer', 'client', 'http', 'clientTls', 'https', 'irc', 'ircTls'] as const;
@@ -144,7 +145,7 @@ export function withConfigKey(error: unknown, config: ClusterConfig, node: NodeC
   if (isBelowNodeModules(config.file)) {
     const copy = `cp ${shellPath(config.file, process.cwd())} .`;
     return new CliError(
-      `${error.message} To choose others, copy the configuration to this folder (${copy}) and change ${key} there.`,
+      `${error.message} To use other addresses, copy the configuration to this folder (${copy}) and change ${key} there.`,
       { cause: error },
     );
   }
@@ -173,7 +174,7 @@ function checkDataFolder(config: ClusterConfig, folder: string): void {
     if (config.dataDirBy === 'file')
       throw new ConfigError({ file: config.file, key: 'dataDir', what }, { cause });
     throw new CliError(
-      config.dataDirBy === 'option' ? `--data: ${what}` : `${what} Name it with --data FOLDER.`,
+      config.dataDirBy === 'option' ? `--data: ${what}` : `${what} To choose a folder, pass --data FOLDER.`,
       {
         cause,
       },
@@ -181,16 +182,16 @@ function checkDataFolder(config: ClusterConfig, folder: string): void {
   };
   if (isBelowNodeModules(folder))
     refuse(
-      `${config.dataDir} is inside a node_modules folder, where the next install may delete it. Choose another place, and move the data there.`,
+      `${config.dataDir} is inside a node_modules folder, where the next install may delete it. Move the data to another folder.`,
     );
   if (!statSync(existing).isDirectory())
-    refuse(`${existing} is not a folder; choose another place for the data.`);
+    refuse(`${existing} is not a folder. Choose another location for the data.`);
   try {
     accessSync(existing, constants.R_OK | constants.W_OK | constants.X_OK);
   } catch (cause) {
     const code = (cause as NodeJS.ErrnoException).code ?? 'unknown error';
     refuse(
-      `the folder ${existing} cannot be read and written by this user (${code}); change its rights or choose another.`,
+      `this user cannot read and write the folder ${existing} (${code}). Change its permissions, or choose another folder.`,
       cause,
     );
   }
@@ -260,12 +261,8 @@ export function howToStop(running: readonly StillRunning[]): string {
   const isOne = running.length === 1;
   const units = running.flatMap(({ unit = [] }) => unit);
   if (units.length === running.length)
-    return `${names} ${isOne ? 'is' : 'are'} still running. To stop ${isOne ? 'it' : 'them'}, type: systemctl stop ${units.map((unit) => unit.replace(/\.service$/, '')).join(' ')}`;
-  return `${names} ${isOne ? 'is' : 'are'} still running (process${isOne ? '' : 'es'} ${inWords(pids)}), perhaps in another terminal. To stop ${isOne ? 'it' : 'them'}, press Ctrl-C there, or type: kill ${pids.join(' ')}`;
-}
-
-function inWords(words: readonly string[]): string {
-  return words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
+    return `${names} ${isOne ? 'is' : 'are'} still running. To stop ${isOne ? 'it' : 'them'}, run: systemctl stop ${units.map((unit) => unit.replace(/\.service$/, '')).join(' ')}`;
+  return `${names} ${isOne ? 'is' : 'are'} still running (process${isOne ? '' : 'es'} ${inWords(pids)}), perhaps in another terminal. To stop ${isOne ? 'it' : 'them'}, press Ctrl-C there, or run: kill ${pids.join(' ')}`;
 }
 
 /** Below the range from which most systems take the ports of outgoing connections: a port found here stays free. */

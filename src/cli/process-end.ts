@@ -72,7 +72,7 @@ type StopSignal = (typeof STOP_SIGNALS)[number];
 
 interface StopHandlers {
   /** The first wish: stop in good order. */
-  stop(reason: StopSignal | 'the npm that started it has ended'): void;
+  stop(reason: StopSignal | 'the parent npm process exited'): void;
   /** Asked again, a second or more later: stop at once. */
   stopNow(signal: StopSignal): void;
 }
@@ -101,7 +101,7 @@ export function onStopSignals(
     // The hangup ends npm, which nohup cannot protect.
     if (firstAt !== null || hungUp) return;
     firstAt = now();
-    handlers.stop('the npm that started it has ended');
+    handlers.stop('the parent npm process exited');
   });
   return () => {
     stopLooking();

@@ -34,6 +34,7 @@ import type { NodeAnswer } from './ask-node.ts';
 import type { NodeId } from '../ordered-log/index.ts';
 import { DiskError } from '../files/disk.ts';
 import { lockFolder } from '../files/folder-lock.ts';
+import { inWords } from '../node/in-words.ts';
 
 interface RestoreOptions extends StartOptions {
   readonly node?: string;
@@ -53,7 +54,7 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
   if (taken.length > 0) {
     const paths = taken.map(({ path }) => shellPath(path, folder)).join(' ');
     throw new CliError(
-      `nothing was done: this machine already has the data of a cluster (${paths}). Move it away first, or restore to another place with --data.`,
+      `this machine already has cluster data (${paths}). Move it away first, or restore to another folder with --data.`,
     );
   }
   const chat = await readBackup(file);
@@ -79,14 +80,14 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
   const running = answers.filter((answer) => answer.kind === 'up' && answer.status.clusterId !== null);
   if (running.length > 0)
     complain(
-      `warning: the old cluster still runs (${running.map(({ node }) => node).join(' and ')}). Stop all its nodes, and move their data folders away, before you start the new one.`,
+      `warning: the old cluster is still running (${inWords(running.map(({ node }) => node))}). Stop all its nodes and move their data folders away before you start the new one.`,
     );
   return EXIT.ok;
 }
 
 /** Operators' keys and the settings of nodes are in files of their own, so a restore does not touch them. */
 const RIGHTS_OF_THE_BACKUP = [
-  'Access rights are those of the backup. Before people connect, repeat what was done since then:',
+  'Access rights are as of the backup. Before users connect, repeat any later changes:',
   '  bans, deleted accounts, password changes, sign-outs, removals from rooms, revoked invitations and webhooks, closed registration.',
 ];
 
@@ -116,7 +117,7 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   const found = await endsOf(here);
   const { node, path } = chosen(found, id, config);
   const chat = await readNodeFolder(path);
-  if (chat === null) throw new CliError(`${shellPath(path, folder)} holds no messages.`);
+  if (chat === null) throw new CliError(`${shellPath(path, folder)} contains no messages.`);
   const words = describeChat(chat);
   say(`${node} has ${words}.`, ...whatMayMiss(chat, config));
   for (const other of found) {
@@ -134,10 +135,10 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   if (options.yes !== true || !areGivenUp(rivals, options.without)) {
     say(
       '',
-      `Nothing was changed. If most nodes have lost their data for good, start a new cluster with what ${node} has:`,
+      `Nothing was changed. If a majority of the nodes has permanently lost its data, create a new cluster from the data of ${node}:`,
       `  ${commandFor(node, rivals, config, options)}`,
       ...whyToAgree(rivals),
-      'The old data is kept beside the new, under another name. A node that still has old data on another machine cannot take part until its folder is moved away.',
+      'The old data folders are renamed, not deleted. On other machines, move the old data folders away before you start the nodes.',
     );
     return EXIT.failed;
   }
@@ -172,7 +173,7 @@ function chosen(found: readonly FoundFolder[], id: string | undefined, config: C
   const folder = id === undefined ? most : found.find(({ node }) => node === id);
   if (folder !== undefined) return folder;
   throw new CliError(
-    `there are no data of ${id ?? 'any node'} in ${config.dataDir}. Type this on a machine that still has them; with a backup, use conclave restore.`,
+    `found no data of ${id ?? 'any node'} in ${config.dataDir}. Run this on a machine that still has data, or restore a backup: npx --no conclave restore FILE`,
   );
 }
 
@@ -184,10 +185,10 @@ const isBefore = (a: FolderEnd, b: FolderEnd): boolean =>
  * timeout longer while others took over.
  */
 function whatMayMiss({ atMs, problem }: FolderChat, { timings }: ClusterConfig): readonly string[] {
-  const lost = problem === null ? [] : [`Its disk has lost what came after that: ${problem}`];
+  const lost = problem === null ? [] : [`Anything later is lost from its disk: ${problem}`];
   if (atMs === null) return lost;
   const sure = timeWords(atMs - 2 * timings.electionTimeoutMs);
-  return [`Nothing that was sent before ${sure} is missing. Later messages may be.`, ...lost];
+  return [`All messages sent before ${sure} are there. Later ones may be missing.`, ...lost];
 }
 
 const areGivenUp = (rivals: readonly Rival[], without = ''): boolean => {
@@ -209,10 +210,10 @@ function commandFor(
 
 function whyToAgree(rivals: readonly Rival[]): readonly string[] {
   if (rivals.length === 0) return [];
-  const names = rivals.map(({ node }) => node).join(' and ');
+  const names = inWords(rivals.map(({ node }) => node));
   return [
-    `--without says that ${names} will not come back with the old data. Look at the machines first: if they only cannot be reached from here, the old cluster ` +
-      'goes on beside the new one, and each of the two gets a part of the messages.',
+    `--without confirms that ${names} will never return with the old data. Check those machines first. If they are only unreachable, the old cluster ` +
+      'keeps running next to the new one, and users are split between the two.',
   ];
 }
 
@@ -231,7 +232,7 @@ async function askOthers(places: readonly Place[], file: string | undefined): Pr
   const leader = answers.find((answer) => answer.kind === 'up' && answer.status.role === 'leader');
   if (leader === undefined) return answers;
   throw new CliError(
-    `nothing was done: the cluster works, and ${leader.node} leads it. Start a node that has lost its data as it is: it copies everything from the others.`,
+    `no recovery is needed: the cluster works, and ${leader.node} is its leader. Start any node that has lost its data, and it will copy everything from the others.`,
   );
 }
 
@@ -258,7 +259,9 @@ export function rivalsOf(
       if (answer?.kind === 'up') {
         const { standing, lastIndex } = answer.status;
         const isEmpty = standing !== 'voting' || lastIndex === 0;
-        return isEmpty ? [] : [{ node: id, what: `still runs, and its log ends at entry ${lastIndex}` }];
+        return isEmpty
+          ? []
+          : [{ node: id, what: `is still running, and its log ends at entry ${lastIndex}` }];
       }
       if (isHere(parseAddress(http))) return [];
       return [{ node: id, what: `does not answer (${answer?.why ?? 'its address is not known'})` }];
@@ -288,7 +291,7 @@ function assertUnused(folders: readonly NodeFolder[]): void {
       lockFolder(path).release();
     } catch (error) {
       if (!(error instanceof DiskError) || error.code !== 'locked') throw error;
-      const what = `nothing was done: ${node} is still running (its data is in ${path}). Stop all nodes first.`;
+      const what = `${node} is still running (its data is in ${path}). Stop all nodes first.`;
       throw new CliError(what, { cause: error });
     }
   }
@@ -315,8 +318,8 @@ function founderIn(config: ClusterConfig, named: string | undefined): NodeId {
   if (node !== undefined) return node.id;
   const why =
     named === undefined
-      ? `no node of ${config.file} is on this machine; name one of ${nodes} with --node`
-      : `there is no node ${named} in ${config.file}; there are ${nodes}`;
+      ? `no node in ${config.file} is on this machine. Choose one of ${nodes} with --node`
+      : `unknown node ${named} in ${config.file} (nodes: ${nodes})`;
   throw new CliError(`${why}.`);
 }
 
@@ -324,6 +327,6 @@ function founderIn(config: ClusterConfig, named: string | undefined): NodeId {
 function nextSteps(config: ClusterConfig, founder: NodeId): string {
   const others = config.nodes.filter(({ id }) => id !== founder);
   if (others.every(({ peer }) => isThisMachine(peer.host))) return 'Now start the nodes as usual.';
-  const names = others.map(({ id }) => id).join(' and ');
-  return `Now start ${founder} here, and then ${names} with empty data folders: they copy everything from ${founder}. Until one of them has, this is the only copy.`;
+  const names = inWords(others.map(({ id }) => id));
+  return `Now start ${founder} here. Then start ${names} with empty data folders, and they will copy everything from ${founder}. Until then, this is the only copy.`;
 }

@@ -6,6 +6,7 @@ import { membersOf, type NodeAnswer } from './ask-node.ts';
 import { quorumOf } from '../config/cluster-config.ts';
 import { parseAddress } from '../config/address.ts';
 import { isLoopback } from '../transport/http/admin-guard.ts';
+import { inWords } from '../node/in-words.ts';
 
 export interface StatusOptions extends ClusterOptions {
   readonly json?: boolean;
@@ -63,14 +64,27 @@ export function renderStatus(answers: readonly NodeAnswer[], verdict: Verdict, p
     answers.map((answer) => cellsOf(answer, commit)),
     NUMBERS,
   );
+  const state = stateOf(answers, verdict);
   return [
     paint('bold', head),
     ...body.map((line, place) => paint(answers[place]?.kind === 'down' ? 'red' : 'dim', line)),
     '',
-    paint(verdict.healthy ? 'green' : 'red', verdict.line),
+    paint(STYLES[state], `${state}: ${verdict.line}`),
     ...verdict.hints,
     ...verdict.warnings.map((warning) => paint('yellow', `warning: ${warning}`)),
   ].join('\n');
+}
+
+const STYLES = { ok: 'green', degraded: 'yellow', down: 'red', unknown: 'red' } as const;
+
+/** `degraded`: the cluster works, but tolerates fewer failures than its size allows, or a voter is missing. */
+function stateOf(
+  answers: readonly NodeAnswer[],
+  { healthy, spare, followers }: Verdict,
+): keyof typeof STYLES {
+  if (!healthy) return lineOfUnproved(answers) === null ? 'down' : 'unknown';
+  const voters = votersAmong(answers).size;
+  return followers < voters || spare < voters - quorumOf(voters) ? 'degraded' : 'ok';
 }
 
 function cellsOf(answer: NodeAnswer, commit: number): readonly string[] {
@@ -103,9 +117,9 @@ function noteOf(status: NodeStatus): string {
     status.standing === 'recovering' ? 'recovering' : '',
     member?.role === 'learner' ? 'learner' : '',
     status.members.length > 0 && member === undefined ? 'not a member' : '',
-    status.waitingFor === null ? '' : `waits for ${status.waitingFor}`,
-    ircConnections === 0 ? '' : `${ircConnections} by IRC`,
-    coming === 0 ? '' : `fetches ${filesText(coming)}`,
+    status.waitingFor === null ? '' : `waiting for ${status.waitingFor}`,
+    ircConnections === 0 ? '' : `${ircConnections} on IRC`,
+    coming === 0 ? '' : `fetching ${filesText(coming)}`,
     snapshot === null ? '' : `snapshot at ${snapshot.index}, log from ${status.firstIndex}`,
   ]
     .filter((note) => note !== '')
@@ -116,7 +130,7 @@ function noteOf(status: NodeStatus): string {
 export interface Verdict {
   /** Whether there is a leader that a majority follows, and something new can be written. */
   readonly healthy: boolean;
-  /** `leader n2, term 7, can lose 1 more` */
+  /** `leader n2, term 7, can lose 1 more node` */
   readonly line: string;
   /** How many more nodes can be lost before the chat stops, or a file is lost with them. */
   readonly spare: number;
@@ -173,13 +187,13 @@ function lineOfUnproved(answers: readonly NodeAnswer[]): string | null {
     answer.kind === 'down' && answer.isUnproved === true ? [answer.node] : [],
   );
   if (nodes.length === 0) return null;
-  return `not known: ${nodes.join(' and ')} ${nodes.length === 1 ? 'does' : 'do'} not take the key of this command`;
+  return `${inWords(nodes)} rejected this command's key`;
 }
 
 /** What time it is, if not all clocks agree on it. */
 function commonTime(up: readonly NodeStatus[]): readonly string[] {
   const judge = up.find(({ wrongClocks }) => wrongClocks.length > 0);
-  return judge === undefined ? [] : [`messages are dated ${judge.time} at this moment`];
+  return judge === undefined ? [] : [`the cluster's time, used for messages, is ${judge.time}`];
 }
 
 /** People write to two chats, and these can never be joined again. Null if there is one cluster at most. */
@@ -188,7 +202,7 @@ export function splitBetween(up: readonly NodeStatus[]): string | null {
     up.filter(({ role }) => role === 'leader').map(({ clusterId, node }) => [clusterId, node]),
   );
   if (leaders.size < 2) return null;
-  return `there are ${leaders.size} clusters, led by ${[...leaders.values()].join(' and ')}: stop the nodes of the one that should not be there`;
+  return `there are ${leaders.size} clusters, led by ${inWords([...leaders.values()])}. Stop the nodes of the unwanted one`;
 }
 
 /** Of several that call themselves leader, the one of the highest term: the others have not heard of it yet. */
@@ -226,7 +240,8 @@ function copiesAmong(answers: readonly NodeAnswer[]): Copies {
 /** Votes alone would let an operator take the last copy of a picture away. */
 function whatMayBeLost(spareVotes: number, copies: Copies): string {
   const spare = Math.min(spareVotes, copies.spare ?? spareVotes);
-  const loss = spare === 0 ? 'cannot lose another node' : `can lose ${spare} more`;
+  const loss =
+    spare === 0 ? 'cannot lose another node' : `can lose ${spare} more ${spare === 1 ? 'node' : 'nodes'}`;
   return isToldInLine(spareVotes, copies) ? `${loss}: ${lackingText(copies)}` : loss;
 }
 
@@ -235,13 +250,13 @@ const isToldInLine = (spareVotes: number, { spare, lacking }: Copies): boolean =
   lacking.length > 0 && spare !== null && (spare < spareVotes || (spare === 0 && spareVotes === 0));
 
 const partialCopies = (copies: Copies): string =>
-  `${lackingText(copies)}: until that is over, replace no other disk or machine`;
+  `${lackingText(copies)}. Do not replace another disk or machine until the files are copied`;
 
 const lostFiles = ({ lost }: Copies): readonly string[] =>
   lost === 0
     ? []
     : [
-        `no node has ${filesText(lost)} that messages brought. If a backup has them, copy them from its folder, such as tuesday.backup.files, into the folder files in the data folder of a node`,
+        `no node has ${filesText(lost)} attached to messages. If you have a backup, copy the contents of its .files folder into files/ in any node's data folder`,
       ];
 
 /** Why nothing new can be stored although there is a leader; null: it can. */
@@ -259,10 +274,8 @@ function whyNotWritten(
     .map((status) => status.node);
   const spare = followers.length - full.length - gone.length - quorum;
   if (spare < 0 && gone.length > 0)
-    return `leader ${node}, term ${term}, but without the data folder of ${gone.join(' and ')}: what is stored now can be lost`;
-  return spare < 0
-    ? `leader ${node}, term ${term}, can only be read: no room on ${full.join(' and ')}`
-    : null;
+    return `leader ${node}, term ${term}, but the data folder of ${inWords(gone)} is missing, so new messages can be lost`;
+  return spare < 0 ? `leader ${node}, term ${term}, read-only: disk full on ${inWords(full)}` : null;
 }
 
 function lineWithoutLeader(voters: ReadonlySet<string>, running: readonly NodeStatus[]): string {
@@ -271,15 +284,15 @@ function lineWithoutLeader(voters: ReadonlySet<string>, running: readonly NodeSt
   const up = running.filter((status) => voters.has(status.node));
   if (up.length < quorum) {
     const missing = [...voters].filter((voter) => !up.some(({ node }) => node === voter));
-    return `${up.length} of ${nodes} up, need ${quorum}; missing: ${missing.join(', ')}`;
+    return `no majority, ${up.length} of ${nodes} nodes up, need ${quorum} (missing: ${missing.join(', ')})`;
   }
   const stuck = up.filter((status) => status.waitingFor !== null);
   // A node with an empty folder waits for those that know more.
   const waiting = stuck.find(({ role }) => role !== 'starting') ?? stuck[0];
   const reason =
     waiting === undefined
-      ? `an election is on, term ${Math.max(...up.map((status) => status.term))}`
-      : `${waiting.node} waits for ${waiting.waitingFor ?? ''}`;
+      ? `election in progress, term ${Math.max(...up.map((status) => status.term))}`
+      : `${waiting.node} is waiting for ${waiting.waitingFor ?? ''}`;
   return `no leader yet: ${up.length} of ${nodes} up, ${reason}`;
 }
 
@@ -304,7 +317,7 @@ export function saidBy(
   for (const status of up)
     for (const sentence of sentencesOf(status))
       speakers.set(sentence, [...(speakers.get(sentence) ?? []), status.node]);
-  return [...speakers].map(([sentence, nodes]) => `${nodes.join(' and ')}: ${sentence}`);
+  return [...speakers].map(([sentence, nodes]) => `${inWords(nodes)}: ${sentence}`);
 }
 
 /** A node that is down is no riddle: its row says so. */
@@ -314,9 +327,7 @@ function unreachedThoughUp({ unreached }: NodeStatus, up: readonly NodeStatus[])
 
 function doubtOf({ standing, doubt }: NodeStatus): readonly string[] {
   if (doubt !== null) return [doubt];
-  return standing === 'recovering'
-    ? ['recovering: it does not vote until the others have readmitted it']
-    : [];
+  return standing === 'recovering' ? ['recovering, and not voting until the other nodes readmit it'] : [];
 }
 
 function differentClusters(up: readonly NodeStatus[]): readonly string[] {
@@ -324,9 +335,9 @@ function differentClusters(up: readonly NodeStatus[]): readonly string[] {
   for (const { clusterId, node } of up)
     if (clusterId !== null) nodesOf.set(clusterId, [...(nodesOf.get(clusterId) ?? []), node]);
   if (nodesOf.size < 2) return [];
-  const groups = [...nodesOf.values()].map((nodes) => nodes.join(' and '));
+  const groups = [...nodesOf.values()].map((nodes) => inWords(nodes));
   return [
-    `the nodes belong to different clusters (${groups.join('; ')}): a data folder is not where it should be, or is from before conclave recover or restore`,
+    `the nodes belong to different clusters (${groups.join('; ')}). A data folder is misplaced, or predates a recover or restore`,
   ];
 }
 
@@ -340,7 +351,7 @@ function differentStates(up: readonly NodeStatus[]): readonly string[] {
     .filter(([, statuses]) => new Set(statuses.map((status) => status.stateHash)).size > 1)
     .map(
       ([index, statuses]) =>
-        `the states of ${statuses.map((status) => status.node).join(' and ')} differ at applied index ${index}`,
+        `the states of ${inWords(statuses.map((status) => status.node))} differ at applied index ${index}`,
     );
 }
 
@@ -352,7 +363,7 @@ interface KeysVerdict {
 
 const NOTHING: KeysVerdict = { hints: [], warnings: [] };
 const NO_SECRET =
-  'the nodes have no secret, so they do not encrypt what they say to each other: npx --no conclave secret new gives them one';
+  'the cluster has no secret, so traffic between nodes is not encrypted. To create one: npx --no conclave secret new';
 
 /** For nodes of release 0.3.0, which raise no alarm about it. Earlier releases do not know secrets: their operators are told after the upgrade. */
 const isElsewhere = ({ keys, members, alarms }: NodeStatus): boolean =>
@@ -376,7 +387,7 @@ export function judgeKeys(up: readonly NodeStatus[]): KeysVerdict {
   if (!isChanging(keys)) return NOTHING;
   return {
     hints: [
-      'all nodes that answer have the new secret: to end the change, run npx --no conclave secret finish',
+      'all running nodes have the new secret. To complete the change, run npx --no conclave secret finish',
     ],
     warnings: [],
   };
@@ -387,10 +398,10 @@ const isChanging = ({ secrets, plainPeers }: KeysStatus): boolean => secrets > 1
 
 function theyDiffer(files: ReadonlyMap<string, readonly string[]>): string {
   const without = files.get('') ?? [];
-  const others = [...files].filter(([file]) => file !== '').map(([, nodes]) => nodes.join(' and '));
+  const others = [...files].filter(([file]) => file !== '').map(([, nodes]) => inWords(nodes));
   if (without.length > 0 && others.length === 1)
-    return `${without.join(' and ')} ${without.length === 1 ? 'has' : 'have'} no secret yet, and ${others.join()} ${others[0]?.includes(' and ') === true ? 'have' : 'has'} one: copy cluster.config.json and cluster.secret.json there, and restart the node`;
-  return `the file cluster.secret.json is not the same on all machines (${[...files.values()].map((nodes) => nodes.join(' and ')).join('; ')}): copy the newest to the others. Running nodes notice`;
+    return `${inWords(without)} ${without.length === 1 ? 'has' : 'have'} no secret yet, but ${others.join()} ${others[0]?.includes(' and ') === true ? 'have' : 'has'} one. Copy cluster.config.json and cluster.secret.json there, and restart the node`;
+  return `cluster.secret.json differs between machines (${[...files.values()].map((nodes) => inWords(nodes)).join('; ')}). Copy the newest to the others; running nodes reload it`;
 }
 
 /** How many settings are named before the rest is counted. */
@@ -406,7 +417,7 @@ export function restartHints(up: readonly NodeStatus[]): readonly string[] {
   }
   return [...nodesBy].map(([why, nodes]) => {
     const [first = ''] = nodes;
-    const which = nodes.length === 1 ? first : `${nodes.join(' and ')}, one after the other`;
+    const which = nodes.length === 1 ? first : `${inWords(nodes)}, one at a time`;
     return `restart ${which}: ${why}. On the machine of ${first}: ${commandToRestart(first, up)}`;
   });
 }
@@ -425,8 +436,8 @@ function whyRestarted(waiting: readonly WaitingSetting[], node: string): string 
       const { inForce, inFile } = setting;
       if (inForce === null) return [];
       return inFile === null
-        ? `${nameOf(setting)} is in the file no more`
-        : `${nameOf(setting)} is ${inFile} in the file, and ${inForce} until then`;
+        ? `${nameOf(setting)} was removed from the file`
+        : `${nameOf(setting)} changed from ${inForce} to ${inFile}`;
     }),
     ...(others === 0 ? [] : [`and ${others} more`]),
   ].join('; ');
@@ -448,16 +459,16 @@ export function upgradeHints(answers: readonly NodeAnswer[]): readonly string[] 
   const silent = members.map(({ id }) => id).filter((id) => !up.some(({ node }) => node === id));
   if (behind.length + silent.length === 0)
     return [
-      `all nodes read version ${readable}, but still write version ${written}: run npx --no conclave upgrade to switch`,
+      `all nodes support data format ${readable}, but still use format ${written}. To switch, run npx --no conclave upgrade`,
     ];
   const stand = [
-    `${done.join(' and ')} ${done.length === 1 ? 'reads' : 'read'} version ${readable}`,
-    ...(behind.length === 0 ? [] : [`${behind.join(' and ')} not yet`]),
-    ...(silent.length === 0
-      ? []
-      : [`${silent.join(' and ')} ${silent.length === 1 ? 'does' : 'do'} not answer`]),
+    `${inWords(done)} ${done.length === 1 ? 'supports' : 'support'} data format ${readable}`,
+    ...(behind.length === 0 ? [] : [`${inWords(behind)} ${behind.length === 1 ? 'does' : 'do'} not`]),
+    ...(silent.length === 0 ? [] : [`${inWords(silent)} ${silent.length === 1 ? 'is' : 'are'} down`]),
   ];
-  return [`an upgrade is in progress: ${stand.join(', ')}; when all read it, run npx --no conclave upgrade`];
+  return [
+    `an upgrade is in progress: ${stand.join(', ')}. Once all nodes support it, run npx --no conclave upgrade`,
+  ];
 }
 
 function namesOf(statuses: readonly NodeStatus[]): readonly string[] {

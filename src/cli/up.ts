@@ -120,7 +120,8 @@ class TerminalCluster implements RaisedCluster {
       config: options.config,
       cluster: this.#cluster,
       tell: (node, what) => this.#output.aboutNode(node, what),
-      tellLink: (link) => this.#output.block(`The cluster page is open. To open it once more: ${link}`),
+      tellLink: (link) =>
+        this.#output.block(`That link to the cluster page works only once. The next one is ${link}`),
     });
     this.outcome = new Promise((resolve) => {
       this.#resolve = resolve;
@@ -197,7 +198,7 @@ class TerminalCluster implements RaisedCluster {
     if (this.#ending !== null || this.#buttons.controls.hasKilled(ended)) return;
     const { failure } = ended;
     if (code === EXIT.unusable && failure !== null) return this.#cannotStart(ended, failure.sentence);
-    const how = signal === null ? `ended with exit code ${code ?? 'unknown'}` : `was ended by ${signal}`;
+    const how = signal === null ? `exited with code ${code ?? 'unknown'}` : `was killed by ${signal}`;
     const why = failure === null ? '' : `: ${failure.sentence}`;
     this.#output.aboutNode(ended.node, `process ${ended.pid} ${how}${why}`);
     void this.#adviseAbout(ended.node).then(() => {
@@ -213,8 +214,8 @@ class TerminalCluster implements RaisedCluster {
     this.#output.aboutNode(
       node,
       outsiders.some(({ id }) => id === node)
-        ? 'it is not in the cluster, and not needed'
-        : `to bring it back: ${paint('cyan', bringBackLine(config, node, folder))}`,
+        ? 'not a member of the cluster, so there is no need to restart it'
+        : `to restart it: ${paint('cyan', bringBackLine(config, node, folder))}`,
     );
   }
 
@@ -239,7 +240,7 @@ interface BannerFacts {
   readonly nodes: readonly BannerNode[];
   /** Those that were started, and do not belong to the cluster. */
   readonly outsiders: readonly UnlistedNode[];
-  /** `leader n2, term 7, can lose 1 more` */
+  /** `leader n2, term 7, can lose 1 more node` */
   readonly verdict: string;
   /** Link to the cluster page, good once. */
   readonly clusterPage: string;
@@ -259,12 +260,12 @@ export function renderBanner(facts: BannerFacts, paint: Colours): string {
     paint('bold', `Conclave is up: ${facts.verdict}.`),
     '',
     ...(first === undefined ? [] : [`  chat           ${paint('cyan', `http://${inBrowser(first.http)}/`)}`]),
-    `  watch it       ${paint('cyan', facts.clusterPage)}`,
+    `  cluster page   ${paint('cyan', facts.clusterPage)}`,
     '',
-    `  in a terminal  ${paint('cyan', inFolder(facts.folder, `npx --no conclave chat${config}`))}`,
-    ...(first === undefined ? [] : [`  or, by hand    ${paint('cyan', netcatLine(first.client))}`]),
-    ...(first?.irc === undefined ? [] : [`  or, with IRC   ${paint('cyan', ircLine(first.irc))}`]),
-    `  its status     ${paint('cyan', inFolder(facts.folder, `npx --no conclave status${config}`))}`,
+    `  terminal chat  ${paint('cyan', inFolder(facts.folder, `npx --no conclave chat${config}`))}`,
+    ...(first === undefined ? [] : [`  netcat         ${paint('cyan', netcatLine(first.client))}`]),
+    ...(first?.irc === undefined ? [] : [`  IRC            ${paint('cyan', ircLine(first.irc))}`]),
+    `  status         ${paint('cyan', inFolder(facts.folder, `npx --no conclave status${config}`))}`,
     '',
     ...facts.nodes.map(
       (node, place) =>

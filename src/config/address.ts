@@ -42,13 +42,13 @@ export function dialAddress(address: Address): Address {
 /** What people and programs write around an address, or in it, and how it is said. */
 const SLIPS: readonly (readonly [how: string, mend: (text: string) => string])[] = [
   ['without the space', (text) => text.trim().replace(/\s*:\s*(\d+)$/, ':$1')],
-  ['without what stands before the host', (text) => text.replace(/^[a-z][a-z0-9+.-]*:\/\/(?=.)/i, '')],
-  ['without what stands behind the port', (text) => text.replace(/(:\d+)[/?#].*$/, '$1')],
+  ['without the text before the host', (text) => text.replace(/^[a-z][a-z0-9+.-]*:\/\/(?=.)/i, '')],
+  ['without the text after the port', (text) => text.replace(/(:\d+)[/?#].*$/, '$1')],
   [
     'with brackets around the IPv6 address',
     (text) => text.replace(/^([0-9a-f]*:[0-9a-f]*:[0-9a-f:.]*):(\d+)$/i, '[$1]:$2'),
   ],
-  ['without the dot behind the host', (text) => text.replace(/\.(:\d+)$/, '$1')],
+  ['without the dot after the host', (text) => text.replace(/\.(:\d+)$/, '$1')],
   ['with the host in ASCII', inAscii],
 ];
 

@@ -31,7 +31,7 @@ function checkIds(file: ClusterFile): Contradiction | undefined {
     if (earlier !== undefined) {
       return {
         path: ['nodes', place, 'id'],
-        what: `"${node.id}" is the id of nodes[${earlier}] already; every node needs its own.`,
+        what: `"${node.id}" is already the id of nodes[${earlier}]. Every node needs its own.`,
       };
     }
     seen.set(node.id, place);
@@ -45,13 +45,13 @@ function checkPeerAddresses(file: ClusterFile): Contradiction | undefined {
     if (address?.port === 0) {
       return {
         path: ['nodes', place, 'peer'],
-        what: 'must name a port, not 0: the other nodes have to know it.',
+        what: 'must have a fixed port, not 0, so that the other nodes can connect.',
       };
     }
     if (address !== undefined && isWildcardHost(address.host) && file.nodes.length > 1) {
       return {
         path: ['nodes', place, 'peer'],
-        what: `must name the host under which the other nodes reach this one, not ${address.host}.`,
+        what: `must be a host that the other nodes can reach, not ${address.host}.`,
       };
     }
   }
@@ -76,7 +76,7 @@ function checkPorts(file: ClusterFile): Contradiction | undefined {
       if (clash !== undefined) {
         return {
           path,
-          what: `${formatAddress(address)} is used by ${formatKeyPath(clash.path)} already; choose another port.`,
+          what: `${formatAddress(address)} is already used by ${formatKeyPath(clash.path)}. Choose another port.`,
         };
       }
       taken.push({ path, address, machine });
@@ -101,7 +101,7 @@ function checkIrc({ nodes }: ClusterFile): Contradiction | undefined {
     ? undefined
     : {
         path: ['nodes', place, 'irc'],
-        what: 'must be on loopback, such as 127.0.0.1:6667, as it has no TLS. For clients on other machines set ircTls.',
+        what: 'must be a loopback address, such as 127.0.0.1:6667, because it has no TLS. For remote clients, set ircTls.',
       };
 }
 
@@ -113,13 +113,13 @@ function checkCertificate({ nodes, tls }: ClusterFile): Contradiction | undefine
   if (missing === undefined) return undefined;
   const needs =
     tls.certFile !== null || tls.keyFile !== null
-      ? 'the other of the two is given'
+      ? 'certFile and keyFile must be set together'
       : nodes.some(({ clientTls, https, ircTls }) => (clientTls ?? https ?? ircTls) !== undefined)
         ? 'clientTls, https and ircTls need a certificate'
         : null;
   return needs === null
     ? undefined
-    : { path: ['tls', missing], what: `is missing, and ${needs}; name the file, in PEM.` };
+    : { path: ['tls', missing], what: `is missing, and ${needs}. Set it to the path of a PEM file.` };
 }
 
 function checkTimings(file: ClusterFile): Contradiction | undefined {
@@ -139,7 +139,7 @@ function checkTimings(file: ClusterFile): Contradiction | undefined {
   if (nodeSilenceMs < 2 * electionTimeoutMs) {
     return {
       path: ['timings', 'nodeSilenceMs'],
-      what: `must be at least two election timeouts (2 * timings.electionTimeoutMs, ${2 * electionTimeoutMs}), not ${nodeSilenceMs}: an election is no death.`,
+      what: `must be at least two election timeouts (2 * timings.electionTimeoutMs, ${2 * electionTimeoutMs}), not ${nodeSilenceMs}.`,
     };
   }
   return undefined;
@@ -159,7 +159,7 @@ function checkLimits(file: ClusterFile): Contradiction | undefined {
   if (peerFrameBytes >= longest) return undefined;
   return {
     path: ['limits', 'peerFrameBytes'],
-    what: `must be at least ${longest}: limits.appendBytes (${appendBytes}) or limits.lineBytes (${lineBytes}), whichever is more, and ${FRAME_OVERHEAD_BYTES} for what surrounds it, not ${peerFrameBytes}.`,
+    what: `must be at least ${longest}, not ${peerFrameBytes}. That is the larger of limits.appendBytes (${appendBytes}) and limits.lineBytes (${lineBytes}), plus ${FRAME_OVERHEAD_BYTES} bytes of overhead.`,
   };
 }
 
@@ -191,7 +191,7 @@ function explainUnknownKey(path: KeyPath, key: string): Explanation {
       ? `did you mean "${near}"?`
       : elsewhere !== undefined
         ? `did you mean "${elsewhere.join('.')}"?`
-        : `known here: ${known.join(', ')}.`;
+        : `valid keys here: ${known.join(', ')}.`;
   return { key: formatKeyPath([...path, echo(key)]), what: `is not a known key; ${hint}` };
 }
 

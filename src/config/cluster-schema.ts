@@ -15,28 +15,26 @@ const pathOf = (description: string) =>
 
 /** The secret by which the nodes of a cluster, and its operators, are known. */
 export const SecretFileSchema = pathOf(
-  'The file that holds the secret of the cluster, the same on every machine: conclave init writes it. With it the nodes encrypt what they say to each other, and only operators with a key may change the cluster. A relative path starts from this file.',
+  'Path of the cluster secret, which conclave init creates. The file must be the same on every machine. The secret encrypts traffic between nodes and authenticates operators. A relative path starts from this file.',
 );
 
 /** The certificate with which a node meets people. */
 export const TlsSchema = z
   .strictObject({
     certFile: pathOf(
-      'The certificate for clientTls, https and ircTls in PEM, with those that lead to its authority. It is read again when it changes. A relative path starts from this file.',
+      'Path of the certificate chain (PEM) for clientTls, https and ircTls. It is reloaded when it changes. A relative path starts from this file.',
     ),
-    keyFile: pathOf('The private key of the certificate, in PEM.'),
+    keyFile: pathOf("Path of the certificate's private key (PEM)."),
   })
-  .describe('The certificate of this machine, for people and programs that connect with TLS.');
+  .describe("This machine's TLS certificate for clients.");
 
 /** Further addresses of a node. The host should be a name that the certificate is for: clients are sent there. */
 const TlsEndpoints = {
   clientTls: addressText(
-    'host:port of the pipe protocol over TLS, beside the one without. The host must be one that the certificate is for.',
+    'host:port for the pipe protocol over TLS, in addition to client. The certificate must cover the host.',
   ).optional(),
-  https: addressText('host:port of HTTPS, beside HTTP.').optional(),
-  ircTls: addressText(
-    'host:port for IRC clients, over TLS. The host must be one that the certificate is for.',
-  ).optional(),
+  https: addressText('host:port for HTTPS, in addition to http.').optional(),
+  ircTls: addressText('host:port for IRC over TLS. The certificate must cover the host.').optional(),
 };
 
 /** What a node may be called. */
@@ -48,7 +46,7 @@ export const OpenAccountsSchema = z
   .enum(OPEN_ACCOUNTS, oneOf(OPEN_ACCOUNTS))
   .default('loopback')
   .describe(
-    'Where accounts without a password may be made. loopback: only through nodes whose client address is on loopback.',
+    'Where accounts can be created without a password. loopback: only on nodes whose client address is a loopback address.',
   );
 
 const nodeIdError = 'must be 1 to 16 of the characters a-z, 0-9 and -';
@@ -64,20 +62,18 @@ export const NodeSchema = z
         .string({ error: nodeIdError })
         .regex(NODE_ID_PATTERN, { error: nodeIdError })
         .describe(
-          'The name of the node, 1 to 16 of a-z, 0-9 and -. Its data lie in the folder of this name in dataDir.',
+          'The name of the node: 1 to 16 of the characters a-z, 0-9 and -. Its data is stored in the subfolder of dataDir with this name.',
         ),
       peer: addressText('host:port where the other nodes reach this one. The port must be fixed.'),
-      client: addressText(
-        'host:port of the pipe protocol, where people and programs connect. Port 0: any free one.',
-      ),
+      client: addressText('host:port for clients of the pipe protocol. Port 0 picks a free port.'),
       http: addressText(
-        'host:port of HTTP: the web pages, /status, /healthz, /readyz. Port 0: any free one.',
+        'host:port for HTTP: the web pages, /status, /healthz and /readyz. Port 0 picks a free port.',
       ),
       publicUrl: originText(
-        'Where browsers reach the http address of this node if they do it by a name or through a proxy, such as https://chat.example.com. Several nodes may have the same one. Accounts that are made there need a password.',
+        'The URL that browsers use if it differs from the http address, such as https://chat.example.com behind a proxy. Nodes can share one URL. Accounts created there need a password.',
       ).optional(),
       irc: addressText(
-        'host:port for IRC clients on this machine, without TLS: the host must be on loopback, such as 127.0.0.1. For others there is ircTls.',
+        'host:port for local IRC clients, without TLS. The host must be a loopback address, such as 127.0.0.1. For remote clients, use ircTls.',
       ).optional(),
       ...TlsEndpoints,
     },
@@ -91,10 +87,7 @@ export const NodeSchema = z
 
 export const LogSchema = z
   .strictObject({
-    level: z
-      .enum(LOG_LEVELS, oneOf(LOG_LEVELS))
-      .default('info')
-      .describe('The least weighty log lines that are written.'),
+    level: z.enum(LOG_LEVELS, oneOf(LOG_LEVELS)).default('info').describe('The lowest level that is logged.'),
   })
   .describe('What a node writes to its standard output.');
 
@@ -103,22 +96,22 @@ export const StorageSchema = z
     segmentBytes: wholeNumber({
       min: 65_536,
       max: 1_073_741_824,
-      description: 'Bytes of one file of the log. Each is reserved on the disk before it is used.',
+      description: 'Size of one log segment in bytes. Each segment is preallocated.',
     }).default(16_777_216),
     snapshotBytes: wholeNumber({
       min: 65_536,
       max: 17_179_869_184,
       description:
-        'After so many bytes of log, or a quarter of the bytes of the last snapshot if that is more, up to half as much later at random, and after twice that while it catches up, a node writes a snapshot of its state, and drops the log that it covers. Less: shorter logs and quicker starts; more: less to write.',
+        'Bytes of log after which a node takes a snapshot and truncates its log. The threshold is at least a quarter of the last snapshot, plus up to 50% jitter, and doubles while the node catches up. Lower values speed up starts; higher values reduce disk writes.',
     }).default(134_217_728),
     trailingBytes: wholeNumber({
       min: 0,
       max: 17_179_869_184,
       description:
-        'Bytes of log that are kept behind a snapshot: a node that was away for no longer than that catches up without one.',
+        'Bytes of log to keep after a snapshot. A node that is no further behind than this catches up without a snapshot.',
     }).default(16_777_216),
   })
-  .describe("How a node's log lies on its disk.");
+  .describe('How a node stores its log.');
 
 /** The configuration file, `cluster.config.json`. What one key says about another is checked in `check-cluster.ts`. */
 export const ClusterFileSchema = z
@@ -132,14 +125,14 @@ export const ClusterFileSchema = z
       })
       .default('./data')
       .describe(
-        'The folder in which every node keeps all that it owns, in a folder of its own name. A relative path starts from this file; ~ and $HOME at the beginning are the home folder.',
+        'The folder for all data. Each node uses a subfolder named after its id. A relative path starts from this file. A leading ~ or $HOME means the home folder.',
       ),
     nodes: z
       .array(NodeSchema, { error: nodesError })
       .min(1, { error: nodesError })
       .max(7, { error: nodesError })
       .describe(
-        'The nodes that found the cluster: 1 to 7, best an odd number. A cluster of 3 survives the loss of any one, of 5 the loss of any two, of 4 no more than one of 3. Once it is founded its log says who belongs to it (conclave members), and this list is only how to find it.',
+        'The initial nodes: 1 to 7, preferably an odd number. A cluster of 3 or 4 tolerates one failure, and a cluster of 5 tolerates two. After the first start, the log defines membership (conclave members), and this list only locates the cluster.',
       ),
     openAccounts: OpenAccountsSchema,
     timings: TimingsSchema.prefault({}),

@@ -72,7 +72,7 @@ export function readText(file: string): string {
     const code = (cause as NodeJS.ErrnoException).code ?? 'unknown error';
     const what =
       code === 'ENOENT'
-        ? 'there is no such file; name a configuration with --config FILE or CONCLAVE_CONFIG.'
+        ? 'no such file. Create it with "npx --no conclave init", or specify another with --config FILE or CONCLAVE_CONFIG.'
         : code === 'EISDIR'
           ? 'is a folder, not a configuration file.'
           : `cannot be read (${code}).`;
@@ -101,13 +101,13 @@ const WORDS: Readonly<Record<string, string>> = {
   CommaExpected: 'a comma is missing before this',
   CloseBraceExpected: 'a closing brace } is missing',
   CloseBracketExpected: 'a closing bracket ] is missing',
-  EndOfFileExpected: 'something follows after the closing brace',
+  EndOfFileExpected: 'there is text after the closing brace',
   UnexpectedEndOfComment: 'a comment is not closed by */',
   UnexpectedEndOfString: 'a closing double quote is missing',
   UnexpectedEndOfNumber: 'this is not a number',
-  InvalidUnicode: 'this is not a character: write \\u and four hex digits',
+  InvalidUnicode: 'invalid escape: \\u must be followed by four hex digits',
   InvalidEscapeCharacter: 'a backslash must be written twice',
-  InvalidCharacter: 'a text has a tab or another control character',
+  InvalidCharacter: 'a string contains a tab or another control character',
 };
 
 /**
@@ -173,6 +173,6 @@ function explain(problem: ParseError | null, text: string): string {
 function explainSymbol(symbol: string): string {
   const blank = /^\s/.test(symbol) ? symbol.codePointAt(0) : undefined;
   return blank === undefined
-    ? `${echo(symbol)} is not JSON; keys and texts stand in double quotes (")`
-    : `this blank is not a space but U+${blank.toString(16).toUpperCase().padStart(4, '0')}; type it again`;
+    ? `${echo(symbol)} is not valid here; keys and strings need double quotes (")`
+    : `this is the character U+${blank.toString(16).toUpperCase().padStart(4, '0')}, not a plain space; retype it`;
 }

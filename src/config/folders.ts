@@ -60,7 +60,7 @@ export function findDataFolder(written: string, from: string): DataFolder {
   if (word !== undefined && !existsSync(literal))
     return {
       kind: 'unclear',
-      why: `${word} is not replaced here, only ~ and $HOME at the beginning are; write the folder itself`,
+      why: `${word} is not expanded; only a leading ~ or $HOME is. Write the full path`,
     };
   if (written.includes(UNREADABLE) && !existsSync(literal))
     return {
@@ -74,15 +74,14 @@ function inHome(written: string, literal: string): DataFolder {
   const home = homeFolder();
   const path = home === null ? null : join(home, written.replace(HOME, ''));
   if (holdsNodes(literal)) {
-    const cure =
-      path === null ? '' : ` To have them in the home folder, stop all nodes and move it to ${path}.`;
+    const cure = path === null ? '' : ` To use the home folder, stop all nodes and move the data to ${path}.`;
     return {
       kind: 'folder',
       path: literal,
-      notice: `The data stay where an earlier release put them, in ${literal}.${cure}`,
+      notice: `Using the data that an earlier release stored in ${literal}.${cure}`,
     };
   }
-  if (path === null) return { kind: 'unclear', why: 'this user has no home folder; write the folder itself' };
+  if (path === null) return { kind: 'unclear', why: 'this user has no home folder. Write the full path' };
   return { kind: 'folder', path, notice: null };
 }
 

@@ -65,35 +65,38 @@ const stateLimits = {
   mailboxMessages: wholeNumber({
     min: 1,
     max: 1_000_000,
-    description: 'Messages kept for one account. Of a new cluster only: conclave limits changes it later.',
+    description:
+      'Maximum number of messages in one mailbox. Applies only to new clusters; change it later with conclave limits.',
   }).default(10_000),
   storedMessages: wholeNumber({
     min: 1,
     max: 50_000_000,
-    description: 'Messages kept in all. Of a new cluster only, as mailboxMessages.',
+    description:
+      'Maximum number of stored messages. Applies only to new clusters; change it later with conclave limits.',
   }).default(2_000_000),
   accounts: wholeNumber({
     min: 1,
     max: 10_000_000,
-    description: 'Accounts in all. Of a new cluster only, as mailboxMessages.',
+    description:
+      'Maximum number of accounts. Applies only to new clusters; change it later with conclave limits.',
   }).default(200_000),
   clientsPerAccount: wholeNumber({
     min: 1,
     max: 1_000,
     description:
-      'Clients (programs that said hello) that one account keeps; the oldest idle one is forgotten. Of a new cluster only.',
+      'Maximum number of clients (sessions opened with hello) per account. The oldest idle one is evicted. Applies only to new clusters.',
   }).default(8),
   clientsWithoutAccount: wholeNumber({
     min: 1,
     max: 1_000_000,
     description:
-      'Clients that have not logged in, or were forgotten by their account, that are kept in all; the oldest idle one is forgotten for good. Of a new cluster only.',
+      'Maximum number of clients that are not logged in or were evicted from an account. The oldest idle one is dropped. Applies only to new clusters.',
   }).default(1_000),
   stateHeapPercent: wholeNumber({
     min: 1,
     max: 70,
     description:
-      "How much of a node's heap the chat may take, in percent of the heap of the node that founds the cluster; above it nothing new is stored. While a snapshot is installed a node holds the chat twice. Of a new cluster only: conclave limits memoryMB=… changes it later.",
+      "Memory limit of the chat, as a percentage of the founding node's heap. Above it, nothing new is stored. A node holds the chat twice while it installs a snapshot. Applies only to new clusters; change it later with conclave limits memoryMB=….",
   }).default(35),
 };
 
@@ -103,22 +106,25 @@ const conversationLimits = {
     min: 1,
     max: 36_500,
     description:
-      'Days for which conversations are kept. Of a new cluster only: conclave limits changes it later.',
+      'Days of history to keep. Applies only to new clusters; change it later with conclave limits.',
   }).default(365),
   historyLines: wholeNumber({
     min: 1,
     max: 1_000_000,
-    description: 'Messages that are kept of one conversation. Of a new cluster only, as historyDays.',
+    description:
+      'Messages to keep per conversation. Applies only to new clusters; change it later with conclave limits.',
   }).default(20_000),
   rooms: wholeNumber({
     min: 0,
     max: 100_000,
-    description: 'Rooms in all. Of a new cluster only, as historyDays.',
+    description:
+      'Maximum number of rooms. Applies only to new clusters; change it later with conclave limits.',
   }).default(1_000),
   roomMembers: wholeNumber({
     min: 1,
     max: 10_000,
-    description: 'Members of one room. Of a new cluster only, as historyDays.',
+    description:
+      'Maximum number of members per room. Applies only to new clusters; change it later with conclave limits.',
   }).default(2_000),
 };
 
@@ -127,50 +133,48 @@ const nodeLimits = {
   lineBytes: wholeNumber({
     min: 256,
     max: MIB,
-    description: 'Bytes in one command line of a pipe connection.',
+    description: 'Maximum length of a command line in bytes.',
   }).default(8 * KIB),
   connections: wholeNumber({
     min: 1,
     max: 1_000_000,
     description:
-      'Pipe connections to one node. It takes fewer if its process may not open as many files (ulimit -n).',
+      'Maximum number of pipe connections per node. The limit on open files (ulimit -n) can lower it.',
   }).default(20_000),
   connectionsPerAddress: wholeNumber({
     min: 1,
     max: 1_000_000,
     description:
-      "Pipe connections to one node from one address. The node's own machine may have any number, unless another one than the default is written here.",
+      "Maximum number of pipe connections from one address to one node. While this has its default value, the node's own machine is exempt.",
   }).default(CONNECTIONS_PER_ADDRESS),
   pipelinedPerConnection: wholeNumber({
     min: 1,
     max: 1_000_000,
     description:
-      'Commands of one pipe connection that may wait for their replies; above it, or above 64 KiB of them, the node stops reading from it.',
+      'Maximum number of unanswered commands per pipe connection. Above it, or above 64 KiB of commands, the node stops reading from the connection.',
   }).default(4_096),
   commandsPerSecond: wholeNumber({
     min: 1,
     max: 10_000_000,
-    description:
-      'Commands that one pipe connection may send in a second; from one that sends more the node reads more slowly.',
+    description: 'Commands per second for one pipe connection. Faster connections are throttled.',
   }).default(50_000),
   outputBytesPerConnection: wholeNumber({
     min: 64 * KIB,
     max: 1_024 * MIB,
     description:
-      'Bytes that may wait for a slow reader; above it nothing is pushed to it and its commands wait. One that takes nothing for two minutes is closed, and its mail is kept.',
+      'Bytes buffered for a slow client. Above this, its pushes and commands are paused. A client that reads nothing for two minutes is disconnected, and its mailbox is kept.',
   }).default(256 * KIB),
   // Those from here on are fitted together when a node starts.
   uncommittedBytes: wholeNumber({
     min: 64 * KIB,
     max: 1_024 * MIB,
-    description:
-      'Bytes of commands that a leader has taken and not yet committed; above it it refuses new ones.',
+    description: 'Bytes of uncommitted commands on the leader. Above this, it rejects new commands.',
   }).default(64 * MIB),
   appendBytes: wholeNumber({
     min: KIB,
     max: 16 * MIB,
     description:
-      'Bytes of log entries in one message from the leader to a follower, a larger one alone. A follower takes in one message without attending to anything else.',
+      'Bytes of log entries in one message from the leader to a follower. A larger entry is sent alone. A follower processes each message without interruption.',
   }).default(256 * KIB),
   inflightBytes: wholeNumber({
     min: 64 * KIB,
@@ -180,22 +184,19 @@ const nodeLimits = {
   peerFrameBytes: wholeNumber({
     min: MIB,
     max: 1_024 * MIB,
-    description: 'Bytes in one frame between nodes; a longer one closes the connection.',
+    description: 'Maximum size of a frame between nodes in bytes. A larger frame closes the connection.',
   }).default(64 * MIB),
   peerQueueBytes: wholeNumber({
     min: MIB,
     max: 1_024 * MIB,
-    description:
-      'Bytes that may wait on the connection to another node; what is more is dropped and sent again later.',
+    description: 'Bytes queued for another node. Anything more is dropped and resent later.',
   }).default(64 * MIB),
 };
 
 /** Both: those of the state (fixed when the cluster is founded) and those of a node. */
 export const LimitsSchema = z
   .strictObject({ ...stateLimits, ...conversationLimits, ...nodeLimits })
-  .describe(
-    'Limits. Those of the chat state are given to a new cluster and stay; those of a node may change while it runs.',
-  );
+  .describe('Limits. Those on the chat apply only to a new cluster. Those on a node can change later.');
 
 const MINUTE_MS = 60_000;
 
@@ -206,45 +207,43 @@ export const TimingsSchema = z
       min: 1,
       max: 1_000,
       description:
-        'Milliseconds of one tick of a node. Heartbeats and election timeouts are counted in whole ticks.',
+        'Length of one tick in milliseconds. Heartbeats and election timeouts are rounded to whole ticks.',
     }).default(10),
     heartbeatMs: wholeNumber({
       min: 1,
       max: 10_000,
-      description: 'How often the leader tells the other nodes that it lives, in milliseconds.',
+      description: "Interval between the leader's heartbeats in milliseconds.",
     }).default(50),
     electionTimeoutMs: wholeNumber({
       min: 3,
       max: MINUTE_MS,
       description:
-        'After this many milliseconds without a leader, at the earliest, a node stands for election; at the latest after twice as many. At least three heartbeats.',
+        'Milliseconds without a leader before a node starts an election. The actual timeout is random, up to twice this value. Must be at least three heartbeats.',
     }).default(300),
     commandTimeoutMs: wholeNumber({
       min: 100,
       max: 10 * MINUTE_MS,
-      description:
-        'How long a command waits for a quorum, in milliseconds, before it is answered that the service is unavailable.',
+      description: 'Milliseconds that a command waits for a majority before it fails as unavailable.',
     }).default(5_000),
     nodeSilenceMs: wholeNumber({
       min: 500,
       max: 60 * MINUTE_MS,
       description:
-        'When a node has been silent for this many milliseconds, the leader ends its connections: nobody stays online on a dead machine.',
+        "Milliseconds of silence after which the leader ends a node's client sessions, so that its users no longer appear online.",
     }).default(3_000),
     unframedAfterMs: wholeNumber({
       min: 0,
       max: 1_000,
       description:
-        'When the first bytes of a connection hold no end of line and nothing follows for this many milliseconds, they are a command (the original client sends no ends of lines). 0: never guess.',
+        "Milliseconds after which a connection's first bytes count as a command even without a line ending, for the original client, which sends none. 0 turns this off.",
     }).default(40),
     deliveredAfterMs: wholeNumber({
       min: 1,
       max: 10_000,
-      description:
-        'How long the news that messages have been delivered may wait for a command to travel with, in milliseconds.',
+      description: 'Milliseconds that a delivery confirmation can wait to be batched with a command.',
     }).default(50),
   })
-  .describe('Times, in milliseconds. All nodes should be given the same.');
+  .describe('Timings in milliseconds. Use the same values on all nodes.');
 
 const proxyError = 'must be an IP address or a network, such as "10.0.0.5" or "10.0.0.0/24"';
 
@@ -294,19 +293,19 @@ export const StrangersSchema = z
     trustedProxies: proxies
       .default([])
       .describe(
-        'Proxies of your own before the pipe ports, such as HAProxy for TLS. Each must speak the PROXY protocol (send-proxy), so that limits and logs know the addresses of people.',
+        'Your proxies in front of the pipe ports, such as HAProxy for TLS. Each must use the PROXY protocol (send-proxy), so that limits and logs see client addresses.',
       ),
     // Without a default: nodes of 0.3.0 that join a cluster take over its settings, and refuse a key that they do not know.
     httpProxies: proxies
       .optional()
       .describe(
-        "Reverse proxies of your own before the http ports, such as Caddy or nginx. Each must send the address of its client in X-Forwarded-For, so that limits and logs know the addresses of people. One on the node's own machine need not be named.",
+        "Your reverse proxies in front of the http ports, such as Caddy or nginx. Each must set X-Forwarded-For, so that limits and logs see client addresses. A proxy on the node's own machine is trusted automatically.",
       ),
     commandsPerSecond: wholeNumber({
       min: 1,
       max: 10_000_000,
       description:
-        'Commands that one address may send to one node in a second, on all its connections together; above it the node reads more slowly.',
+        'Commands per second from one address to one node, across all its connections. Faster addresses are throttled.',
     }).default(10_000),
     accountsPerHour: wholeNumber({
       min: 0,
@@ -317,7 +316,7 @@ export const StrangersSchema = z
       min: 1,
       max: 1_000_000,
       description:
-        'Wrong passwords for one account from one address that cost nothing, divided among the nodes. With each further one the next try has to wait twice as long, up to a minute.',
+        'Wrong passwords allowed for one account from one address before delays start, divided among the nodes. Each further failure doubles the delay, up to a minute.',
     }).default(5),
   })
-  .describe("What an address may do. The node's own machine may do more: only the last one holds for it.");
+  .describe("Limits per client address. The node's own machine is exempt from all but wrongPasswords.");

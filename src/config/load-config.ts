@@ -120,9 +120,9 @@ function addressAt(text: string, key: string, file: string): Address {
 }
 
 const ABOUT =
-  'Written by "conclave node --join": where this node listens, who belonged to the cluster when it joined, and the settings that it took over. ' +
-  'Settings may be changed here; who belongs to the cluster is said by its log.';
-const CURE = 'Correct it, or start this node with --join ADDRESS once more: that writes the file anew.';
+  'Written by "conclave node --join": this node\'s addresses, the members when it joined, and the settings that it copied. ' +
+  "You can edit the settings. The cluster's log defines membership.";
+const CURE = 'Correct the file, or start this node with --join ADDRESS again to rewrite it.';
 
 /** Whatever a node goes by but its place in the cluster: what one that joins takes over from the others. */
 export const SettingsSchema = z.object({

@@ -67,7 +67,7 @@ export class Arrival {
     let handle: FileHandle | null = null;
     try {
       for (let at = 0; ;) {
-        if (this.#state === 'broken') throw new Error('the upload broke off');
+        if (this.#state === 'broken') throw new Error('the upload was interrupted');
         const file = this.#file;
         if (file !== null && at < file.bytes) {
           handle ??= await this.#open(file);

@@ -75,7 +75,8 @@ export class Copies {
       else this.#keeper.notFetched(id, 'absent', Date.now());
     } catch (error) {
       const isOurs = error instanceof FileFolderError && error.code !== 'damaged' && error.code !== 'taken';
-      if (isOurs) warn(`${error.message}, and lacks some that were sent: conclave status says how many`);
+      if (isOurs)
+        warn(`${error.message}, so some files are missing here. To see how many: npx --no conclave status`);
       this.#keeper.notFetched(id, isOurs ? 'no-room' : 'failed', Date.now());
     }
   }
@@ -118,16 +119,14 @@ export class Copies {
       try {
         if (!(await this.#fetchFrom(from, id))) continue;
         return warn(
-          `the file ${name} was damaged on the disk of this node, and is replaced by the copy of ${from}`,
+          `the file ${name} was corrupt on this node's disk, and was replaced with the copy from ${from}`,
         );
       } catch {
         // Perhaps another one has it.
       }
     }
     if (this.#find(id) !== null)
-      warn(
-        `the file ${name} is damaged on the disk of this node, and no other node that can be reached has it`,
-      );
+      warn(`the file ${name} is corrupt on this node's disk, and no reachable node has a copy`);
   }
 
   /** Two uploads may have had one ID, with different bytes, on two nodes. A message has one of them. */

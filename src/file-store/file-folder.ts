@@ -108,7 +108,7 @@ export class FileFolder {
   async checkRoom(bytes: number): Promise<void> {
     const { bavail, bsize } = await statfs(existsSync(this.path) ? this.path : dirname(this.path));
     if (bavail * bsize - bytes < this.#leaveFree)
-      throw new FileFolderError('full', 'this node has no room on its disk for more files');
+      throw new FileFolderError('full', 'this node has no disk space for more files');
   }
 
   /** So many bytes are about to be written. @throws {FileFolderError} `full` */
@@ -221,9 +221,9 @@ export class IncomingFile {
   async keep(upload: Upload, meant: string | null = null): Promise<void> {
     const checksum = this.checksum();
     if (checksum !== upload.checksum || this.#bytes !== upload.bytes)
-      throw new FileFolderError('damaged', 'other bytes arrived than were sent');
+      throw new FileFolderError('damaged', 'the file was corrupted in transit');
     const there = meant ?? (await this.#folder.checksumThere(this.id)) ?? checksum;
-    if (there !== checksum) throw new FileFolderError('taken', 'there is another file of this name');
+    if (there !== checksum) throw new FileFolderError('taken', 'a different file already has this name');
     const { writing, path: folder } = this.#folder;
     const file = this.#folder.fileOf(this.id);
     await writing

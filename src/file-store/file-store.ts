@@ -25,8 +25,8 @@ interface Incoming {
   readonly mostBytes: number;
 }
 
-const TOO_MANY_UNSENT = 'many files were uploaded and never sent: send them, or try again tomorrow';
-const MANY_UPLOAD = 'many files are being uploaded just now: try again in a moment';
+const TOO_MANY_UNSENT = 'too many files were uploaded but never sent: send them, or try again tomorrow';
+const MANY_UPLOAD = 'too many uploads are in progress: try again in a moment';
 const TICK_MS = 250;
 const SWEEP_EVERY_MS = 3_600_000;
 /** The folder is compared with what is known of it: somebody may have removed files. */
@@ -111,7 +111,7 @@ export class FileStore {
     this.#state = 'closed';
     if (this.#ticker !== null) clearInterval(this.#ticker);
     for (const [id, { arrival }] of this.#arrivals)
-      this.#breakOff(id, arrival, new UploadError('not-spread', 'this node stops'));
+      this.#breakOff(id, arrival, new UploadError('not-spread', 'this node is shutting down'));
     for (const id of this.#settled.keys()) this.#settle(id, 'failed');
     this.#waiters.close();
     await this.#scrubber.close();
@@ -124,11 +124,11 @@ export class FileStore {
    */
   async receive(incoming: Incoming): Promise<Upload> {
     const { id, account } = incoming;
-    if (this.#find(id) !== null) throw new UploadError('sent-already', 'this file was sent already');
+    if (this.#find(id) !== null) throw new UploadError('sent-already', 'this file was already sent');
     // Whoever sends it again has given up the first try.
     const before = this.#arrivals.get(id);
     if (before !== undefined)
-      this.#breakOff(id, before.arrival, new UploadError('broken-off', 'the upload was begun anew'));
+      this.#breakOff(id, before.arrival, new UploadError('broken-off', 'the upload was restarted'));
     if (!this.#unsent.hasRoom(account)) throw new UploadError('too-many', TOO_MANY_UNSENT);
     if (!this.#makePlaceFor(account)) throw new UploadError('too-many', MANY_UPLOAD);
     const arrival = new Arrival(this.#options.folder.fileOf(id));
@@ -187,7 +187,7 @@ export class FileStore {
       if ((await settled) === 'safe') return upload;
       // Nobody can send it, and it would count as one that nobody has sent.
       if (this.#find(id) === null) this.#keeper.removeNamed(id);
-      throw new UploadError('not-spread', 'the file could not be brought to a majority of the nodes');
+      throw new UploadError('not-spread', 'the file could not be copied to a majority of the nodes');
     } catch (error) {
       await file.drop();
       throw error;
@@ -239,7 +239,7 @@ export class FileStore {
         await this.#throttle.took(chunk.byteLength, folder.writing.takeBusyMs());
       }
       const upload = known();
-      if (upload === null) throw new UploadError('broken-off', 'the copy broke off');
+      if (upload === null) throw new UploadError('broken-off', 'the copy was interrupted');
       await file.keep(upload, this.#find(id)?.checksum);
       this.#holds(upload);
     } catch (error) {
@@ -425,7 +425,7 @@ export class FileStore {
       for (let piece = await next(); piece.done !== true; piece = await next()) {
         const { byteLength } = piece.value;
         if (file.bytes + byteLength > mostBytes)
-          throw new UploadError('too-large', 'the file is larger than was allowed');
+          throw new UploadError('too-large', 'the file is larger than its upload allows');
         await file.write(piece.value);
         this.#unsent.add(arrival, account, file.bytes);
         if (!this.#unsent.hasRoom(account, arrival)) throw new UploadError('too-many', TOO_MANY_UNSENT);
@@ -434,7 +434,7 @@ export class FileStore {
       }
     } catch (error) {
       if (error instanceof UploadError || error instanceof FileFolderError) throw error;
-      throw new UploadError('broken-off', 'the upload broke off', { cause: error });
+      throw new UploadError('broken-off', 'the upload was interrupted', { cause: error });
     }
     if (arrival.isBroken) await arrival.stopped;
   }

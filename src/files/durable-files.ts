@@ -103,7 +103,7 @@ function make(folder: string): void {
   } catch (cause) {
     // Another process was quicker.
     if (systemCode(cause) === 'EEXIST' && isFolder(folder)) return;
-    const why = `the folder ${folder} cannot be made (${systemCode(cause)}): choose another place for the data`;
+    const why = `cannot create the folder ${folder} (${systemCode(cause)}). Choose another location for the data`;
     throw new DiskError(diskErrorCode(cause), folder, why, { cause });
   }
 }
@@ -115,11 +115,11 @@ function isFolder(path: string): boolean {
   } catch (cause) {
     // Below a file there is nothing either; it is found on the way up.
     if (isNothingThere(cause)) return false;
-    throw new DiskError(diskErrorCode(cause), path, `cannot look at ${path}: ${(cause as Error).message}`, {
+    throw new DiskError(diskErrorCode(cause), path, `cannot access ${path}: ${(cause as Error).message}`, {
       cause,
     });
   }
-  throw new DiskError('io', path, `${path} is a file, and no folder`);
+  throw new DiskError('io', path, `${path} is a file, not a folder`);
 }
 
 /*

@@ -180,13 +180,13 @@ function ifThere<T>(look: () => T): T | null {
 }
 
 function locked(folder: string, path: string, holder: Holder | null): DiskError {
-  const who = holder === null ? 'another process, just starting,' : nameOf(holder);
+  const who = holder === null ? 'another process that is just starting' : nameOf(holder);
   const at = holder?.since ?? null;
   const since = at === null ? '' : `, since ${at.slice(0, 16).replace('T', ' ')} UTC`;
   return new DiskError(
     'locked',
     path,
-    `${who} uses the data folder ${resolve(folder)} already${since}. Stop it first, or give this node a folder of its own.`,
+    `${who} is already using the data folder ${resolve(folder)}${since}. Stop it first, or give this node its own folder.`,
   );
 }
 
@@ -194,7 +194,7 @@ function full(folder: string, path: string, cause: unknown): DiskError {
   return new DiskError(
     'no-space',
     path,
-    `the disk of the data folder ${resolve(folder)} is full: there is no room even for its lock. Make room, then start this node again.`,
+    `cannot lock the data folder ${resolve(folder)}: the disk is full. Free up space, then start this node again.`,
     { cause },
   );
 }

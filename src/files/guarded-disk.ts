@@ -63,7 +63,7 @@ export class GuardedDisk implements Disk {
     return what === null
       ? {
           kind: 'written-again',
-          what: `files of the data folder ${this.#folder} were removed while this node runs`,
+          what: `files in the data folder ${this.#folder} were deleted while this node was running`,
         }
       : this.#state;
   }
@@ -199,12 +199,12 @@ export class GuardedDisk implements Disk {
     if (place !== undefined) {
       const back = 'If this node stops before that, do not start it until the folder is back';
       return fs.statSync(place, { throwIfNoEntry: false }) === undefined
-        ? `the volume of the data folder ${this.#folder} is not mounted there any more: mount it again. ${back}`
-        : `the data folder ${this.#folder} has been moved to ${dirname(place)}: move it back. ${back}`;
+        ? `the volume of the data folder ${this.#folder} is no longer mounted. Mount it again. ${back}`
+        : `the data folder ${this.#folder} was moved to ${dirname(place)}. Move it back. ${back}`;
     }
     const identity = this.pathOf(IDENTITY_FILE);
     if (!missing.includes(identity) || !isOther(identity, this.#held.read(identity))) return null;
-    return `the data folder ${this.#folder} was removed, and another one put in its place. Do not stop this node: what it knows is on no disk. Take that folder away, and this node writes its own again`;
+    return `the data folder ${this.#folder} was replaced by a different one. Do not stop this node, or its data is lost. Move the new folder away, and the node will restore its own`;
   }
 
   /** @returns why it cannot be done; null if it is. */
@@ -224,7 +224,7 @@ export class GuardedDisk implements Disk {
       return null;
     } catch (error) {
       const why = (error as Error).message;
-      return `the data folder ${this.#folder} was removed, and cannot be written again (${why}). Do not stop this node: what it knows is on no disk. It tries again every second`;
+      return `the data folder ${this.#folder} was deleted and cannot be restored (${why}). Do not stop this node, or its data is lost. It retries every second`;
     }
   }
 }

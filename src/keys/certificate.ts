@@ -48,8 +48,7 @@ export class Certificate {
     const { certFile, keyFile } = this.#files;
     return new WatchedFiles([certFile, keyFile], known, {
       changed: ([cert = Buffer.alloc(0), key = Buffer.alloc(0)]) => this.#take(cert, key),
-      failed: ({ message }) =>
-        this.#listener.trouble(`${message}; the certificate that was read before is in use`),
+      failed: ({ message }) => this.#listener.trouble(`${message}; the previous certificate is still in use`),
     });
   }
 
@@ -79,7 +78,7 @@ export class Certificate {
       this.#inUse = load(this.#files, cert, key);
     } catch (error) {
       // One of the two may have been replaced a moment before the other.
-      return this.#listener.trouble(`${(error as Error).message} The one that was read before is in use.`);
+      return this.#listener.trouble(`${(error as Error).message} The previous certificate is still in use.`);
     }
     this.#listener.changed();
     this.#checkTime();
@@ -92,14 +91,14 @@ export class Certificate {
     const { certFile } = this.#files;
     if (leftMs > WARNED_BEFORE_MS)
       this.#listener.trouble(missing?.fault === 'certain' ? withoutChain(certFile, missing) : null);
-    else if (leftMs > 0) this.#listener.trouble(`the certificate ${certFile} ends on ${day}: renew it`);
+    else if (leftMs > 0) this.#listener.trouble(`the certificate ${certFile} expires on ${day}. Renew it`);
     else
-      this.#listener.trouble(`the certificate ${certFile} ended on ${day}, and clients refuse it: renew it`);
+      this.#listener.trouble(`the certificate ${certFile} expired on ${day}, so clients reject it. Renew it`);
   }
 }
 
 const withoutChain = (certFile: string, { name }: MissingIssuer): string =>
-  `the certificate ${certFile} was issued by ${JSON.stringify(name)}, whose own certificate is not in the file: clients that do not know that authority refuse it. Name the file with the whole chain (certbot calls it fullchain.pem); if the authority is your own, add its certificate to the file`;
+  `the certificate ${certFile} lacks that of its issuer, ${JSON.stringify(name)}, so some clients will reject it. Use the file with the full chain (fullchain.pem with certbot), or append the certificate of your own authority`;
 
 interface Loaded {
   readonly context: SecureContext;
@@ -109,10 +108,8 @@ interface Loaded {
 }
 
 function load({ certFile, keyFile }: CertificateFiles, cert: Buffer, key: Buffer): Loaded {
-  const certificate = parse(certFile, 'is no certificate in PEM', () => new X509Certificate(cert));
-  const privateKey = parse(keyFile, 'is no private key in PEM without a password', () =>
-    createPrivateKey(key),
-  );
+  const certificate = parse(certFile, 'is not a PEM certificate', () => new X509Certificate(cert));
+  const privateKey = parse(keyFile, 'is not an unencrypted PEM private key', () => createPrivateKey(key));
   if (!certificate.checkPrivateKey(privateKey))
     throw new ConfigError({ file: keyFile, key: null, what: `is not the private key of ${certFile}.` });
   const context = parse(certFile, 'cannot be used', () => createSecureContext({ cert, key }));
@@ -134,9 +131,7 @@ function read(file: string): Buffer {
   } catch (cause) {
     const code = (cause as NodeJS.ErrnoException).code ?? 'unknown error';
     const what =
-      code === 'ENOENT'
-        ? 'there is no such file; tls in the configuration names it.'
-        : `cannot be read (${code}).`;
+      code === 'ENOENT' ? 'no such file. Check tls in the configuration.' : `cannot be read (${code}).`;
     throw new ConfigError({ file, key: null, what }, { cause });
   }
 }

@@ -8,10 +8,10 @@ import { MIN_SECRET_CHARACTERS, type ClusterKeys } from './cluster-keys.ts';
 export const SECRET_FILE_NAME = 'cluster.secret.json';
 
 const ABOUT =
-  'The secret of a Conclave cluster. Every machine of the cluster has the same file, and nobody else may read it. ' +
-  'Change it with "conclave secret" and "conclave keys", then copy it to the other machines: running nodes notice.';
+  'The secret of a Conclave cluster. It must be the same on every machine. Keep it private. ' +
+  'Change it with "conclave secret" and "conclave keys", then copy it to the other machines. Running nodes reload it.';
 const CURE =
-  'Copy the file from another machine of the cluster, or write a new one: npx --no conclave secret new';
+  'Copy the file from another machine of the cluster. Only if no machine has it, create a new one: npx --no conclave secret new';
 
 export const OPERATOR_NAME = /^[a-z0-9][a-z0-9._-]{0,31}$/;
 
@@ -19,8 +19,8 @@ const SecretFileContents = z.strictObject({
   about: z.string().optional(),
   secrets: z
     .array(z.string().min(MIN_SECRET_CHARACTERS).max(200), 'must be a list of secrets')
-    .min(1, 'must hold a secret')
-    .max(8, 'must hold 8 secrets at most'),
+    .min(1, 'must contain a secret')
+    .max(8, 'must contain at most 8 secrets'),
   plainPeers: z.enum(['taken', 'refused'], 'must be "taken" or "refused"').default('refused'),
   operators: z
     .array(
@@ -56,10 +56,10 @@ export function parseSecretFile(bytes: Uint8Array, file: string): ClusterKeys {
   const [issue] = checked.error.issues;
   const isSecret = issue?.path[0] === 'secrets' && issue.path.length > 1;
   const what = isSecret
-    ? `must be a text of ${MIN_SECRET_CHARACTERS} to 200 characters`
+    ? `must be a string of ${MIN_SECRET_CHARACTERS} to 200 characters`
     : issue?.code === 'unrecognized_keys'
-      ? `holds the unknown key ${issue.keys[0] ?? ''}`
-      : (issue?.message ?? 'is not what it should be');
+      ? `contains the unknown key ${issue.keys[0] ?? ''}`
+      : (issue?.message ?? 'is invalid');
   throw new ConfigError({ file, key: formatKeyPath(issue?.path ?? []), what: `${what}. ${CURE}.` });
 }
 
@@ -72,7 +72,7 @@ export function writeSecretFile(file: string, keys: ClusterKeys): void {
 export function looseRights(file: string): string | null {
   const { mode } = statSync(file);
   if (process.platform === 'win32' || (mode & 0o077) === 0) return null;
-  return `other users of this machine may read ${file}, which holds a secret: chmod 600 ${file}`;
+  return `other users of this machine can read the secret in ${file}. Run: chmod 600 ${file}`;
 }
 
 /** @throws {ConfigError} */
@@ -83,8 +83,8 @@ export function readSecretBytes(file: string): Buffer {
     const code = (cause as NodeJS.ErrnoException).code ?? 'unknown error';
     const what =
       code === 'ENOENT'
-        ? `there is no such file, and the configuration names it as secretFile. ${CURE}.`
-        : `cannot be read (${code}): the user that runs Conclave must own it.`;
+        ? `the secretFile does not exist. ${CURE}.`
+        : `cannot be read (${code}). The user that runs Conclave must own it.`;
     throw new ConfigError({ file, key: null, what }, { cause });
   }
 }

@@ -231,13 +231,13 @@ export async function openBackup(
   notes: BackupNotes,
 ): Promise<SnapshotFile | string> {
   if (!(await replication.isCurrentWithin(CURRENT_WITHIN_MS)))
-    return 'Nothing was saved: this node cannot reach a majority of the nodes, so newer messages may be missing here. Try again, or ask another node.';
+    return 'Nothing was saved: this node cannot reach a majority, so it may lack recent messages. Try again, or use another node.';
   const answer = await new Promise<AdminAnswer>((resolve) =>
     replication.node.administer({ kind: 'take-snapshot' }, resolve),
   );
   if (answer.kind === 'refused') return `Nothing was saved: ${answer.why}.`;
   const { newest } = snapshots;
-  if (newest === null) return 'Nothing was saved: there is nothing yet.';
+  if (newest === null) return 'Nothing was saved: the cluster has no data yet.';
   return toldWhenRead(snapshots.open(newest), () => notes.add());
 }
 

@@ -112,8 +112,8 @@ export function clockTexts(errors: readonly ClockError[], known: number): readon
   return errors.map(({ node, aheadMs }) => {
     const by = `${durationText(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}`;
     return known > 2
-      ? `the clock of ${node} is ${by}; messages are dated by the clocks of the other nodes. Set it right`
-      : `the clock of ${node} is ${by} of the other one, by which messages are dated; look which of the two is right, and set the other`;
+      ? `the clock of ${node} is ${by}. Correct it. Messages are timestamped by the other nodes' clocks`
+      : `the clock of ${node} is ${by}${aheadMs > 0 ? ' of' : ''} the other node's clock, which timestamps messages. Correct whichever is wrong`;
   });
 }
 
@@ -144,7 +144,7 @@ export class ClockLog {
       this.#told.set(node, looks + 1);
       if (looks + 1 < SURE_AFTER_LOOKS) continue;
       this.#told.delete(node);
-      this.#logger.info({ of: node }, `the clock of ${node} is right again`);
+      this.#logger.info({ of: node }, `the clock of ${node} is correct again`);
     }
   }
 }

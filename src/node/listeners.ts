@@ -79,7 +79,7 @@ export async function openTlsListeners(
   let { certFile } = tls;
   const certificate = new Certificate(tls, {
     changed: () => {
-      logger.info(`the certificate ${certFile} has changed, and is in use`);
+      logger.info(`reloaded the certificate ${certFile}`);
       warnOfDoubt();
     },
     trouble: (sentence) => alarms.file(certFile, sentence),
@@ -222,7 +222,7 @@ export async function hostsToListenOn(host: string, others: readonly string[]): 
   if (!isOnlyHere || !(await areElsewhere(others))) return { hosts: own, notice: null };
   return {
     hosts: [hasIPv6() ? '::' : '0.0.0.0'],
-    notice: `${host} is ${own.join(' and ')} on this machine, which no other one reaches: listens on all addresses`,
+    notice: `${host} resolves to ${own.join(' and ')} here, which other machines cannot reach. Listening on all addresses instead`,
   };
 }
 

@@ -145,7 +145,7 @@ export class LoginsAndMail {
       checks.push(
         whyNot(
           this.logins.check(),
-          (why) => `nobody can sign in with ${provider.name || provider.issuer}: ${why}`,
+          (why) => `single sign-on with ${provider.name || provider.issuer} fails: ${why}`,
         ),
       );
     if (mailServer !== null)
@@ -154,11 +154,13 @@ export class LoginsAndMail {
           mailTo === ''
             ? this.#mailer.check(mailServer)
             : this.#mailer.send(mailServer, testLetter(mailTo, this.#parts.node, site)),
-          (why) => `no mail goes out: ${mailServer.server} says ${why}`,
+          (why) => `cannot send email through ${mailServer.server}: ${why}`,
         ),
       );
     else if (mailTo !== '')
-      checks.push(Promise.resolve('no mail is sent: name a server first, with conclave people mail'));
+      checks.push(
+        Promise.resolve('no mail server is configured. Set one with npx --no conclave people mail'),
+      );
     return (await Promise.all(checks)).filter((it) => it !== null);
   }
 
@@ -179,18 +181,18 @@ const whyNot = (attempt: Promise<void>, says: (why: string) => string): Promise<
 /** A company may be its own authority, and Node.js knows only those that everybody trusts. */
 const ofAuthority = (why: string): string =>
   /self-signed certificate|first certificate|issuer certificate/.test(why)
-    ? '. If it is from an authority of your company, name that in NODE_EXTRA_CA_CERTS where the node is started'
+    ? ". If your company's own certificate authority issued it, set NODE_EXTRA_CA_CERTS for the node"
     : '';
 
 const movedLetter = (to: string, name: string): Letter => ({
   to,
-  subject: 'Your mail address in the chat',
-  text: `Mail for ${linkless(name)} goes to another address from now on. If that was not you, change your password in the chat, and give your address there again.`,
+  subject: 'Your email address in the chat was changed',
+  text: `Email for ${linkless(name)} now goes to a different address. If you did not make this change, change your password in the chat and enter your address again.`,
 });
 
 /** Nodes may share an address, and mail programs show letters of one subject as one. */
 const testLetter = (to: string, node: string, site: string): Letter => ({
   to,
-  subject: `Mail from ${node} arrives`,
-  text: `An operator has asked each node of ${site} for a letter. This one is from ${node}.`,
+  subject: `Test email from ${node}`,
+  text: `An operator asked each node of ${site} to send a test email. This one is from ${node}.`,
 });

@@ -8,6 +8,7 @@ import type { NodeId } from '../ordered-log/index.ts';
 import type { RaftEvent } from '../raft/driver/node-status.ts';
 import { limitsNotTaken } from './settings.ts';
 import type { StreamMember } from '../transport/http/stream-message.ts';
+import { inWords } from './in-words.ts';
 
 /**
  * Where the others and the clients reach a node, as its cluster's log is to have it. A listener on all interfaces is reached under the host under
@@ -115,7 +116,7 @@ export class ClusterLog {
     const count = config.nodes.length;
     if (count % 2 === 0)
       logger.warn(
-        `a cluster of ${count} survives no more failures than one of ${count - 1}: add a node, or remove one (conclave members)`,
+        `a cluster of ${count} tolerates no more failures than one of ${count - 1}. Add or remove a node (npx --no conclave members --help)`,
       );
   }
 
@@ -153,13 +154,13 @@ export function disagreementWith(
   const orMove =
     elsewhere.length === 0
       ? ''
-      : ` If ${elsewhere.join(' and ')} should be where the file says, restart ${elsewhere.length === 1 ? 'that node' : 'those nodes'}.`;
-  return `${config.file} is out of date: ${corrections.join('; ')}. There is no hurry: the node does without.${orMove}`;
+      : ` To move ${inWords(elsewhere)} to the addresses in the file instead, restart ${elsewhere.length === 1 ? 'that node' : 'those nodes'}.`;
+  return `${config.file} is out of date: ${corrections.join('; ')}. Not urgent: the node works without this change.${orMove}`;
 }
 
 /** What to do with a node that was removed, as a sentence. */
 export function removalSentence(node: string): string {
-  return `${node} is no longer in the cluster; stop it, and remove its data folder when you are sure`;
+  return `${node} is no longer in the cluster. Stop it, then delete its data folder when you no longer need it`;
 }
 
 const isAmong = (nodes: readonly MemberAddresses[], node: MemberAddresses): boolean =>

@@ -127,28 +127,24 @@ function isInQuorum({ node, members, standing, leader, diskFull, folderGone }: N
 
 const RAFT: readonly Definition[] = [
   gauge('conclave_raft_term', 'The newest term that this node knows.', ({ status }) => status.term),
-  gauge('conclave_raft_is_leader', '1 while this node leads, else 0.', ({ status }) =>
+  gauge('conclave_raft_is_leader', '1 if this node is the leader, else 0.', ({ status }) =>
     Number(status.role === 'leader'),
   ),
-  gauge('conclave_raft_has_leader', '1 while this node leads or knows who does, else 0.', ({ status }) =>
+  gauge('conclave_raft_has_leader', '1 if this node knows a leader, else 0.', ({ status }) =>
     Number(status.leader !== null),
   ),
   gauge(
     'conclave_raft_in_quorum',
-    '1 while this node counts in a majority: it votes, knows a leader and can store new entries. Else 0.',
+    '1 if this node counts toward a majority: it votes, knows a leader and can store entries. Else 0.',
     ({ status }) => Number(isInQuorum(status)),
   ),
-  gauge('conclave_raft_voters', 'Members that vote, by the log of this node.', ({ status }) =>
-    votersIn(status),
-  ),
+  gauge('conclave_raft_voters', 'Voting members, according to this node.', ({ status }) => votersIn(status)),
   gauge(
     'conclave_raft_learners',
     'Members that receive the log and do not vote.',
     ({ status }) => status.members.length - votersIn(status),
   ),
-  gauge('conclave_raft_quorum', 'How many voters are a majority.', ({ status }) =>
-    quorumOf(votersIn(status)),
-  ),
+  gauge('conclave_raft_quorum', 'Voters needed for a majority.', ({ status }) => quorumOf(votersIn(status))),
   gauge(
     'conclave_raft_peers_connected',
     'Other members to which this node is connected.',
@@ -166,14 +162,10 @@ const RAFT: readonly Definition[] = [
     'First entry that the log still holds.',
     ({ status }) => status.firstIndex,
   ),
-  counter(
-    'conclave_raft_elections_total',
-    'Elections that this node has begun.',
-    ({ raft }) => raft.elections,
-  ),
+  counter('conclave_raft_elections_total', 'Elections started by this node.', ({ raft }) => raft.elections),
   counter(
     'conclave_raft_leader_changes_total',
-    'Terms for which this node has heard of a leader.',
+    'Terms in which this node has seen a leader.',
     ({ raft }) => raft.leaders,
   ),
   counter(
@@ -215,7 +207,7 @@ const DISK: readonly Definition[] = [
     'Size of the disk of the data folder.',
     ({ disk }) => disk?.sizeBytes ?? null,
   ),
-  gauge('conclave_disk_full', '1 while this node has no room for its log, else 0.', ({ status }) =>
+  gauge('conclave_disk_full', '1 if this node has no disk space for its log, else 0.', ({ status }) =>
     Number(status.diskFull),
   ),
   gauge('conclave_data_size_bytes', 'Size of the data folder.', ({ folderBytes }) => folderBytes),
@@ -231,12 +223,12 @@ const CHAT: readonly Definition[] = [
   gauge('conclave_chat_messages', 'Stored messages.', ({ status }) => status.messages),
   gauge(
     'conclave_chat_memory_used_bytes',
-    'Memory that the chat takes, by the reckoning of the cluster.',
+    'Memory used by the chat, as the cluster estimates it.',
     ({ status }) => status.room.usedBytes,
   ),
   gauge(
     'conclave_chat_memory_limit_bytes',
-    'Memory that the chat may take.',
+    'Memory limit of the chat.',
     // Before the cluster has started there is no limit yet.
     ({ status }) => status.room.limitBytes || null,
   ),
@@ -245,10 +237,10 @@ const CHAT: readonly Definition[] = [
 const secondsOf = (iso: string | null): number | null => (iso === null ? null : Date.parse(iso) / 1_000);
 
 const BACKUP: readonly Definition[] = [
-  gauge('conclave_files', 'Files that messages have.', ({ status }) => status.files?.count ?? null),
+  gauge('conclave_files', 'Files attached to messages.', ({ status }) => status.files?.count ?? null),
   gauge(
     'conclave_files_size_bytes',
-    'Bytes of these files. Each node has a copy.',
+    'Total size of attached files. Each node has a copy.',
     ({ status }) => status.files?.bytes ?? null,
   ),
   gauge(
@@ -269,12 +261,12 @@ const BACKUP: readonly Definition[] = [
   ),
   gauge(
     'conclave_backup_last_timestamp_seconds',
-    'When this node last gave out a whole backup, in Unix time.',
+    'Time of the last complete backup from this node, in Unix time.',
     ({ status: { backupAt = null } }) => secondsOf(backupAt),
   ),
   gauge(
     'conclave_backup_known_since_timestamp_seconds',
-    'Since when this node remembers its backups, in Unix time.',
+    'Time since which this node has recorded its backups, in Unix time.',
     ({ status: { backupsKnownSince = null } }) => secondsOf(backupsKnownSince),
   ),
 ];
@@ -283,7 +275,7 @@ const LISTENERS: readonly Definition[] = [
   gauge('conclave_pipe_connections', 'Open connections of clients.', ({ status }) => status.connections),
   gauge(
     'conclave_irc_connections',
-    'How many of them are of IRC clients.',
+    'Open connections of IRC clients.',
     ({ status }) => status.ircConnections ?? 0,
   ),
   {
@@ -300,11 +292,7 @@ const LISTENERS: readonly Definition[] = [
     label: 'direction',
     read: ({ irc }) => irc.lines,
   },
-  counter(
-    'conclave_irc_slowed_total',
-    'How often an IRC client had to wait because it sent too much.',
-    ({ irc }) => irc.slowed,
-  ),
+  counter('conclave_irc_slowed_total', 'Times that an IRC client was throttled.', ({ irc }) => irc.slowed),
   counter(
     'conclave_pipe_connections_opened_total',
     'Connections that clients have opened.',
@@ -336,7 +324,7 @@ const NODE: readonly Definition[] = [
   {
     kind: 'labelled-gauge',
     name: 'conclave_build_info',
-    help: 'Always 1; the label tells the version.',
+    help: 'Always 1. The label contains the version.',
     label: 'version',
     read: ({ status }) => new Map([[status.version, 1]]),
   },
@@ -348,12 +336,12 @@ const NODE: readonly Definition[] = [
   ),
   gauge(
     'conclave_certificate_expiry_timestamp_seconds',
-    'When the certificate for clients ends, in Unix time.',
+    'Expiry of the TLS certificate, in Unix time.',
     ({ status: { certificateEndsAt = null } }) => secondsOf(certificateEndsAt),
   ),
   gauge(
     'conclave_event_loop_longest_pause_seconds',
-    'Longest time in the last one to two minutes in which this process did nothing else.',
+    'Longest event loop pause in the last one to two minutes.',
     ({ status }) => status.longestPauseMs / 1_000,
   ),
 ];
@@ -363,14 +351,14 @@ const PROCESS: readonly Definition[] = [
   counter('process_cpu_seconds_total', 'Processor time.', ({ process }) => process.cpuSeconds),
   gauge(
     'process_start_time_seconds',
-    'When the process began, in Unix time.',
+    'Start time of the process, in Unix time.',
     ({ process }) => process.startSeconds,
   ),
   gauge('process_resident_memory_bytes', 'Resident memory.', ({ process }) => process.memory.rss),
   gauge('process_open_fds', 'Open files and connections.', ({ process }) => process.openFiles),
   gauge(
     'process_max_fds',
-    'How many files and connections may be open.',
+    'Limit on open files and connections.',
     ({ status }) => status.openFiles?.limit ?? null,
   ),
   gauge(

@@ -111,7 +111,10 @@ export class NodeFiles implements FileService {
   ticketFor(account: AccountIndex, bytes: number, done: (answer: TicketAnswer) => void): void {
     const key = this.#context?.views.files()?.uploadKey ?? null;
     if (key === null)
-      return done({ why: 'this node takes no files yet: try again in a moment', code: 'unavailable' });
+      return done({
+        why: 'this node is not ready for files yet: try again in a moment',
+        code: 'unavailable',
+      });
     void this.store.whyNot(account, bytes).then((why) => {
       const id = randomBytes(16).toString('hex');
       const untilMs = Date.now() + SENT_WITHIN_MS;

@@ -45,13 +45,13 @@ class NodeKeys {
         if (written === undefined) return;
         try {
           this.#take(parseSecretFile(written, file));
-          logger.info(`${file} has changed, and is in use`);
+          logger.info(`reloaded ${file}`);
           this.#checkRights(alarms);
         } catch (error) {
-          alarms.file(file, `${(error as Error).message} The keys that it held before are in use.`);
+          alarms.file(file, `${(error as Error).message} The previous keys are still in use.`);
         }
       },
-      failed: () => alarms.file(file, `${file} cannot be read any more; the keys that it held are in use`),
+      failed: () => alarms.file(file, `${file} cannot be read. The previous keys are still in use`),
     });
   }
 

@@ -9,6 +9,7 @@ import { removalSentence, type ClusterLog } from './members.ts';
 import type { Alarms, UnreachedPeers } from './operator-log.ts';
 import type { EventLoopWatch } from './process-and-disk.ts';
 import type { RaftFolder } from '../raft/runtime/raft-folder.ts';
+import { inWords } from './in-words.ts';
 
 export interface StatusParts {
   /** The version of the program, such as `0.5.0`. */
@@ -146,7 +147,7 @@ function damagedSnapshot({ damagedSnapshotAt }: NodeSnapshot): readonly string[]
   return damagedSnapshotAt === null
     ? []
     : [
-        `the snapshot at ${damagedSnapshotAt} was damaged on the disk after it was written. A new one is being taken. Check the disk`,
+        `the snapshot at index ${damagedSnapshotAt} is corrupt on disk. A new one is being taken. Check the disk`,
       ];
 }
 
@@ -154,12 +155,12 @@ function damagedLog({ unreadableLogAt }: NodeSnapshot): readonly string[] {
   return unreadableLogAt === null
     ? []
     : [
-        `the disk did not give back an entry of the log up to ${unreadableLogAt}. Nothing is lost: other nodes are sent a snapshot instead. Check the disk, then restart this node, which reads its whole log again`,
+        `a log entry at or before index ${unreadableLogAt} cannot be read. Nothing is lost, because other nodes get a snapshot instead. Check the disk, then restart this node to verify its log`,
       ];
 }
 
 const lags = (id: string): string =>
-  `${id} was to vote, and does not keep up: ten times it took longer than an election timeout to catch up. It stays a learner, and votes as soon as it keeps up; look at its machine and its network, or take it out again: npx --no conclave members remove ${id}`;
+  `${id} cannot become a voter yet: ten attempts to catch up took longer than an election timeout. Check its machine and network, or remove it: npx --no conclave members remove ${id}`;
 
 /** The other nodes whose disks are full: the log store reports this node's own. */
 function fullDisks({ node, shortOfRoom, members }: NodeSnapshot): readonly string[] {
@@ -167,11 +168,11 @@ function fullDisks({ node, shortOfRoom, members }: NodeSnapshot): readonly strin
   if (others.length === 0) return [];
   const voters = members.filter(({ role }) => role === 'voter').map(({ id }) => id);
   const withRoom = voters.filter((id) => !shortOfRoom.includes(id)).length;
-  const whose = `${others.length === 1 ? 'the disk' : 'the disks'} of ${others.join(' and ')}`;
+  const whose = `${others.length === 1 ? 'the disk' : 'the disks'} of ${inWords(others)}`;
   return [
     withRoom * 2 > voters.length
       ? `${whose} ${others.length === 1 ? 'is' : 'are'} full`
-      : `the disks of ${shortOfRoom.join(' and ')} are full: without room on a majority the cluster can only be read`,
+      : `the disks of ${inWords(shortOfRoom)} are full. The cluster is read-only until a majority has free space`,
   ];
 }
 
@@ -183,11 +184,9 @@ function littleRoom(views: ChatViews, { versions }: NodeSnapshot): readonly stri
   if (percent < NEARLY_FULL_PERCENT) return [];
   const cure =
     versions.behaviour < limitChat.since
-      ? 'How much that is was settled when the cluster was founded, and neither more memory nor limits.stateHeapPercent changes it'
-      : `Let it take more than the ${shownMB(limitBytes)} MB of today: npx --no conclave limits memoryMB=${shownMB(1.5 * limitBytes)}`;
-  return [
-    `the chat takes ${percent} % of the memory that it may take; when it takes all, nothing new is stored. ${cure}`,
-  ];
+      ? 'The limit was fixed when the cluster was created. Neither more memory nor limits.stateHeapPercent changes it'
+      : `To raise the limit of ${shownMB(limitBytes)} MB: npx --no conclave limits memoryMB=${shownMB(1.5 * limitBytes)}`;
+  return [`the chat uses ${percent}% of its memory limit; at 100%, new messages are rejected. ${cure}`];
 }
 
 const shownMB = (bytes: number): number => Math.floor(bytes / 2 ** 20);
@@ -203,7 +202,7 @@ function pauses({ watch, electionTimeoutMs }: StatusParts): readonly string[] {
   const pauseMs = watch.longestPauseMs;
   if (pauseMs < 2 * electionTimeoutMs) return [];
   return [
-    `this process attended to nothing for ${pauseMs} ms within the last two minutes, longer than any election timeout (${2 * electionTimeoutMs} ms): its machine is overloaded, or memory is short`,
+    `this process froze for ${pauseMs} ms in the last two minutes, longer than the election timeout (${2 * electionTimeoutMs} ms). Its machine is overloaded or short of memory`,
   ];
 }
 
@@ -212,7 +211,7 @@ function leftovers({ files, bytes }: AsideFiles): readonly string[] {
   if (files === 0) return [];
   const those = files === 1 ? '1 file that was' : `${files} files that were`;
   return [
-    `${those} set aside during a repair ${files === 1 ? 'takes' : 'take'} ${(bytes / 1e6).toFixed(1)} MB of the data folder; once this node votes again, you can remove aside-*`,
+    `${those} set aside during a repair ${files === 1 ? 'uses' : 'use'} ${(bytes / 1e6).toFixed(1)} MB. Once this node votes again, you can delete aside-* in its data folder`,
   ];
 }
 
@@ -232,6 +231,6 @@ function readinessOf({
     return { ready: false, why: 'recovering: the others have not readmitted this node yet' };
   if (appliedIndex < commitIndex)
     return { ready: false, why: `catching up: ${appliedIndex} of ${commitIndex} applied` };
-  if (incarnation === null) return { ready: false, why: 'not yet taken in by the cluster' };
+  if (incarnation === null) return { ready: false, why: 'not yet admitted by the cluster' };
   return { ready: true, why: 'a leader is known and this node has caught up' };
 }

@@ -10,21 +10,21 @@ import { echo } from '../chat/text/visible-text.ts';
 
 const CLIENTS: Readonly<Record<Problem, string>> = {
   crowded:
-    'all places for clients are taken, so some are refused (limits.connections, limits.connectionsPerAddress); conclave status shows how many there are on each node, and ss -tn from where',
+    'the connection limit is reached, so some clients are refused (limits.connections, limits.connectionsPerAddress). To see where they connect from: ss -tn',
   'slow-readers':
-    'too much data waits for clients that do not read it: those that read the least are being closed; their messages are kept',
+    'too much output is buffered for slow clients, so the slowest are being disconnected. Their messages are kept',
   'wrong-password':
-    'more than a hundred wrong passwords came within two minutes: someone may be guessing; ss -tn shows from where clients are connected',
+    'more than 100 wrong passwords in two minutes: someone may be guessing. To see where clients connect from: ss -tn',
 };
 
 const CLIENTS_AGAIN: Readonly<Record<Problem, string>> = {
-  crowded: 'there is room for more clients again',
-  'slow-readers': 'clients read what they are sent again',
-  'wrong-password': 'there are no more than a few wrong passwords again',
+  crowded: 'connections are below the limit again',
+  'slow-readers': 'buffered output for clients is back to normal',
+  'wrong-password': 'the rate of wrong passwords is back to normal',
 };
 
 const NO_SECRET =
-  'others can reach the nodes, and the nodes have no secret: anyone who reaches their peer ports can act as one and read everything, and no command is taken through a proxy. Type npx --no conclave secret new, which says how the cluster takes one up';
+  'the cluster is reachable from other machines but has no secret. Anyone who reaches a peer port can pose as a node and read everything, and admin commands through a proxy are refused. To fix this, run npx --no conclave secret new';
 
 const MAX_PROXIES = 4;
 
@@ -64,29 +64,27 @@ export class Alarms {
 
   /** It has taken this node in. */
   admittedBy(peer: NodeId): void {
-    this.#clear(`refused by ${peer}`, `${peer} takes this node in again`);
+    this.#clear(`refused by ${peer}`, `${peer} accepts this node again`);
   }
 
   /** What is wrong with a file that the node reads again when it changes, or null if nothing is. */
   file(file: string, problem: string | null): void {
-    if (problem === null) this.#clear(file, `${file} can be read again`);
+    if (problem === null) this.#clear(file, `${file} is valid again`);
     else this.#raise(file, problem);
   }
 
   /** Other proxies are trusted than before. Those that still give cause for it are told of again. */
   proxiesChanged(): void {
     for (const proxy of this.#proxies)
-      this.#clear(
-        `http-proxy ${proxy}`,
-        `the proxies in the configuration have changed: ${proxy} is looked at again`,
-      );
+      this.#clear(`http-proxy ${proxy}`, `the proxy settings changed; checking ${proxy} again`);
     this.#proxies.clear();
   }
 
   /** The cluster has no secret. `isOpen`: the configuration says that it can be reached from other machines. */
   withoutSecret(isOpen: boolean): void {
     if (isOpen) this.#raise('no-secret', NO_SECRET);
-    else if (!this.#isProxied) this.#clear('no-secret', 'others cannot reach the nodes any more');
+    else if (!this.#isProxied)
+      this.#clear('no-secret', 'the cluster is no longer reachable from other machines');
   }
 
   /** People come through a proxy, though the cluster has no secret. Lasts until the node starts with one. */
@@ -161,7 +159,7 @@ export class PeerLog {
       case 'accepted':
         this.#refused.delete(event.peer);
         this.unreached.cameIn(event.peer);
-        logger.debug({ peer: event.peer }, `${event.peer} came in`);
+        logger.debug({ peer: event.peer }, `accepted a connection from ${event.peer}`);
         return;
       case 'closed-incoming':
         logger.debug(
@@ -172,7 +170,7 @@ export class PeerLog {
       case 'queue-full':
         logger.warn(
           { peer: event.peer },
-          `too much waits for ${event.peer}; dropping frames until it reads again`,
+          `the send queue for ${event.peer} is full; dropping frames until it drains`,
         );
         return;
       default:
@@ -188,7 +186,7 @@ export class PeerLog {
   }
 }
 
-/** A node that starts a moment later, or restarts, is nothing to speak of. */
+/** How long a peer may be unreachable before it is logged. A restart takes less. */
 const TOLD_AFTER_MS = 5_000;
 
 /** A node that could not be reached, until the log mentions it. */
@@ -254,7 +252,7 @@ export class UnreachedPeers {
   #words(peer: NodeId, places: ReadonlyMap<string, string>): string {
     const tries = [...places].map(([at, why]) => `${at} (${why})`).join(' or ');
     const but = this.#cameIn.has(peer)
-      ? `, though ${peer} has connected to this node: compare the peer address of ${peer} in the configurations of both`
+      ? `, although ${peer} has connected to this node. Compare the peer address of ${peer} in both configurations`
       : '';
     return `cannot reach ${peer} at ${tries}${but}`;
   }
@@ -297,7 +295,7 @@ export class RaftLogLines {
     this.#looksWithoutLeader = leader === null ? this.#looksWithoutLeader + 1 : 0;
     if (this.#looksWithoutLeader === LOOKS)
       this.#logger.warn(
-        'no node leads for some seconds now, so the chat takes no messages: too few nodes reach each other. conclave status names those that are missing',
+        'no leader for several seconds: too few nodes can reach each other, so messages are not accepted. To see which are missing: npx --no conclave status',
       );
   }
 }
@@ -311,7 +309,7 @@ export function logRecovered(
     const { file, offset, bytes } = tornTail;
     logger.warn(
       { file, offset, bytes },
-      `cut a torn tail of ${bytes} bytes off the log: a batch that was being written when the process died, and was never acknowledged`,
+      `truncated a torn tail of ${bytes} bytes from the log. The process died during that write, so it was never acknowledged`,
     );
   }
   if (doubt !== null) {
@@ -340,13 +338,13 @@ function logRaftEvent(logger: Logger, event: RaftEvent): void {
       logger.warn(`recovering: ${event.why}`);
       return;
     case 'readmitted':
-      logger.info('this node has everything, and votes from now on');
+      logger.info('this node has caught up and is now a voter');
       return;
     case 'member-added':
-      logger.info({ member: event.node }, `${event.node} belongs to the cluster now`);
+      logger.info({ member: event.node }, `${event.node} joined the cluster`);
       return;
     case 'member-promoted':
-      logger.info({ member: event.node }, `${event.node} has caught up and votes from now on`);
+      logger.info({ member: event.node }, `${event.node} has caught up and is now a voter`);
       return;
     case 'member-removed':
       logger.info({ member: event.node }, `${event.node} is no longer in the cluster`);
@@ -354,7 +352,7 @@ function logRaftEvent(logger: Logger, event: RaftEvent): void {
     case 'member-lags':
       logger.warn(
         { member: event.node },
-        `${event.node} does not keep up: it stays a learner until it does, for as a voter it would hold the others up`,
+        `${event.node} is lagging, and stays a learner until it catches up`,
       );
       return;
     case 'twins-seen':
@@ -375,7 +373,7 @@ function logRaftEvent(logger: Logger, event: RaftEvent): void {
     case 'log-damaged':
       logger.error(
         { index: event.index },
-        `the disk does not give back an entry of the log up to ${event.index}, which another node lacks: that node is sent a snapshot instead`,
+        `a log entry at or before index ${event.index} cannot be read; sending a snapshot to the node that needs it`,
       );
       return;
     case 'snapshot-failed':
@@ -383,7 +381,7 @@ function logRaftEvent(logger: Logger, event: RaftEvent): void {
       return;
     case 'version-raised': {
       const { writes, behaviour } = event;
-      logger.info({ writes, behaviour }, `the cluster writes version ${writes} from now on`);
+      logger.info({ writes, behaviour }, `the cluster now uses data format ${writes}`);
       return;
     }
     case 'disk-room':
@@ -391,7 +389,7 @@ function logRaftEvent(logger: Logger, event: RaftEvent): void {
         { of: event.node },
         event.room === 'short'
           ? `the disk of ${event.node} is full`
-          : `the disk of ${event.node} has room again`,
+          : `the disk of ${event.node} has free space again`,
       );
       return;
     case 'peer-connected':
@@ -399,20 +397,23 @@ function logRaftEvent(logger: Logger, event: RaftEvent): void {
       // The peer links tell these themselves, with more detail.
       return;
     case 'bad-frame':
-      logger.warn({ from: event.from }, `a frame could not be read and was dropped: ${event.why}`);
+      logger.warn({ from: event.from }, `dropped an unreadable frame: ${event.why}`);
       return;
     case 'incarnation-began':
-      logger.debug({ incarnation: event.incarnation }, 'this process has its incarnation');
+      logger.debug({ incarnation: event.incarnation }, 'this process is registered in the log');
       return;
     case 'incarnation-ended':
       // Told again for every one in the log whenever a node starts: the leader's warning of silence is the news.
       logger.debug(
         { of: event.node, incarnation: event.incarnation },
-        `the connections of ${event.node} are over`,
+        `the client sessions on ${event.node} have ended`,
       );
       return;
     case 'node-silent':
-      logger.warn({ of: event.node }, `${event.node} has been silent for too long; ending its connections`);
+      logger.warn(
+        { of: event.node },
+        `${event.node} has been silent for too long; ending its client sessions`,
+      );
       return;
     case 'membership-changed':
     case 'standing-changed':
@@ -440,9 +441,9 @@ function sizeOf({ bytes, tookMs }: { readonly bytes: number; readonly tookMs: nu
 }
 
 function roleSentence({ role, term, leader, reason }: Extract<RaftEvent, { kind: 'role-changed' }>): string {
-  if (role === 'leader') return `leads term ${term}`;
-  if (reason === 'quorum-lost') return `leads no more: it has not heard from a majority in term ${term}`;
-  if (role === 'follower' && leader !== null) return `follows ${leader} in term ${term}`;
+  if (role === 'leader') return `elected leader in term ${term}`;
+  if (reason === 'quorum-lost') return `stepped down in term ${term}: no contact with a majority`;
+  if (role === 'follower' && leader !== null) return `following ${leader} in term ${term}`;
   return `${role} in term ${term}: ${reason.replaceAll('-', ' ')}`;
 }
 

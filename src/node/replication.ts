@@ -122,7 +122,7 @@ export class Replication {
       views: this.machine,
       sender: new PushSender(),
       submit: (body) => this.#service.nodeCommands.submit(body, () => undefined),
-      warn: (why) => logger.warn(`a push notice was not delivered: ${why}`),
+      warn: (why) => logger.warn(`a push notification was not delivered: ${why}`),
       nowMs: () => performance.now(),
       wallTimeMs: () => this.clock.nowMs(),
     });
@@ -265,7 +265,7 @@ export class Replication {
   async leave(): Promise<void> {
     this.#isLeaving = true;
     await handOver(this.#asLeader(), this.#handOverWithinMs);
-    this.#parts.logger.info({ connections: this.#service.connections }, 'closes its connections');
+    this.#parts.logger.info({ connections: this.#service.connections }, 'closing connections');
     await this.pipe.close();
     const stopped = this.#once(() => this.node.stopped);
     this.node.stop();

@@ -126,7 +126,7 @@ export class SettingsFile {
       for (const setting of waiting.filter(isNews))
         this.#logger.warn(
           { setting: setting.key },
-          `${whatFileSays(setting, written.file)}: restart this node for it`,
+          `${whatFileSays(setting, written.file)}. Restart this node to apply it`,
         );
     };
     // A change of `log.level` itself is told at the more talkative of the two levels.
@@ -197,15 +197,13 @@ const textOf = (address: Address | undefined): string | null =>
 function changeWords(change: WaitingSetting, file: string): string {
   const { key, inForce, inFile } = change;
   if (isOfNewClusters(key))
-    return `${whatFileSays(change, file)}: that is for new clusters, and changes nothing in this one`;
-  if (inFile === null) return `${key} is not set any more; it was ${inForce}`;
-  return inForce === null
-    ? `${key} is ${inFile} now; it was not set`
-    : `${key} is ${inFile} now, not ${inForce}`;
+    return `${whatFileSays(change, file)}. This applies only to new clusters, so nothing changed here`;
+  if (inFile === null) return `${key} was removed (it was ${inForce})`;
+  return inForce === null ? `${key} was set to ${inFile}` : `${key} changed from ${inForce} to ${inFile}`;
 }
 
 const whatFileSays = ({ key, inForce, inFile }: WaitingSetting, file: string): string =>
-  `${key} is ${inFile ?? 'not set'} in ${file}, and was ${inForce ?? 'not set'}`;
+  `${key} changed from ${inForce ?? 'not set'} to ${inFile ?? 'not set'} in ${file}`;
 
 /** Where `to` says something else than `from`. Pure. */
 function differences(from: ClusterConfig, to: ClusterConfig, self: NodeId): readonly WaitingSetting[] {

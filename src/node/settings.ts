@@ -6,6 +6,7 @@ import { CONNECTIONS_PER_ADDRESS } from '../config/limits-schema.ts';
 import type { RaftSettings } from '../raft/driver/cluster-node.ts';
 import { MAX_CHUNK_BYTES } from '../raft/driver/frames.ts';
 import { DEFAULT_PIPE_OPTIONS, type PipeOptions } from '../transport/pipe/pipe-context.ts';
+import { inWords } from './in-words.ts';
 
 const STOP_PHASE_MS = 1_000;
 /** More than that is worth a message of its own. */
@@ -139,7 +140,7 @@ export function limitsToType(
   );
   if (keys.length === 0) return null;
   const typed = keys.map((key) => `${key}=${limits[key]}`).join(' ');
-  return `${keys.join(', ')} in ${file} ${keys.length === 1 ? 'is' : 'are'} for new clusters, and changed nothing in this one. To change it here, type npx --no conclave limits ${typed}`;
+  return `${keys.join(', ')} in ${file} ${keys.length === 1 ? 'applies' : 'apply'} only to new clusters. To change this cluster, run npx --no conclave limits ${typed}`;
 }
 
 /**
@@ -157,7 +158,7 @@ export function limitsNotTaken(
     .filter((key) => limits[key] !== inForce[key])
     .map((key) => `limits.${key} is ${inForce[key]}, not ${limits[key]}`);
   if (differences.length === 0) return null;
-  return `the cluster keeps the limits of the chat with which it was founded, whatever ${file} says now: ${differences.join('; ')}`;
+  return `${file} changes limits that were fixed when the cluster was created: ${differences.join('; ')}`;
 }
 
 const MEGABYTE = 2 ** 20;
@@ -170,7 +171,7 @@ export const mostChatBytes = (heapBytes: number, percent = 0): number =>
 
 /** How to give the process of a node enough for a chat of this size, for people. */
 export const heapAdvice = (chatBytes: number): string =>
-  `Give its process more, as in NODE_OPTIONS=--max-old-space-size=${Math.ceil((100 * chatBytes) / MAX_PERCENT / MEGABYTE)}`;
+  `Give the process more memory, for example with NODE_OPTIONS=--max-old-space-size=${Math.ceil((100 * chatBytes) / MAX_PERCENT / MEGABYTE)}`;
 
 interface HeapsToAsk {
   readonly self: NodeId;
@@ -189,7 +190,7 @@ export async function memoryObjection(
   const asked = await Promise.allSettled(others.map((id) => heapOf(id)));
   const silent = others.filter((_, place) => asked[place]?.status === 'rejected');
   if (silent.length > 0)
-    return `all nodes must hold the chat in memory, and ${silent.join(' and ')} did not say how much there is. Try again when all nodes run`;
+    return `every node must hold the chat in memory, but ${inWords(silent)} did not report how much is available. Try again when all nodes are running`;
   const heaps = [
     { id: self, bytes: ownBytes },
     ...asked.flatMap((it, place) =>
@@ -200,5 +201,5 @@ export async function memoryObjection(
   const most = Math.floor(mostChatBytes(smallest.bytes) / MEGABYTE);
   return chatBytes <= most * MEGABYTE
     ? null
-    : `a node holds the chat twice while it loads a snapshot, and ${smallest.id} has memory for ${most} MB. ${heapAdvice(chatBytes)}, or choose less`;
+    : `a node holds the chat twice while it loads a snapshot, so ${smallest.id} can hold only ${most} MB. ${heapAdvice(chatBytes)}, or choose a lower limit`;
 }

@@ -137,7 +137,7 @@ async function openServices(
     const { clients } = bounds();
     if (clients < config.limits.connections)
       logger[clients < FEW_CONNECTIONS ? 'warn' : 'debug'](
-        `takes at most ${clients} connections of clients, not ${config.limits.connections} (limits.connections), because this process may not open more files (ulimit -n)`,
+        `accepting at most ${clients} client connections instead of ${config.limits.connections} (limits.connections), because of the limit on open files (ulimit -n)`,
       );
   };
   tellOfFewFiles();
@@ -407,7 +407,7 @@ function adminSource(parts: NodeParts, openBackup: NonNullable<AdminSource['open
       },
     },
     imports: importSource(parts),
-    note: (operator, request) => logger.info({ operator, request }, `${operator} asks: ${request}`),
+    note: (operator, request) => logger.info({ operator, request }, `${operator} requested: ${request}`),
   };
 }
 

@@ -14,9 +14,7 @@ it('a node that does not take a key is one sentence, and no stack trace', async 
   );
   node.close();
   expect(explain(error)).toEqual({
-    sentence: expect.stringMatching(
-      `^${at} does not take the key of this command: the key was revoked, .*\\.$`,
-    ),
+    sentence: expect.stringMatching(`^${at} rejected this command's key\\. The key was revoked, .*\\.$`),
     exitCode: 1,
   });
 });

@@ -29,10 +29,10 @@ describe('a readable log line', () => {
     expect(
       format({
         level: 60,
-        msg: 'the node had to stop',
+        msg: 'the node stopped because of an error',
         err: { type: 'E', message: 'disk full', stack: '…' },
       }),
-    ).toBe('10:00:00.123 fatal the node had to stop err="disk full"');
+    ).toBe('10:00:00.123 fatal the node stopped because of an error err="disk full"');
   });
 
   it('lets nothing through that a terminal would obey, and no second line', () => {

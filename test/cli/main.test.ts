@@ -38,7 +38,7 @@ describe('the command', () => {
     [['nonsense'], "unknown command 'nonsense'"],
     [['node'], "missing required argument 'id'"],
     [['status', '--nonsense'], "unknown option '--nonsense'"],
-    [['members', 'remov', 'n1'], "unknown command 'members remov'; there are list, add, remove, replace"],
+    [['members', 'remov', 'n1'], "unknown command 'members remov' (commands: list, add, remove, replace)"],
   ])('that is typed wrong ends with 2: %j', async (args, words) => {
     const { code, err } = await conclave(...args);
     expect(code).toBe(2);
@@ -51,7 +51,7 @@ describe('the command', () => {
       const { code, err } = await conclave(...args, '--config', '/nowhere/c.json');
       expect([code, err]).toEqual([
         2,
-        'conclave: /nowhere/c.json: there is no such file; name a configuration with --config FILE or CONCLAVE_CONFIG.\n',
+        'conclave: /nowhere/c.json: no such file. Create it with "npx --no conclave init", or specify another with --config FILE or CONCLAVE_CONFIG.\n',
       ]);
     },
   );
@@ -60,7 +60,7 @@ describe('the command', () => {
     const { code, err } = await conclave('node', 'n9');
     expect([code, err]).toEqual([
       2,
-      `conclave: there is no node "n9" in ${root('cluster.config.json')}; it has n1, n2, n3. A new node joins with --join ADDRESS, the HTTP address of any of them.\n`,
+      `conclave: unknown node "n9" in ${root('cluster.config.json')} (nodes: n1, n2, n3). To add a new node, pass --join with the HTTP address of any member.\n`,
     ]);
   });
 });

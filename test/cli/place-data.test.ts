@@ -80,7 +80,7 @@ describe('data that an earlier release left in the installed package', () => {
     const left = join(place, INSTALLED, 'data');
     mkdirSync(join(left, 'n1'), { recursive: true });
     expect(() => configToStart({}, here)).toThrow(
-      `An earlier release left messages in ${left}, where the next install deletes them. Stop the nodes that use them, if any run, and type: mkdir -p ./data && mv ${left}/* ./data/ (or start without them: --data ./data)`,
+      `An earlier release stored messages in ${left}, where the next install will delete them. Stop any nodes that use them, then run: mkdir -p ./data && mv ${left}/* ./data/ (or start without them: --data ./data)`,
     );
     expect(configToStart({ data: './data' }, here).notices).toEqual([]);
   });
@@ -91,7 +91,7 @@ describe('data that an earlier release left in the installed package', () => {
     mkdirSync(join(here, 'data/n1'), { recursive: true });
     const { dataDir, notices } = configToStart({}, here);
     expect(dataDir).toBe(join(here, 'data'));
-    expect(notices).toEqual([expect.stringContaining('where the next install deletes them')]);
+    expect(notices).toEqual([expect.stringContaining('where the next install will delete them')]);
   });
 });
 

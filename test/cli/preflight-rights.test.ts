@@ -22,7 +22,7 @@ describe('a data folder that this user has no rights to', () => {
     const node = { id: 'n1', peer: '127.0.0.1:7001', client: '127.0.0.1:0', http: '127.0.0.1:0' };
     const config = resolveConfig(JSON.stringify({ dataDir: '.', nodes: [node] }), join(folder, 'c.json'));
     await expect(preflight(config, config.nodes)).rejects.toMatchObject({
-      message: `dataDir in ${join(folder, 'c.json')}: the folder ${folder} cannot be read and written by this user (EACCES); change its rights or choose another.`,
+      message: `dataDir in ${join(folder, 'c.json')}: this user cannot read and write the folder ${folder} (EACCES). Change its permissions, or choose another folder.`,
     });
   });
 });

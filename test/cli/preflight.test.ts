@@ -50,7 +50,7 @@ describe('before a node starts', () => {
     const failure = new ListenError(formatAddress(node!.client), cause);
     expect(withConfigKey(failure, config, { ...node! })).toMatchObject({
       name: 'CliError',
-      message: `--client ${formatAddress(node!.client)} is in use already, perhaps by a Conclave that runs; stop what uses it or choose another port.`,
+      message: `--client ${formatAddress(node!.client)} is already in use, perhaps by another Conclave node. Stop that program, or choose another port.`,
     });
   });
 
@@ -66,7 +66,7 @@ describe('before a node starts', () => {
     const failure = await failureOf(config);
     expect(failure).toBeInstanceOf(ConfigError);
     expect((failure as Error).message).toBe(
-      `nodes[0].${key} in ${join(folder, 'c.json')}: 127.0.0.1:${port} is in use already, perhaps by a Conclave that runs; stop what uses it or choose another port.`,
+      `nodes[0].${key} in ${join(folder, 'c.json')}: 127.0.0.1:${port} is already in use, perhaps by another Conclave node. Stop that program, or choose another port.`,
     );
   });
 
@@ -84,17 +84,17 @@ describe('before a node starts', () => {
     writeFileSync(join(folder, 'data'), '');
     const { config } = await configOf('./data');
     expect(await failureOf(config)).toMatchObject({
-      message: `dataDir in ${join(folder, 'c.json')}: ${join(folder, 'data')} is not a folder; choose another place for the data.`,
+      message: `dataDir in ${join(folder, 'c.json')}: ${join(folder, 'data')} is not a folder. Choose another location for the data.`,
     });
   });
 
   it('a data folder below a node_modules is refused, named as whoever chose it has named it', async () => {
     const { config } = await configOf('./node_modules/conclave/data');
-    const why = `${config.dataDir} is inside a node_modules folder, where the next install may delete it. Choose another place, and move the data there.`;
+    const why = `${config.dataDir} is inside a node_modules folder, where the next install may delete it. Move the data to another folder.`;
     expect(await failureOf(config)).toMatchObject({ message: `dataDir in ${config.file}: ${why}` });
     expect(await failureOf({ ...config, dataDirBy: 'option' })).toMatchObject({ message: `--data: ${why}` });
     expect(await failureOf({ ...config, dataDirBy: 'folder' })).toMatchObject({
-      message: `${why} Name it with --data FOLDER.`,
+      message: `${why} To choose a folder, pass --data FOLDER.`,
     });
   });
 });

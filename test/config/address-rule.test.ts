@@ -3,13 +3,13 @@ import { addressRule } from '../../src/config/address.ts';
 
 describe('the rule for an address', () => {
   it.each([
-    ['chat.example.com.:7001', '"chat.example.com:7001", without the dot behind the host'],
+    ['chat.example.com.:7001', '"chat.example.com:7001", without the dot after the host'],
     ['127.0.0.1:6666 ', '"127.0.0.1:6666", without the space'],
     ['bücher.example:16666', '"xn--bcher-kva.example:16666", with the host in ASCII'],
-    ['http://127.0.0.1:8001', '"127.0.0.1:8001", without what stands before the host'],
+    ['http://127.0.0.1:8001', '"127.0.0.1:8001", without the text before the host'],
     [
       'http://127.0.0.1:8001/',
-      '"127.0.0.1:8001", without what stands before the host and without what stands behind the port',
+      '"127.0.0.1:8001", without the text before the host and without the text after the port',
     ],
     ['2001:db8::1:7001', '"[2001:db8::1]:7001", with brackets around the IPv6 address'],
   ])('names what is wrong with %j, which looks right', (written, cure) => {

@@ -55,7 +55,7 @@ describe('a configuration that cannot be used gets one sentence with the file an
     [
       'a key that is like no other',
       { ...soundFile(), quorum: 2 },
-      'quorum in /x/cluster.config.json: is not a known key; known here: $schema, dataDir, nodes, openAccounts, timings, limits, strangers, log, storage, secretFile, tls.',
+      'quorum in /x/cluster.config.json: is not a known key; valid keys here: $schema, dataDir, nodes, openAccounts, timings, limits, strangers, log, storage, secretFile, tls.',
     ],
     [
       'a public address with a path',
@@ -83,7 +83,7 @@ describe('a configuration that cannot be used gets one sentence with the file an
     [
       'an id that is used twice',
       bent((file) => (file.nodes[2]!['id'] = 'n1')),
-      'nodes[2].id in /x/cluster.config.json: "n1" is the id of nodes[0] already; every node needs its own.',
+      'nodes[2].id in /x/cluster.config.json: "n1" is already the id of nodes[0]. Every node needs its own.',
     ],
     [
       'a port alone',
@@ -103,22 +103,22 @@ describe('a configuration that cannot be used gets one sentence with the file an
     [
       'a peer port that nobody could know',
       bent((file) => (file.nodes[0]!['peer'] = '127.0.0.1:0')),
-      'nodes[0].peer in /x/cluster.config.json: must name a port, not 0: the other nodes have to know it.',
+      'nodes[0].peer in /x/cluster.config.json: must have a fixed port, not 0, so that the other nodes can connect.',
     ],
     [
       'a peer host that nobody could dial',
       bent((file) => (file.nodes[0]!['peer'] = '0.0.0.0:7001')),
-      'nodes[0].peer in /x/cluster.config.json: must name the host under which the other nodes reach this one, not 0.0.0.0.',
+      'nodes[0].peer in /x/cluster.config.json: must be a host that the other nodes can reach, not 0.0.0.0.',
     ],
     [
       'a port that is used twice on a host',
       bent((file) => (file.nodes[2]!['client'] = 'localhost:8001')),
-      'nodes[2].client in /x/cluster.config.json: localhost:8001 is used by nodes[0].http already; choose another port.',
+      'nodes[2].client in /x/cluster.config.json: localhost:8001 is already used by nodes[0].http. Choose another port.',
     ],
     [
       'a port that a wildcard takes on every host',
       bent((file) => (file.nodes[0]!['client'] = '0.0.0.0:6667')),
-      'nodes[1].client in /x/cluster.config.json: 127.0.0.1:6667 is used by nodes[0].client already; choose another port.',
+      'nodes[1].client in /x/cluster.config.json: 127.0.0.1:6667 is already used by nodes[0].client. Choose another port.',
     ],
     [
       'a number in quotes',
@@ -153,23 +153,23 @@ describe('a configuration that cannot be used gets one sentence with the file an
     [
       'a node held for dead during an election',
       { ...soundFile(), timings: { electionTimeoutMs: 2000 } },
-      'timings.nodeSilenceMs in /x/cluster.config.json: must be at least two election timeouts (2 * timings.electionTimeoutMs, 4000), not 3000: an election is no death.',
+      'timings.nodeSilenceMs in /x/cluster.config.json: must be at least two election timeouts (2 * timings.electionTimeoutMs, 4000), not 3000.',
     ],
     [
       'frames between nodes that could not hold what one node sends to another',
       { ...soundFile(), limits: { peerFrameBytes: 1_048_576, appendBytes: 1_048_576 } },
-      'limits.peerFrameBytes in /x/cluster.config.json: must be at least 1114112: limits.appendBytes (1048576) or limits.lineBytes (8192), whichever is more, and 65536 for what surrounds it, not 1048576.',
+      'limits.peerFrameBytes in /x/cluster.config.json: must be at least 1114112, not 1048576. That is the larger of limits.appendBytes (1048576) and limits.lineBytes (8192), plus 65536 bytes of overhead.',
     ],
     ['a list', [], '/x/cluster.config.json: must be an object in braces, not [].'],
     [
       'a key that would clear the terminal',
       { ...soundFile(), '\u001b[2J\u001b]0;title\u0007': 1 },
-      String.raw`\u{1b}[2J\u{1b}]0;title\u{7} in /x/cluster.config.json: is not a known key; known here: $schema, dataDir, nodes, openAccounts, timings, limits, strangers, log, storage, secretFile, tls.`,
+      String.raw`\u{1b}[2J\u{1b}]0;title\u{7} in /x/cluster.config.json: is not a known key; valid keys here: $schema, dataDir, nodes, openAccounts, timings, limits, strangers, log, storage, secretFile, tls.`,
     ],
     [
       'a key that is longer than anybody reads',
       { ...soundFile(), ['q'.repeat(100_000)]: 1 },
-      `${'q'.repeat(64)}… in /x/cluster.config.json: is not a known key; known here: $schema, dataDir, nodes, openAccounts, timings, limits, strangers, log, storage, secretFile, tls.`,
+      `${'q'.repeat(64)}… in /x/cluster.config.json: is not a known key; valid keys here: $schema, dataDir, nodes, openAccounts, timings, limits, strangers, log, storage, secretFile, tls.`,
     ],
     [
       'a value that would act on the terminal',
@@ -192,10 +192,10 @@ describe('a configuration that cannot be used gets one sentence with the file an
     ['{ "a": 1,, }', at(1, 10, 'a key in double quotes is missing')],
     ['{ "nodes": [', at(1, 13, 'a closing bracket ] is missing')],
     ['{ "dataDir": "C:\\data" }', at(1, 14, 'a backslash must be written twice')],
-    ['# nodes', at(1, 1, '# is not JSON; keys and texts stand in double quotes (")')],
-    ['{ “a”: 1 }', at(1, 3, '“a” is not JSON; keys and texts stand in double quotes (")')],
-    ['{\u00a0"a": 1 }', at(1, 2, 'this blank is not a space but U+00A0; type it again')],
-    ['\u001b[2J', at(1, 1, String.raw`\u{1b} is not JSON; keys and texts stand in double quotes (")`)],
+    ['# nodes', at(1, 1, '# is not valid here; keys and strings need double quotes (")')],
+    ['{ “a”: 1 }', at(1, 3, '“a” is not valid here; keys and strings need double quotes (")')],
+    ['{\u00a0"a": 1 }', at(1, 2, 'this is the character U+00A0, not a plain space; retype it')],
+    ['\u001b[2J', at(1, 1, String.raw`\u{1b} is not valid here; keys and strings need double quotes (")`)],
     ['['.repeat(100_000), '/x/cluster.config.json: is not valid JSON: it is nested too deeply.'],
   ])('text that is not JSON: %j', (text, sentence) => {
     expect(sentenceOfText(text)).toBe(sentence);
@@ -203,7 +203,7 @@ describe('a configuration that cannot be used gets one sentence with the file an
 
   it('a file that is not there', () => {
     expect(() => loadConfig('/nowhere/cluster.config.json')).toThrow(
-      '/nowhere/cluster.config.json: there is no such file; name a configuration with --config FILE or CONCLAVE_CONFIG.',
+      '/nowhere/cluster.config.json: no such file. Create it with "npx --no conclave init", or specify another with --config FILE or CONCLAVE_CONFIG.',
     );
   });
 

@@ -29,7 +29,7 @@ describe('the folder that a path of the configuration means', () => {
     expect(findDataFolder('~/chat', from)).toEqual({
       kind: 'folder',
       path: literal,
-      notice: `The data stay where an earlier release put them, in ${literal}. To have them in the home folder, stop all nodes and move it to ${join(homedir(), 'chat')}.`,
+      notice: `Using the data that an earlier release stored in ${literal}. To use the home folder, stop all nodes and move the data to ${join(homedir(), 'chat')}.`,
     });
   });
 
@@ -38,7 +38,7 @@ describe('the folder that a path of the configuration means', () => {
     (written) => {
       expect(findDataFolder(written, from)).toMatchObject({
         kind: 'unclear',
-        why: expect.stringContaining('is not replaced here') as string,
+        why: expect.stringContaining('is not expanded') as string,
       });
     },
   );

@@ -66,7 +66,9 @@ it('conclave backup saves the whole chat of a running cluster, and --verify says
   expect(statSync(file).mode & 0o077).toBe(0);
   expect(readdirSync(raised.folder).filter((name) => name.startsWith(BACKUP))).toEqual([BACKUP]);
   const checked = await Command.run(['backup', '--verify', BACKUP], raised.folder);
-  expect(checked.stdout).toMatch(/^chat\.backup is complete\. It holds 3 accounts and 2 messages, as of 2/);
+  expect(checked.stdout).toMatch(
+    /^chat\.backup is complete\. It contains 3 accounts and 2 messages, as of 2/,
+  );
 });
 
 it('a node that was restarted still knows when it gave out a backup', async () => {
@@ -134,7 +136,7 @@ describe('when a node cannot give a backup', () => {
   it('the next one is asked: followers with room first, then the leader', async () => {
     const saved = await saveFromCluster('n3');
     expect(saved).toMatchObject({ code: 0, asked: ['n2', 'n3'] });
-    expect(saved.stderr).toMatch(/^warning: 127\.0\.0\.1:\d+ gave no backup: the disk is full\.\n$/);
+    expect(saved.stderr).toMatch(/^warning: 127\.0\.0\.1:\d+ refused the backup: the disk is full\.\n$/);
   });
 
   it('a node that dies during the transfer is blamed, not the file, and the next one is asked', async () => {
@@ -146,7 +148,7 @@ describe('when a node cannot give a backup', () => {
   it('and if none can, each is named with its reason', async () => {
     const saved = await saveFromCluster('nobody');
     expect(saved).toMatchObject({ code: 2, stdout: '', asked: ['n2', 'n3', 'n1'] });
-    expect(saved.stderr.match(/gave no backup: the disk is full\./g)).toHaveLength(3);
+    expect(saved.stderr.match(/refused the backup: the disk is full\./g)).toHaveLength(3);
   });
 });
 
@@ -172,9 +174,9 @@ it('a damaged backup is refused, and what is no backup is not written over', asy
 
 it('a cluster that works is neither recovered nor restored over', async () => {
   const recovered = await conclave(raised, 'recover', '--yes');
-  expect(recovered.stderr).toMatch(/nothing was done: the cluster works, and n\d leads it/);
+  expect(recovered.stderr).toMatch(/no recovery is needed: the cluster works, and n\d is its leader/);
   const restored = await conclave(raised, 'restore', BACKUP);
-  expect(restored.stderr).toMatch(/nothing was done: n1 is still running/);
+  expect(restored.stderr).toMatch(/n1 is still running/);
 });
 
 describe('when two of three nodes have lost their data for good', () => {
@@ -197,14 +199,14 @@ describe('when two of three nodes have lost their data for good', () => {
     const asked = await conclave(raised, 'recover');
     expect(asked.code).toBe(1);
     expect(asked.stdout).toMatch(/^n3 has 4 accounts and 2 messages, as of 2/);
-    expect(asked.stdout).toMatch(/Nothing that was sent before .* is missing\. Later messages may be\./);
-    expect(asked.stdout).toContain('conclave recover n3 --yes');
+    expect(asked.stdout).toMatch(/All messages sent before .* are there\. Later ones may be missing\./);
+    expect(asked.stdout).toContain('conclave.js recover n3 --yes');
     expect(readdirSync(raised.config.dataDir)).toEqual(['n3']);
   });
 
   it('conclave restore does not touch what is left of a cluster', async () => {
     const restored = await conclave(raised, 'restore', BACKUP);
-    expect(restored.stderr).toContain('this machine already has the data of a cluster');
+    expect(restored.stderr).toContain('this machine already has cluster data');
     expect(readdirSync(raised.config.dataDir)).toEqual(['n3']);
   });
 

@@ -44,10 +44,10 @@ describe.runIf(IS_DEEP)('conclave bench', () => {
     const before = await stored();
     const { code, stdout } = await bench('--seconds', '1', '--in-flight', '4', '--spread', '--online');
     expect(code).toBe(0);
-    expect(stdout).toMatch(/^\d+ messages a second acknowledged, 4 in flight over 4 connections$/m);
-    expect(stdout).toMatch(/^from sending to the recipient: p50 /m);
+    expect(stdout).toMatch(/^\d+ messages per second acknowledged, 4 in flight over 4 connections$/m);
+    expect(stdout).toMatch(/^latency to the recipient: p50 /m);
     const [, count] =
-      /^what stays in the cluster: the accounts of this load, whose names begin with b\w{8}, and (\d+) messages between them where history is kept$/m.exec(
+      /^left in the cluster: the benchmark accounts, whose names start with b\w{8}, and (\d+) messages between them where history is kept$/m.exec(
         stdout,
       ) ?? [];
     expect(await stored()).toBe(before + Number(count));
@@ -56,7 +56,7 @@ describe.runIf(IS_DEEP)('conclave bench', () => {
   it('refuses a number that is none, with exit code 2', async () => {
     const { code, stderr } = await bench('--in-flight', 'many');
     expect(code).toBe(2);
-    expect(stderr).toContain('It is a whole number from 1 to 9999999.');
+    expect(stderr).toContain('It must be a whole number from 1 to 9999999.');
   });
 
   it('says so, and puts no load on anybody, when there is no leader', async () => {
@@ -64,6 +64,6 @@ describe.runIf(IS_DEEP)('conclave bench', () => {
     await until('the last one follows nobody', async () => (await cluster.status('n1'))?.leader === null);
     const { code, stderr } = await bench('--seconds', '1');
     expect(code).toBe(2);
-    expect(stderr).toMatch(/^conclave: the cluster of .* cannot be put under load: /);
+    expect(stderr).toMatch(/^conclave: the cluster in .* is not ready for a benchmark: /);
   });
 });

@@ -49,7 +49,7 @@ describe('the commands against a cluster that loses its nodes', () => {
     const leader = await cluster.leader();
     const result = await run(['status']);
     expect(result.code).toBe(0);
-    expect(result.stdout).toMatch(new RegExp(`^leader ${leader}, term \\d+, can lose 1 more$`, 'm'));
+    expect(result.stdout).toMatch(new RegExp(`^ok: leader ${leader}, term \\d+, can lose 1 more node$`, 'm'));
     for (const id of cluster.ids) {
       expect(row(result, id)[1]).toBe(id === leader ? 'leader' : 'follower');
       expect(row(result, id)).toContain(String(cluster.process(id).pid));
@@ -67,7 +67,7 @@ describe('the commands against a cluster that loses its nodes', () => {
     expect(result.code).toBe(0);
     expect(row(result, victim)[1]).toBe('down');
     expect(result.stdout).toMatch(
-      new RegExp(`^leader ${successor}, term \\d+, cannot lose another node$`, 'm'),
+      new RegExp(`^degraded: leader ${successor}, term \\d+, cannot lose another node$`, 'm'),
     );
   });
 
@@ -84,15 +84,15 @@ describe('the commands against a cluster that loses its nodes', () => {
     await until('the last one follows nobody', async () => (await cluster.status(survivor))?.leader === null);
     const result = await run(['status']);
     expect(result.code).toBe(1);
-    expect(result.stdout).toMatch(/^1 of 3 up, need 2; missing: n., n.$/m);
+    expect(result.stdout).toMatch(/^down: no majority, 1 of 3 nodes up, need 2 \(missing: n., n.\)$/m);
   });
 });
 
 describe.runIf(IS_DEEP)('conclave demo', () => {
   it('kills a leader under load, prints how long the chat stood still, and ends with exit code 0', async () => {
     const { code, stdout } = await Command.run(['demo'], cluster.folder);
-    expect(stdout).toMatch(/The chat stood still for \d+ ms/);
-    expect(stdout).toContain('Nothing that was acknowledged was lost or doubled.');
+    expect(stdout).toMatch(/The chat paused for \d+ ms/);
+    expect(stdout).toContain('Passed: no acknowledged message was lost or duplicated.');
     expect(code).toBe(0);
   });
 });

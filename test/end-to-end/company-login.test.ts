@@ -63,7 +63,7 @@ test.runIf(IS_DEEP)(
       `people login ${company.issuer} --client ${CLIENT.client} --secret-file secret.txt --name Example_Ltd`,
     );
     expect(told).toMatch(
-      /^People can sign in with Example_Ltd now\. .* exactly these addresses .*\n(?: {2}http:\S+\/login\/done\n){3}To see whether it works: \S+conclave\.js doctor\n$/,
+      /^People can sign in with Example_Ltd now\. .* exactly these redirect URLs:\n(?: {2}http:\S+\/login\/done\n){3}To test it: \S+conclave\.js doctor\n$/,
     );
     expect(await orders('people journal')).not.toContain(CLIENT.secret);
 
@@ -109,7 +109,7 @@ test.runIf(IS_DEEP)('somebody who has forgotten the password gets a link to a ne
   expect(await orders('people invite --to eve@example.com')).toContain('on its way to eve@example.com');
   const doctor = new Command(['doctor', '--mail-to', 'root@example.com'], cluster.folder);
   await within('conclave doctor ended', doctor.ended);
-  expect(doctor.stdout).not.toMatch(/nobody can sign in|no mail goes out/);
+  expect(doctor.stdout).not.toMatch(/single sign-on with|cannot send email/);
   const sentTo = (address: string) => mail.mails.filter(({ to }) => to.includes(address)).length;
   await until(
     'all letters have arrived',
@@ -119,10 +119,10 @@ test.runIf(IS_DEEP)('somebody who has forgotten the password gets a link to a ne
     to.includes('root@example.com') ? [headers.get('subject') ?? ''] : [],
   );
   expect(subjects.toSorted(), 'who reads them knows which node is missing').toEqual(
-    cluster.ids.map((id) => `Mail from ${id} arrives`),
+    cluster.ids.map((id) => `Test email from ${id}`),
   );
   mail.close();
   const later = new Command(['doctor'], cluster.folder);
   expect((await within('conclave doctor ended', later.ended)).code).toBe(1);
-  expect(later.stdout).toMatch(/n1: no mail goes out: smtp:\S+ says /);
+  expect(later.stdout).toMatch(/n1: cannot send email through smtp:\S+: /);
 });

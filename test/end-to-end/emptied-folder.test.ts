@@ -50,7 +50,7 @@ describe('a lost data folder', () => {
 
     raised.start('n2');
     await raised.untilHealed('n2');
-    await raised.untilSaid('n2', 'votes from now on');
+    await raised.untilSaid('n2', 'is now a voter');
     const { members = [], membershipCommitted } = (await raised.status('n1')) ?? {};
     expect(membershipCommitted).toBe(true);
     expect(members.map(({ id, role }) => [id, role])).toEqual(raised.ids.map((id) => [id, 'voter']));

@@ -14,7 +14,7 @@ let at: string;
 let folder: string;
 const asked: string[] = [];
 
-const UNPROVED = 'does not take the key of this command';
+const UNPROVED = "rejected this command's key";
 
 beforeAll(async () => {
   forger = createServer((request, reply) => {
@@ -96,7 +96,7 @@ describe('whoever reads without a key', () => {
     ]) {
       const { stdout, stderr } = await conclave('status', ...args);
       expect(stdout).toContain('leader n1');
-      expect(stderr).toMatch(/^warning: the answers may be forged.*\n$/);
+      expect(stderr).toMatch(/^warning: the responses are not authenticated.*\n$/);
     }
   });
 

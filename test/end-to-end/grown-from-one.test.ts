@@ -67,7 +67,7 @@ it.runIf(IS_DEEP)(
     const at = others.map(({ http }) => formatAddress(http))[0] ?? '';
     const joining = new Command(['node', 'n1', '--config', raised.config.file, '--join', at], raised.folder);
     try {
-      await joining.untilPrinted(/this node has everything, and votes/);
+      await joining.untilPrinted(/this node has caught up and is now a voter/);
     } finally {
       joining.kill();
       await joining.ended;

@@ -44,7 +44,7 @@ it('conclave init makes a cluster that starts, and takes commands from whoever h
     code: 0,
     stdout: expect.stringMatching(/^n1: took a snapshot of \d+ bytes/),
   });
-  expect((await Command.run(['snapshot', 'n7'], folder)).stderr).toContain('there is no node n7');
+  expect((await Command.run(['snapshot', 'n7'], folder)).stderr).toContain('unknown node n7');
   const plain = await fetch(`http://127.0.0.1:${http}/snapshot`, { method: 'POST' });
   expect(plain.status).toBe(403);
 });
@@ -68,5 +68,5 @@ it('a node that has no secret, and whose others are not all on its machine, warn
   ];
   writeFileSync(join(folder, 'cluster.config.json'), JSON.stringify({ nodes }));
   node.command = new Command(['node', 'n1'], folder);
-  await node.command.untilPrinted(/have no secret: .* \S+conclave\.js secret new/);
+  await node.command.untilPrinted(/has no secret\. .* \S+conclave\.js secret new/);
 });

@@ -82,7 +82,7 @@ describe.runIf(IS_DEEP)('a cluster that had no secret', () => {
 
     expect((await conclave('keys', 'revoke', 'anna')).code).toBe(0);
     await until('no node takes the key', async () => (await transfer()).code !== 0);
-    expect((await transfer()).stderr).toContain('does not take the key');
+    expect((await transfer()).stderr).toContain("rejected this command's key");
   });
 
   it('takes in a node that has the secret, wherever it is typed, and tells one without what it lacks', async () => {

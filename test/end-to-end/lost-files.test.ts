@@ -66,7 +66,7 @@ describe('files', () => {
     for (const node of cluster.ids) {
       await until(`${node} can be lost`, async () => {
         const { stdout } = await Command.run(['status', '--config', cluster.config.file], cluster.folder);
-        return stdout.includes('can lose 1 more');
+        return stdout.includes('can lose 1 more node');
       });
       await cluster.kill(node);
       rmSync(cluster.dataDir(node), { recursive: true });

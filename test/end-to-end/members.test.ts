@@ -66,12 +66,12 @@ describe('a node that joins', () => {
     expect([unknown.code, unknown.stdout]).toEqual([1, '']);
     expect(unknown.stderr).toContain('n9 is not a member of this cluster');
     const noId = await conclave('members', 'remove', 'N 9');
-    expect(noId.stderr).toContain('"N 9" cannot be the id of a node');
+    expect(noId.stderr).toContain('invalid node id "N 9"');
     const nowhere = await conclave('node', 'n4', '--join', formatAddress(n4.http));
     expect(nowhere.code).toBe(1);
     expect(nowhere.stderr).toContain(`--join ${formatAddress(n4.http)}: `);
     const unborn = await conclave('node', 'n9');
-    expect(unborn.stderr).toContain('A new node joins with --join ADDRESS');
+    expect(unborn.stderr).toContain('To add a new node, pass --join');
   });
 });
 

@@ -108,7 +108,7 @@ describe.runIf(IS_DEEP)('nodes of which one knows later rules', () => {
     expect(await conclave('limits', 'accounts=1')).toContain('accounts cannot be less than');
     await cluster.kill('n2');
     expect(await conclave('limits', `memoryMB=${megabytes + 1}`)).toContain(
-      'n2 did not say how much there is',
+      'n2 did not report how much is available',
     );
     cluster.start('n2');
     await cluster.untilHealed('n2');

@@ -91,8 +91,8 @@ describe('conclave doctor', () => {
     expect(stderr).toBe('');
     // On a busy machine the nodes may have alarms.
     expect(code === 0).toBe(stdout.startsWith('Nothing to do: all 3 nodes are well'));
-    expect(stdout).toContain('Not known yet: when the disks of n1 and n2 and n3 will be full');
-    expect(stdout).not.toContain('not the same everywhere');
+    expect(stdout).toContain('Not known yet: when the disks of n1, n2 and n3 will be full');
+    expect(stdout).not.toContain('differs between nodes');
   });
 
   it('names a node that is down, and how to start it; also without a configuration', async () => {

@@ -210,7 +210,7 @@ describe('the README', () => {
         config,
         nodes: config.nodes.map((addresses, place) => ({ id: addresses.id, pid: 28160 + place, addresses })),
         outsiders: [],
-        verdict: 'leader n1, term 2, can lose 1 more',
+        verdict: 'leader n1, term 2, can lose 1 more node',
         clusterPage: 'http://localhost:41777/cluster#Zk0cUu2Tn1LrGx8yQdW4Fg',
         folder: repository.replace(/\/$/, ''),
       },

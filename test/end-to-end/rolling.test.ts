@@ -34,7 +34,7 @@ describe.runIf(IS_DEEP)('under load', () => {
     const { raised } = crowd;
     const leader = await raised.leader();
     await raised.kill(leader, 'SIGTERM');
-    const places = ['leads', 'stopping', 'follows ', 'closes its connections'].map((text) =>
+    const places = ['elected leader', 'stopping', 'following ', 'closing connections'].map((text) =>
       raised.linesOf(leader).findLastIndex((line) => line.includes(`"msg":"${text}`)),
     );
     expect(places).toEqual(places.toSorted((a, b) => a - b));

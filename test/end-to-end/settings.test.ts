@@ -48,28 +48,31 @@ describe.runIf(IS_DEEP)('a setting that changes in the file of a running node', 
   it('holds for a connection that is open', async () => {
     await change(
       { openAccounts: 'nowhere', limits: { lineBytes: 256, commandsPerSecond: 1 } },
-      'openAccounts is "nowhere" now, not "loopback"',
-      'limits.lineBytes is 256 now, not 8192',
-      'limits.commandsPerSecond is 1 now, not 50000',
+      'openAccounts changed from "loopback" to "nowhere"',
+      'limits.lineBytes changed from 8192 to 256',
+      'limits.commandsPerSecond changed from 50000 to 1',
     );
     expect(await ann.ask('1|ann')).toContain('password');
     expect(await ann.ask(`2|${'x'.repeat(300)}`)).toContain('the line is longer than 256 bytes');
     // By the limit of one a second they would take minutes.
     const commands = Array.from({ length: 1_000 }, () => '2|ann');
     for (const command of commands) ann.send(command);
-    await change({}, 'limits.commandsPerSecond is 50000 now, not 1');
+    await change({}, 'limits.commandsPerSecond changed from 1 to 50000');
     for (const _ of commands) expect(await ann.nextLine()).toContain("ann doesn't exist");
     expect(await ann.ask('1|ann')).toContain('Success');
   });
 
   it('counts the connections that are open', async () => {
-    await change({ limits: { connectionsPerAddress: 1 } }, 'limits.connectionsPerAddress is 1 now, not 1000');
+    await change(
+      { limits: { connectionsPerAddress: 1 } },
+      'limits.connectionsPerAddress changed from 1000 to 1',
+    );
     const turnedAway = new Stranger(raised.node('n1').client);
     await turnedAway.untilTold('your address has 1 connections to this node already');
-    await change({ limits: { connections: 1 } }, 'limits.connections is 1 now, not 20000');
+    await change({ limits: { connections: 1 } }, 'limits.connections changed from 20000 to 1');
     const another = new Stranger(raised.node('n1').client);
     await another.untilTold('this node has 1 connections already');
-    await change({}, 'limits.connections is 20000 now, not 1');
+    await change({}, 'limits.connections changed from 1 to 20000');
     expect(await (await raised.connect('n1')).ask('2|ann')).toBe('Account matched: ann');
   });
 
@@ -82,8 +85,8 @@ describe.runIf(IS_DEEP)('a setting that changes in the file of a running node', 
     };
     await change(
       { strangers },
-      'strangers.trustedProxies is ["127.0.0.0/8"] now, not []',
-      'strangers.commandsPerSecond is 1 now, not 10000',
+      'strangers.trustedProxies changed from [] to ["127.0.0.0/8"]',
+      'strangers.commandsPerSecond changed from 10000 to 1',
     );
     const far = new Stranger(raised.node('n1').client);
     far.write('PROXY TCP4 192.0.2.7 192.0.2.1 50000 6666\r\n1|kim|secret of kim\n');
@@ -93,13 +96,13 @@ describe.runIf(IS_DEEP)('a setting that changes in the file of a running node', 
     far.write('2|ann\n'.repeat(1_000));
     await change(
       { strangers: { trustedProxies: ['127.0.0.0/8'] } },
-      'strangers.commandsPerSecond is 10000 now, not 1',
+      'strangers.commandsPerSecond changed from 1 to 10000',
     );
     await until('everything is answered', async () => far.lines >= 1_005);
     far.write('1|lee|secret of lee\n');
     await far.untilTold('Your new Account ID: lee123');
     far.leave();
-    await change({}, 'strangers.trustedProxies is [] now, not ["127.0.0.0/8"]');
+    await change({}, 'strangers.trustedProxies changed from ["127.0.0.0/8"] to []');
   });
 
   it('gives the node another name, and its log more lines', async () => {
@@ -107,20 +110,20 @@ describe.runIf(IS_DEEP)('a setting that changes in the file of a running node', 
     const nodes = first['nodes'] as readonly Settings[];
     await change(
       { nodes: [{ ...nodes[0], publicUrl: 'http://chat.example.com' }], log: { level: 'debug' } },
-      'n1.publicUrl is "http://chat.example.com" now; it was not set',
-      'log.level is "debug" now, not "info"',
+      'n1.publicUrl was set to "http://chat.example.com"',
+      'log.level changed from "info" to "debug"',
     );
     expect(await answersAs('chat.example.com')).toBe(200);
-    await change({}, 'log.level is "info" now, not "debug"');
+    await change({}, 'log.level changed from "debug" to "info"');
     expect(await answersAs('chat.example.com')).toBe(421);
   });
 });
 
 describe.runIf(IS_DEEP)('what status says of a file that has changed', () => {
   it('is why a node has to be restarted, and what is wrong with the file', async () => {
-    await change({ timings: { tickMs: 20 } }, 'restart this node for it');
+    await change({ timings: { tickMs: 20 } }, 'Restart this node to apply it');
     expect((await Command.run(['status'], raised.folder)).stdout).toContain(
-      `restart n1: timings.tickMs is 20 in the file, and 10 until then. On the machine of n1: stop it, then ${BIN} node n1\n`,
+      `restart n1: timings.tickMs changed from 10 to 20. On the machine of n1: stop it, then ${BIN} node n1\n`,
     );
     await change({ openAccounts: 'perhaps' }, 'The last valid settings are in use.');
     const fault = /openAccounts in .*: must be one of .*, not "perhaps"\. The settings/;
@@ -130,7 +133,7 @@ describe.runIf(IS_DEEP)('what status says of a file that has changed', () => {
       expect.stringMatching(/^warning: openAccounts in /),
     ]);
     expect((await Command.run(['doctor'], raised.folder)).stdout).toMatch(/^openAccounts in /);
-    await change({}, 'can be read again');
+    await change({}, 'is valid again');
     expect((await Command.run(['status'], raised.folder)).stdout).not.toMatch(/openAccounts|restart/);
   });
 });

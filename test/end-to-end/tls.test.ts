@@ -181,7 +181,7 @@ describe('a certificate that is renewed', () => {
       raised.config.file,
       config.replace('cert.pem', 'moved-cert.pem').replace('key.pem', 'moved-key.pem'),
     );
-    await raised.untilSaid('n1', 'moved-cert.pem has changed, and is in use', since);
+    await raised.untilSaid('n1', `reloaded the certificate ${join(folder, 'moved-cert.pem')}`, since);
     const { socket } = await talk('n1', '2\n', 'mason');
     socket.destroy();
     expect((await raised.status('n1'))?.waitingSettings).toEqual([]);
@@ -192,7 +192,7 @@ describe('a certificate that is renewed', () => {
     writeFileSync(join(folder, 'cert.pem'), 'not yet written');
     // On a busy machine there may be an alarm of the disk beside it.
     const isInAlarm = async (): Promise<boolean | undefined> =>
-      (await raised.status('n2'))?.alarms.some((alarm) => alarm.includes('is no certificate in PEM'));
+      (await raised.status('n2'))?.alarms.some((alarm) => alarm.includes('is not a PEM certificate'));
     await until('status says so', isInAlarm);
     const { socket } = await talk('n2', '2\n', 'mason');
     socket.destroy();

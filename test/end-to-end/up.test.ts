@@ -69,7 +69,7 @@ describe('conclave up', () => {
 
   it('prints who leads, the client ports, the line to chat, the lines to kill, and where the data lie', async () => {
     const { stdout } = first;
-    expect(stdout).toMatch(/Conclave is up: leader n[123], term \d+, can lose 1 more\./);
+    expect(stdout).toMatch(/Conclave is up: leader n[123], term \d+, can lose 1 more node\./);
     expect(stdout).toContain(`${BIN} chat`);
     expect(stdout).toContain(`nc localhost ${cluster.node('n1').client.port}`);
     for (const id of cluster.ids) {
@@ -91,9 +91,9 @@ describe('conclave up', () => {
     const [, second = 0] = nodePids(first);
     process.kill(second, 'SIGKILL');
     const [, line = ''] = await first.untilPrinted(
-      /n2 \| to bring it back: cd \S+ && \S+\/(conclave\.js node n2.*)/,
+      /n2 \| to restart it: cd \S+ && \S+\/(conclave\.js node n2.*)/,
     );
-    expect(first.stdout).toContain(`n2 | process ${second} was ended by SIGKILL`);
+    expect(first.stdout).toContain(`n2 | process ${second} was killed by SIGKILL`);
     expect(await cluster.status('n2')).toBeUndefined();
 
     const [, ...args] = line.split(' ');
@@ -147,7 +147,7 @@ describe('conclave up', () => {
       expect(after.stdout).toMatch(/Conclave is up: leader n[12], term \d+, cannot lose another node\./);
       expect(after.stdout).toContain('n3  is no longer in the cluster');
       const status = await Command.run(['status'], cluster.folder);
-      expect(status.stdout).toMatch(/^leader n[12], term \d+, cannot lose another node$/m);
+      expect(status.stdout).toMatch(/^degraded: leader n[12], term \d+, cannot lose another node$/m);
       after.signal('SIGINT');
       await after.ended;
     },
@@ -209,6 +209,6 @@ describe('conclave up, in a folder of its own,', () => {
     expect(stderr.split('\n')).toHaveLength(2);
     expect(stderr).toContain(cluster.config.file);
     expect(stderr).toContain('nodes[1].client');
-    expect(stderr).toContain(`${formatAddress({ host, port })} is in use`);
+    expect(stderr).toContain(`${formatAddress({ host, port })} is already in use`);
   });
 });

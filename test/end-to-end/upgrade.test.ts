@@ -165,7 +165,7 @@ describe.runIf(IS_DEEP)('a rolling upgrade under load', () => {
       `n2 and n3 run programs that do not read version ${NEXT}: upgrade there first`,
     );
     await expectStatus(
-      `an upgrade is in progress: n1 reads version ${NEXT}, n2 and n3 not yet; when all read it, run ${BIN} upgrade`,
+      `an upgrade is in progress: n1 supports data format ${NEXT}, n2 and n3 do not. Once all nodes support it, run ${BIN} upgrade`,
     );
 
     await install('n2', nextConclave);
@@ -181,7 +181,7 @@ describe.runIf(IS_DEEP)('a rolling upgrade under load', () => {
 
   it('is in force on all nodes from one place of the log on: another format is written, and commands have other results', async () => {
     await expectStatus(
-      `all nodes read version ${NEXT}, but still write version ${NOW}: run ${BIN} upgrade to switch`,
+      `all nodes support data format ${NEXT}, but still use format ${NOW}. To switch, run ${BIN} upgrade`,
     );
     const mourning = Promise.all(mourners.map((mourner) => mourner.writeUntilInherited()));
     await expectAnswer(['upgrade'], 0, `the cluster writes version ${NEXT}`);
@@ -214,7 +214,7 @@ describe.runIf(IS_DEEP)('a rolling upgrade under load', () => {
     await expectAnswer(
       ['node', 'n4', '--join', at],
       2,
-      `the cluster writes version ${NEXT}, and this program reads versions 1 to ${NOW}: n4 cannot take part, and nothing was done. Start it with the program that the other nodes run.`,
+      `n4 cannot join: the cluster uses data format ${NEXT}, but this version supports versions 1 to ${NOW}. Install the version that the other nodes run.`,
     );
     expect((await statusOf('n1')).members).toHaveLength(3);
   });

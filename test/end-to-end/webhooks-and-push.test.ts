@@ -79,10 +79,10 @@ describe('webhooks', () => {
     await ann.ask('join|#build');
     expect(await people('ban', 'bob')).toContain('conclave.js people hook build ci');
     const { stdout } = await Command.run(['doctor'], raised.folder);
-    expect(stdout).toContain('Nobody looks after the webhook ci in #build: bob');
+    expect(stdout).toContain('The webhook ci in #build has no owner: bob');
     await people('hook', 'build', 'ci');
     expect((await post('/hooks/bob-knows-this-code', 'x')).status).toBe(404);
-    expect((await Command.run(['doctor'], raised.folder)).stdout).not.toContain('Nobody looks after');
+    expect((await Command.run(['doctor'], raised.folder)).stdout).not.toContain('has no owner');
   });
 });
 
@@ -242,9 +242,7 @@ describe('push notices', () => {
 
         await conclave(copy, 'people', 'hooks', 'off');
         expect((await postThere())[0]).toBe(403);
-        expect(await conclave(copy, 'people', 'hooks')).toMatch(
-          /nightly .* takes no posts: webhooks are off/,
-        );
+        expect(await conclave(copy, 'people', 'hooks')).toMatch(/nightly .* disabled: webhooks are off/);
       } finally {
         await copy.remove();
       }

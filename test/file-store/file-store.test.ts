@@ -231,7 +231,7 @@ describe('a file that a message has', () => {
     writeFileSync(stores.pathAt('n3', ID), BYTES.toString().replace('sent', 'sXnt'));
     await stores.restart('n3');
     await until('n3 has the right one', () => readFileSync(stores.pathAt('n3', ID)).equals(BYTES));
-    expect(stores.warnings.join()).toMatch(/a\.bin was damaged .* replaced/);
+    expect(stores.warnings.join()).toMatch(/a\.bin was corrupt .* replaced/);
   });
 
   it('is called lost only when every other node has said that it lacks it, too', async () => {
@@ -315,7 +315,7 @@ describe('a node without room for files', () => {
     const before = asked();
     stores.name(sent);
     await until('n3 has said so', () => stores.warnings.length > 0);
-    expect(stores.warnings[0]).toMatch(/^no room, and lacks some that were sent/);
+    expect(stores.warnings[0]).toMatch(/^no room, so some files are missing here/);
     expect(asked()).toBe(before);
     room.mockRestore();
     await until('n3 has it', () => namesAt('n3').includes(ID));

@@ -55,7 +55,7 @@ describe('what a node says of its certificate', () => {
     expect(await saidOf(leaf + intermediate, 'chained.key.pem')).toEqual([null, null]);
     expect(await saidOf(ofOwnAuthority, 'first.key.pem')).toEqual([
       null,
-      expect.stringContaining('if the authority is your own'),
+      expect.stringContaining('the certificate of your own authority'),
     ]);
   });
 });

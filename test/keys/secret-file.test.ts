@@ -52,6 +52,6 @@ describe('the file with the secret of a cluster', () => {
   });
 
   it('that is missing is named, too', () => {
-    expect(() => readSecretFile(file)).toThrow(`${file}: there is no such file`);
+    expect(() => readSecretFile(file)).toThrow(`${file}: the secretFile does not exist`);
   });
 });

@@ -70,7 +70,7 @@ describe('a limit of the chat that was changed in the file', () => {
     news.look();
     news.look();
     expect(news.limitsNotTaken).toBe(
-      'the cluster keeps the limits of the chat with which it was founded, whatever /srv/cluster.config.json says now: limits.accounts is 2, not 200000',
+      '/srv/cluster.config.json changes limits that were fixed when the cluster was created: limits.accounts is 2, not 200000',
     );
     expect(warnings).toEqual([news.limitsNotTaken]);
   });
@@ -92,7 +92,7 @@ describe('a limit of the chat that was changed in the file', () => {
 describe('founding a cluster of an even number of nodes', () => {
   it('is advised against by the node that founds it, and done', () => {
     expect(warningsAtFounding(4, 'n1')).toEqual([
-      'a cluster of 4 survives no more failures than one of 3: add a node, or remove one (conclave members)',
+      'a cluster of 4 tolerates no more failures than one of 3. Add or remove a node (npx --no conclave members --help)',
     ]);
   });
 
@@ -112,7 +112,7 @@ describe('a node that was removed', () => {
     news.sayIfRemoved();
     news.look();
     expect(warnings).toEqual([
-      'n1 is no longer in the cluster; stop it, and remove its data folder when you are sure',
+      'n1 is no longer in the cluster. Stop it, then delete its data folder when you no longer need it',
     ]);
   });
 });

@@ -76,7 +76,7 @@ describe('a wrong clock', () => {
   it('is told with the name of its node and the difference', () => {
     const [three] = clockTexts([{ node: n2, aheadMs: 400 * DAY_MS }], 3);
     expect(three).toBe(
-      'the clock of n2 is 400 days ahead; messages are dated by the clocks of the other nodes. Set it right',
+      "the clock of n2 is 400 days ahead. Correct it. Messages are timestamped by the other nodes' clocks",
     );
     expect(clockTexts([{ node: n2, aheadMs: -90_000 }], 2)[0]).toContain('n2 is 90 seconds behind');
   });

@@ -39,7 +39,7 @@ describe('where a node listens', () => {
   it('is everywhere if its name is a loopback address and another node is on another machine', async () => {
     expect(await hostsOf('oslo', 'alias', 'lima')).toEqual([expect.stringMatching(/^(::|0\.0\.0\.0)$/)]);
     expect(await hostsOf('oslo', 'unknown')).toEqual([expect.stringMatching(/^(::|0\.0\.0\.0)$/)]);
-    expect((await hostsToListenOn('oslo', ['lima'])).notice).toContain('oslo is 127.0.1.1 on this machine');
+    expect((await hostsToListenOn('oslo', ['lima'])).notice).toContain('oslo resolves to 127.0.1.1 here');
   });
 
   it('is loopback if all nodes are there', async () => {

@@ -32,6 +32,6 @@ test('who gets mail at an address hears there that it goes to another one', () =
   expect(letters).toEqual([]);
   gives('thief@example.com');
   expect(letters).toMatchObject([
-    { to: 'Ann@example.com', text: expect.stringMatching(/^Mail for ann goes to another/) },
+    { to: 'Ann@example.com', text: expect.stringMatching(/^Email for ann now goes to a different/) },
   ]);
 });

@@ -73,20 +73,20 @@ describe('what a node raises an alarm about', () => {
     expect(alarmsOf({ shortOfRoom: [n1] })).toEqual([]);
     expect(alarmsOf({ shortOfRoom: [n3] })).toEqual(['the disk of n3 is full']);
     expect(alarmsOf({ shortOfRoom: [n1, n3] })).toEqual([
-      'the disks of n1 and n3 are full: without room on a majority the cluster can only be read',
+      'the disks of n1 and n3 are full. The cluster is read-only until a majority has free space',
     ]);
   });
 
   it('is a snapshot that has rotted', () => {
-    expect(alarmsOf({ damagedSnapshotAt: 12 })[0]).toContain('the snapshot at 12 was damaged');
+    expect(alarmsOf({ damagedSnapshotAt: 12 })[0]).toContain('the snapshot at index 12 is corrupt');
   });
 
   it('is a log that the disk does not give back', () => {
-    expect(alarmsOf({ unreadableLogAt: 12 })[0]).toContain('an entry of the log up to 12');
+    expect(alarmsOf({ unreadableLogAt: 12 })[0]).toContain('at or before index 12');
   });
 
   it('is a learner that does not keep up', () => {
-    expect(alarmsOf({ lagging: [n3] })[0]).toContain('n3 was to vote, and does not keep up');
+    expect(alarmsOf({ lagging: [n3] })[0]).toContain('n3 cannot become a voter yet');
   });
 
   it('is a name under which two processes run', () => {
@@ -96,12 +96,12 @@ describe('what a node raises an alarm about', () => {
   it('is what was set aside in its folder, until somebody removes it', () => {
     expect(
       alarmsOf({}, { folder: { aside: () => ({ files: 2, bytes: 16_800_000 }), isGone: () => false } })[0],
-    ).toContain('2 files that were set aside during a repair take 16.8 MB');
+    ).toContain('2 files that were set aside during a repair use 16.8 MB');
   });
 
   it('is a pause after which all others have given it up', () => {
     expect(alarmsOf({}, { watch: { longestPauseMs: 599 } })).toEqual([]);
-    expect(alarmsOf({}, { watch: { longestPauseMs: 600 } })[0]).toContain('attended to nothing for 600 ms');
+    expect(alarmsOf({}, { watch: { longestPauseMs: 600 } })[0]).toContain('froze for 600 ms');
   });
 
   it('is that the memory is nearly used up, but not before there is a limit', () => {
@@ -110,10 +110,10 @@ describe('what a node raises an alarm about', () => {
     });
     expect(alarmsOf({}, room(89, 100))).toEqual([]);
     expect(alarmsOf({}, room(0, 0))).toEqual([]);
-    expect(alarmsOf({}, room(90, 100))[0]).toContain('the chat takes 90 % of the memory that it may take');
+    expect(alarmsOf({}, room(90, 100))[0]).toContain('the chat uses 90% of its memory limit');
     const versions = { writes: 5, behaviour: 5, highestReadable: 5 };
     expect(alarmsOf({ versions }, room(95 * 2 ** 20, 100 * 2 ** 20))[0]).toMatch(
-      /Let it take more than the 100 MB of today: npx --no conclave limits memoryMB=150$/,
+      /To raise the limit of 100 MB: npx --no conclave limits memoryMB=150$/,
     );
   });
 
@@ -122,11 +122,11 @@ describe('what a node raises an alarm about', () => {
       alarmsOf({}, { views: viewsWith({ outside: () => ({ undecided }) as OutsideViews }) });
     expect(since({ push: false, webhooks: 0 })).toEqual([]);
     expect(since({ push: true, webhooks: 2 })).toEqual([
-      'this chat was restored from a backup. In case that is a rehearsal, push notices are off and 2 webhooks take no posts until somebody types npx --no conclave people push on (or off) and npx --no conclave people hooks on (or off)',
+      'this chat was restored from a backup. In case this is a rehearsal, push notifications are off and 2 webhooks are off. To decide, run npx --no conclave people push on (or off) and npx --no conclave people hooks on (or off)',
     ]);
     expect(since({ push: false, webhooks: 1 })[0]).not.toContain('push');
     expect(since({ push: false, webhooks: 1, login: true, mail: true })[0]).toContain(
-      '1 webhook takes no posts, nobody logs in through a company and no mail is sent until',
+      '1 webhook is off, single sign-on is off and email is off. To decide',
     );
   });
 
@@ -150,7 +150,7 @@ describe('a node is ready', () => {
       'recovering: the others have not readmitted this node yet',
     ],
     ['while it catches up', { commitIndex: 9, appliedIndex: 7 }, 'catching up: 7 of 9 applied'],
-    ['before it is taken in', { incarnation: null }, 'not yet taken in by the cluster'],
+    ['before it is taken in', { incarnation: null }, 'not yet admitted by the cluster'],
   ])('not %s, and says so', (_, snapshot, why) => {
     expect(source(snapshot).ready()).toEqual({ ready: false, why });
   });

@@ -17,7 +17,7 @@ describe('the log of a node', () => {
     expect(lines).toEqual([]);
     news.tell({ kind: 'incarnation-began', incarnation: 2 });
     news.tell(added);
-    expect(lines).toEqual(['n4 belongs to the cluster now']);
+    expect(lines).toEqual(['n4 joined the cluster']);
   });
 
   it('names another node with a full disk; its own raises an alarm', () => {
@@ -36,7 +36,7 @@ describe('the log of a node', () => {
     look(null, 4);
     expect(lines).toEqual([]);
     look(null, 100);
-    expect(lines).toEqual([expect.stringContaining('no node leads for some seconds now')]);
+    expect(lines).toEqual([expect.stringContaining('no leader for several seconds')]);
     look('n1', 1);
     look(null, 5);
     expect(lines).toHaveLength(2);

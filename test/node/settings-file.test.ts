@@ -46,10 +46,10 @@ describe('a file that has changed', () => {
       }),
     );
     expect(said).toEqual([
-      'openAccounts is "nowhere" now, not "loopback"',
-      'strangers.commandsPerSecond is 20000 now, not 10000',
-      'strangers.httpProxies is ["10.0.0.6"] now; it was not set',
-      'n1.publicUrl is "https://chat.example.com" now; it was not set',
+      'openAccounts changed from "loopback" to "nowhere"',
+      'strangers.commandsPerSecond changed from 10000 to 20000',
+      'strangers.httpProxies was set to ["10.0.0.6"]',
+      'n1.publicUrl was set to "https://chat.example.com"',
     ]);
     expect(told).toEqual([
       'openAccounts',
@@ -60,7 +60,7 @@ describe('a file that has changed', () => {
     expect(inForce.strangers.commandsPerSecond).toBe(20_000);
     expect(inForce.nodes[0]?.publicUrl).toBe('https://chat.example.com');
     write(sound());
-    expect(said.at(-1)).toBe('n1.publicUrl is not set any more; it was "https://chat.example.com"');
+    expect(said.at(-1)).toBe('n1.publicUrl was removed (it was "https://chat.example.com")');
     expect(inForce.openAccounts).toBe('loopback');
   });
 
@@ -87,11 +87,11 @@ describe('a file that has changed', () => {
 
   it('may change how much is logged, and says so at the more talkative of both levels', () => {
     write(sound({ log: { level: 'error' } }));
-    expect(said).toEqual(['log.level is "error" now, not "info"']);
+    expect(said).toEqual(['log.level changed from "info" to "error"']);
     write(sound({ log: { level: 'error' }, openAccounts: 'nowhere' }));
     expect(said).toHaveLength(1);
     write(sound({ log: { level: 'debug' }, openAccounts: 'nowhere' }));
-    expect(said.at(-1)).toBe('log.level is "debug" now, not "error"');
+    expect(said.at(-1)).toBe('log.level changed from "error" to "debug"');
   });
 });
 
@@ -112,7 +112,7 @@ describe('what can only change when the node starts', () => {
       { key: 'tls.keyFile', inForce: null, inFile: '"/x/key.pem"' },
       { key: 'n1.https', inForce: null, inFile: '"chat.example.com:8443"' },
     ]);
-    expect(said.filter((line) => line.endsWith('restart this node for it'))).toHaveLength(5);
+    expect(said.filter((line) => line.endsWith('Restart this node to apply it'))).toHaveLength(5);
     expect(settings.inForce).toMatchObject({ timings: { tickMs: 10 }, limits: { lineBytes: 1_024 } });
     write(sound());
     expect(settings.waiting).toEqual([]);
@@ -144,6 +144,6 @@ describe('what can only change when the node starts', () => {
 it('a limit that is for new clusters is told of as such', () => {
   write(sound({ limits: { historyDays: 30 } }));
   expect(said).toEqual([
-    `limits.historyDays is 30 in ${FILE}, and was 365: that is for new clusters, and changes nothing in this one`,
+    `limits.historyDays changed from 365 to 30 in ${FILE}. This applies only to new clusters, so nothing changed here`,
   ]);
 });

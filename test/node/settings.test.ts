@@ -29,11 +29,11 @@ describe('more memory for the chat', () => {
   it('is what the smallest node can hold twice', async () => {
     expect(await objection(450)).toBeNull();
     expect(await objection(451)).toMatch(
-      /^a node holds the chat twice .* n3 has memory for 450 MB\. .*--max-old-space-size=1003, or choose less$/,
+      /^a node holds the chat twice .* n3 can hold only 450 MB\. .*--max-old-space-size=1003, or choose a lower limit$/,
     );
   });
 
   it('needs the word of every node: the one that is away may be the smallest', async () => {
-    expect(await objection(1, ['n2', 'n3'])).toContain('n2 and n3 did not say how much there is');
+    expect(await objection(1, ['n2', 'n3'])).toContain('n2 and n3 did not report how much is available');
   });
 });

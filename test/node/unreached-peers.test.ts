@@ -33,7 +33,7 @@ describe('a node that cannot be reached', () => {
     peers.cameIn(c);
     vi.advanceTimersByTime(10_000);
     expect(lines).toEqual([
-      `${nowhere}, though c has connected to this node: compare the peer address of c in the configurations of both`,
+      `${nowhere}, although c has connected to this node. Compare the peer address of c in both configurations`,
     ]);
   });
 

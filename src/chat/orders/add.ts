@@ -25,10 +25,10 @@ export const add = order('add', {
   method: 'POST',
   path: '/people',
   words: 'add <name>',
-  help: 'create an account, with a password that lets its owner choose one',
+  help: 'create an account with a one-time password',
   given: { name: newName, days: passwordDays },
   secret: 'password',
   from: ({ name, days }, passwordHash) => ({ name, passwordHash, forMs: days * DAY_MS }),
   says: ({ subject, secret }, { days }) =>
-    `${subject} has an account now. ${howToChoose(subject, secret, days)}`,
+    `Created the account ${subject}. ${howToChoose(subject, secret, days)}`,
 });

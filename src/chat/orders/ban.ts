@@ -12,9 +12,9 @@ export const ban = order('ban', {
   method: 'POST',
   path: '/people/:name/ban',
   words: 'ban <name> [reason]',
-  help: 'log an account out, and let nobody log in as it',
-  given: { reason: note('what its owner is told') },
+  help: 'log an account out and block its logins',
+  given: { reason: note('the reason, which the user sees') },
   from: ({ name, reason }) => ({ name, note: reason }),
   says: ({ subject, webhooks }) =>
-    `${subject} is logged out everywhere, and cannot log in any more.${toReplace(subject, webhooks)}`,
+    `Banned ${subject}, and logged out all of the account's devices.${toReplace(subject, webhooks)}`,
 });

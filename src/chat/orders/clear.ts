@@ -16,10 +16,10 @@ export const clear = order('clear', {
   method: 'POST',
   path: '/people/:name/clear',
   words: 'clear <name> <mail>',
-  help: 'remove unread messages',
-  given: { mail: oneOfWords(UNREAD_MAIL, 'kept: those for the account; sent: those that it sent') },
+  help: 'delete unread messages',
+  given: { mail: oneOfWords(UNREAD_MAIL, 'kept: messages to the account; sent: messages from it') },
   counts: true,
   from: ({ name, mail }) => ({ name, mail }),
   says: ({ subject, count }, { mail }) =>
-    `${count} unread messages ${mail === 'kept' ? 'for' : 'of'} ${subject} are removed.`,
+    `Deleted ${count} unread messages ${mail === 'kept' ? 'for' : 'from'} ${subject}.`,
 });

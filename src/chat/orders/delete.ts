@@ -17,8 +17,8 @@ export const deletePerson = order('delete', {
   method: 'DELETE',
   path: '/people/:name',
   words: 'delete <name>',
-  help: 'delete an account; what it wrote stays with those who got it',
+  help: 'delete an account; recipients keep its messages',
   from: ({ name }) => ({ name }),
   says: ({ subject, webhooks }) =>
-    `The account ${subject} is deleted. What it wrote stays with those who got it.${toReplace(subject, webhooks)}`,
+    `Deleted the account ${subject}. Recipients keep its messages.${toReplace(subject, webhooks)}`,
 });

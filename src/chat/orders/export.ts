@@ -9,7 +9,7 @@ export const exportPerson = order('export', {
   method: 'POST',
   path: '/people/:name/export',
   words: 'export <name>',
-  help: 'print everything that is stored of one person, as a JSON object a line',
+  help: 'print all data stored about a user, one JSON object per line',
   from: ({ name }) => ({ name }),
-  says: ({ subject }) => `This is stored of ${subject}.`,
+  says: ({ subject }) => `All data stored about ${subject}.`,
 });

@@ -19,12 +19,12 @@ export const hook = order('hook', {
   method: 'POST',
   path: '/webhooks',
   words: 'hook <room> <name>',
-  help: 'make an address at which other programs post into a room, or replace it by another one',
-  given: { room: words('the room'), name: words('what the webhook is called') },
+  help: 'create a webhook that posts to a room, or change its URL',
+  given: { room: words('the room'), name: words('the name of the webhook') },
   secret: 'hook',
   from: ({ room, name }, key) => ({ room: withHash(room), name: hookOf(name), key }),
   says: ({ subject, secret, page }, { name }) =>
-    `Programs post to ${subject} as ${hookOf(name)}-bot at ${page ?? 'the http address of any node'}/hooks/${secret}`,
+    `To post to ${subject} as ${hookOf(name)}-bot, use ${page ?? 'the http address of any node'}/hooks/${secret}`,
 });
 
 /** Shells take a `#` for the beginning of a comment, so it may be left out. */

@@ -28,12 +28,14 @@ export const invite = order('invite', {
   method: 'POST',
   path: '/invitations',
   words: 'invite',
-  help: 'make an invitation to create an account',
+  help: 'create an invitation to sign up',
   given: {
-    uses: number(10_000, 1, 'for how many accounts'),
-    days: number(3_650, 14, 'for how long'),
-    note: note('what to remember of it'),
-    ...(NEWEST >= VERSION_WITH_LOGINS && { to: note('mail addresses that get it, one account for each') }),
+    uses: number(10_000, 1, 'how many accounts it can create'),
+    days: number(3_650, 14, 'how many days it is valid'),
+    note: note('a note for the list of invitations'),
+    ...(NEWEST >= VERSION_WITH_LOGINS && {
+      to: note('email addresses to send it to; each can create one account'),
+    }),
   },
   secret: 'code',
   counts: true,
@@ -41,8 +43,8 @@ export const invite = order('invite', {
   says: ({ count, secret, page }, { uses, days, to }) => {
     const accounts = accountsFor(uses, to);
     return (
-      `Invitation ${count} is good for ${accounts === 1 ? 'one account' : `${accounts} accounts`} within ${days} days: ` +
-      `register|${secret}|NAME|PASSWORD${page === null ? '' : `\nOn the web: ${page}/#invitation=${secret}`}`
+      `Created invitation ${count} for ${accounts === 1 ? 'one account' : `${accounts} accounts`}, valid for ${days} days. With nc: ` +
+      `register|${secret}|NAME|PASSWORD${page === null ? '' : `\nIn a browser: ${page}/#invitation=${secret}`}`
     );
   },
 });

@@ -13,7 +13,7 @@ const MAIL = ['verified', 'trusted'] as const;
 const issuerGiven: Given<string> = {
   type: 'note',
   about:
-    "the provider's address, such as https://login.example.com/realms/staff; off: nobody logs in so; on: as before",
+    "the provider's issuer URL, such as https://login.example.com/realms/staff; or off; or on, to reuse the previous settings",
 };
 
 /** What a button says, and a refusal: without a name, the provider's host. */
@@ -44,23 +44,23 @@ export const login = order('login', {
   },
 
   objection: ({ issuer, client }) =>
-    issuer !== '' && client === '' ? 'say with --client what the provider calls this chat' : null,
+    issuer !== '' && client === '' ? '--client is required: the client ID from the provider' : null,
 
   method: 'POST',
   path: '/login',
   words: 'login <issuer>',
-  help: 'let people log in with what they have at your company (OpenID Connect), or stop that',
+  help: 'set up single sign-on (OpenID Connect), or turn it off',
   given: {
     issuer: { ...issuerGiven, called: 'issuer-or-off' },
-    client: note('what the provider calls this chat'),
-    secret: secretInFile('a file with the password that the provider gave for it'),
-    name: note('what people call the provider, such as "Example Ltd"'),
-    only: note('what it must say of a person, as in groups=chat or hd=example.com'),
+    client: note('the client ID from the provider'),
+    secret: secretInFile('a file that contains the client secret'),
+    name: note('the provider\'s name on the sign-in button, such as "Example Ltd"'),
+    only: note('a claim that users must have, such as groups=chat or hd=example.com'),
     mail: {
-      ...oneOfWords(MAIL, 'trusted: its mail addresses count also if it does not call them verified'),
+      ...oneOfWords(MAIL, 'trusted: accept email addresses that the provider does not mark as verified'),
       usual: 'verified' as const,
     },
-    days: number(MAX_DAYS, 30, 'how long a login there is good'),
+    days: number(MAX_DAYS, 30, 'how many days a sign-in is valid'),
   },
   from: ({ issuer, ...given }) => ({
     ...given,
@@ -70,19 +70,20 @@ export const login = order('login', {
   }),
   says: ({ pages }, { issuer, name }) =>
     issuer === 'off'
-      ? 'Nobody can log in so any more. Who is logged in stays so.'
+      ? 'Single sign-on is off. People who are signed in stay signed in.'
       : `People can sign in with ${calledAs({ issuer, name }) || 'their company'} now.` +
         (pages.length === 0
           ? ''
-          : ` At the provider, allow exactly ${pages.length === 1 ? 'this address' : 'these addresses'} to return to:\n${pages.map((page) => `  ${page}/login/done`).join('\n')}`) +
-        '\nTo see whether it works: npx --no conclave doctor',
+          : ` At the provider, allow exactly ${pages.length === 1 ? 'this redirect URL' : 'these redirect URLs'}:\n${pages.map((page) => `  ${page}/login/done`).join('\n')}`) +
+        '\nTo test it: npx --no conclave doctor',
 });
 
 const SERVER = /^smtps?:\/\/[^\s/?#@]+$/;
 
 const serverGiven: Given<string> = {
   type: 'note',
-  about: 'such as smtp://mail.example.com:587; off: no mail is sent; on: as before',
+  about:
+    'the SMTP server, such as smtp://mail.example.com:587; or off; or on, to reuse the previous settings',
 };
 
 /** Says through which server nodes send mail, or that they send none. */
@@ -100,17 +101,17 @@ export const mail = order('mail', {
   },
 
   objection: ({ server, from }) =>
-    server !== '' && from === '' ? 'say with --from which address the mail comes from' : null,
+    server !== '' && from === '' ? "--from is required: the sender's email address" : null,
 
   method: 'POST',
   path: '/mail',
   words: 'mail <server>',
-  help: 'say through which server people get mail, or stop that',
+  help: 'set up the mail server, or turn email off',
   given: {
     server: { ...serverGiven, called: 'server-or-off' },
-    from: note('the address from which mail comes'),
-    user: note('the name by which the server knows the chat, if it asks for one'),
-    password: secretInFile('a file with the password for it'),
+    from: note("the sender's email address"),
+    user: note('the SMTP user name, if the server requires one'),
+    password: secretInFile('a file that contains the SMTP password'),
   },
   from: ({ server, ...given }) => ({
     ...given,
@@ -119,8 +120,8 @@ export const mail = order('mail', {
   }),
   says: (_done, { server }) =>
     server === 'off'
-      ? 'No mail is sent any more.'
-      : 'People can get mail now. To see whether it arrives: npx --no conclave doctor --mail-to ADDRESS',
+      ? 'Email is off.'
+      : 'Email is on. To test it: npx --no conclave doctor --mail-to ADDRESS',
 });
 
 /** Writes down whose a mail address is. Whoever first logs in through the company with this address gets the account. */
@@ -147,9 +148,11 @@ export const address = order('address', {
   method: 'POST',
   path: '/people/:name/address',
   words: 'address <name> [mail]',
-  help: 'write down the mail address of an account; none removes it',
-  given: { mail: note('whoever signs in with your company and has this address gets the account') },
+  help: 'set the email address of an account, or remove it',
+  given: {
+    mail: note('the address (omit it to remove it); single sign-on with this address opens the account'),
+  },
   from: ({ name, mail }) => ({ name, mail }),
   says: ({ subject }, { mail }) =>
-    mail === '' ? `${subject} has no mail address any more.` : `Mail for ${subject} goes to ${mail}.`,
+    mail === '' ? `Removed the email address of ${subject}.` : `Email for ${subject} now goes to ${mail}.`,
 });

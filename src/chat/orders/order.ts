@@ -162,14 +162,14 @@ export const toReplace = (
 ): string =>
   webhooks.length === 0
     ? ''
-    : `\n${subject} knows the codes of webhooks, which still work. Replace each and tell its programs:` +
+    : `\n${subject} knows the URLs of webhooks that still work. Change each URL, then update the programs that use it:` +
       webhooks.map(({ room, name }) => `\n  npx --no conclave people hook ${room.slice(1)} ${name}`).join('');
 
 /** How the owner of an account uses a password that was made for them. */
 export const howToChoose = (name: string, secret: string, days: number): string =>
-  `The password ${secret} lets its owner choose one within ${days} days: 0|${name}123|${secret}|NEW PASSWORD`;
+  `One-time password for ${name}, valid for ${days} days: ${secret}. With nc: 0|${name}123|${secret}|NEW PASSWORD`;
 
 /** How long such a password is valid by default. */
-export const passwordDays = number(365, 7, 'how long that password is good');
+export const passwordDays = number(365, 7, 'how many days the one-time password is valid');
 
 export const DAY_MS = 86_400_000;

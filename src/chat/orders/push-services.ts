@@ -8,7 +8,7 @@ const SERVICE = /^([a-z0-9.-]{1,253}|\[[0-9a-f:.]{2,45}\]):[1-9][0-9]{0,4}$/;
 
 const servicesGiven: Given<string> = {
   type: 'note',
-  about: "up to ten, as in 'push.example.org:443'; '' for none",
+  about: "up to ten, such as 'push.example.org:443'; '' for none",
 };
 
 /** Names push services that nodes may call besides those of the browser makers. These may have private addresses. */
@@ -27,11 +27,11 @@ export const pushServices = order('push-services', {
   method: 'POST',
   path: '/push/services',
   words: 'push-services <services>',
-  help: 'let nodes call further push services',
+  help: 'allow additional push services',
   given: { services: servicesGiven },
   from: ({ services }) => ({ services: services.toLowerCase() }),
   says: ({ subject }) =>
     subject === ''
-      ? 'Nodes call no push services but those of browser makers.'
-      : `Nodes also call the push services ${subject.replaceAll(' ', ', ')}.`,
+      ? 'Nodes contact only the push services of browser makers.'
+      : `Nodes also contact these push services: ${subject.replaceAll(' ', ', ')}.`,
 });

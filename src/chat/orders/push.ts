@@ -26,19 +26,19 @@ export const push = order('push', {
   method: 'POST',
   path: '/push',
   words: 'push <push>',
-  help: 'send push notices to phones and browsers, or stop',
+  help: 'turn push notifications on or off',
   given: {
     push: {
-      ...oneOfWords(STATES, 'on: people can turn on notices; off: nodes send none'),
+      ...oneOfWords(STATES, 'on: users can enable notifications; off: none are sent'),
       called: 'on-or-off',
     },
-    contact: note('a mail address for the push services; Apple sends nothing without one'),
+    contact: note('a contact email address for the push services; Apple requires one'),
   },
   from: ({ push, contact }) => ({ push, contact: isMailAddress(contact) ? `mailto:${contact}` : contact }),
   says: (_done, { push }) =>
     push === 'on'
-      ? 'People can turn on push notices now. The push services of browser makers learn who is written to, and when.'
-      : 'Nodes send no push notices any more.',
+      ? 'Users can now turn on push notifications. The push services of browser makers will see who gets a message, and when.'
+      : 'Push notifications are off.',
 });
 
 const isMailAddress = (contact: string): boolean => contact.includes('@') && !contact.includes(':');

@@ -23,7 +23,7 @@ export const registration = order('registration', {
     registration: {
       ...oneOfWords(
         REGISTRATIONS,
-        'open: anybody; invited: whoever has an invitation; closed: only operators',
+        'open: anybody; invited: people with an invitation; closed: only operators',
       ),
       called: 'who',
     },

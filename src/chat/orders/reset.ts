@@ -24,7 +24,7 @@ export const reset = order('reset', {
   method: 'POST',
   path: '/people/:name/password',
   words: 'reset <name>',
-  help: 'replace a forgotten password by one that lets its owner choose another; logs the account out',
+  help: 'replace a forgotten password with a one-time password, and log the account out',
   given: { days: passwordDays },
   secret: 'password',
   from: ({ name, days }, passwordHash) => ({ name, passwordHash, forMs: days * DAY_MS }),

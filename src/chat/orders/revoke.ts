@@ -12,7 +12,7 @@ export const revoke = order('revoke', {
   method: 'DELETE',
   path: '/invitations/:number',
   words: 'revoke <number>',
-  help: 'end an invitation',
+  help: 'revoke an invitation',
   from: ({ number }) => ({ invitation: Math.trunc(Math.abs(Number(number))) || 0 }),
-  says: ({ subject }) => `Invitation ${subject} is good for nothing any more.`,
+  says: ({ subject }) => `Revoked invitation ${subject}.`,
 });

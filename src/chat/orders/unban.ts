@@ -11,7 +11,7 @@ export const unban = order('unban', {
   method: 'POST',
   path: '/people/:name/unban',
   words: 'unban <name>',
-  help: 'let the owner of an account log in again',
+  help: 'lift the ban on an account',
   from: ({ name }) => ({ name }),
   says: ({ subject }) => `${subject} can log in again.`,
 });

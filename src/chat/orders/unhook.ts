@@ -18,7 +18,7 @@ export const unhook = order('unhook', {
   method: 'DELETE',
   path: '/webhooks/:room/:name',
   words: 'unhook <room> <name>',
-  help: 'end a webhook; what it posted stays',
+  help: 'delete a webhook; its messages stay',
   from: ({ room, name }) => ({ room: withHash(room), name: hookOf(name) }),
-  says: ({ subject }, { name }) => `${hookOf(name)} posts to ${subject} no more.`,
+  says: ({ subject }, { name }) => `Deleted the webhook ${hookOf(name)} in ${subject}.`,
 });

@@ -21,10 +21,10 @@ export const unsay = order('unsay', {
   method: 'POST',
   path: '/people/:name/unsay',
   words: 'unsay <name>',
-  help: 'remove what an account said, everywhere, with its files; ban it first',
+  help: 'delete all messages and files of an account; ban it first',
   given: {
     in: note('only in this room'),
-    since: time('only what was said since this day or time, as in 2026-12-21 or 2026-12-21T18:00Z'),
+    since: time('only messages since this date or time, such as 2026-12-21 or 2026-12-21T18:00Z'),
   },
   counts: true,
   withinMs: 600_000,
@@ -36,6 +36,6 @@ export const unsay = order('unsay', {
   }),
   says: ({ subject, count }) =>
     count === 0
-      ? `There was nothing of ${subject} to remove.`
-      : `${count === 1 ? '1 message' : `${count} messages`} of ${subject} ${count === 1 ? 'is' : 'are'} removed.`,
+      ? `Found no messages from ${subject} to delete.`
+      : `Deleted ${count === 1 ? '1 message' : `${count} messages`} from ${subject}.`,
 });

@@ -7,7 +7,7 @@ const ROOM = /^#[A-Za-z0-9_.-]{1,32}$/;
 
 const roomsGiven: Given<string> = {
   type: 'note',
-  about: "up to five, as in '#general #help'; '' for none",
+  about: "up to five, such as '#general #help'; '' for none",
 };
 
 const roomsIn = (text: string): readonly string[] => text.split(/[ ,]+/).filter((it) => it !== '');
@@ -34,7 +34,7 @@ export const welcome = order('welcome', {
   method: 'POST',
   path: '/welcome',
   words: 'welcome <rooms>',
-  help: 'name the rooms that new accounts join',
+  help: 'set the rooms that new accounts join',
   given: { rooms: roomsGiven },
   from: ({ rooms }) => ({ rooms }),
   says: ({ subject }) =>

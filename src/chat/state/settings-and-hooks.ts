@@ -151,19 +151,19 @@ export function undecided({ settings, hooks, people }: ChatState): Undecided {
 
 /** As the rest of a sentence that begins with `this chat`; null: there is nothing to decide. */
 export function undecidedText({ push, webhooks, login, mail }: Undecided): string | null {
-  const hooks = webhooks === 1 ? '1 webhook takes no posts' : `${webhooks} webhooks take no posts`;
+  const hooks = webhooks === 1 ? '1 webhook is off' : `${webhooks} webhooks are off`;
   const parts = [
-    [push, 'push notices are off', 'push'],
+    [push, 'push notifications are off', 'push'],
     [webhooks > 0, hooks, 'hooks'],
-    [login, 'nobody logs in through a company', 'login'],
-    [mail, 'no mail is sent', 'mail'],
+    [login, 'single sign-on is off', 'login'],
+    [mail, 'email is off', 'mail'],
   ] as const;
   const open = parts.filter(([isOpen]) => isOpen === true);
   const isOff = open.map(([, what]) => what);
   const cures = open.map(([, , word]) => `npx --no conclave people ${word} on (or off)`);
   return isOff.length === 0
     ? null
-    : `was restored from a backup. In case that is a rehearsal, ${inWords(isOff)} until somebody types ${inWords(cures)}`;
+    : `was restored from a backup. In case this is a rehearsal, ${inWords(isOff)}. To decide, run ${inWords(cures)}`;
 }
 
 /** `a, b and c` */

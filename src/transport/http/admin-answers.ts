@@ -101,7 +101,7 @@ const STATUS: Readonly<Record<AdminReply['code'], number>> = {
 
 export const UNKNOWN: AdminReply = {
   code: 'unknown',
-  message: `No majority has agreed within ${ANSWER_WITHIN_MS / 1_000} s. It may still be done: look before you ask again.`,
+  message: `Timed out: no majority confirmed this within ${ANSWER_WITHIN_MS / 1_000} s. It may still take effect, so check before you retry.`,
 };
 
 export const CUT_OFF: AdminReply = {
@@ -160,12 +160,12 @@ const address = z
   .string({ error: addressError })
   .regex(ADDRESS_PATTERN, { error: addressError })
   .refine((text) => (parseAddress(text)?.port ?? 0) > 0, {
-    error: 'must be host:port with a port that is not 0',
+    error: 'must be host:port with a nonzero port',
   });
 
 /** An address at which other machines reach the node. */
 const peerAddress = address.refine((text) => !isWildcardHost(parseAddress(text)?.host ?? ''), {
-  error: 'must name the host under which the other nodes reach this one, not every address of a machine',
+  error: 'must be a host that the other nodes can reach, not a wildcard address',
 });
 
 /** A node to be added. `folderId` is sent by a node that joins by itself; without it the node says so when it comes. */
@@ -189,11 +189,15 @@ export const NothingBody = z.strictObject({});
 /** Where and how a body is wrong, in one line. */
 export function explainBody(error: z.ZodError): string {
   return error.issues
-    .map(({ path, message }) => (path.length === 0 ? message : `${path.map(String).join('.')}: ${message}`))
+    .map(({ path, message }) =>
+      path.length === 0
+        ? message
+        : `${path.map(String).join('.')}${message.startsWith('must ') ? '' : ':'} ${message}`,
+    )
     .join('; ');
 }
 
 export const misunderstood = (error: z.ZodError): AdminReply => ({
   code: 'bad-request',
-  message: `The request cannot be understood: ${explainBody(error)}.`,
+  message: `Invalid request: ${explainBody(error)}.`,
 });

@@ -24,18 +24,18 @@ type Asker =
 export const AT_THIS_MACHINE = 'this machine';
 
 const BY_KEYS =
-  'Commands that change this cluster are taken only from operators, who prove it with a key. Use the command conclave: on a machine of the cluster ' +
-  'it finds the secret through the configuration; elsewhere name the key that "conclave keys add" has made, in the variable CONCLAVE_KEY.';
+  'This request needs an operator key. Use the conclave command. On a machine of the cluster, ' +
+  'it finds the secret through the configuration. Elsewhere, set CONCLAVE_KEY to a file created by "npx --no conclave keys add".';
 const BY_FOLDER =
-  'This is only for operators. The cluster has no secret, so they prove that they may read the data folder of this node: the command conclave does it, on the ' +
-  "node's own machine, in the folder from which the node was started or with the same --config or --data. To be an operator from anywhere, give the cluster a secret: npx --no conclave secret new.";
+  "This request is only for operators. The cluster has no secret, so you need read access to this node's data folder. Run the conclave command on the " +
+  "node's machine, in the folder where the node was started or with the same --config or --data. For remote access, create a secret: npx --no conclave secret new.";
 const FROM_ELSEWHERE =
-  'Commands that change the cluster are taken only from the machine that the node runs on, ' +
-  'because the cluster has no secret by which it could tell an operator from a stranger. Run the command there, or give it one: npx --no conclave secret new.';
+  "Admin commands are accepted only from the node's own machine, " +
+  'because the cluster has no secret. Run the command there, or create a secret: npx --no conclave secret new.';
 const THROUGH_A_PROXY =
-  'Commands that change the cluster are not taken through a proxy, nor without a proof where a publicUrl is configured, because the cluster has no secret by which it ' +
-  "could tell an operator from a stranger. Use the command conclave on the node's own machine, or give the cluster a secret: npx --no conclave secret new.";
-const FROM_A_PAGE = 'Commands that change the cluster are not taken from web pages.';
+  'The cluster has no secret, so it refuses admin commands that come through a proxy, and unauthenticated ones if publicUrl is set. ' +
+  "Use the conclave command on the node's own machine, or create a secret: npx --no conclave secret new.";
+const FROM_A_PAGE = 'Admin commands are not accepted from web pages.';
 
 /** Connections whose other end has proved that it holds a key, by the key's name. */
 const identities = new WeakMap<Socket, string>();

@@ -132,15 +132,20 @@ class AdminRequests {
 
   #whoLeads(leader: string | null): AdminReply {
     if (leader === null) {
-      const message = 'Nothing was done: no node leads at the moment. Try again when there is a leader.';
+      const message = 'Nothing was done: there is no leader at the moment. Try again shortly.';
       return { code: 'no-leader', message };
     }
     const http = this.#source.httpOf(leader);
     if (http === null) {
-      const message = `Nothing was done: only the leader can, ${leader}, and where its HTTP listens is not known here. Ask it itself.`;
+      const message = `Nothing was done: only the leader, ${leader}, can do this, and its HTTP address is unknown here. Send the request to it directly.`;
       return { code: 'no-leader', message };
     }
-    return { code: 'not-leader', message: `Only the leader can: ${leader}, at ${http}.`, leader, http };
+    return {
+      code: 'not-leader',
+      message: `Only the leader can do this: ${leader}, at ${http}.`,
+      leader,
+      http,
+    };
   }
 }
 
@@ -191,7 +196,7 @@ const NAMES = Object.keys(LimitsBody.shape)
 const OLD_RULES: AdminReply = {
   code: 'refused',
   message:
-    'The cluster has no conversations yet. If it has just been started, try again in a moment. After an upgrade, run npx --no conclave upgrade once all nodes run this version.',
+    'The cluster has no conversations yet. If it has just started, try again in a moment. After an update, run npx --no conclave upgrade once all nodes run this version.',
 };
 
 const refused = (why: string): AdminReply => ({ code: 'refused', message: `Nothing was done: ${why}.` });
@@ -214,7 +219,11 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
     const body = LimitsBody.safeParse(request.body ?? {});
     if (!body.success) {
       const { message } = misunderstood(body.error);
-      return send(reply, { code: 'bad-request', message: `${message} There are ${NAMES}.` });
+      const isUnknown = body.error.issues.some(({ code }) => code === 'unrecognized_keys');
+      return send(reply, {
+        code: 'bad-request',
+        message: isUnknown ? `${message} The limits are ${NAMES}.` : message,
+      });
     }
     const changes = Object.entries(body.data).filter((one): one is [string, number] => one[1] !== undefined);
     const why = await objection(source, changes);
@@ -233,7 +242,7 @@ async function objection(source: AdminSource, changes: readonly Change[]): Promi
   const inForce = source.chatLimits();
   if (inForce === null)
     return refused(
-      `${ofChat[0]} was settled when the cluster was founded. It can be changed once the cluster goes by version ${limitChat.since} of the chat's rules: run npx --no conclave upgrade when all nodes have a program that knows it`,
+      `${ofChat[0]} cannot be changed until the cluster uses version ${limitChat.since} of the chat rules. Once all nodes run this release, run npx --no conclave upgrade`,
     );
   const memoryMB = changes.find(([name]) => name === 'memoryMB')?.[1] ?? 0;
   if (memoryMB * MEGABYTE <= inForce.stateBytes) return null;

@@ -121,7 +121,7 @@ export function addPeopleRoutes(
       person === null || conversations === null
         ? { records: [], next: null }
         : exportPage(person, conversations, requests.webhooksOf(person.name), after);
-    return { ...done(`This is stored of ${name}.`), ...page };
+    return { ...done(`All data stored about ${name}.`), ...page };
   }
 }
 
@@ -186,11 +186,13 @@ async function storedOf(secret: string, as: OrderKind['secret']): Promise<string
 const bodyOf = (given: Readonly<Record<string, Given<unknown>>>): z.ZodType =>
   z.strictObject(Object.fromEntries(Object.entries(given).map(([name, it]) => [name, valueOf(it)])));
 
-const NOTE = z.string({ error: 'must be a text' }).max(200, { error: 'must have 200 characters at most' });
+const NOTE = z
+  .string({ error: 'must be a string' })
+  .max(200, { error: 'must be at most 200 characters long' });
 
 const SECRET = z
-  .string({ error: 'must be a text' })
-  .max(1_000, { error: 'must have 1,000 characters at most' });
+  .string({ error: 'must be a string' })
+  .max(1_000, { error: 'must be at most 1,000 characters long' });
 
 function valueOf({ type, most = 0, usual, words = [] }: Given<unknown>): z.ZodType {
   switch (type) {
@@ -208,7 +210,7 @@ function valueOf({ type, most = 0, usual, words = [] }: Given<unknown>): z.ZodTy
       return z.number({ error }).int(error).min(1, error).max(most, error).default(Number(usual));
     }
     case 'time': {
-      const error = 'must be a day or a time, as in 2026-12-21 or 2026-12-21T18:00Z';
+      const error = 'must be a date or time, such as 2026-12-21 or 2026-12-21T18:00Z';
       return z
         .string({ error })
         .refine((text) => timeIn(text) !== null, { error })
@@ -245,7 +247,7 @@ type Ordered = Extract<ChatResult, { readonly kind: 'ordered' }>;
 const OLD_RULES: AdminReply = {
   code: 'refused',
   message:
-    'The cluster cannot do this yet. If it has just been started, try again in a moment. After an upgrade, run npx --no conclave upgrade once all nodes run this version.',
+    'The cluster cannot do this yet. If it has just started, try again in a moment. After an update, run npx --no conclave upgrade once all nodes run this version.',
 };
 
 /** Checks operators' requests about people, and submits their orders. */
@@ -311,7 +313,7 @@ export class PeopleRequests {
       (it) => this.#source.mail?.(it, 'An invitation to the chat', invitation) ?? 'off',
     );
     return sent.includes('off')
-      ? '\nIt was not mailed: name a mail server first, with conclave people mail.'
+      ? '\nIt was not emailed, because no mail server is configured. Set one with npx --no conclave people mail.'
       : `\nIt is on its way to ${addresses.join(', ')}. If it does not arrive, send it yourself.`;
   }
 

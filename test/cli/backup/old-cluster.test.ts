@@ -18,14 +18,14 @@ describe('who may still have the data of the old cluster', () => {
   it('is every voter that is silent: it may only be cut off from here', () => {
     expect(rivalsOf(members, [down('n1'), unproved('n2'), down('n3')], here)).toEqual([
       { node: 'n1', what: 'does not answer (127.0.0.1:8003 refuses connections)' },
-      { node: 'n2', what: 'does not answer (127.0.0.1:8003 does not take the key of this command)' },
+      { node: 'n2', what: "does not answer (127.0.0.1:8003 rejected this command's key)" },
     ]);
   });
 
   it('is a voter that runs with data, and none that was emptied', () => {
     const answers = [up('n1', { lastIndex: 9 }), up('n2', { standing: 'starting', lastIndex: 0 })];
     expect(rivalsOf(members, answers, here)).toEqual([
-      { node: 'n1', what: 'still runs, and its log ends at entry 9' },
+      { node: 'n1', what: 'is still running, and its log ends at entry 9' },
     ]);
   });
 

@@ -79,9 +79,7 @@ describe('a command that a node carries out', () => {
 
   it('says what listens at the address if it is no node, and that nothing was done if nobody does', async () => {
     const other = await answering(404, '<html>');
-    await expect(administer(other, request)).rejects.toThrow(
-      'does not answer as a node of this version does (status 404)',
-    );
+    await expect(administer(other, request)).rejects.toThrow('(status 404)');
     const gone = await answering(200, {});
     servers.pop()?.close();
     await expect(administer(gone, request)).rejects.toThrow(`${gone} refuses connections; nothing was done.`);
@@ -93,7 +91,7 @@ describe('a command that a node carries out', () => {
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const at = `127.0.0.1:${(server.address() as { port: number }).port}`;
     await expect(administer(at, request)).rejects.toThrow(
-      `${at} broke the connection off; it may still be done.`,
+      `${at} closed the connection; it may still take effect.`,
     );
   });
 
@@ -103,7 +101,9 @@ describe('a command that a node carries out', () => {
     );
     await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve));
     const at = `127.0.0.1:${(other.address() as { port: number }).port}`;
-    await expect(administer(at, request)).rejects.toThrow(`${at} does not speak HTTP; it may still be done.`);
+    await expect(administer(at, request)).rejects.toThrow(
+      `${at} does not speak HTTP; it may still take effect.`,
+    );
     other.close();
   });
 

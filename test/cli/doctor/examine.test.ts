@@ -53,7 +53,7 @@ describe('the doctor', () => {
     const findings = examined();
     expect(findings).toEqual({ toDo: [], unknown: [] });
     expect(report(findings, nodes(), plain)).toBe(
-      'Nothing to do: all 3 nodes are well (leader n2, term 7, can lose 1 more).',
+      'Nothing to do: all 3 nodes are healthy (leader n2, term 7, can lose 1 more node).',
     );
   });
 
@@ -78,7 +78,7 @@ describe('the doctor', () => {
   it('says that nobody leads', () => {
     const answers = [up('n1', { ...WELL, leader: null }), down('n2'), down('n3')];
     expect(examined({ answers }).toDo).toContain(
-      'The cluster takes no new messages: 1 of 3 up, need 2; missing: n2, n3',
+      'The cluster does not accept messages: no majority, 1 of 3 nodes up, need 2 (missing: n2, n3)',
     );
   });
 
@@ -86,7 +86,7 @@ describe('the doctor', () => {
     const findings = examined({ answers: IDS.map(down), members: [] });
     expect(findings.toDo).toHaveLength(4);
     expect(findings.toDo.at(-1)).toBe(
-      'The cluster takes no new messages: 0 of 3 up, need 2; missing: n1, n2, n3',
+      'The cluster does not accept messages: no majority, 0 of 3 nodes up, need 2 (missing: n1, n2, n3)',
     );
     expect(findings.unknown).toEqual([]);
   });
@@ -94,7 +94,7 @@ describe('the doctor', () => {
   it('says when a disk will be full', () => {
     const disk = { freeBytes: 6 * GB, sizeBytes: 100 * GB, shrunk: { bytes: 2 * GB, inMs: DAY_MS } };
     expect(toDo({ disk })).toEqual([
-      'n1: its disk has 6 GB left, 2 GB less than 24 hours ago: it will be full in about 3 days. Make room, or use a larger disk',
+      'n1: the disk has 6 GB free, 2 GB less than 24 hours ago. It will be full in about 3 days. Free up space, or use a larger disk',
     ]);
   });
 
@@ -102,7 +102,7 @@ describe('the doctor', () => {
     const disk = { freeBytes: 6 * GB, sizeBytes: 100 * GB, shrunk: { bytes: 2 * GB, inMs: HOUR_MS / 2 } };
     expect(examined({ answers: nodes({ disk }) })).toEqual({
       toDo: [],
-      unknown: ['when the disks of n1 will be full: they were watched for less than an hour'],
+      unknown: ['when the disks of n1 will be full (needs an hour of data)'],
     });
   });
 
@@ -110,7 +110,7 @@ describe('the doctor', () => {
     const disk = { freeBytes: 2 * GB, sizeBytes: 100 * GB, shrunk: { bytes: 0, inMs: DAY_MS } };
     expect(toDo({ disk })).toEqual([]);
     expect(toDo({ disk, snapshot: { index: 1, bytes: GB, at: null } })).toEqual([
-      'n1: its disk has 2 GB left, and should have 3 GB. Make room',
+      'n1: the disk has 2 GB free, but needs 3 GB. Free up space',
     ]);
   });
 
@@ -120,17 +120,17 @@ describe('the doctor', () => {
     const findings = examined({ answers });
     expect(findings.toDo).toEqual([]);
     expect(report(findings, answers, plain).split('\n').at(-1)).toBe(
-      '1,200 files take 3 GB on each node. They may take 7 GB more.',
+      'Each node stores 1,200 files (3 GB). The limit allows 7 GB more.',
     );
     const disk = { freeBytes: 5 * GB, sizeBytes: 100 * GB, shrunk: { bytes: 0, inMs: DAY_MS } };
     expect(toDo({ disk, files: held })).toEqual([
-      'n1: its disk has 5 GB left, and files may take 8.3 GB more. Lower their limit, as in npx --no conclave limits filesMB=2000, or use a larger disk',
+      'n1: the disk has 5 GB free, but the file limit allows 8.3 GB more. Use a larger disk, or lower the limit, for example: npx --no conclave limits filesMB=2000',
     ]);
   });
 
   it('finds files that are missing, on one node or on all', () => {
     const held = { count: 3, bytes: 3_000, missing: 1, mostBytes: GB };
-    expect(toDo({ files: { ...held, lost: 1 } })[0]).toContain('no node has 1 file that messages brought');
+    expect(toDo({ files: { ...held, lost: 1 } })[0]).toContain('no node has 1 file attached to messages');
     const others = { ...WELL, files: { ...held, missing: 0 } };
     const answers = [
       up('n1', { ...WELL, files: held }),
@@ -138,14 +138,14 @@ describe('the doctor', () => {
       up('n3', others),
     ];
     expect(examined({ answers }).toDo).toEqual([
-      'Replace no other disk or machine yet: n1 still lacks 1 file. It is fetched from the other nodes; if the number does not fall, look into the log, and start the nodes that are down',
+      'Do not replace another disk or machine yet: n1 still lacks 1 file. Missing files are copied from the other nodes. If the number does not fall, check the log and start any nodes that are down',
     ]);
   });
 
   it('finds a certificate near its end; later the node itself raises an alarm', () => {
     expect(toDo({ certificateEndsAt: daysFromNow(22) })).toEqual([]);
     expect(toDo({ certificateEndsAt: daysFromNow(20) })).toEqual([
-      'n1: the certificate for clients ends in 20 days. Renew it',
+      'n1: the TLS certificate expires in 20 days. Renew it',
     ]);
     expect(toDo({ certificateEndsAt: daysFromNow(6) })).toEqual([]);
     const doubted = examined({ answers: nodes({ certificateDoubt: 'its issuer is not in the file' }) });
@@ -157,14 +157,12 @@ describe('the doctor', () => {
 
   it('finds slow syncs', () => {
     expect(toDo({ slowSyncMs: 250 })).toEqual([]);
-    expect(toDo({ slowSyncMs: 500 })[0]).toContain(
-      'one in a hundred writes to its disk takes longer than 250 ms',
-    );
+    expect(toDo({ slowSyncMs: 500 })[0]).toContain('1% of disk writes take longer than 250 ms');
   });
 
   it('finds a low limit on open files', () => {
     expect(toDo({ openFiles: { limit: 1_024, clients: 640 } })[0]).toContain(
-      'n1: it may open only 1024 files, so it takes at most 640 clients',
+      'n1: the limit of 1024 open files allows only 640 clients',
     );
     // So it was configured.
     expect(toDo({ openFiles: { limit: 20_000, clients: 500 } })).toEqual([]);
@@ -172,7 +170,7 @@ describe('the doctor', () => {
 
   it('finds an even number of voters', () => {
     expect(examined({ members: membersAt('127.0.0.1', [...IDS, 'n4']) }).toDo).toEqual([
-      '4 voting nodes survive no more failures than 3. Add a node, or remove one: npx --no conclave members',
+      '4 voting nodes tolerate no more failures than 3. Add or remove a node: npx --no conclave members --help',
     ]);
   });
 
@@ -214,7 +212,7 @@ describe('the doctor', () => {
       );
       return examined({ answers, members: apart }).toDo;
     };
-    expect(toDoWith(null)).toEqual([expect.stringContaining('have no secret')]);
+    expect(toDoWith(null)).toEqual([expect.stringContaining('has no secret')]);
     expect(toDoWith({ file: '00112233', secrets: 1, plainPeers: 'refused' })).toEqual([]);
   });
 
@@ -223,7 +221,7 @@ describe('the doctor', () => {
       IDS.map((id) => up(id, { ...WELL, role: id === 'n2' ? 'leader' : 'follower', ...changes }));
     const old = examined({ answers: answersWith({ backupAt: daysFromNow(-9) }) });
     expect(old.toDo).toEqual([
-      'No backup was made for at least 9 days. Make one, and keep it on another machine: npx --no conclave backup FILE',
+      'There has been no backup for at least 9 days. Create one, and store it on another machine: npx --no conclave backup FILE',
     ]);
     expect(examined({ answers: answersWith({ backupAt: null }) }).toDo[0]).toContain('for at least 30 days');
     // Of an earlier release, which forgets it when it is restarted.
@@ -244,7 +242,7 @@ describe('the doctor', () => {
       { of: 'n2', settings: { timings: { tickMs: 10, heartbeatMs: 100 }, log: { level: 'info' }, later: 1 } },
     ];
     expect(examined({ settings }).toDo).toEqual([
-      'timings.heartbeatMs is not the same everywhere: 50 (n1), 100 (n2). Correct the files that say something else',
+      'timings.heartbeatMs differs between nodes: 50 (n1), 100 (n2). Set the same value in all files',
     ]);
   });
 

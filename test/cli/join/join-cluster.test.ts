@@ -57,8 +57,8 @@ describe('a node that joins', () => {
     const join = () => joinCluster(nodeId('n4'), { join: at, ...addresses }, local);
     status = { ...status, room, versions: { writes: 5, behaviour: 5, highestReadable: 5 } };
     await expect(join()).rejects.toThrow(
-      'n4 is too small, and nothing was done: the chat of this cluster may take 900 MB of memory, and this process can hold 450 MB. ' +
-        'Give its process more, as in NODE_OPTIONS=--max-old-space-size=2000, or lower the limit first: npx --no conclave limits memoryMB=450',
+      'n4 has too little memory to join: the chat may use 900 MB, but this process can hold only 450 MB. ' +
+        'Give the process more memory, for example with NODE_OPTIONS=--max-old-space-size=2000, or lower the limit first: npx --no conclave limits memoryMB=450',
     );
     // Nobody can lower the limit of an earlier cluster.
     status = { ...status, versions: { writes: 4, behaviour: 4, highestReadable: 4 } };
@@ -76,7 +76,7 @@ describe('a node that joins', () => {
       const local = { dataDir, configured: undefined, reads: { lowest: 1, highest: 1 }, mayStart };
       const { sentences } = await joinCluster(nodeId('n4'), { join: at, ...addresses, ...options }, local);
       expect(sentences[0]).toBe(
-        `Only the leader's own machine may add a node: that of n2. There, in its folder, run: npx --no conclave members ${verb} --peer 192.0.2.14:7001 --client 192.0.2.14:6666 --http 192.0.2.14:8001 --ask 127.0.0.1:8002`,
+        `Nodes can be added only from the leader's machine (n2). Run this there, in the node's folder: npx --no conclave members ${verb} --peer 192.0.2.14:7001 --client 192.0.2.14:6666 --http 192.0.2.14:8001 --ask 127.0.0.1:8002`,
       );
     },
   );
@@ -103,12 +103,12 @@ describe('a node that joins', () => {
     const file = joinedFilePath(dataDir, nodeId('n4'));
     mkdirSync(join(dataDir, 'n4'));
     writeFileSync(file, '');
-    expect(() => loadJoined(dataDir, nodeId('n4'))).toThrow('start this node with --join ADDRESS once more');
+    expect(() => loadJoined(dataDir, nodeId('n4'))).toThrow('start this node with --join ADDRESS again');
     const addresses = { peer: '192.0.2.14:7001', client: '192.0.2.14:6666', http: '192.0.2.14:8001' };
     const mayStart = (): Promise<void> => Promise.resolve();
     const local = { dataDir, configured: undefined, reads: { lowest: 1, highest: 1 }, mayStart };
     const { sentences, config } = await joinCluster(nodeId('n4'), { join: at, ...addresses }, local);
-    expect(sentences[0]).toBe(`${file} could not be read, and is written anew.`);
+    expect(sentences[0]).toBe(`${file} was unreadable and has been rewritten.`);
     expect(loadJoined(dataDir, nodeId('n4'))).toEqual(config);
   });
 });

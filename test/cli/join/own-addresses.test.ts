@@ -21,7 +21,7 @@ describe('the addresses of a node that joins', () => {
 
   it('must be told if the cluster is elsewhere: nobody can guess under which name it is reached', async () => {
     await expect(ownAddresses(n4, { peer: '192.0.2.14:7001' }, undefined, far)).rejects.toThrow(
-      '--client: say where n4 listens',
+      '--client is required',
     );
   });
 

@@ -30,7 +30,7 @@ ID  ROLE     STANDING    MATCH  FOLDER    PEER            CLIENT          HTTP  
 n1  voter    voting        121  01010101  127.0.0.1:7001  127.0.0.1:6661  127.0.0.1:8001  leads
 n2  voter    recovering    120  02020202  127.0.0.1:7002  127.0.0.1:6662  127.0.0.1:8002
 n3  voter    down            -  03030303  127.0.0.1:7003  127.0.0.1:6663  127.0.0.1:8003  127.0.0.1:8003 refuses connections
-n4  learner  voting          7  -         127.0.0.1:7004  -               127.0.0.1:8004  will vote once it has caught up; takes the place of n3
+n4  learner  voting          7  -         127.0.0.1:7004  -               127.0.0.1:8004  becomes a voter once it has caught up; replaces n3
 `);
 });
 

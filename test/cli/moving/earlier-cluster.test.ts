@@ -38,7 +38,7 @@ async function nodesWith(facts: readonly (object | null)[]): Promise<string> {
 
 it('an import says what to do where all nodes run an earlier program', async () => {
   const ask = await nodesWith([null, null]);
-  expect(await askFacts({ ask })).toMatch(/an earlier program.*conclave upgrade/);
+  expect(await askFacts({ ask })).toMatch(/an older version.*conclave upgrade/);
 });
 
 it('an import asks a node that knows imports, whoever leads', async () => {

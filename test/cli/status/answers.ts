@@ -8,7 +8,7 @@ export function up(node: string, changes: Partial<NodeStatus> = {}): NodeAnswer 
 }
 
 export function unproved(node: string): NodeAnswer {
-  const why = '127.0.0.1:8003 does not take the key of this command';
+  const why = "127.0.0.1:8003 rejected this command's key";
   return { kind: 'down', node: nodeId(node), why, isUnproved: true };
 }
 

@@ -88,9 +88,7 @@ describe('asking a node', () => {
     });
     await new Promise<void>((resolve) => server?.listen(0, '127.0.0.1', resolve));
     const at = `127.0.0.1:${(server.address() as { port: number }).port}`;
-    await expect(askHttp(at, '/status', { timeoutMs: 60_000, mostBytes: 1e6 })).rejects.toThrow(
-      'without end',
-    );
+    await expect(askHttp(at, '/status', { timeoutMs: 60_000, mostBytes: 1e6 })).rejects.toThrow('too large');
     expect(sent).toBeLessThan(100e6);
   });
 
@@ -131,7 +129,7 @@ describe('asking a node', () => {
 
   it('cannot find a node whose port is any free one', async () => {
     expect(await askNode(nodeId('n1'), { host: '127.0.0.1', port: 0 })).toMatchObject({
-      why: 'its HTTP port is 0 in the configuration: any free one, unknown here',
+      why: 'its HTTP port is unknown, because the configuration sets it to 0',
     });
   });
 });

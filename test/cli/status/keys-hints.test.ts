@@ -28,7 +28,7 @@ describe('what status says of the secret of a cluster', () => {
 
   it('is who lacks it, or has another file', () => {
     expect(judge(keys, null, keys).warnings).toEqual([
-      expect.stringContaining('n2 has no secret yet, and n1 and n3 have one'),
+      expect.stringContaining('n2 has no secret yet, but n1 and n3 have one'),
     ]);
     expect(judge(keys, { ...keys, file: 'b2' }, keys).warnings).toEqual([
       expect.stringContaining('(n1 and n3; n2)'),

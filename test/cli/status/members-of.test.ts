@@ -49,7 +49,7 @@ describe('the verdict on a cluster whose members have changed', () => {
     ];
     const { line, warnings } = judgeCluster(answers);
     expect(line).toBe('leader n2, term 7, cannot lose another node');
-    expect(warnings).toEqual(['n1: recovering: it does not vote until the others have readmitted it']);
+    expect(warnings).toEqual(['n1: recovering, and not voting until the other nodes readmit it']);
   });
 
   it('warns of a doubt and of a file that disagrees, in the words of the node', () => {

@@ -17,10 +17,10 @@ describe('what status says of settings that wait for a restart', () => {
     const irc = { key: 'n2.irc', inForce: '"127.0.0.1:6667"', inFile: null };
     const unit = { unit: 'conclave@n1.service' };
     expect(hints(unit, { waitingSettings: [https, irc] })).toEqual([
-      'restart n2: https is new in the file; irc is in the file no more. On the machine of n2: systemctl restart conclave@n2',
+      'restart n2: https is new in the file; irc was removed from the file. On the machine of n2: systemctl restart conclave@n2',
     ]);
     expect(hints({ waitingSettings: [tick] })).toEqual([
-      'restart n1: timings.tickMs is 20 in the file, and 10 until then. On the machine of n1: stop it, then npx --no conclave node n1',
+      'restart n1: timings.tickMs changed from 10 to 20. On the machine of n1: stop it, then npx --no conclave node n1',
     ]);
   });
 
@@ -29,7 +29,7 @@ describe('what status says of settings that wait for a restart', () => {
     const [line, ...others] = hints({ waitingSettings: many }, { waitingSettings: many });
     expect(others).toEqual([]);
     expect(line).toMatch(
-      /^restart n1 and n2, one after the other: .* storage\.a5 is .*; and 3 more\. On the machine of n1: /,
+      /^restart n1 and n2, one at a time: .* storage\.a5 changed .*; and 3 more\. On the machine of n1: /,
     );
   });
 });

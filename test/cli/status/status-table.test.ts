@@ -20,7 +20,7 @@ n1    follower     7  n2         120      118   121    2    12  00ff00ff  4711
 n2    leader       7  n2         120      120   121    0     2  9f86d081    99
 n3    down         -  -            -        -     -    -     -  -            -  127.0.0.1:8003 refuses connections
 
-leader n2, term 7, cannot lose another node
+degraded: leader n2, term 7, cannot lose another node
 `);
 });
 
@@ -33,17 +33,15 @@ it('a node that waits says for what, and warnings follow the verdict', () => {
     ]),
   ).toBe(`
 NODE  ROLE      TERM  LEADER  COMMIT  APPLIED  LAST  LAG  CONN  HASH       PID  NOTE
-n1    starting     0  -          120      120   121    0     2  9f86d081  4711  waits for n3
+n1    starting     0  -          120      120   121    0     2  9f86d081  4711  waiting for n3
 n2    down         -  -            -        -     -    -     -  -            -  127.0.0.1:8003 refuses connections
 n3    down         -  -            -        -     -    -     -  -            -  127.0.0.1:8003 refuses connections
 
-1 of 3 up, need 2; missing: n2, n3
+down: no majority, 1 of 3 nodes up, need 2 (missing: n2, n3)
 warning: n1: look at me
 `);
 });
 
 it('a node that does not take the key is not called dead', () => {
-  expect(render([up('n1'), unproved('n2')])).toMatch(
-    /\nn2 +unknown .* does not take the key of this command\n/,
-  );
+  expect(render([up('n1'), unproved('n2')])).toMatch(/\nn2 +unknown .* rejected this command's key\n/);
 });

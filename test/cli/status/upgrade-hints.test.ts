@@ -24,12 +24,12 @@ describe('an upgrade, node by node', () => {
   });
 
   it('is told while it is under way: who reads what already, who does not, and what is to be done', () => {
-    const until = 'when all read it, run npx --no conclave upgrade';
+    const until = 'Once all nodes support it, run npx --no conclave upgrade';
     expect(hints(1, 2, 1)).toEqual([
-      `an upgrade is in progress: n2 reads version 2, n1 and n3 not yet; ${until}`,
+      `an upgrade is in progress: n2 supports data format 2, n1 and n3 do not. ${until}`,
     ]);
     expect(hints(2, 2, null)).toEqual([
-      `an upgrade is in progress: n1 and n2 read version 2, n3 does not answer; ${until}`,
+      `an upgrade is in progress: n1 and n2 support data format 2, n3 is down. ${until}`,
     ]);
   });
 
@@ -44,7 +44,7 @@ describe('an upgrade, node by node', () => {
 
   it('is hinted at once all nodes read more than is written', () => {
     expect(hints(2, 2, 2)).toEqual([
-      'all nodes read version 2, but still write version 1: run npx --no conclave upgrade to switch',
+      'all nodes support data format 2, but still use format 1. To switch, run npx --no conclave upgrade',
     ]);
   });
 
@@ -55,12 +55,12 @@ describe('an upgrade, node by node', () => {
     });
     const unit = 'conclave@n1.service';
     expect(beforeUpgrade([up('n1', { ...reads(2), unit }), up('n2', reads(1)), down('n3')])).toEqual([
-      'Install the newer program on the machine of n2, and there: systemctl restart conclave@n2',
-      'If n3 is to stay, start it on its machine: systemctl start conclave@n3',
-      'If it is gone for good, remove it here: npx --no conclave members remove n3',
+      'Install the new version on the machine of n2, then restart the node: systemctl restart conclave@n2',
+      'To keep n3, start it on its machine: systemctl start conclave@n3',
+      'If it is permanently lost, remove it: npx --no conclave members remove n3',
     ]);
     expect(beforeUpgrade([up('n1', reads(2)), up('n2', reads(2)), unproved('n3')])).toEqual([
-      'n3: 127.0.0.1:8003 does not take the key of this command',
+      "n3: 127.0.0.1:8003 rejected this command's key",
     ]);
   });
 });

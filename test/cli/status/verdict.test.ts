@@ -14,11 +14,11 @@ describe('what the verdict says of files, of which every node should have a copy
   const led = (files: object): NodeAnswer => up('n2', { role: 'leader', ...files });
 
   it.each<[string, readonly NodeAnswer[], string]>([
-    ['all have them', [up('n1', has), led(has), up('n3', has)], 'can lose 1 more'],
+    ['all have them', [up('n1', has), led(has), up('n3', has)], 'can lose 1 more node'],
     [
       'one fetches them: two others have all',
       [up('n1', lacks(7)), led(has), up('n3', has)],
-      'can lose 1 more',
+      'can lose 1 more node',
     ],
     [
       'two fetch them: the third may have the only copy',
@@ -47,12 +47,12 @@ describe('what the verdict says of files, of which every node should have a copy
     [
       'a node with its folder gone has no files, either',
       [up('n1', { ...has, folderGone: true }), led(has), up('n3', lacks(2)), up('n4', has), up('n5', has)],
-      'can lose 1 more',
+      'can lose 1 more node',
     ],
     [
       'five nodes, three of them with new disks',
       [up('n1', lacks(2)), led(lacks(3)), up('n3', lacks(4)), up('n4', has), up('n5', has)],
-      'can lose 1 more: n1 still lacks 2 files, n2 still lacks 3 files, n3 still lacks 4 files',
+      'can lose 1 more node: n1 still lacks 2 files, n2 still lacks 3 files, n3 still lacks 4 files',
     ],
     [
       'a node has just started and does not know yet what it lacks',
@@ -70,7 +70,7 @@ describe('what the verdict says of files, of which every node should have a copy
   it('leaves out what was sent within the last minute, unless a disk may have been lost meanwhile', () => {
     const arriving = { files: { ...HELD, missing: 2, recent: 2 } };
     const { line, hints } = judgeCluster([up('n1', arriving), led(arriving), up('n3', arriving)]);
-    expect([line, hints]).toEqual(['leader n2, term 7, can lose 1 more', []]);
+    expect([line, hints]).toEqual(['leader n2, term 7, can lose 1 more node', []]);
     expect(judgeCluster([up('n1', arriving), led(has), up('n3', lacks(900))]).line).toBe(
       'leader n2, term 7, cannot lose another node: n1 still lacks 2 files, n3 still lacks 900 files',
     );
@@ -79,7 +79,7 @@ describe('what the verdict says of files, of which every node should have a copy
   it('asks to wait with the next disk while a node still fetches files', () => {
     const { hints, spare } = judgeCluster([up('n1', lacks(1_203)), led(has), up('n3', has)]);
     expect(hints).toEqual([
-      'n1 still lacks 1,203 files: until that is over, replace no other disk or machine',
+      'n1 still lacks 1,203 files. Do not replace another disk or machine until the files are copied',
     ]);
     expect(spare).toBe(1);
   });
@@ -87,9 +87,9 @@ describe('what the verdict says of files, of which every node should have a copy
   it('warns of files that no node has, and does not wait for them', () => {
     const lost = { files: { ...HELD, missing: 3, lost: 3 } };
     const { line, warnings } = judgeCluster([up('n1', lost), led(lost), up('n3', lost)]);
-    expect(line).toBe('leader n2, term 7, can lose 1 more');
+    expect(line).toBe('leader n2, term 7, can lose 1 more node');
     expect(warnings).toEqual([
-      expect.stringMatching(/^no node has 3 files that messages brought\. If a backup has them/),
+      expect.stringMatching(/^no node has 3 files attached to messages\. If you have a backup/),
     ]);
   });
 
@@ -110,32 +110,37 @@ describe('what the verdict says of files, of which every node should have a copy
 
 describe('the verdict on a cluster', () => {
   it.each<[string, readonly NodeAnswer[], string, boolean]>([
-    ['all are well', [up('n1'), leader, up('n3')], 'leader n2, term 7, can lose 1 more', true],
+    ['all are well', [up('n1'), leader, up('n3')], 'leader n2, term 7, can lose 1 more node', true],
     ['one is dead', [up('n1'), leader, down('n3')], 'leader n2, term 7, cannot lose another node', true],
     [
       'five, one dead',
       [up('n1'), leader, down('n3'), up('n4'), up('n5')],
-      'leader n2, term 7, can lose 1 more',
+      'leader n2, term 7, can lose 1 more node',
       true,
     ],
     ['one node alone', [leader], 'leader n2, term 7, cannot lose another node', true],
     [
       'two are dead',
       [up('n1', { leader: null }), down('n2'), down('n3')],
-      '1 of 3 up, need 2; missing: n2, n3',
+      'no majority, 1 of 3 nodes up, need 2 (missing: n2, n3)',
       false,
     ],
     [
       'a majority has not proved what it is, and was not asked',
       [up('n1', { leader: null }), unproved('n2'), unproved('n3')],
-      'not known: n2 and n3 do not take the key of this command',
+      "n2 and n3 rejected this command's key",
       false,
     ],
-    ['all are dead', [down('n1'), down('n2'), down('n3')], '0 of 3 up, need 2; missing: n1, n2, n3', false],
+    [
+      'all are dead',
+      [down('n1'), down('n2'), down('n3')],
+      'no majority, 0 of 3 nodes up, need 2 (missing: n1, n2, n3)',
+      false,
+    ],
     [
       'the leader died a moment ago',
       [up('n1'), down('n2'), up('n3')],
-      'no leader yet: 2 of 3 up, an election is on, term 7',
+      'no leader yet: 2 of 3 up, election in progress, term 7',
       false,
     ],
     [
@@ -145,7 +150,7 @@ describe('the verdict on a cluster', () => {
         up('n2', { role: 'starting', leader: null }),
         down('n3'),
       ],
-      'no leader yet: 2 of 3 up, n1 waits for n3: a new cluster needs all its nodes',
+      'no leader yet: 2 of 3 up, n1 is waiting for n3: a new cluster needs all its nodes',
       false,
     ],
     [
@@ -169,7 +174,7 @@ describe('the verdict on a cluster', () => {
     [
       'the disks of two are full',
       [up('n1', { diskFull: true }), leader, up('n3', { diskFull: true })],
-      'leader n2, term 7, can only be read: no room on n1 and n3',
+      'leader n2, term 7, read-only: disk full on n1 and n3',
       false,
     ],
     [
@@ -181,7 +186,7 @@ describe('the verdict on a cluster', () => {
     [
       'the data folders of two are gone',
       [up('n1', { folderGone: true, diskFull: true }), leader, up('n3', { folderGone: true })],
-      'leader n2, term 7, but without the data folder of n1 and n3: what is stored now can be lost',
+      'leader n2, term 7, but the data folder of n1 and n3 is missing, so new messages can be lost',
       false,
     ],
   ])('%s', (_, answers, line, healthy) => {
@@ -195,7 +200,7 @@ describe('the verdict on a cluster', () => {
 
   it('warns if two replicas differ though they have applied as much', () => {
     expect(judgeCluster([up('n1'), leader, up('n3', { stateHash: 'ffff' })]).warnings).toEqual([
-      'the states of n1 and n2 and n3 differ at applied index 120',
+      'the states of n1, n2 and n3 differ at applied index 120',
     ]);
   });
 
@@ -207,7 +212,7 @@ describe('the verdict on a cluster', () => {
 
   it('warns of nodes of different clusters, but not of one that has none yet', () => {
     expect(judgeCluster([up('n1', { clusterId: 'aa' }), leader]).warnings).toEqual([
-      'the nodes belong to different clusters (n1; n2): a data folder is not where it should be, or is from before conclave recover or restore',
+      'the nodes belong to different clusters (n1; n2). A data folder is misplaced, or predates a recover or restore',
     ]);
     expect(judgeCluster([up('n1', { clusterId: null }), leader]).warnings).toEqual([]);
   });
@@ -217,7 +222,7 @@ describe('the verdict on a cluster', () => {
     const { healthy, line } = judgeCluster([up('n1'), leader, up('n3', other)]);
     expect([healthy, line]).toEqual([
       false,
-      'there are 2 clusters, led by n2 and n3: stop the nodes of the one that should not be there',
+      'there are 2 clusters, led by n2 and n3. Stop the nodes of the unwanted one',
     ]);
   });
 

@@ -15,18 +15,18 @@ const nodes = config.nodes.map(({ id, peer, client, http }, place) => ({
 const clusterPage = 'http://localhost:41777/cluster#secret';
 
 it('the banner says who leads, how to chat, how to kill each node, and where the data lie', () => {
-  const verdict = 'leader n2, term 1, can lose 1 more';
+  const verdict = 'leader n2, term 1, can lose 1 more node';
   expect(
     `${renderBanner({ config, nodes, outsiders: [], verdict, clusterPage, folder: '/home/ann' }, withoutColours)}\n`,
   ).toBe(
-    `Conclave is up: leader n2, term 1, can lose 1 more.
+    `Conclave is up: leader n2, term 1, can lose 1 more node.
 
   chat           http://localhost:8001/
-  watch it       http://localhost:41777/cluster#secret
+  cluster page   http://localhost:41777/cluster#secret
 
-  in a terminal  cd /home/ann && npx --no conclave chat --config ./five.json
-  or, by hand    nc localhost 6666
-  its status     cd /home/ann && npx --no conclave status --config ./five.json
+  terminal chat  cd /home/ann && npx --no conclave chat --config ./five.json
+  netcat         nc localhost 6666
+  status         cd /home/ann && npx --no conclave status --config ./five.json
 
   n1  clients 127.0.0.1:6666  http 127.0.0.1:8001  kill it: kill -9 4711
   n2  clients 127.0.0.1:6667  http 127.0.0.1:8002  kill it: kill -9 4712
@@ -47,8 +47,8 @@ it('a node that does not belong to the cluster is named with what to do, and not
   expect(renderBanner({ ...facts, outsiders }, withoutColours)).toContain(
     `
   n1  clients 127.0.0.1:6666  http 127.0.0.1:8001  kill it: kill -9 4711
-  n2  is no longer in the cluster: take it out of ./five.json
-  n3  does not belong to the cluster: take it out of ./five.json, or take it in: cd /home/ann && npx --no conclave members add n3 --peer 127.0.0.1:7003 --client 127.0.0.1:6668 --http 127.0.0.1:8003 --config ./five.json
+  n2  is no longer in the cluster: remove it from ./five.json
+  n3  is not a member of the cluster: remove it from ./five.json, or add it: cd /home/ann && npx --no conclave members add n3 --peer 127.0.0.1:7003 --client 127.0.0.1:6668 --http 127.0.0.1:8003 --config ./five.json
 `,
   );
 });

@@ -72,7 +72,7 @@ function untilPrinted(pattern: RegExp): Promise<RegExpExecArray> {
 describe('raising all nodes of a configuration', () => {
   it('tells what each node says, and who leads once all are ready; stops all when asked', async () => {
     const cluster = await raise();
-    await untilPrinted(/Conclave is up: leader n1, term 1, can lose 1 more\./);
+    await untilPrinted(/Conclave is up: leader n1, term 1, can lose 1 more node\./);
     for (const node of ['n1', 'n2', 'n3'])
       expect(printed).toMatch(new RegExp(`^${node} \\| .*listening$`, 'm'));
     cluster.stop();
@@ -84,11 +84,11 @@ describe('raising all nodes of a configuration', () => {
   it('waits for members only, and has another one neither counted nor brought back', async () => {
     const cluster = await raise({ n3: 'removed' });
     await untilPrinted(/Conclave is up: leader n1, term 1, cannot lose another node\./);
-    const outside = 'is no longer in the cluster: take it out of ./three.json';
+    const outside = 'is no longer in the cluster: remove it from ./three.json';
     expect(printed).toContain(`  n3  ${outside}\n`);
     const [, pid] = await untilPrinted(/^n3 \| .*is process (\d+)$/m);
     process.kill(Number(pid), 'SIGKILL');
-    await untilPrinted(/^n3 \| it is not in the cluster, and not needed$/m);
+    await untilPrinted(/^n3 \| not a member of the cluster, so there is no need to restart it$/m);
     expect(printed).not.toContain('bring it back');
     cluster.stop();
     expect(await cluster.outcome).toEqual({ kind: 'stopped' });
@@ -98,10 +98,10 @@ describe('raising all nodes of a configuration', () => {
     const cluster = await raise();
     const [, pid] = await untilPrinted(/n2 {2}clients .*kill it: kill -9 (\d+)/);
     process.kill(Number(pid), 'SIGKILL');
-    await untilPrinted(/to bring it back/);
-    expect(printed).toContain(`n2 | process ${pid} was ended by SIGKILL\n`);
+    await untilPrinted(/to restart it/);
+    expect(printed).toContain(`n2 | process ${pid} was killed by SIGKILL\n`);
     expect(printed).toContain(
-      `n2 | to bring it back: cd ${folder} && npx --no conclave node n2 --config ./three.json\n`,
+      `n2 | to restart it: cd ${folder} && npx --no conclave node n2 --config ./three.json\n`,
     );
     cluster.stop();
     expect(await cluster.outcome).toEqual({ kind: 'stopped' });
@@ -127,8 +127,8 @@ describe('raising all nodes of a configuration', () => {
     const cluster = await raise({ n3: 'disk-fails' });
     const [, pid] = await untilPrinted(/n3 {2}clients .*kill it: kill -9 (\d+)/);
     process.kill(Number(pid), 'SIGUSR2');
-    await untilPrinted(/to bring it back/);
-    expect(printed).toContain(`n3 | process ${pid} ended with exit code 1: the disk failed\n`);
+    await untilPrinted(/to restart it/);
+    expect(printed).toContain(`n3 | process ${pid} exited with code 1: the disk failed\n`);
     cluster.stop();
     expect(await cluster.outcome).toEqual({ kind: 'stopped' });
   });

@@ -41,7 +41,7 @@ describe.runIf(existsSync('/proc/self/ns/pid'))('two containers on one volume', 
       expect.objectContaining({
         code: 'locked',
         message: expect.stringMatching(
-          /^process \d+ on \S+ \(another container or machine\) uses the data folder \S+ already, since \d{4}-\d\d-\d\d \d\d:\d\d UTC\. Stop it first/,
+          /^process \d+ on \S+ \(another container or machine\) is already using the data folder \S+, since \d{4}-\d\d-\d\d \d\d:\d\d UTC\. Stop it first/,
         ),
       }),
     );

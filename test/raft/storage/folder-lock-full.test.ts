@@ -31,7 +31,7 @@ describe('the lock of a data folder on a full disk', () => {
     expect(() => lockFolder(folder)).toThrow(
       expect.objectContaining({
         code: 'no-space',
-        message: `the disk of the data folder ${folder} is full: there is no room even for its lock. Make room, then start this node again.`,
+        message: `cannot lock the data folder ${folder}: the disk is full. Free up space, then start this node again.`,
       }),
     );
     expect(readdirSync(folder)).toEqual([]);

@@ -28,7 +28,7 @@ describe('the lock of a data folder', () => {
       expect.objectContaining({
         code: 'locked',
         message: expect.stringMatching(
-          new RegExp(`process ${process.pid} uses the data folder ${folder} already`),
+          new RegExp(`process ${process.pid} is already using the data folder ${folder}`),
         ),
       }),
     );
@@ -83,6 +83,6 @@ describe('the lock of a data folder', () => {
   it('says which folder is none', () => {
     const file = join(temporaryFolder(), 'file');
     writeFileSync(file, '');
-    expect(() => lockFolder(file)).toThrow(`${file} is a file, and no folder`);
+    expect(() => lockFolder(file)).toThrow(`${file} is a file, not a folder`);
   });
 });

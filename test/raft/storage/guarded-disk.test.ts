@@ -78,7 +78,7 @@ describe('a data folder under a running process', () => {
     renameSync(folder, elsewhere);
     expect(disk.look()).toEqual({
       kind: 'gone',
-      what: `the data folder ${folder} has been moved to ${elsewhere}: move it back. If this node stops before that, do not start it until the folder is back`,
+      what: `the data folder ${folder} was moved to ${elsewhere}. Move it back. If this node stops before that, do not start it until the folder is back`,
     });
     mkdirSync(folder);
     const refused = await asked((done) => disk.reserve('log-2', 8, done));
@@ -118,7 +118,7 @@ describe('a data folder under a running process', () => {
     writeFileSync(join(folder, '..'), 'a file in the way');
     expect(disk.look()).toMatchObject({
       kind: 'gone',
-      what: expect.stringContaining('cannot be written again'),
+      what: expect.stringContaining('cannot be restored'),
     });
     rmSync(join(folder, '..'));
     expect(disk.look().kind).toBe('written-again');

@@ -18,7 +18,7 @@ describe('a data folder that is to be made', () => {
   it.runIf(process.platform === 'linux')('is refused under /proc, by the name of the one that is', () => {
     const refusal = expect.objectContaining({
       file: '/proc/x',
-      message: expect.stringMatching(/^the folder \/proc\/x cannot be made \(ENOENT\)/),
+      message: expect.stringMatching(/^cannot create the folder \/proc\/x \(ENOENT\)/),
     });
     expect(() => lockFolder('/proc/x/n1')).toThrow(refusal);
     expect(() => new NodeDisk('/proc/x/n1').list()).toThrow(refusal);
@@ -29,7 +29,7 @@ describe('a data folder that is to be made', () => {
     writeFileSync(file, '');
     for (const folder of [file, join(file, 'a', 'b')])
       expect(() => makeFolder(folder)).toThrow(
-        expect.objectContaining({ code: 'io', message: `${file} is a file, and no folder` }),
+        expect.objectContaining({ code: 'io', message: `${file} is a file, not a folder` }),
       );
   });
 });

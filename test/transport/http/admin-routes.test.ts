@@ -94,18 +94,14 @@ describe('commands over HTTP', () => {
   });
 
   it.each([
-    ['/members', { id: 'n4' }, 'peer: must be host:port'],
-    ['/members', { ...n4, id: 'N 4' }, 'id: must be the id of a node'],
-    [
-      '/members',
-      { ...n4, peer: '0.0.0.0:7001' },
-      'peer: must name the host under which the other nodes reach',
-    ],
-    ['/members', { ...n4, http: '192.0.2.14:0' }, 'http: must be host:port with a port that is not 0'],
+    ['/members', { id: 'n4' }, 'peer must be host:port'],
+    ['/members', { ...n4, id: 'N 4' }, 'id must be the id of a node'],
+    ['/members', { ...n4, peer: '0.0.0.0:7001' }, 'peer must be a host that the other nodes can reach'],
+    ['/members', { ...n4, http: '192.0.2.14:0' }, 'http must be host:port with a nonzero port'],
     ['/members', { ...n4, htpp: 'x' }, 'Unrecognized key: "htpp"'],
     ['/members', [], 'expected object'],
     ['/members/n_3/replace', n4, 'must be the id of a node'],
-    ['/transfer', { to: 7 }, 'to: must be the id of a node'],
+    ['/transfer', { to: 7 }, 'to must be the id of a node'],
   ])('%s with %j are not understood, and say where', async (url, payload, why) => {
     const { app, wishes } = nodeThatAnswers(done);
     const reply = await app.inject({ method: 'POST', url, payload });
@@ -120,7 +116,7 @@ describe('commands over HTTP', () => {
       const { app, wishes } = nodeThatAnswers(done);
       const reply = await app.inject({ method: 'POST', url: '/members', payload: n4, remoteAddress });
       expect([reply.statusCode, reply.json().code]).toEqual([403, 'not-allowed']);
-      expect(reply.json().message).toContain('only from the machine that the node runs on');
+      expect(reply.json().message).toContain("only from the node's own machine");
       expect(wishes).toEqual([]);
     },
   );

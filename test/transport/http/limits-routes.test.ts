@@ -119,7 +119,7 @@ describe('limits of the whole chat', () => {
     const [status, message] = await ask(app, { storedMessages: 7 });
     expect(status).toBe(409);
     expect(message).toMatch(
-      /^Nothing was done: storedMessages was settled when the cluster was founded\. .*version 5/,
+      /^Nothing was done: storedMessages cannot be changed until the cluster uses version 5/,
     );
   });
 });

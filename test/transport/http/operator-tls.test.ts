@@ -74,7 +74,7 @@ describe('a node of a cluster with a secret', () => {
       () => operatorKey(secret, { ...anna, id: 'f'.repeat(16) }),
     ],
   ])('tells nothing to whoever comes with a key %s', async (_, key) => {
-    await expect(transfer(key())).rejects.toThrow('does not take the key');
+    await expect(transfer(key())).rejects.toThrow("rejected this command's key");
     expect(noted).toEqual([]);
   });
 
@@ -82,7 +82,7 @@ describe('a node of a cluster with a secret', () => {
     const find = operatorFinder(keys);
     expect(find(operatorKey(secret, anna).identity)?.name).toBe('anna');
     keys = { ...keys, operators: [] };
-    await expect(transfer(operatorKey(secret, anna))).rejects.toThrow('does not take the key');
+    await expect(transfer(operatorKey(secret, anna))).rejects.toThrow("rejected this command's key");
   });
 
   it('is not fooled by TLS without a key, and closes whoever begins with nothing', async () => {
@@ -120,7 +120,7 @@ describe('a server that does not hold the key', () => {
       timeoutMs: 10_000,
       ways: waysBy([key], 'refused'),
     });
-    await expect(asked).rejects.toThrow('does not take the key');
+    await expect(asked).rejects.toThrow("rejected this command's key");
     const all = Buffer.concat(heard);
     expect([all.includes('transfer'), all.includes(key.key)]).toEqual([false, false]);
     impostor.close();

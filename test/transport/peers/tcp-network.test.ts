@@ -138,7 +138,7 @@ describe('the network of replicas over TCP', () => {
     const taken = addresses['n1']!;
     addresses = { n2: taken };
     await expect(start('n2', ['n2'])).rejects.toBeInstanceOf(ListenError);
-    await expect(start('n2', ['n2'])).rejects.toThrow(`${taken} is in use already`);
+    await expect(start('n2', ['n2'])).rejects.toThrow(`${taken} is already in use`);
   });
 
   it('must know where this node itself is', async () => {

@@ -60,7 +60,7 @@ describe.skipIf(chromium === null)('the cluster page, in a browser', () => {
     cluster = await RealCluster.prepare();
     up = new Command(['up'], cluster.folder);
     browser = await startChromium(chromium ?? '');
-    const [, link = ''] = await up.untilPrinted(/watch it +(\S+)/);
+    const [, link = ''] = await up.untilPrinted(/cluster page +(\S+)/);
     page = await open(link);
     await leader(page);
   });

@@ -12,7 +12,7 @@ export async function takeClusterPage(browser: Browser, shoot: Shoot): Promise<v
   const cluster = await RealCluster.prepare();
   const up = new Command(['up'], cluster.folder);
   try {
-    const [, link = ''] = await up.untilPrinted(/watch it +(\S+)/);
+    const [, link = ''] = await up.untilPrinted(/cluster page +(\S+)/);
     const page = await browser.newPage({ viewport: { width: 1280, height: 1000 } });
     page.setDefaultTimeout(TIMEOUT_MS);
     await page.goto(link);

@@ -69,7 +69,7 @@ describe('the server of the buttons', () => {
   });
 
   it('says why nothing was done', async () => {
-    const why = 'n2 runs already.';
+    const why = 'n2 is already running.';
     const { tokens, session, press } = server({ kind: 'refused', why });
     const { session: good } = await session(tokens.newToken());
     expect(await press('/nodes/n2/bring-back', `Bearer ${good}`)).toEqual({

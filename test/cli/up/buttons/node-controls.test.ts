@@ -86,7 +86,7 @@ describe('what can be done to a node', () => {
     elsewhere = 'up';
     expect(await controls.act('n1', 'bring-back')).toEqual({
       kind: 'refused',
-      why: 'n1 runs already: it was started in another terminal.',
+      why: 'n1 is already running in another terminal.',
     });
   });
 
