@@ -146,7 +146,7 @@ async function runNode(run: Run, parent: ParentChannel | null): Promise<number> 
     const { http } = running.addresses;
     parent?.onParentMessage(({ state }) => (state === 'off' ? cable?.pullOut(http.port) : cable?.putBack()));
     await parent?.tell({ kind: 'started', addresses: running.addresses });
-    void tellSystemd(running);
+    void tellSystemd(running, logger);
     const failure = await running.failed;
     logger.fatal({ err: failure }, 'the node stopped because of an error');
     await tellFailure(failure.message, EXIT.failed, parent);

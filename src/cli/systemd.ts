@@ -1,37 +1,52 @@
-import { spawn } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { fstatSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import type { Logger } from 'pino';
 import type { RunningNode } from '../node/start-node.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
 
 const POLL_EVERY_MS = 100;
-/** A node that reaches no majority runs all the same, and only other machines can help it. */
+/** A node that reaches no majority still counts as started, because only other machines can help it. */
 const READY_WITHIN_MS = 30_000;
 
 /**
- * Lets `systemctl start` and `restart` return when this node votes, so that whoever restarts one machine after the other never stops two. systemd hears of it over a
- * datagram socket, which Node.js cannot open: a program of systemd sends it. Does nothing where no systemd waits.
+ * Makes `systemctl start` and `restart` return once this node votes, so that a rolling restart never has two nodes down. systemd listens on a datagram socket, which
+ * Node.js cannot open, so `systemd-notify` sends the message. Does nothing unless systemd is waiting. Never rejects.
  */
-export async function tellSystemd(node: Pick<RunningNode, 'status'>): Promise<void> {
-  if (process.env['NOTIFY_SOCKET'] === undefined) return;
-  const givesUpAt = performance.now() + READY_WITHIN_MS;
-  while (!takesPart(node.status()) && performance.now() < givesUpAt)
-    await sleep(POLL_EVERY_MS, undefined, { ref: false });
-  spawn('systemd-notify', ['--ready'], { stdio: ['ignore', 'inherit', 'inherit'] }).on(
-    'error',
-    () => undefined,
-  );
+export async function tellSystemd(
+  node: Pick<RunningNode, 'status'>,
+  logger: Pick<Logger, 'error'>,
+  withinMs = READY_WITHIN_MS,
+): Promise<void> {
+  if ((process.env['NOTIFY_SOCKET'] ?? '') === '') return;
+  try {
+    const givesUpAt = performance.now() + withinMs;
+    while (!isReady(node.status()) && performance.now() < givesUpAt)
+      await sleep(POLL_EVERY_MS, undefined, { ref: false });
+    await promisify(execFile)('systemd-notify', ['--ready']);
+  } catch (error) {
+    logger.error(
+      { err: error },
+      'cannot tell systemd that this node is ready, so systemctl keeps waiting. Install systemd-notify, or set Type=exec in the unit',
+    );
+  }
 }
 
-/** The first node of a new cluster waits for the others, which are started next: it must not be waited for. */
-const takesPart = ({ standing, leader, appliedIndex, commitIndex }: NodeStatus): boolean =>
-  standing === 'starting' || (standing === 'voting' && leader !== null && appliedIndex >= commitIndex);
+/**
+ * A new cluster's first node waits for the others, which are started after it, so it counts as ready. A restarted node has caught up once it has applied its own
+ * incarnation: before that, its commit index may be old.
+ */
+const isReady = ({ standing, leader, incarnation }: NodeStatus): boolean =>
+  standing === 'starting' || (standing === 'voting' && leader !== null && incarnation !== null);
 
 /** Priorities of syslog by the levels of the log, which are those of pino. */
 const PRIORITIES: Readonly<Record<number, number>> = { 10: 7, 20: 7, 30: 6, 40: 4, 50: 3, 60: 2 };
 
-/** What the journal takes off a line as its priority, so that `journalctl -p warning` finds it. Empty where the line goes elsewhere. */
-export function journalPrefix(level: number, fd: 1 | 2): string {
+/** The prefix from which the journal reads a line's priority, so that `journalctl -p warning` finds it. Empty if `fd` is not the journal. */
+export function journalPrefix(level: number, fd: number): string {
+  const journal = process.env['JOURNAL_STREAM'];
+  if (journal === undefined) return '';
   const { dev, ino } = fstatSync(fd);
-  return process.env['JOURNAL_STREAM'] === `${dev}:${ino}` ? `<${PRIORITIES[level] ?? 6}>` : '';
+  return journal === `${dev}:${ino}` ? `<${PRIORITIES[level] ?? 6}>` : '';
 }
