@@ -52,7 +52,10 @@ export class HttpGate {
   }
 
   #publicHosts(): readonly string[] {
-    return this.#nodes().flatMap(({ url, isPublic }) => (isPublic === true ? [new URL(url).hostname] : []));
+    const sites = this.#nodes().flatMap(({ url, isPublic }) => (isPublic === true ? [url] : []));
+    // The nodes' own HTTPS names count next to a publicUrl, too.
+    const secure = this.#origins().filter((url) => url.startsWith('https:') && URL.canParse(url));
+    return [...sites, ...secure].map((url) => new URL(url).hostname);
   }
 }
 

@@ -30,3 +30,17 @@ it('a page that was opened before the nodes had a public name may go on at anoth
   expect(isFromUs('https://chat.example.com')).toBe(true);
   expect(['http://192.0.2.12', 'http://chat.example.com', 'null', 'http://'].filter(isFromUs)).toEqual([]);
 });
+
+it("a node's own HTTPS name is allowed next to a publicUrl", () => {
+  const gate = new HttpGate(
+    [],
+    () => [{ id: 'n1', url: 'https://chat.example.com', isPublic: true }],
+    () => ['https://oslo.example.com:8443'],
+  );
+  const isAllowed = (host: string): boolean => gate.isForUs({ headers: { host }, socket: {} } as never);
+  expect(['chat.example.com', 'oslo.example.com:8443', 'other.example.com'].map(isAllowed)).toEqual([
+    true,
+    true,
+    false,
+  ]);
+});
