@@ -3,7 +3,7 @@ import type { ClusterConfig } from '../config/cluster-config.ts';
 import { dialAddress, formatAddress, parseAddress } from '../config/address.ts';
 import type { ConfigError } from '../config/config-error.ts';
 import { loadToAsk } from '../config/last-valid.ts';
-import { configFilePath, settingsOf } from '../config/load-config.ts';
+import { comparedSettings, configFilePath } from '../config/load-config.ts';
 import { EXIT, coloursFor, commandToStart, say, sizeWords, type Colours } from './output.ts';
 import { askCluster, type ClusterAnswers, type ClusterOptions } from './ask-cluster.ts';
 import { nodeJsAdvice } from './node-js-support.ts';
@@ -39,7 +39,7 @@ export async function doctorCommand(options: DoctorOptions): Promise<number> {
   const quietly = { ...options, onFault: () => undefined };
   const cluster = await askCluster(quietly);
   const here =
-    config === null || faults.length > 0 ? [] : [{ of: config.file, settings: settingsOf(config) }];
+    config === null || faults.length > 0 ? [] : [{ of: config.file, settings: comparedSettings(config) }];
   const settings = [...here, ...(await settingsOfNodes(cluster, config))];
   const webhooks = await webhooksOf(quietly);
   const outside = await outsideOf(cluster, options.mailTo ?? '');
@@ -301,7 +301,7 @@ function differentSettings(all: readonly SettingsOf[], up: readonly NodeStatus[]
   const waiting = new Set(up.flatMap(({ waitingSettings = [] }) => waitingSettings.map(({ key }) => key)));
   const byKey = new Map<string, Map<string, string[]>>();
   for (const { of, settings } of all)
-    for (const [key, value] of leavesOf(settings, '')) {
+    for (const [key, value] of comparable(settings)) {
       const values = byKey.get(key) ?? new Map<string, string[]>();
       byKey.set(key, values.set(value, [...(values.get(value) ?? []), of]));
     }
@@ -311,6 +311,19 @@ function differentSettings(all: readonly SettingsOf[], up: readonly NodeStatus[]
       const who = [...values].map(([value, names]) => `${value} (${names.join(', ')})`);
       return `${key} differs between nodes: ${who.join(', ')}. Set the same value in all files`;
     });
+}
+
+/** A node that reports `publicUrl` knows the optional settings, so if it omits one, that is not set. */
+function comparable(settings: unknown): ReadonlyMap<string, string> {
+  const leaves = leavesOf(settings, '');
+  const knowsAll = leaves.some(([key]) => key.startsWith('publicUrl.'));
+  const unset = knowsAll ? [['strangers.httpProxies', 'null'] as const] : [];
+  return new Map(
+    [...unset, ...leaves].map(([key, value]) => [
+      key.replace(/^publicUrl\.(.+)/, '$1.publicUrl'),
+      value === 'null' || (value === '[]' && key === 'strangers.httpProxies') ? 'not set' : value,
+    ]),
+  );
 }
 
 function leavesOf(value: unknown, key: string): readonly (readonly [string, string])[] {
@@ -364,7 +377,7 @@ function fullInMs(freeBytes: number, { bytes, inMs }: DiskStatus['shrunk']): num
 const ABOVE = 1 / 8;
 
 /** Whether all nodes have all pictures and files, what they take, and how much more they may take. Pure. */
-function files(up: readonly NodeStatus[], { copies, spare }: Verdict): Findings {
+function files(up: readonly NodeStatus[], { copies, spare, healthy }: Verdict): Findings {
   const known = up.flatMap(({ files: held }) => (held === undefined ? [] : [held]));
   const [first] = known;
   if (first === undefined || known.every(({ count }) => count === 0)) return { toDo: [], unknown: [] };
@@ -381,7 +394,8 @@ function files(up: readonly NodeStatus[], { copies, spare }: Verdict): Findings 
         : [
             `${spare === 0 ? 'Do not stop another node' : 'Do not replace another disk or machine'} yet: ${lackingText(copies)}. Missing files are copied from the other nodes. If the number does not fall, check the log and start any nodes that are down`,
           ]),
-      ...saidBy(up, tooSmall),
+      // A cluster that stores nothing cannot change a limit.
+      ...(healthy ? saidBy(up, tooSmall) : []),
     ],
     unknown: [],
     known: [`Each node stores ${filesText(most.count)} (${sizeWords(most.bytes)}). ${room}`],

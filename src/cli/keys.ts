@@ -10,7 +10,7 @@ import { CliError, EXIT, alignTable, say, shellPath, shellQuote } from './output
 import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
 import { configFilePath, loadConfig } from '../config/load-config.ts';
 import { decodeText } from '../config/config-error.ts';
-import { askCluster } from './ask-cluster.ts';
+import { askCluster, askFrom } from './ask-cluster.ts';
 import { isThisMachine } from './preflight.ts';
 import { programFile } from '../config/folders.ts';
 import { inWords } from '../node/in-words.ts';
@@ -111,10 +111,22 @@ export function showSecret({ config }: SecretOptions): number {
 /** `conclave secret new`: gives a cluster its first secret, or another one. The nodes go on taking what they took before, until `finish`. */
 export async function makeSecret(options: SecretOptions): Promise<number> {
   const config = ownConfig(options.config);
+  await refuseIfLost(config);
   const nodes = await placesOfMembers(config);
   return config.secretFile === null || config.secretFile === undefined
     ? takeUpFirst(config, nodes)
     : changeSecret(config, config.secretFile, nodes);
+}
+
+/** A new secret in place of a lost file would cut this machine off from the nodes that still have the old one. */
+async function refuseIfLost({ secretFile, nodes }: ClusterConfig): Promise<void> {
+  if (!secretFile || existsSync(secretFile)) return;
+  const { answers } = await askFrom(nodes);
+  const holders = answers.filter((it) => it.kind === 'up' && it.status.keys).map(({ node }) => node);
+  if (holders.length > 0)
+    throw new CliError(
+      `${secretFile} is missing, but the secret is in use on ${inWords(holders)}. Copy the file from another machine. If no machine has it, stop all nodes and run this again.`,
+    );
 }
 
 function takeUpFirst(config: ClusterConfig, nodes: readonly NodePlace[]): number {

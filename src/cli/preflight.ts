@@ -13,13 +13,14 @@ import {
 } from '../config/folders.ts';
 import { configFilePath, loadConfig } from '../config/load-config.ts';
 import { lastValidConfig } from '../config/last-valid.ts';
-import { CliError, shellPath, shellQuote } from './output.ts';
+import { CliError, NotYetError, shellPath, shellQuote } from './output.ts';
 import { NODE_ID_PATTERN } from '../config/cluster-schema.ts';
-import { formatAddress, isWildcardHost, type Address } from '../config/address.ts';
+import { formatAddress, isWildcardHost } from '../config/address.ts';
 import { ConfigError } from '../config/config-error.ts';
 import { isLoopback } from '../transport/http/admin-guard.ts';
 import { ListenError } from '../transport/listen-error.ts';
 import { askNode } from './ask-node.ts';
+import { ENDPOINTS, tryToListen } from '../node/start-check.ts';
 import { inWords } from '../node/in-words.ts';
 
 export interface StartOptions {
@@ -101,8 +102,6 @@ export function checkedNodeId(id: string): string {
   throw new CliError(`invalid node id "${id}": it must be 1 to 16 of the characters a-z, 0-9 and -.`);
 }
 
-const ENDPOINTS = ['peer', 'client', 'http', 'clientTls', 'https', 'irc', 'ircTls'] as const;
-
 /**
  * Looks whether these nodes could start here: their data folders can be used and their ports are free.
  * @throws {ConfigError} that names the file and the key; {CliError} that names the option, if the node is in no configuration yet, or the nodes that run already.
@@ -152,14 +151,6 @@ export function withConfigKey(error: unknown, config: ClusterConfig, node: NodeC
   return new ConfigError({ file: config.file, key, what: error.message }, { cause: error });
 }
 
-function tryToListen(address: Address): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const server = createServer()
-      .once('error', (cause) => reject(new ListenError(formatAddress(address), cause)))
-      .listen({ host: address.host, port: address.port }, () => server.close(() => resolve()));
-  });
-}
-
 /** Whether this machine has the address, under whatever name. */
 const canListenOn = (host: string): Promise<boolean> =>
   tryToListen({ host, port: 0 }).then(
@@ -190,6 +181,11 @@ function checkDataFolder(config: ClusterConfig, folder: string): void {
     accessSync(existing, constants.R_OK | constants.W_OK | constants.X_OK);
   } catch (cause) {
     const code = (cause as NodeJS.ErrnoException).code ?? 'unknown error';
+    // A file system is often remounted read-only after an error. The node's supervisor should keep trying until it is repaired.
+    if (code === 'EROFS')
+      throw new NotYetError(
+        `the data folder ${existing} is on a read-only file system. Check the disk (dmesg) and remount it, or correct dataDir. Under systemd, a folder outside /var/lib/conclave needs ReadWritePaths=.`,
+      );
     refuse(
       `this user cannot read and write the folder ${existing} (${code}). Change its permissions, or choose another folder.`,
       cause,

@@ -1,4 +1,13 @@
-import { EXIT, alignTable, coloursFor, commandToRestart, complain, say, type Colours } from './output.ts';
+import {
+  EXIT,
+  alignTable,
+  coloursFor,
+  commandToRestart,
+  complain,
+  say,
+  sizeWords,
+  type Colours,
+} from './output.ts';
 import { askCluster, type ClusterOptions } from './ask-cluster.ts';
 import { filesText, judgeCopies, lackingText, type Copies } from '../transport/http/stream-message.ts';
 import type { KeysStatus, NodeStatus, WaitingSetting } from '../transport/http/node-status.ts';
@@ -6,6 +15,8 @@ import { membersOf, type NodeAnswer } from './ask-node.ts';
 import { quorumOf } from '../config/cluster-config.ts';
 import { parseAddress } from '../config/address.ts';
 import { isLoopback } from '../transport/http/admin-guard.ts';
+import { ROOM_FOR_THE_LOG } from '../file-store/file-folder.ts';
+import { DO_NOT_RESTART } from '../node/start-check.ts';
 import { inWords } from '../node/in-words.ts';
 
 export interface StatusOptions extends ClusterOptions {
@@ -202,7 +213,7 @@ export function splitBetween(up: readonly NodeStatus[]): string | null {
     up.filter(({ role }) => role === 'leader').map(({ clusterId, node }) => [clusterId, node]),
   );
   if (leaders.size < 2) return null;
-  return `there are ${leaders.size} clusters, led by ${inWords([...leaders.values()])}. Stop the nodes of the unwanted one`;
+  return `there are ${leaders.size} clusters, led by ${inWords([...leaders.values()])}. Keep one running. Back up the other (npx --no conclave backup FILE --ask ADDRESS), then restart each of its nodes with an empty data folder`;
 }
 
 /** Of several that call themselves leader, the one of the highest term: the others have not heard of it yet. */
@@ -304,9 +315,20 @@ function warningsAbout(up: readonly NodeStatus[]): readonly string[] {
     ...saidBy(up, doubtOf),
     ...saidBy(up, ({ disagreement }) => (disagreement === null ? [] : [disagreement])),
     ...saidBy(up, (status) => unreachedThoughUp(status, up)),
-    ...saidBy(up, ({ alarms }) => alarms),
+    ...saidBy(up, ({ alarms }) => (splitBetween(up) === null ? alarms : alarms.filter(isNotOfSplit))),
+    ...saidBy(up, refusesFiles),
   ];
 }
+
+/** With two working clusters, each side advises emptying the other. Following both would delete everything. */
+const isNotOfSplit = (alarm: string): boolean => !alarm.includes('belongs to another cluster');
+
+const refusesFiles = ({ disk, diskFull }: NodeStatus): readonly string[] =>
+  !disk || diskFull || disk.freeBytes >= ROOM_FOR_THE_LOG
+    ? []
+    : [
+        `pictures and files are refused, because the disk has only ${sizeWords(disk.freeBytes)} free and ${sizeWords(ROOM_FOR_THE_LOG)} are reserved for messages. Free up space`,
+      ];
 
 /** Each sentence once, with the names of all who say it: nodes that share a file complain of it in the same words. */
 export function saidBy(
@@ -410,8 +432,8 @@ const MAX_NAMED = 6;
 /** Which nodes take up at their next start what their files say, why, and what to type. Pure. */
 export function restartHints(up: readonly NodeStatus[]): readonly string[] {
   const nodesBy = new Map<string, string[]>();
-  for (const { node, waitingSettings = [] } of up) {
-    if (waitingSettings.length === 0) continue;
+  for (const { node, waitingSettings = [], alarms } of up) {
+    if (waitingSettings.length === 0 || alarms.some((alarm) => alarm.startsWith(DO_NOT_RESTART))) continue;
     const why = whyRestarted(waitingSettings, node);
     nodesBy.set(why, [...(nodesBy.get(why) ?? []), node]);
   }

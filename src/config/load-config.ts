@@ -234,3 +234,9 @@ export function settingsOf({
 }: ClusterConfig): NodeSettings {
   return { openAccounts, timings, limits, strangers, log, storage };
 }
+
+/** What `doctor` compares between nodes. Nodes that join ignore `publicUrl`. */
+export function comparedSettings(config: ClusterConfig): NodeSettings & { readonly publicUrl: object } {
+  const urls = config.nodes.map(({ id, publicUrl = null }) => [id, publicUrl] as const);
+  return { ...settingsOf(config), publicUrl: Object.fromEntries(urls) };
+}

@@ -5,7 +5,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { FileFolderError, explain, isFileId, readUpload, type NamedFile, type Upload } from './upload.ts';
 
 /** Room that is left to the log: uploads are refused before the chat has to stop. */
-const ROOM_FOR_THE_LOG = 512 * 2 ** 20;
+export const ROOM_FOR_THE_LOG = 512 * 2 ** 20;
 const LOOK_FOR_ROOM_EVERY_BYTES = 16 * 2 ** 20;
 
 export interface HeldFile {

@@ -1,5 +1,6 @@
 import { X509Certificate, createPrivateKey } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { isIP } from 'node:net';
 import { createSecureContext, rootCertificates, type SecureContext } from 'node:tls';
 import type { CertificateFiles } from '../config/cluster-config.ts';
 import { ConfigError } from '../config/config-error.ts';
@@ -22,18 +23,23 @@ export class Certificate {
   readonly #listener: CertificateListener;
   #watched: WatchedFiles;
   readonly #hourly: NodeJS.Timeout;
+  readonly #hosts: readonly string[];
   #inUse: Loaded;
 
-  /** @throws {ConfigError} that names the file. */
-  constructor(files: CertificateFiles, listener: CertificateListener) {
+  /**
+   * @param hosts to which clients are sent, so that the certificate must cover them.
+   * @throws {ConfigError} that names the file.
+   */
+  constructor(files: CertificateFiles, listener: CertificateListener, hosts: readonly string[] = []) {
+    this.#hosts = hosts;
     const { certFile, keyFile } = files;
     const bytes = [read(certFile), read(keyFile)] as const;
     this.#files = files;
     this.#listener = listener;
     this.#inUse = load(files, ...bytes);
     this.#watched = this.#watch(bytes);
-    this.#hourly = setInterval(() => this.#checkTime(), HOUR_MS).unref();
-    this.#checkTime();
+    this.#hourly = setInterval(() => this.#check(), HOUR_MS).unref();
+    this.#check();
   }
 
   /** Takes the certificate from other files, as soon as they can be used. */
@@ -81,15 +87,20 @@ export class Certificate {
       return this.#listener.trouble(`${(error as Error).message} The previous certificate is still in use.`);
     }
     this.#listener.changed();
-    this.#checkTime();
+    this.#check();
   }
 
-  #checkTime(): void {
+  #check(): void {
     const { endsAt, missing } = this.#inUse;
     const leftMs = endsAt.getTime() - Date.now();
     const day = endsAt.toISOString().slice(0, 10);
     const { certFile } = this.#files;
-    if (leftMs > WARNED_BEFORE_MS)
+    const uncovered = this.#hosts.find((host) => !this.#inUse.covers(host));
+    if (uncovered !== undefined)
+      this.#listener.trouble(
+        `the certificate ${certFile} is not valid for ${uncovered}, so clients reject it. Install this machine's certificate, or use one of its names in clientTls and ircTls`,
+      );
+    else if (leftMs > WARNED_BEFORE_MS)
       this.#listener.trouble(missing?.fault === 'certain' ? withoutChain(certFile, missing) : null);
     else if (leftMs > 0) this.#listener.trouble(`the certificate ${certFile} expires on ${day}. Renew it`);
     else
@@ -103,9 +114,14 @@ const withoutChain = (certFile: string, { name }: MissingIssuer): string =>
 interface Loaded {
   readonly context: SecureContext;
   readonly endsAt: Date;
+  readonly covers: (host: string) => boolean;
   /** See `missingIssuer`. */
   readonly missing: MissingIssuer | null;
 }
+
+/** @throws {ConfigError} if a node could not start with these files. */
+export const checkCertificate = (files: CertificateFiles): void =>
+  void load(files, read(files.certFile), read(files.keyFile));
 
 function load({ certFile, keyFile }: CertificateFiles, cert: Buffer, key: Buffer): Loaded {
   const certificate = parse(certFile, 'is not a PEM certificate', () => new X509Certificate(cert));
@@ -113,7 +129,14 @@ function load({ certFile, keyFile }: CertificateFiles, cert: Buffer, key: Buffer
   if (!certificate.checkPrivateKey(privateKey))
     throw new ConfigError({ file: keyFile, key: null, what: `is not the private key of ${certFile}.` });
   const context = parse(certFile, 'cannot be used', () => createSecureContext({ cert, key }));
-  return { context, endsAt: new Date(certificate.validTo), missing: missingIssuer(cert.toString('latin1')) };
+  const covers = (host: string): boolean =>
+    (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;
+  return {
+    context,
+    covers,
+    endsAt: new Date(certificate.validTo),
+    missing: missingIssuer(cert.toString('latin1')),
+  };
 }
 
 /** OpenSSL's own message helps no one, and may quote the file. */

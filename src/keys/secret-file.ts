@@ -1,4 +1,5 @@
 import { readFileSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { z } from 'zod';
 import { ConfigError, decodeText, formatKeyPath } from '../config/config-error.ts';
 import { replaceFile } from '../files/durable-files.ts';
@@ -71,6 +72,8 @@ export function writeSecretFile(file: string, keys: ClusterKeys): void {
 /** A warning about the file's rights for the operator who starts a node; null if only its owner may read it. */
 export function looseRights(file: string): string | null {
   const { mode } = statSync(file);
+  // systemd grants access to a credential with an ACL, which shows as group permissions.
+  if (dirname(file) === process.env['CREDENTIALS_DIRECTORY']) return null;
   if (process.platform === 'win32' || (mode & 0o077) === 0) return null;
   return `other users of this machine can read the secret in ${file}. Run: chmod 600 ${file}`;
 }

@@ -5,7 +5,7 @@ import { TLSSocket, type SecureContext } from 'node:tls';
 import type { LookupAddress } from 'node:dns';
 import { networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { formatAddress, type Address } from '../config/address.ts';
+import { formatAddress, isWildcardHost, type Address } from '../config/address.ts';
 import type { NodeConfig } from '../config/cluster-config.ts';
 import { Certificate } from '../keys/certificate.ts';
 import { isLoopback } from '../transport/http/admin-guard.ts';
@@ -77,13 +77,20 @@ export async function openTlsListeners(
   const { tls = null } = config;
   if (tls === null || (clientTls ?? https ?? ircTls) === undefined) return [];
   let { certFile } = tls;
-  const certificate = new Certificate(tls, {
-    changed: () => {
-      logger.info(`reloaded the certificate ${certFile}`);
-      warnOfDoubt();
+  const advertised = [clientTls, ircTls].flatMap((it) =>
+    it === undefined || isWildcardHost(it.host) ? [] : it.host,
+  );
+  const certificate = new Certificate(
+    tls,
+    {
+      changed: () => {
+        logger.info(`reloaded the certificate ${certFile}`);
+        warnOfDoubt();
+      },
+      trouble: (sentence) => alarms.file(certFile, sentence),
     },
-    trouble: (sentence) => alarms.file(certFile, sentence),
-  });
+    advertised,
+  );
   settings.whenChanged((changed) => {
     if (config.tls === null || config.tls === undefined || !TLS_FILES.some((key) => changed.has(key))) return;
     certificate.lookAt(config.tls);

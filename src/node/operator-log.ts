@@ -73,6 +73,12 @@ export class Alarms {
     else this.#raise(file, problem);
   }
 
+  /** Why the node could not restart with its file, or null if it could. */
+  restart(problem: string | null): void {
+    if (problem === null) this.#clear('restart', 'this node can be restarted again');
+    else this.#raise('restart', problem);
+  }
+
   /** Other proxies are trusted than before. Those that still give cause for it are told of again. */
   proxiesChanged(): void {
     for (const proxy of this.#proxies)

@@ -12,9 +12,10 @@ import type { NodeId } from '../ordered-log/index.ts';
 import type { WaitingSetting } from '../transport/http/node-status.ts';
 import type { Alarms } from './operator-log.ts';
 import { isOfNewClusters } from './settings.ts';
+import { ENDPOINTS, restartAlarm } from './start-check.ts';
 
 const USES_LAST_VALID = 'The last valid settings are in use.';
-const SAVE_AGAIN_MS = 5_000;
+const CHECK_EVERY_MS = 5_000;
 
 /**
  * The configuration of a node, as it is in force. Its file is read again when it changes: what can change while a node runs does so at once, and the rest waits for
@@ -27,16 +28,19 @@ export class SettingsFile {
   readonly started: ClusterConfig;
   readonly #self: NodeId;
   readonly #logger: Logger;
-  readonly #alarms: Pick<Alarms, 'file'>;
+  readonly #alarms: Pick<Alarms, 'file' | 'restart'>;
   readonly #watched: WatchedFiles | null;
   readonly #listeners: ((changed: ReadonlySet<string>) => void)[] = [];
   #waiting: readonly WaitingSetting[] = [];
   #failures = 0;
   #lastValid: string | undefined;
-  #saveTimer: NodeJS.Timeout | undefined;
+  #timer: NodeJS.Timeout | undefined;
   #isSaved = false;
+  /** The last valid contents of the file, if a restart would apply more of them. */
+  #next: ClusterConfig | null = null;
+  #restartCheck: Promise<void> = Promise.resolve();
 
-  constructor(config: ClusterConfig, self: NodeId, logger: Logger, alarms: Pick<Alarms, 'file'>) {
+  constructor(config: ClusterConfig, self: NodeId, logger: Logger, alarms: Pick<Alarms, 'file' | 'restart'>) {
     this.started = config;
     this.inForce = { ...config };
     this.#self = self;
@@ -65,18 +69,25 @@ export class SettingsFile {
     this.#listeners.push(listener);
   }
 
-  /** Call once the node has started. Saves its settings now, after each valid change, and again if the saved file disappears. */
-  keepSaved(): void {
+  /** Call once the node has started. Saves its settings now, after each valid change, and again if the saved file disappears. Checks that a pending restart would work. */
+  begin(): void {
     if (this.#watched === null) return;
     const saved = savedSettingsFile(nodeDataDir(this.started, this.#self));
-    this.#saveTimer = setInterval(() => {
+    this.#timer = setInterval(() => {
       if (!this.#isSaved || !existsSync(saved)) this.#save();
-    }, SAVE_AGAIN_MS).unref();
+      this.#checkRestart();
+    }, CHECK_EVERY_MS).unref();
     this.#save();
   }
 
+  #checkRestart(): void {
+    this.#restartCheck = this.#restartCheck.then(async () =>
+      this.#alarms.restart(this.#next && (await restartAlarm(this.started, this.#next, this.#self))),
+    );
+  }
+
   #save(): void {
-    if (this.#saveTimer === undefined || this.#lastValid === undefined) return;
+    if (this.#timer === undefined || this.#lastValid === undefined) return;
     const folder = nodeDataDir(this.started, this.#self);
     try {
       saveSettings({ file: this.started.file, folder, text: this.#lastValid });
@@ -88,8 +99,9 @@ export class SettingsFile {
   }
 
   async close(): Promise<void> {
-    clearInterval(this.#saveTimer);
+    clearInterval(this.#timer);
     await this.#watched?.close();
+    await this.#restartCheck;
   }
 
   /** The file holds this now. */
@@ -109,6 +121,8 @@ export class SettingsFile {
       this.#save();
     }
     this.#take(written);
+    this.#next = this.#waiting.length > 0 ? written : null;
+    if (this.#timer !== undefined) this.#checkRestart();
   }
 
   #take(written: ClusterConfig): void {
@@ -160,7 +174,6 @@ const AMONG_NODES = [
   'peerFrameBytes',
   'peerQueueBytes',
 ] as const;
-const ADDRESSES = ['peer', 'client', 'http', 'clientTls', 'https', 'irc', 'ircTls'] as const;
 /** Those of other nodes that are not in the log of the cluster. */
 const TOLD_TO_CLIENTS = ['clientTls', 'https'] as const;
 
@@ -182,7 +195,7 @@ function followed(now: ClusterConfig, written: ClusterConfig, self: NodeId): Clu
 function followedNodes(now: ClusterConfig, written: ClusterConfig, self: NodeId): readonly NodeConfig[] {
   const isOwn = ({ id }: NodeConfig): boolean => id === self;
   const [own, ownWritten] = [now.nodes.find(isOwn), written.nodes.find(isOwn)];
-  const waits = ADDRESSES.some((address) => textOf(own?.[address]) !== textOf(ownWritten?.[address]));
+  const waits = ENDPOINTS.some((address) => textOf(own?.[address]) !== textOf(ownWritten?.[address]));
   return written.nodes.map((node) => {
     const known = now.nodes.find(({ id }) => id === node.id);
     if (known === undefined || !(waits || isOwn(node))) return node;
@@ -223,7 +236,7 @@ function valuesOf(config: ClusterConfig, self: NodeId): ReadonlyMap<string, stri
   const { openAccounts, ...groups } = settingsOf(config);
   const ofNodes = nodes.flatMap((node) => [
     [`${node.id}.publicUrl`, node.publicUrl] as const,
-    ...(node.id === self ? ADDRESSES : TOLD_TO_CLIENTS).map(
+    ...(node.id === self ? ENDPOINTS : TOLD_TO_CLIENTS).map(
       (key) => [`${node.id}.${key}`, textOf(node[key])] as const,
     ),
   ]);

@@ -2,7 +2,7 @@ import type { ChatLimits } from '../chat/state/records.ts';
 import { FIRST_CONVERSATION_LIMITS, type ConversationLimits } from '../chat/state/conversation.ts';
 import type { ClusterConfig } from '../config/cluster-config.ts';
 import type { NodeId } from '../ordered-log/index.ts';
-import { CONNECTIONS_PER_ADDRESS } from '../config/limits-schema.ts';
+import { CONNECTIONS_PER_ADDRESS, LimitsSchema } from '../config/limits-schema.ts';
 import type { RaftSettings } from '../raft/driver/cluster-node.ts';
 import { MAX_CHUNK_BYTES } from '../raft/driver/frames.ts';
 import { DEFAULT_PIPE_OPTIONS, type PipeOptions } from '../transport/pipe/pipe-context.ts';
@@ -119,6 +119,8 @@ const CHANGED_LATER = ['mailboxMessages', 'storedMessages', 'accounts'] as const
 /** Limits of conversations, which operators change on the running cluster. */
 const CHANGED_BY_COMMAND = ['historyDays', 'historyLines', 'rooms', 'roomMembers'] as const;
 
+const DEFAULT_LIMITS = LimitsSchema.parse({});
+
 const OF_NEW_CLUSTERS = new Set(
   [...KEPT, ...CHANGED_LATER, 'stateHeapPercent', ...CHANGED_BY_COMMAND].map((key) => `limits.${key}`),
 );
@@ -127,7 +129,7 @@ const OF_NEW_CLUSTERS = new Set(
 export const isOfNewClusters = (key: string): boolean => OF_NEW_CLUSTERS.has(key);
 
 /**
- * What to type for limits that somebody has changed in the file of a running node, as a sentence; null if there is nothing to do. `inForce`: those that a command
+ * What to type for limits that somebody has changed in the file, as a sentence; null if there is nothing to do. `inForce`: those that a command
  * changes, as far as they are known. Pure.
  */
 export function limitsToType(
@@ -135,9 +137,12 @@ export function limitsToType(
   atStart: ClusterConfig['limits'],
   inForce: Partial<ConversationLimits & ChatLimits>,
 ): string | null {
-  const keys = [...CHANGED_BY_COMMAND, ...CHANGED_LATER].filter(
-    (key) => limits[key] !== atStart[key] && ![undefined, limits[key]].includes(inForce[key]),
-  );
+  const keys = [...CHANGED_BY_COMMAND, ...CHANGED_LATER].filter((key) => {
+    const [inFile, actual = inFile] = [limits[key], inForce[key]];
+    // After a restart, nothing shows that the file was edited, except a raised value.
+    const isRaised = inFile !== DEFAULT_LIMITS[key] && inFile > actual;
+    return inFile !== actual && (inFile !== atStart[key] || isRaised);
+  });
   if (keys.length === 0) return null;
   const typed = keys.map((key) => `${key}=${limits[key]}`).join(' ');
   return `${keys.join(', ')} in ${file} ${keys.length === 1 ? 'applies' : 'apply'} only to new clusters. To change this cluster, run npx --no conclave limits ${typed}`;

@@ -6,7 +6,7 @@ import type { Logger } from 'pino';
 import { formatAddress, type Address } from '../config/address.ts';
 import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../config/cluster-config.ts';
 import { Certificate } from '../keys/certificate.ts';
-import { settingsOf } from '../config/load-config.ts';
+import { comparedSettings } from '../config/load-config.ts';
 import type { NodeId } from '../ordered-log/index.ts';
 import { seededRandom } from '../raft/core/random.ts';
 import { PEER_PROTOCOL } from '../raft/driver/cluster-node.ts';
@@ -329,7 +329,7 @@ async function openServices(
     { pid: process.pid, config: config.file },
     `Conclave ${release.version} listens for clients at ${formatAddress(client)}, for HTTP at ${formatAddress(http.address)} and for other nodes at ${formatAddress(links.address)}; its data folder is ${folderPath}`,
   );
-  settings.keepSaved();
+  settings.begin();
   replication.begin();
   await files.begin({
     views: replication.machine,
@@ -392,7 +392,7 @@ function adminSource(parts: NodeParts, openBackup: NonNullable<AdminSource['open
         members: node.snapshot().members,
         heapOf: (id) => files.peers.heapOf(id),
       }),
-    settings: () => settingsOf(config),
+    settings: () => comparedSettings(config),
     checkOutside: (mailTo) => replication.loginsAndMail.check(mailTo),
     openBackup,
     people: {

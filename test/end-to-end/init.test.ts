@@ -47,6 +47,13 @@ it('conclave init makes a cluster that starts, and takes commands from whoever h
   expect((await Command.run(['snapshot', 'n7'], folder)).stderr).toContain('unknown node n7');
   const plain = await fetch(`http://127.0.0.1:${http}/snapshot`, { method: 'POST' });
   expect(plain.status).toBe(403);
+
+  rmSync(join(folder, 'cluster.secret.json'));
+  const replaced = await Command.run(['secret', 'new'], folder);
+  expect([replaced.code, replaced.stderr]).toEqual([
+    2,
+    expect.stringContaining('the secret is in use on n1'),
+  ]);
 });
 
 it('conclave init leaves the data of a trial cluster alone, and prints commands for its own folder', async () => {

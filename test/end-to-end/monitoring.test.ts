@@ -90,7 +90,7 @@ describe('conclave doctor', () => {
     const { code, stdout, stderr } = await doctor();
     expect(stderr).toBe('');
     // On a busy machine the nodes may have alarms.
-    expect(code === 0).toBe(stdout.startsWith('Nothing to do: all 3 nodes are well'));
+    expect(code === 0).toBe(stdout.startsWith('Nothing to do: all 3 nodes are healthy'));
     expect(stdout).toContain('Not known yet: when the disks of n1, n2 and n3 will be full');
     expect(stdout).not.toContain('differs between nodes');
   });

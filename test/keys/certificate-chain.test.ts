@@ -36,19 +36,35 @@ describe('what a node says of its certificate', () => {
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
   /** The alarm and the doubt about a certificate, with the key of this fixture. */
-  async function saidOf(pem: string, key: string): Promise<readonly (string | null)[]> {
+  async function saidOf(
+    pem: string,
+    key: string,
+    hosts: readonly string[] = [],
+  ): Promise<readonly (string | null)[]> {
     folder = mkdtempSync(join(tmpdir(), 'conclave-chain-'));
     const files = { certFile: join(folder, 'cert.pem'), keyFile: join(folder, 'key.pem') };
     writeFileSync(files.certFile, pem);
     copyFileSync(fixture(key), files.keyFile);
     let alarm: string | null = null;
-    const certificate = new Certificate(files, {
-      changed: () => undefined,
-      trouble: (sentence) => (alarm = sentence),
-    });
+    const certificate = new Certificate(
+      files,
+      {
+        changed: () => undefined,
+        trouble: (sentence) => (alarm = sentence),
+      },
+      hosts,
+    );
     await certificate.close();
     return [alarm, certificate.doubt];
   }
+
+  it('is an alarm if it belongs to another machine', async () => {
+    expect((await saidOf(ofOwnAuthority, 'first.key.pem', ['127.0.0.1']))[0]).toBeNull();
+    for (const host of ['192.0.2.14', 'oslo.example.com'])
+      expect((await saidOf(ofOwnAuthority, 'first.key.pem', [host]))[0]).toContain(
+        `is not valid for ${host}`,
+      );
+  });
 
   it('is an alarm if clients are sure to refuse it, and a doubt if that depends on them', async () => {
     expect(await saidOf(leaf, 'chained.key.pem')).toEqual([expect.stringContaining('fullchain.pem'), null]);

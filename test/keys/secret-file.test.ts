@@ -1,7 +1,7 @@
 import { chmodSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { dirname, join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { looseRights, readSecretFile, writeSecretFile } from '../../src/keys/secret-file.ts';
 import { newSecret } from '../../src/keys/cluster-keys.ts';
 
@@ -49,6 +49,15 @@ describe('the file with the secret of a cluster', () => {
     expect(message).toContain(file);
     expect(message).toContain('conclave secret new');
     expect(message).not.toContain(secret.slice(0, 20));
+  });
+
+  it('that systemd passes as a credential may look readable to its group', () => {
+    writeFileSync(file, '');
+    chmodSync(file, 0o440);
+    expect(looseRights(file)).toContain('chmod 600');
+    vi.stubEnv('CREDENTIALS_DIRECTORY', dirname(file));
+    onTestFinished(() => void vi.unstubAllEnvs());
+    expect(looseRights(file)).toBeNull();
   });
 
   it('that is missing is named, too', () => {

@@ -25,6 +25,7 @@ function start(file: object): void {
   const logger = pino({ level }, { write: (line) => said.push((JSON.parse(line) as { msg: string }).msg) });
   settings = new SettingsFile(resolveConfig(JSON.stringify(file), FILE), nodeId('n1'), logger, {
     file: (_: string, problem: string | null) => (alarm = problem),
+    restart: () => undefined,
   });
   void settings.close();
   settings.whenChanged((changed) => told.push(...changed));

@@ -106,7 +106,8 @@ export const UNKNOWN: AdminReply = {
 
 export const CUT_OFF: AdminReply = {
   code: 'refused',
-  message: 'Nothing was done: the node could not reach the others.',
+  message:
+    'Nothing was done: the node could not reach a majority that has free disk space. To see why: npx --no conclave status',
 };
 
 /** The reply without its brackets, which only distinguish it from messages. */

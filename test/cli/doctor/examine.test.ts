@@ -246,6 +246,21 @@ describe('the doctor', () => {
     ]);
   });
 
+  it('finds a publicUrl or a proxy that only one file has', () => {
+    const url = 'https://chat.example.com';
+    const settings = [
+      { of: 'n1', settings: { strangers: { httpProxies: ['10.0.0.5'] }, publicUrl: { n1: url } } },
+      { of: 'n2', settings: { strangers: {}, publicUrl: { n1: null } } },
+      { of: 'n3', settings: { strangers: {} } },
+    ];
+    expect(examined({ settings }).toDo).toEqual([
+      expect.stringContaining(
+        'strangers.httpProxies differs between nodes: ["10.0.0.5"] (n1), not set (n2).',
+      ),
+      expect.stringContaining(`n1.publicUrl differs between nodes: "${url}" (n1), not set (n2).`),
+    ]);
+  });
+
   it('finds that the file here does not name all members', () => {
     const two = membersAt('127.0.0.1', ['n1', 'n4']).map(({ id }, place) => ({
       id,

@@ -219,11 +219,25 @@ describe('the verdict on a cluster', () => {
 
   it('is not well if two clusters live: each gets a part of the messages', () => {
     const other = { clusterId: 'aa', role: 'leader', leader: 'n3' } as const;
-    const { healthy, line } = judgeCluster([up('n1'), leader, up('n3', other)]);
-    expect([healthy, line]).toEqual([
-      false,
-      'there are 2 clusters, led by n2 and n3. Stop the nodes of the unwanted one',
+    const alarms = ['n3 refuses this node: n1 belongs to another cluster. Move the data folder of n1 away'];
+    const { healthy, line, warnings } = judgeCluster([up('n1', { alarms }), leader, up('n3', other)]);
+    expect(healthy).toBe(false);
+    expect(line).toMatch(/^there are 2 clusters, led by n2 and n3\. Keep one running\. Back up the other/);
+    expect(warnings.join()).not.toContain('Move the data folder');
+  });
+
+  it('warns when a disk is too full for pictures', () => {
+    const disk = { freeBytes: 530e6, sizeBytes: 1e10, shrunk: { bytes: 0, inMs: 0 } };
+    expect(judgeCluster([up('n1', { disk }), leader]).warnings).toEqual([
+      expect.stringMatching(/^n1: pictures and files are refused, because the disk has only 530 MB free/),
     ]);
+  });
+
+  it('does not recommend a restart that would fail', () => {
+    const waitingSettings = [{ key: 'secretFile', inForce: null, inFile: '"/s.json"' }];
+    const alarms = ['do not restart this node yet, because it would fail to start'];
+    expect(judgeCluster([up('n1', { waitingSettings }), leader]).hints).toHaveLength(1);
+    expect(judgeCluster([up('n1', { waitingSettings, alarms }), leader]).hints).toEqual([]);
   });
 
   it('passes on what the nodes are alarmed about', () => {

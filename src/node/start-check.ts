@@ -1,0 +1,47 @@
+import { existsSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { formatAddress, type Address } from '../config/address.ts';
+import { nodeDataDir, type ClusterConfig } from '../config/cluster-config.ts';
+import { checkCertificate } from '../keys/certificate.ts';
+import { readSecretFile } from '../keys/secret-file.ts';
+import type { NodeId } from '../ordered-log/index.ts';
+import { ListenError } from '../transport/listen-error.ts';
+
+export const ENDPOINTS = ['peer', 'client', 'http', 'clientTls', 'https', 'irc', 'ircTls'] as const;
+
+/** How the alarm starts with which a node says that a restart would do harm. */
+export const DO_NOT_RESTART = 'do not restart this node yet';
+
+/** Listens at an address for a moment. Rejects with a `ListenError`. */
+export function tryToListen(address: Address): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const server = createServer((socket) => socket.destroy())
+      .once('error', (cause) => reject(new ListenError(formatAddress(address), cause)))
+      .listen({ host: address.host, port: address.port }, () => server.close(() => resolve()));
+  });
+}
+
+/** Tries what a running node would need to start with `next`, as its own user. Resolves with an alarm, or null if a restart would work. */
+export async function restartAlarm(
+  started: ClusterConfig,
+  next: ClusterConfig,
+  self: NodeId,
+): Promise<string | null> {
+  const addressesIn = ({ nodes }: ClusterConfig): readonly Address[] =>
+    ENDPOINTS.flatMap((endpoint) => nodes.find(({ id }) => id === self)?.[endpoint] ?? []);
+  const ownPorts = new Set(addressesIn(started).map(({ port }) => port));
+  const [folder, nextFolder] = [nodeDataDir(started, self), nodeDataDir(next, self)];
+  if (nextFolder !== folder && !existsSync(nextFolder))
+    return `${DO_NOT_RESTART}: dataDir changed, so it would start with no data. Correct dataDir, or stop the node and move ${folder} to ${nextFolder}`;
+  try {
+    if (next.secretFile) readSecretFile(next.secretFile);
+    const { clientTls, https, ircTls } = next.nodes.find(({ id }) => id === self) ?? {};
+    if (next.tls && (clientTls ?? https ?? ircTls)) checkCertificate(next.tls);
+    // A restart frees the node's own ports, so for those only the host is tried.
+    for (const { host, port } of addressesIn(next))
+      await tryToListen({ host, port: ownPorts.has(port) ? 0 : port });
+    return null;
+  } catch (error) {
+    return `${DO_NOT_RESTART}, because it would fail to start: ${(error as Error).message}`;
+  }
+}
