@@ -359,8 +359,10 @@ function addTargetsRoute(app: FastifyInstance, source: StatusSource): void {
 /** `GET /metrics`: for a monitor anywhere, as `/status` is. */
 function addMetricsRoute(app: FastifyInstance, metrics: MetricsSource): void {
   app.addHook('onResponse', async (_request, reply) => metrics.answered(reply.statusCode));
+  // Requests that arrive during a scrape share it. Otherwise they would all be computed in one turn.
+  let scraping: ReturnType<MetricsSource['scrape']> | null = null;
   app.get('/metrics', admits('anyone'), async (_request, reply) => {
-    const { type, text } = await metrics.scrape();
+    const { type, text } = await (scraping ??= metrics.scrape().finally(() => (scraping = null)));
     return reply.header('content-type', type).send(text);
   });
 }

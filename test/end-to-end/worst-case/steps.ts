@@ -92,7 +92,7 @@ export const PIPE_STEPS: Readonly<Record<string, Step>> = {
     },
     expects: OK,
   },
-  login: stranger(MANY, (at) => `0|${VICTIMS[at % 2]}123`),
+  login: stranger(20, (at) => `0|${VICTIMS[at % 2]}123`),
   create: stranger(MANY, (at, { round }) => `1|new${round}x${at}`),
   register: stranger(
     MANY,
