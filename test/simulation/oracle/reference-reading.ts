@@ -166,9 +166,9 @@ export function chatsOf(state: ReferenceState, talk: ReferenceTalk, account: num
       return as === null ? [] : [{ ...line, ...as, kind: as.kind }];
     });
     const last = seen.at(-1);
-    // Who answers has read, even if the answer was deleted.
+    // Writing counts as reading, even if the text was deleted. Replying does not.
     const answer = seen.findLast(
-      (line) => line.sender === account && (isText(line) || line.kind === 'deleted'),
+      (line) => line.sender === account && line.about === 0 && (isText(line) || line.kind === 'deleted'),
     );
     const readTo = mark.unread === 0 ? Math.max(mark.read, answer?.id ?? 0) : mark.unread - 1;
     const unread = seen.filter((line) => line.id > readTo && isText(line) && line.sender !== account);
