@@ -102,6 +102,11 @@ export interface StateRestore {
    * milliseconds at most. Throws if it cannot be one.
    */
   add(piece: Uint8Array): void;
+  /**
+   * Does a few milliseconds of the work that has to wait for the last piece, such as building indexes. A replica calls it until it is `done`, and serves
+   * others in between. `finish` must do whatever is left. Throws like `finish`.
+   */
+  derive?(): 'more' | 'done';
   /** The machine is in the restored state from here on. Throws, and changes nothing, if the pieces are not a whole state. */
   finish(): void;
 }

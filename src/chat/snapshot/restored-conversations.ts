@@ -117,27 +117,38 @@ export class ConversationBuilder {
     else before.push(id);
   }
 
-  /** Everything was read: makes what is derived. */
-  finish(): void {
+  /** Everything was read: makes what is derived. Yields about every millisecond. */
+  *derive(): Generator<undefined, void> {
     const state = this.#state;
     const { conversations } = state;
     if (conversations.firstLine === 0) return;
-    for (const [index, ids] of this.#older) conversations.lines.addOlder(index, ids);
-    for (const room of this.#rooms) this.#index(room);
-    this.#finishMargins();
+    for (const [index, ids] of this.#older) {
+      conversations.lines.addOlder(index, ids);
+      yield;
+    }
+    for (const room of this.#rooms) {
+      this.#index(room);
+      yield;
+    }
+    yield* this.#deriveMargins();
     conversations.ended = conversations.ended.toSorted((a, b) => a - b);
-    for (const { index, session, devices } of state.accounts.values())
-      if (session !== null || devices.length > 0) state.presence.stir(index);
-    state.presence.settle(state);
+    for (const { index, session, devices } of state.accounts.values()) {
+      const isLoggedIn = session !== null || devices.length > 0;
+      if (isLoggedIn) state.presence.stir(index);
+      state.presence.settle(state);
+      if (isLoggedIn || index % 1_000 === 0) yield;
+    }
   }
 
   /** Margins and pins stand before the messages that they are about. */
-  #finishMargins(): void {
+  *#deriveMargins(): Generator<undefined, void> {
     const state = this.#state;
-    countMargins(state, (id) => new SnapshotError(`message ${id} has a margin, and is not in it`));
-    for (const { conversation, messages } of state.pins.values())
+    yield* countMargins(state, (id) => new SnapshotError(`message ${id} has a margin, and is not in it`));
+    for (const { conversation, messages } of state.pins.values()) {
       if (messages.some((it) => state.messages.lineHead(it)?.conversation !== conversation))
         throw new SnapshotError(`conversation ${conversation} has a pinned message that is not in it`);
+      yield;
+    }
   }
 
   /** Indexes a room once its members are known. */

@@ -10,11 +10,12 @@ import { Level, memberOf } from '../state/conversation.ts';
 import { Hook, Subscription } from '../state/settings-and-hooks.ts';
 import { AppPassword, Deed, Invitation, MAX_DEEDS, PeopleScalars, Person } from '../state/people.ts';
 
-/** Builds a state aside from the pieces of a snapshot. All the work is done piece by piece; `finish` only puts it in place. */
+/** Builds a state aside from the pieces of a snapshot. All the work is done in small steps; `finish` only puts it in place. */
 export class SnapshotRestore implements StateRestore {
   readonly #splitter: ItemSplitter;
   readonly #install: (state: ChatState) => void;
   #builder: StateBuilder | null;
+  #deriving: Generator<undefined, void> | null = null;
 
   /** `checkRules` throws for a version of the rules that this program does not have. `install` puts the state in place. */
   constructor(checkRules: (version: number) => void, install: (state: ChatState) => void) {
@@ -37,10 +38,20 @@ export class SnapshotRestore implements StateRestore {
     }
   }
 
-  finish(): void {
+  derive(): 'more' | 'done' {
     const builder = this.#living();
+    // A step that throws ends the restore.
     this.#builder = null;
     if (!this.#splitter.isEmpty) throw new SnapshotError('it ends within an item');
+    const { done } = (this.#deriving ??= builder.derive()).next();
+    this.#builder = builder;
+    return done === true ? 'done' : 'more';
+  }
+
+  finish(): void {
+    while (this.derive() === 'more');
+    const builder = this.#living();
+    this.#builder = null;
     this.#install(builder.built());
   }
 
@@ -175,11 +186,15 @@ class StateBuilder {
     reader.end();
   }
 
-  /** The complete state. Throws a `SnapshotError` if items are missing, or if its hash differs from that of the frozen state. */
-  built(): ChatState {
+  /** Builds what needs all items. Yields about every millisecond. Throws a `SnapshotError` if items are missing. */
+  *derive(): Generator<undefined, void> {
     if (this.#section !== LAST_SECTION) throw new SnapshotError('its end is missing');
     this.#mail.checkPlaces();
-    this.#conversations.finish();
+    yield* this.#conversations.derive();
+  }
+
+  /** The complete state. Throws a `SnapshotError` if its hash differs from that of the frozen state. */
+  built(): ChatState {
     const hash = this.#state.hashOfAll();
     if (hash !== this.#hash) {
       throw new SnapshotError(

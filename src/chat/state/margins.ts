@@ -117,18 +117,23 @@ export function dropMargin(state: ChatState, message: MessageId): void {
 const isEmpty = ({ edit, reactions, file }: Margin): boolean =>
   edit === 0 && reactions.length === 0 && file === null;
 
-/** Rebuilds what is derived from restored margins. Throws for one whose message is not there. */
-export function countMargins(state: ChatState, missing: (message: MessageId) => Error): void {
+/** Rebuilds what is derived from restored margins. Yields after each. Throws for one whose message is not there. */
+export function* countMargins(
+  state: ChatState,
+  missing: (message: MessageId) => Error,
+): Generator<undefined, void> {
   const withFiles: Margin[] = [];
   for (const margin of state.margins.values()) {
     const line = state.messages.lineHead(margin.message);
     if (line === undefined) throw missing(margin.message);
     state.conversations.history.changeBy(line.conversation, Margin.fact(margin).bytes);
     if (margin.file !== null) withFiles.push(margin);
+    yield;
   }
   for (const { message, file } of withFiles.sort((a, b) => a.message - b.message)) {
     const line = state.messages.lineHead(message);
     if (line !== undefined && file !== null) state.files.add(message, line.sender, file);
+    yield;
   }
 }
 

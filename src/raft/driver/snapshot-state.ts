@@ -181,9 +181,9 @@ export class SnapshotLoader<Result> {
     if (loading.waiting.length === 0) {
       const { arrived } = loading;
       if (arrived === null) return null;
-      loading.arrived = null;
       if (arrived.error !== null) throw arrived.error;
-      if (arrived.pieces === null) return this.#finish(loading);
+      if (arrived.pieces === null) return this.#derive(loading) === 'done' ? this.#finish(loading) : null;
+      loading.arrived = null;
       loading.waiting = [...arrived.pieces];
       // The disk reads the next ones meanwhile.
       this.#next(loading);
@@ -204,6 +204,17 @@ export class SnapshotLoader<Result> {
         if (whole !== null) loading.restore.add(whole);
       }
     } while (this.#parts.time.mayDoMore);
+  }
+
+  /** One step, and as many more as there is time for. */
+  #derive({ head, restore }: Loading): 'more' | 'done' {
+    if (head === null) return 'done';
+    while (restore.derive?.() === 'more') {
+      if (this.#parts.time.mayDoMore) continue;
+      this.#parts.schedule();
+      return 'more';
+    }
+    return 'done';
   }
 
   /** Before the state machine sees any of it: what a later program wrote may mean anything to it. */
