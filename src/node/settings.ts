@@ -34,6 +34,7 @@ export function raftSettings({ timings, limits, storage }: ClusterConfig): RaftS
     snapshots: {
       everyLogBytes: storage.snapshotBytes,
       logPerSnapshotByte: 1 / 4,
+      everyApplyMs: 3_000,
       jitter: 1 / 2,
       trailingBytes: storage.trailingBytes,
       chunkBytes: MAX_CHUNK_BYTES,

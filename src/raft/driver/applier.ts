@@ -62,6 +62,8 @@ export class Applier<Result> {
   #versions: Versions = FIRST_VERSIONS;
   #reached = NOTHING_APPLIED;
   #bytesSinceSnapshot = 0;
+  /** Milliseconds spent on applying since the last snapshot: about what a start would need to apply the same entries again. Its driver counts them. */
+  msSinceSnapshot = 0;
   /** Null unless the entry after `appliedIndex` is partly applied. */
   #beforeEntry: Comparable | null = null;
 
@@ -150,6 +152,7 @@ export class Applier<Result> {
     if (this.isMidEntry)
       throw new Error(`entry ${this.appliedIndex + 1} is partly applied: no snapshot can be taken`);
     this.#bytesSinceSnapshot = 0;
+    this.msSinceSnapshot = 0;
     const head = encodeSnapshotHead({ versions: this.#versions, sessions: this.#sessions });
     return { meta: this.#reached, pieces: headFirst(head, this.#machine.takeSnapshot()) };
   }
@@ -162,6 +165,7 @@ export class Applier<Result> {
     this.#reached = stored.meta;
     this.#beforeEntry = null;
     this.#bytesSinceSnapshot = 0;
+    this.msSinceSnapshot = 0;
   }
 
   /** The session records how far a batch was applied. So its rest is applied like that of any batch that overlaps. */
@@ -257,6 +261,7 @@ export class ApplyTurn<Result> {
   readonly #own: OwnSession<Result>;
   readonly #runner: CoreRunner<Result>;
   readonly #time: TurnTime;
+  readonly #copies = new CommandCopies();
   #readsReady: ReadyRead[] = [];
 
   constructor({ own, runner, time }: Replica<Result>, parts: ReplicaParts<Result>) {
@@ -289,17 +294,19 @@ export class ApplyTurn<Result> {
 
   /** One turn's share of what is committed. */
   applyCommitted(): void {
-    const { core, applier, backlog, observer, listener, schedule, memory, settings } = this.#parts;
+    const { core, applier, backlog, observer, listener, schedule, memory, settings, nowMs } = this.#parts;
     const from = logIndex(applier.appliedIndex + 1);
     const entries = backlog.next(APPLY_BYTES_PER_TURN);
     if (entries.length === 0) return;
     const time = settings.splitsEntries === true ? this.#time : null;
     // A turn that completes an entry begins no other, or a busy node would never be between two entries, where snapshots are taken.
+    const beganMs = settings.snapshots.everyApplyMs === undefined ? null : nowMs();
     const continues = applier.isMidEntry;
     for (const entry of entries) {
-      applier.apply(memory === null ? entry : lasting(entry), this.#own, time);
+      applier.apply(memory === null ? entry : this.#copies.of(entry), this.#own, time);
       if (continues || applier.isMidEntry || !this.#time.mayDoMore) break;
     }
+    if (beganMs !== null) applier.msSinceSnapshot += nowMs() - beganMs;
     for (const node of applier.takeConcerned()) this.#runner.concern(node);
     const to = applier.appliedIndex;
     if (to >= from) observer({ kind: 'applied', from, to });
@@ -331,27 +338,29 @@ export class ApplyTurn<Result> {
   }
 }
 
-/** A state machine may hold on to parts of a command, and its memory is used again. */
-const lasting = (entry: Entry): Entry => {
-  if (entry.kind !== 'commands') return entry;
-  const { term, index, kind, clusterTimeMs, payload, bytes } = entry;
-  return { term, index, kind, clusterTimeMs, payload: copied(payload), bytes };
-};
+const SLAB_BYTES = 64 * 1024;
 
-const COPIES_BYTES = 64 * 1024;
-let copies = new Uint8Array(0);
-let copiedBytes = 0;
+/** Copies commands out of the log's memory, which is used again, because a state machine may keep parts of them. */
+export class CommandCopies {
+  #slab = new Uint8Array(0);
+  #used = 0;
 
-/** Short ones lie in the same memory, one behind the other: a buffer for each would cost more than to apply it. */
-function copied(bytes: Uint8Array): Uint8Array {
-  const { length } = bytes;
-  if (length > COPIES_BYTES / 16) return bytes.slice();
-  if (copiedBytes + length > copies.length) {
-    copies = new Uint8Array(COPIES_BYTES);
-    copiedBytes = 0;
+  of(entry: Entry): Entry {
+    if (entry.kind !== 'commands') return entry;
+    const { term, index, kind, clusterTimeMs, payload, bytes } = entry;
+    return { term, index, kind, clusterTimeMs, payload: this.#copy(payload), bytes };
   }
-  const from = copiedBytes;
-  copiedBytes += length;
-  copies.set(bytes, from);
-  return copies.subarray(from, copiedBytes);
+
+  /** Short payloads share a slab, which is never overwritten. A buffer for each would cost more than applying it. */
+  #copy(payload: Uint8Array): Uint8Array {
+    if (payload.length > SLAB_BYTES / 16) return new Uint8Array(payload);
+    if (this.#used + payload.length > this.#slab.length) {
+      this.#slab = new Uint8Array(SLAB_BYTES);
+      this.#used = 0;
+    }
+    const from = this.#used;
+    this.#used += payload.length;
+    this.#slab.set(payload, from);
+    return this.#slab.subarray(from, this.#used);
+  }
 }

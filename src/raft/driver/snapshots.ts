@@ -38,6 +38,7 @@ export class Snapshots<Result> {
   #ticksToRetry: number | null = null;
   /** How much more log than others this node waits for this time, as a share: see `SnapshotSettings.jitter`. */
   #jitter: number;
+  #lastTookMs = 0;
 
   constructor(replica: Replica<Result>, parts: ReplicaParts<Result>) {
     this.#replica = replica;
@@ -206,7 +207,8 @@ export class Snapshots<Result> {
       isDamaged ||
       // A leader may be far behind with applying: until it has applied that entry, no snapshot can stand for it.
       (this.#lacksEntry && applier.appliedIndex >= (this.#unreadableLogAt ?? 0)) ||
-      applier.bytesSinceSnapshot >= this.#logBytesWanted * (this.#catchesUp ? PATIENCE : 1)
+      applier.bytesSinceSnapshot >= this.#logBytesWanted * (this.#catchesUp ? PATIENCE : 1) ||
+      (applier.msSinceSnapshot >= this.#applyMsWanted && !this.#catchesUp)
     );
   }
 
@@ -227,6 +229,12 @@ export class Snapshots<Result> {
     return (1 + this.#jitter) * Math.max(everyLogBytes, logPerSnapshotByte * (snapshots.newest?.bytes ?? 0));
   }
 
+  /** At least as long as the last snapshot took, so that a large state or a slow machine is not kept busy with snapshots. */
+  get #applyMsWanted(): number {
+    const { everyApplyMs = Infinity } = this.#parts.settings.snapshots;
+    return (1 + this.#jitter) * Math.max(everyApplyMs, this.#lastTookMs);
+  }
+
   #drawJitter(): number {
     const { random, settings } = this.#parts;
     const { jitter } = settings.snapshots;
@@ -244,6 +252,7 @@ export class Snapshots<Result> {
 
   #taken(stored: StoredSnapshot, tookMs: number): void {
     const { meta, bytes } = stored;
+    this.#lastTookMs = tookMs;
     this.#parts.observer({ kind: 'snapshot-taken', index: meta.index, bytes, tookMs });
     const { log, peers } = this.#parts.core;
     const trailing = trailingFrom(log, meta.index, this.#parts.settings.snapshots.trailingBytes);
@@ -305,6 +314,11 @@ export interface SnapshotSettings {
    * however large the state is, and a log to be applied anew at a start is hardly more than a quarter of it; with 0 its size does not matter.
    */
   readonly logPerSnapshotByte: number;
+  /**
+   * A snapshot is also taken once applying has taken so many milliseconds since the last one, because a start has to apply the same entries again. Small
+   * entries and costly commands get there long before `everyLogBytes`. Never, unless given.
+   */
+  readonly everyApplyMs?: number;
   /**
    * Each time a node waits for up to so much more, as a share of that, at random: nodes with the same log would otherwise write
    * their snapshots at the same time, and there would be no majority that is not busy with one.

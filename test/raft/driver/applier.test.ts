@@ -1,6 +1,10 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
+import { sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
+import { logIndex, term } from '../../../src/raft/core/ids.ts';
+import { CommandCopies } from '../../../src/raft/driver/applier.ts';
 import type { RaftSettings } from '../../../src/raft/driver/cluster-node.ts';
 import { bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
+import { Notes } from './support/notes.ts';
 
 const settings: RaftSettings = { ...LAB_SETTINGS, splitsEntries: true, reusesMemory: true };
 const COMMANDS = Array.from({ length: 60 }, (_, n) => `command ${n}`);
@@ -30,6 +34,61 @@ function beginEntry(lab: NodeLab, slow: LabNode): void {
 
 const appliedBy = ({ notes }: LabNode): readonly string[] =>
   notes.bodies.map((body) => Buffer.from(body).toString());
+
+describe('a snapshot', () => {
+  const snapshots = { ...settings.snapshots, everyApplyMs: 100 * COMMAND_MS };
+
+  it('is taken whenever applying has taken `everyApplyMs`, however short the log is', () => {
+    const { lab, leader } = slowLab({ snapshots });
+    const { appliedIndex } = leader.node.snapshot();
+    for (let commands = 1; commands <= 250; commands += 1) {
+      lab.submit(leader, 'x');
+      lab.pass(1);
+    }
+    const taken = leader.events.flatMap((it) =>
+      it.kind === 'snapshot-taken' ? it.index - appliedIndex : [],
+    );
+    expect(taken).toEqual([100, 200]);
+  });
+
+  it('is loaded over several turns if the state machine has much to derive from it', () => {
+    const { lab, leader } = slowLab();
+    lab.submit(leader, 'x');
+    lab.pass(1);
+    leader.node.administer({ kind: 'take-snapshot' }, () => undefined);
+    lab.pass(1);
+    const turn = vi.spyOn(lab, 'turn');
+    const stepsIn: number[] = [];
+    const beginRestore = Reflect.get(Notes.prototype, 'beginRestore');
+    const restores = vi.spyOn(Notes.prototype, 'beginRestore').mockImplementation(function (this: Notes) {
+      const derive = (): 'more' | 'done' => {
+        lab.spend(COMMAND_MS);
+        return stepsIn.push(turn.mock.calls.length) < 30 ? 'more' : 'done';
+      };
+      return { ...beginRestore.call(this), derive };
+    });
+    lab.restart(leader);
+    restores.mockRestore();
+    expect(lab.pass(200, () => lab.isSettled)).toBe(true);
+    expect(stepsIn).toHaveLength(30);
+    expect(new Set(stepsIn).size).toBe(10);
+  });
+});
+
+describe('the copies of commands that a state machine is given', () => {
+  it('stay as they are when the log uses its memory again, and when more are made', () => {
+    const copies = new CommandCopies();
+    const lengths = [0, 1, 4_096, 4_097, 70_000, ...Array<number>(40).fill(4_000)];
+    const payloads = lengths.map((length, at) => {
+      const payload = Buffer.alloc(length, at + 1);
+      const entry = sealEntry(term(1), logIndex(at + 1), { kind: 'commands', clusterTimeMs: 0, payload });
+      const copy = copies.of({ ...entry, payload });
+      payload.fill(0);
+      return Buffer.from(copy.payload.buffer, copy.payload.byteOffset, copy.payload.length);
+    });
+    expect(payloads.filter((it, at) => !it.equals(Buffer.alloc(lengths[at]!, at + 1)))).toEqual([]);
+  });
+});
 
 describe('an entry with many slow commands', () => {
   it('is applied over several turns, each command once and in order', () => {
