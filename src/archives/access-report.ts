@@ -11,7 +11,7 @@ import { counted, dayOf, section, someOf, type Commands } from './report.ts';
 export interface Differences {
   readonly review: AccessReview;
   readonly gaps: readonly Gap[];
-  /** By the origin of a room that should not be open: who joined it, including people who have left it again. */
+  /** By the origin of a room that allows more than the export: who joined it, including people who have left it again. */
   readonly joined: ReadonlyMap<string, readonly string[]>;
 }
 
@@ -105,7 +105,17 @@ const STALE: Readonly<Record<StaleAccount['standing'], string>> = {
 };
 
 function toFix({ format }: Archive, { review, joined }: Differences, commands: Commands): readonly string[] {
-  const { exposures, vanished, accounts, owners, isIncomplete } = review;
+  const { vanished, accounts, owners, isIncomplete } = review;
+  // These may be wanted, so the command that fixes the other rooms does not remove them.
+  const widened = review.exposures.filter(
+    ({ room, access, isOpen, isWritable, outsiders }) =>
+      !isOpen &&
+      !isWritable &&
+      outsiders.every(
+        (it) => access.invited.includes(it.account) || joined.get(room.origin)?.includes(it.name),
+      ),
+  );
+  const exposures = review.exposures.filter((it) => !widened.includes(it));
   const restrict = (rooms: readonly Exposure[]): string =>
     typed(commands.again(`--restrict=${rooms.map(({ room }) => room.name.slice(1)).join(',')}`));
   return [
@@ -123,6 +133,13 @@ function toFix({ format }: Archive, { review, joined }: Differences, commands: C
     ...(exposures.length === 0
       ? []
       : ['To apply the access of the export to these rooms:', restrict(exposures)]),
+    ...widened.map(
+      ({ room, outsiders }) =>
+        `${room.name} has members who were invited here or joined while it was open: ${outsiders.map(({ name }) => name).join(', ')}`,
+    ),
+    ...(widened.length === 0
+      ? []
+      : [`They have no access in ${format}. If they should have none here either:`, restrict(widened)]),
     ...(vanished.length === 0
       ? []
       : [
@@ -200,7 +217,7 @@ function cannotAdd(gaps: readonly Gap[], { again }: Commands): readonly string[]
     ...group(
       gaps.filter(({ reason }) => reason === 'exposed'),
       'newer',
-      'The wrong people could read them. Fix access first, then import again:',
+      'People without access in the export could read them. Fix access first, then import again:',
       typed(again('--yes')),
     ),
   ];

@@ -45,7 +45,7 @@ export const leaks = ({ isOpen, outsiders }: Exposure): boolean => isOpen || out
 const listsMembers = ({ kind, members }: ArchiveRoom): boolean => kind === 'open' || members.length > 0;
 
 export function reviewAccess(
-  archive: Pick<Archive, 'origin' | 'people' | 'rooms'>,
+  archive: Pick<Archive, 'origin' | 'storedIds' | 'people' | 'rooms'>,
   plan: Plan,
   facts: Pick<ImportFacts, 'people' | 'rooms'>,
 ): AccessReview {

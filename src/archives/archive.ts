@@ -107,6 +107,8 @@ export interface Archive {
   readonly origin: string;
   /** Whether an earlier import of the same workspace can have used this origin. */
   couldHaveOrigin(origin: string): boolean;
+  /** The IDs under which people are stored whose own ID belonged to somebody else in an earlier import. */
+  readonly storedIds?: ReadonlyMap<string, string>;
   readonly people: readonly ArchivePerson[];
   readonly rooms: readonly ArchiveRoom[];
   /** What is odd or does not come, as far as it was read. */

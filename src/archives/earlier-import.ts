@@ -1,3 +1,5 @@
+import { createHash } from 'node:crypto';
+import { mailKey } from '../chat/state/people.ts';
 import type { ImportFacts, ImportedLines } from '../chat/views/whole-views.ts';
 import { leaks, type AccessReview } from './access.ts';
 import type { Archive } from './archive.ts';
@@ -23,6 +25,30 @@ export function withEarlierOrigin(archive: Archive, facts: Pick<ImportFacts, 'pe
     return 2 * common.length > Math.min(here.length, named.length);
   });
   return origin === undefined ? archive : { ...archive, origin };
+}
+
+/**
+ * Mattermost's format identifies people only by username, which can pass to somebody else. A username with another email address than its account here is
+ * therefore another person.
+ * @param same the accounts for which the operator says otherwise.
+ */
+export function withReusedNames(
+  archive: Archive,
+  facts: Pick<ImportFacts, 'people'>,
+  same: readonly string[],
+): Archive {
+  if (archive.format === 'Slack') return archive;
+  const known = new Map(facts.people.map((person) => [person.origin, person]));
+  const isSame = new Set(same.map((name) => name.toLowerCase()));
+  const storedIds = new Map<string, string>();
+  for (const { id, mail } of archive.people) {
+    const { name = '', mail: earlier = '' } = known.get(originOf(archive, { id })) ?? {};
+    const stored = `${id}@${createHash('sha256').update(mailKey(mail)).digest('hex').slice(0, 12)}`;
+    const differs = mail !== '' && earlier !== '' && mailKey(mail) !== mailKey(earlier);
+    if (known.has(originOf(archive, { id: stored })) || (differs && !isSame.has(name.toLowerCase())))
+      storedIds.set(id, stored);
+  }
+  return { ...archive, storedIds };
 }
 
 /** Messages of the export that cannot be added to an imported conversation. */

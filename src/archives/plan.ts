@@ -49,19 +49,23 @@ export interface Plan extends Names {
   readonly rooms: readonly PlannedRoom[];
   /** People of the archive whose names others have here, or the same people. */
   readonly doubtful: readonly string[];
+  /** Those of them who were imported before, with another email address. */
+  readonly readdressed: readonly { readonly name: string; readonly here: string; readonly there: string }[];
   /** Rooms that have a name of the archive here. */
   readonly met: readonly KnownRoom[];
   /** What a room that has to give way is called then. */
   readonly aside: ReadonlyMap<string, string>;
 }
 
-/** The mark of something that an import brought. */
-export const originOf = (archive: Pick<Archive, 'origin'>, { id }: { readonly id: string }): string =>
-  `${archive.origin} ${id}`;
+/** The mark of something that an import brought. In Mattermost, the ID of a direct conversation is a list of its members' IDs. */
+export const originOf = (
+  { origin, storedIds }: Pick<Archive, 'origin' | 'storedIds'>,
+  { id }: { readonly id: string },
+): string => [origin, ...id.split(' ').map((it) => storedIds?.get(it) ?? it)].join(' ');
 
 /** Finds a name for everybody and everything. An account that exists is never taken for the same person by its name alone. Pure. */
 export function planFor(
-  archive: Pick<Archive, 'origin' | 'people' | 'rooms'>,
+  archive: Pick<Archive, 'origin' | 'storedIds' | 'people' | 'rooms'>,
   facts: Pick<ImportFacts, 'people' | 'rooms'>,
   choices: Choices,
 ): Plan {
@@ -73,11 +77,15 @@ export function planFor(
   const admitted = new Set([...regulars, ...archive.people.filter(isInvited).map(({ id }) => id)]);
   const banned = new Set(facts.people.filter(({ isBanned }) => isBanned).map(({ origin }) => origin));
   const trusted = new Set(regulars.filter((id) => !banned.has(originOf(archive, { id }))));
-  const { people, doubtful } = planPeople(archive, facts.people, choices.same ?? [], admitted);
+  const { people, doubtful, readdressed } = planPeople(archive, facts.people, choices.same ?? [], admitted);
   const accounts = new Map(people.map(({ what, name }) => [what.id, name]));
-  // Who gets no account is mentioned, too.
+  const taken = new Set([...facts.people, ...people].map(({ name }) => name.toLowerCase()));
+  // People without an account are mentioned, too, and must not pass for an account with their name.
   const personNames = new Map([
-    ...archive.people.map(({ id, name }): [string, string] => [id, name]),
+    ...archive.people.map(({ id, name }): [string, string] => [
+      id,
+      taken.has(name.toLowerCase()) ? `${name}~` : name,
+    ]),
     ...accounts,
   ]);
   const { rooms, met, aside } = planRooms(
@@ -93,6 +101,7 @@ export function planFor(
     admitted,
     rooms,
     doubtful,
+    readdressed,
     met,
     aside,
     person: (id) => personNames.get(id),
@@ -198,14 +207,20 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
 }
 
 function planPeople(
-  archive: Pick<Archive, 'origin' | 'people'>,
+  archive: Pick<Archive, 'origin' | 'storedIds' | 'people'>,
   known: readonly KnownPerson[],
   same: readonly string[],
   admitted: ReadonlySet<string>,
-): Pick<Plan, 'people' | 'doubtful'> {
+): Pick<Plan, 'people' | 'doubtful' | 'readdressed'> {
   const there = new NamesInUse(known, '', archive.origin);
   const isSame = new Set(same.map((name) => name.toLowerCase()));
-  const doubtful: string[] = [];
+  const readdressed = archive.people.flatMap((what) => {
+    const earlier = there.broughtFor(originOf({ origin: archive.origin }, what));
+    return earlier === undefined || there.broughtFor(originOf(archive, what)) !== undefined
+      ? []
+      : [{ name: earlier.name, here: earlier.mail ?? '', there: what.mail }];
+  });
+  const doubtful = readdressed.map(({ name }) => name);
   const people = archive.people.flatMap((what): readonly Planned<ArchivePerson>[] => {
     const brought = there.broughtFor(originOf(archive, what));
     // Also who has left there since.
@@ -218,12 +233,12 @@ function planPeople(
     if (other !== undefined) doubtful.push(other.name);
     return [{ what, name: there.take(wanted), is: 'new' }];
   });
-  return { people, doubtful };
+  return { people, doubtful, readdressed };
 }
 
 /** @param membersOf names a room that has no name by its members. */
 function planRooms(
-  archive: Pick<Archive, 'origin' | 'rooms'>,
+  archive: Pick<Archive, 'origin' | 'storedIds' | 'rooms'>,
   known: readonly KnownRoom[],
   takeNames: boolean,
   shapeOf: (room: ArchiveRoom) => Membership & { readonly as: RoomForm },

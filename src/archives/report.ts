@@ -222,13 +222,20 @@ function tooMuch(
 const LONG_DAYS = 3_650;
 
 /** Asks about accounts that have the names of people in the archive. */
-export const whoIsWho = (names: readonly string[]): string =>
-  `Accounts here have the same names as people in the export: ${someOf(names)}. If they are the same people, add --same ${names.join(',')}. Otherwise add --same nobody.`;
+export const whoIsWho = ({ doubtful, readdressed }: Plan): string =>
+  [
+    `Accounts here have the same names as people in the export: ${someOf(doubtful)}.`,
+    ...readdressed.map(({ name, here, there }) =>
+      visibleText(`${name} has the address ${here} here, but ${there} in the export.`),
+    ),
+    `If they are the same people, add --same ${doubtful.join(',')}. Otherwise add --same nobody.`,
+  ].join(' ');
 
-function toDecide({ doubtful, met, aside }: Plan): readonly string[] {
+function toDecide(plan: Plan): readonly string[] {
+  const { doubtful, met, aside } = plan;
   const rooms = met.filter(({ name }) => !aside.has(name));
   return [
-    ...(doubtful.length > 0 ? [whoIsWho(doubtful)] : []),
+    ...(doubtful.length > 0 ? [whoIsWho(plan)] : []),
     ...rooms.map(
       ({ name, lines }) =>
         `${name} exists here, with ${counted(lines, 'message')}. With --take-names, it becomes ${name}.old, and the imported room gets the name.`,

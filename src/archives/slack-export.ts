@@ -119,12 +119,22 @@ export async function openSlack(files: ArchiveFiles, root: string, most: number)
     rooms: [...rooms.values()],
     notes,
     async readLines(into, names) {
-      for (const [at, { id, pinned }] of [...rooms.values()].entries())
-        await messages.readRoom(at, { days: days.get(id) ?? [], pinned }, into, names);
+      for (const [at, room] of [...rooms.values()].entries())
+        await messages.readRoom(at, { days: days.get(room.id) ?? [], pinned: room.pinned }, into, {
+          person: (id) => names.person(id),
+          room: (id) => (isHiddenIn(room, rooms.get(id)) ? 'private-channel' : names.room(id)),
+        });
     },
     openFile: (file) => files.open(file.at),
     close: () => Promise.resolve(files.close()),
   };
+}
+
+/** Whether some readers of a room must not learn the name of a channel that is mentioned there. */
+function isHiddenIn({ kind, members }: ArchiveRoom, mentioned: ArchiveRoom | undefined): boolean {
+  if (mentioned === undefined || mentioned.kind === 'open') return false;
+  const insiders = new Set(mentioned.members);
+  return kind === 'open' || !members.every((id) => insiders.has(id));
 }
 
 /** The list decides, unless a flag restricts the room further: slackdump puts private channels into `channels.json`. */

@@ -1,8 +1,9 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { accessReport } from '../../src/archives/access-report.ts';
 import { reviewAccess } from '../../src/archives/access.ts';
-import { findGaps, withEarlierOrigin } from '../../src/archives/earlier-import.ts';
+import { findGaps, withEarlierOrigin, withReusedNames } from '../../src/archives/earlier-import.ts';
 import { planFor } from '../../src/archives/plan.ts';
+import { whoIsWho } from '../../src/archives/report.ts';
 import { openArchive, survey } from '../../src/archives/survey.ts';
 import { n1, nextChat, send, type Chat } from '../chat/harness.ts';
 import { importInto, type ImportChoices } from './import-target.ts';
@@ -163,6 +164,34 @@ describe('importing from Slack', () => {
     });
   });
 
+  it('shows the name of a mentioned private channel only where all readers are in it', async () => {
+    const [text, closed] = ['see <#C-merger> or <#C-lobby>', { is_private: true }];
+    const channels = [
+      channel('lobby', ['ann']),
+      channel('merger', ['ann', 'ben'], closed),
+      channel('few', ['ann'], closed),
+      channel('many', ['ann', 'cem'], closed),
+    ];
+    await imported(
+      slack(channels, USERS, {
+        ...day('lobby', 13, text),
+        ...day('few', 13, text),
+        ...day('many', 13, text),
+      }),
+    );
+    expect(['#lobby', '#many', '#few'].flatMap(texts)).toEqual([
+      'ann: see #private-channel or #lobby',
+      'ann: see #private-channel or #lobby',
+      'ann: see #merger or #lobby',
+    ]);
+  });
+
+  it('does not turn the mention of a former member into one of their namesake', async () => {
+    const users = [...USERS, user('old', { name: 'ben', deleted: true })];
+    await imported(slack([channel('lobby', ['ann'])], users, day('lobby', 13, '<@old> left, <@ben> came')));
+    expect(texts('#lobby')).toEqual(['ann: @ben~ left, @ben came']);
+  });
+
   it('keeps an announcement channel read-only', async () => {
     const properties = { posting_restricted_to: { type: ['admin'], user: ['ben'] } };
     await imported(slack([channel('news', ['ann', 'ben'], { properties })]));
@@ -289,7 +318,73 @@ describe('importing from Mattermost', () => {
   });
 });
 
+describe('a username that has another email address in a later export', () => {
+  const said = (message: string, at: number) => ({
+    direct_post: { channel_members: ['max', 'eva'], user: 'eva', message, create_at: 1_600_000_000_000 + at },
+  });
+  const eva = member('eva', 'acme', [], { email: 'eva@example.org' });
+  const first = mattermost(
+    team('acme'),
+    eva,
+    member('max', 'acme', [], { email: 'max@example.org' }),
+    said('one', 1),
+  );
+  const second = mattermost(
+    room('acme', 'pay', { type: 'P' }),
+    eva,
+    member('max', 'acme', ['pay'], { email: 'new@example.org' }),
+    said('two', 2),
+  );
+  const directMessages = (): readonly string[] => {
+    const whole = chat.machine.whole();
+    return whole
+      .pairs()
+      .map(({ index, first: one, second: other }) =>
+        [one.name, other.name, ...Array.from(whole.textsIn(index), ({ text }) => text)].join(' '),
+      );
+  };
+
+  it('is another person, however often the export is imported', async () => {
+    await imported(first);
+    await imported(second, { same: ['nobody'] });
+    await imported(second);
+    expect(rooms()).toEqual({ '#pay': 'invited max2' });
+    expect(directMessages()).toEqual(['eva max one', 'eva max2 two']);
+  });
+
+  it('is the same person if the operator says so', async () => {
+    await imported(first);
+    const facts = chat.machine.whole().facts();
+    const archive = withReusedNames(await openArchive(folderWith(second), READ_BYTES), facts, []);
+    expect(whoIsWho(planFor(archive, facts, { same: null, takeNames: false }))).toMatch(
+      /max has the address max@example.org here, but new@example.org in the export.*--same max\./,
+    );
+    await imported(second, { same: ['max'] });
+    expect(rooms()).toEqual({ '#pay': 'invited max' });
+    expect(directMessages()).toEqual(['eva max one two']);
+  });
+});
+
 describe('importing again', () => {
+  it('leaves people who were invited here out of the command that fixes the other rooms', async () => {
+    const closed = { is_private: true };
+    await imported(slack([channel('den', ['ann'], closed), channel('pay', ['ann'])]));
+    const facts = chat.machine.whole().facts();
+    const archive = await openArchive(
+      folderWith(slack([channel('den', ['ann'], closed), channel('pay', ['ann'], closed)])),
+      READ_BYTES,
+    );
+    const ben = facts.people.filter(({ name }) => name === 'ben').map(({ account }) => account);
+    const withBen = facts.rooms.map((it) => ({ ...it, access: { ...it.access!, invited: ben } }));
+    const plan = planFor(archive, facts, { same: null, takeNames: false });
+    const review = reviewAccess(archive, plan, { ...facts, rooms: withBen });
+    const commands = { cluster: String, again: String };
+    const text = accessReport(archive, plan, { review, gaps: [], joined: new Map() }, commands).join('\n');
+    expect(text).toMatch(
+      /--restrict=pay\n.*#den has members who were invited here.*: ben\n[^]*--restrict=den$/,
+    );
+  });
+
   it('lists a room that is private there and open here, with the people who joined it', async () => {
     await imported(slack([channel('den', ['ann'])]));
     const [nosy, shy] = [chat.person('nosy'), chat.person('shy')];

@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
+import type { Archive } from '../../src/archives/archive.ts';
 import { ImportRun, type Batch, type Imported, type ImportTarget } from '../../src/archives/import-run.ts';
-import { withEarlierOrigin } from '../../src/archives/earlier-import.ts';
-import { planFor } from '../../src/archives/plan.ts';
+import { withEarlierOrigin, withReusedNames } from '../../src/archives/earlier-import.ts';
+import { originOf, planFor } from '../../src/archives/plan.ts';
 import { openArchive, survey } from '../../src/archives/survey.ts';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
 import { accountIndex } from '../../src/chat/ids.ts';
@@ -20,13 +21,17 @@ export interface ImportChoices {
 }
 
 /** A cluster of one machine. */
-const clusterOf = (chat: Chat, { mostBatches = Infinity, uploaded = [] }: ImportChoices): ImportTarget => {
+const clusterOf = (
+  chat: Chat,
+  archive: Archive,
+  { mostBatches = Infinity, uploaded = [] }: ImportChoices,
+): ImportTarget => {
   let batches = 0;
   return {
     facts: async () => chat.machine.whole().facts(),
     async welcome(people, from) {
       const coming = people.map(({ what, name, is, hasSharedMail }) => ({
-        origin: `${from} ${what.id}`,
+        origin: originOf(archive, what),
         account: accountIndex(
           is === 'same'
             ? (chat.machine
@@ -60,12 +65,23 @@ const clusterOf = (chat: Chat, { mostBatches = Infinity, uploaded = [] }: Import
 
 /** Brings an archive into a chat. */
 export async function importInto(chat: Chat, path: string, choices: ImportChoices = {}): Promise<Imported> {
-  const archive = withEarlierOrigin(await openArchive(path, READ_BYTES), chat.machine.whole().facts());
+  const facts = chat.machine.whole().facts();
   const { same = null, guests = [] } = choices;
-  const plan = planFor(archive, chat.machine.whole().facts(), { same, guests, takeNames: false });
+  const archive = withReusedNames(
+    withEarlierOrigin(await openArchive(path, READ_BYTES), facts),
+    facts,
+    same ?? [],
+  );
+  const plan = planFor(archive, facts, { same, guests, takeNames: false });
   const found = await survey(archive, plan, () => undefined);
   try {
-    return await new ImportRun(archive, found, plan, clusterOf(chat, choices), () => undefined).run();
+    return await new ImportRun(
+      archive,
+      found,
+      plan,
+      clusterOf(chat, archive, choices),
+      () => undefined,
+    ).run();
   } finally {
     found.lines.close();
     await archive.close();

@@ -97,7 +97,7 @@ export class ImportCluster implements ImportTarget {
       for (const { what, name, is, hasSharedMail } of people.slice(at, at + AT_ONCE)) {
         const secret = oneTimeSecret();
         coming.push({
-          origin: originOf({ origin: this.#from }, what),
+          origin: originOf(this.#archive ?? { origin: this.#from }, what),
           account: is === 'same' ? (accounts.get(name) ?? 0) : 0,
           name,
           displayName: displayNameOf(what),

@@ -1,7 +1,7 @@
 import { accessReport, type Differences } from '../../archives/access-report.ts';
 import { reviewAccess, type AccessReview } from '../../archives/access.ts';
 import type { Archive } from '../../archives/archive.ts';
-import { findGaps, withEarlierOrigin, type Gap } from '../../archives/earlier-import.ts';
+import { findGaps, withEarlierOrigin, withReusedNames, type Gap } from '../../archives/earlier-import.ts';
 import { FullError, ImportRun, type Imported } from '../../archives/import-run.ts';
 import { planFor, type Choices, type Plan } from '../../archives/plan.ts';
 import { counted, lossesIn, reportOn, whoIsWho, type Commands } from '../../archives/report.ts';
@@ -13,7 +13,7 @@ import { RequestError } from '../ask-node.ts';
 import { CliError, EXIT, complain, say, shellQuote } from '../output.ts';
 import { read } from '../people.ts';
 import { ImportCluster, WELCOME_DAYS, WELCOME_FILE } from './import-cluster.ts';
-import { restrictRooms } from './restrict-rooms.ts';
+import { deleteTemporaryAccounts, restrictRooms } from './restrict-rooms.ts';
 import { undoImport } from './undo-import.ts';
 
 /** `same`, `guests` and `restrict` are comma-separated names. */
@@ -50,7 +50,8 @@ export async function importCommand(file: string, options: ImportOptions): Promi
   const reason = typeof answer === 'string' ? answer.replace(/^nothing was done: /, '') : NOT_YET;
   if ((options.yes === true || options.restrict !== undefined) && facts?.takes !== true)
     throw new CliError(`nothing was imported: ${reason}`);
-  const archive = withEarlierOrigin(await openArchive(file, options.readMb * MEGABYTE), facts ?? NO_FACTS);
+  const opened = withEarlierOrigin(await openArchive(file, options.readMb * MEGABYTE), facts ?? NO_FACTS);
+  const archive = withReusedNames(opened, facts ?? NO_FACTS, namesIn(options.same ?? ''));
   let cluster: ImportCluster | null = null;
   try {
     const plan = planFor(archive, facts ?? NO_FACTS, choicesOf(archive, options));
@@ -63,7 +64,7 @@ export async function importCommand(file: string, options: ImportOptions): Promi
       return EXIT.ok;
     }
     cluster = await ImportCluster.of(archive, options);
-    if (options.restrict !== undefined) return await restrict(job, cluster, facts);
+    if (options.restrict !== undefined) return await restrict(job, cluster);
     await importOrDryRun(job, cluster, facts);
     return EXIT.ok;
   } finally {
@@ -144,8 +145,7 @@ const dryRun = (
 async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFacts): Promise<void> {
   const { archive, plan, options, commands } = job;
   const isUndecided = plan.doubtful.length > 0 && options.same === undefined;
-  if (options.yes === true && isUndecided)
-    throw new CliError(`nothing was imported. ${whoIsWho(plan.doubtful)}`);
+  if (options.yes === true && isUndecided) throw new CliError(`nothing was imported. ${whoIsWho(plan)}`);
   await withSurvey(job, async (found) => {
     const review = reviewAccess(archive, plan, facts);
     const gaps = await findGaps(archive, found, facts, review, async (origin) =>
@@ -171,8 +171,8 @@ async function whoJoined(
   { exposures }: AccessReview,
 ): Promise<Differences['joined']> {
   const joined = new Map<string, readonly string[]>();
-  for (const { room, isOpen } of exposures)
-    if (isOpen) joined.set(room.origin, [...new Set((await cluster.linesOf(room.origin)).joined)]);
+  for (const { room } of exposures)
+    joined.set(room.origin, [...new Set((await cluster.linesOf(room.origin)).joined)]);
   return joined;
 }
 
@@ -239,11 +239,12 @@ function summaryOf(done: Imported, gaps: readonly Gap[], accounts: number): read
 }
 
 /** `conclave import FILE --restrict ROOMS`: takes away the access that the export does not grant. */
-async function restrict(
-  { archive, plan, options, commands }: Job,
-  cluster: ImportCluster,
-  facts: ImportFacts,
-): Promise<number> {
+async function restrict({ archive, plan, options, commands }: Job, cluster: ImportCluster): Promise<number> {
+  if (plan.readdressed.length > 0 && options.same === undefined)
+    throw new CliError(`nothing was changed. ${whoIsWho(plan)}`);
+  // A run that was killed has left its account in a room.
+  await deleteTemporaryAccounts(cluster);
+  const facts = await cluster.facts();
   const names = namesIn(options.restrict ?? '').map((name) => `#${name.replace(/^#/, '')}`.toLowerCase());
   const imported = facts.rooms.filter(({ origin }) => origin.startsWith(`${archive.origin} `));
   const unknown = names.filter((name) => !imported.some((room) => room.name.toLowerCase() === name));
@@ -267,13 +268,16 @@ async function restrict(
     if (removed.length > 0) say(`Removed ${removed.map(({ name }) => name).join(', ')} from ${room.name}.`);
     if (isWritable && left?.isWritable !== true) say(`Archived ${room.name}.`);
   }
-  for (const { room, isOpen, isWritable, outsiders } of after.values()) {
+  for (const { room, access, isOpen, isWritable, outsiders } of after.values()) {
     if (isOpen || isWritable)
       complain(`warning: ${room.name} could not be changed. Its owner can change it in the room's menu.`);
-    for (const { name } of outsiders)
+    for (const { name, account } of outsiders) {
+      const fix =
+        account === access.owner ? `${name} owns it and must leave it` : 'Its owner can remove them';
       complain(
-        `warning: ${name} is still in ${room.name}. Only the owner can remove a room operator, and the owner has to leave. To lock the account instead: ${commands.cluster('people ban', name)}`,
+        `warning: ${name} is still in ${room.name}. ${fix}. To lock the account instead: ${commands.cluster('people ban', name)}`,
       );
+    }
   }
   return after.size === 0 ? EXIT.ok : EXIT.unusable;
 }

@@ -4,7 +4,8 @@ import { letInto } from '../../archives/import-run.ts';
 import { createClient } from '../../client/create-client.ts';
 import { ClientError } from '../../client/requests.ts';
 import { askCluster, operatorWays, type ClusterOptions } from '../ask-cluster.ts';
-import { CliError } from '../output.ts';
+import { CliError, EXIT } from '../output.ts';
+import { onStopSignals } from '../process-end.ts';
 import type { ImportCluster } from './import-cluster.ts';
 
 /** The origin of the temporary accounts begins with this. */
@@ -25,6 +26,14 @@ export async function restrictRooms(
   const nodes = members.map(({ client }) => client).filter((address) => address !== '');
   const client = createClient({ nodes, giveUpAfterMs: GIVE_UP_AFTER_MS, onMessage: () => undefined });
   const name = `import-${randomBytes(3).toString('hex')}`;
+  let isStopped = false;
+  const stopListening = onStopSignals({
+    stop() {
+      isStopped = true;
+      void client.close(0);
+    },
+    stopNow: () => process.exit(EXIT.unusable),
+  });
   try {
     const { account, password } = await cluster.addTemporary(name, `${TEMPORARY} ${name}`);
     await client.command(`0|${name}123|${password}|${randomBytes(18).toString('hex')}`);
@@ -42,14 +51,18 @@ export async function restrictRooms(
     }
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
+    if (isStopped) throw new CliError('interrupted. Run the same command to finish.');
     throw new CliError(
       `cannot restrict the rooms through the client addresses ${nodes.join(', ')}: ${error.message} Run the command on a machine that reaches them.`,
       { cause: error },
     );
   } finally {
     await client.close(0);
-    // An interrupted run can have left an account, too.
-    for (const person of (await cluster.facts()).people)
-      if (person.origin.startsWith(`${TEMPORARY} `)) await cluster.deleteAccount(person.name);
+    await deleteTemporaryAccounts(cluster).finally(stopListening);
   }
+}
+
+export async function deleteTemporaryAccounts(cluster: ImportCluster): Promise<void> {
+  for (const person of (await cluster.facts()).people)
+    if (person.origin.startsWith(`${TEMPORARY} `)) await cluster.deleteAccount(person.name);
 }
