@@ -53,7 +53,8 @@ export class ActivityIndex {
     if (this.#taken > 2 * state.messages.live + FEW_LINES) this.#beginAnew();
     for (let looked = 0; looked < looks;) {
       if (this.#upTo >= state.messages.length) return 'done';
-      this.#upTo += 1;
+      // After a restore, IDs continue hundreds of millions higher.
+      this.#upTo = Math.min(state.messages.passGone(messageId(this.#upTo + 1)), state.messages.length);
       const id = messageId(this.#upTo);
       const head = state.messages.lineHead(id);
       const isInRoom =

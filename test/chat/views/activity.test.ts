@@ -125,3 +125,15 @@ describe('unread mentions', () => {
     expect(hall.counts('ann')).toMatchObject({ unread: 0, mentions: 0 });
   });
 });
+
+describe('activity in a restored chat', () => {
+  it('crosses the gap in message IDs in a few turns', () => {
+    const hall = new Hall();
+    hall.says('ben', '@ann before');
+    hall.chat.machine.skipMessageNumbers(400_000_000);
+    hall.says('ben', '@ann after');
+    const { texts, turns } = hall.activity('ann');
+    expect(texts).toEqual(['@ann after', '@ann before']);
+    expect(turns).toBeLessThan(5);
+  });
+});
