@@ -23,8 +23,8 @@ export type AdminWish =
   | { readonly kind: 'transfer'; readonly to: NodeId | null }
   /** Write, from now on, the newest version that this program knows, and behave by its rules. There is no way back. */
   | { readonly kind: 'raise-version' }
-  /** Take a snapshot of this node's own state now. */
-  | { readonly kind: 'take-snapshot' };
+  /** Take a snapshot of this node's own state now. `dropLogUpTo`: then drop the log up to this index, even if it would be kept for slow followers. */
+  | { readonly kind: 'take-snapshot'; readonly dropLogUpTo?: number };
 
 /** Sentences for an operator. */
 export type AdminAnswer =

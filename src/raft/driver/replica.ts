@@ -194,7 +194,7 @@ export class Replica<Result> {
         this.news.greet(input.peer);
         return;
       case 'administer':
-        if (input.wish.kind === 'take-snapshot') this.snapshots.ask(input.done);
+        if (input.wish.kind === 'take-snapshot') this.snapshots.ask(input.done, input.wish.dropLogUpTo);
         else this.leadership.administer(input.wish, input.done);
         return;
       case 'snapshot-taken':

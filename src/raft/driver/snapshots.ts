@@ -118,10 +118,24 @@ export class Snapshots<Result> {
   }
 
   /** An operator wants one now. */
-  ask(done: AdminDone): void {
+  ask(done: AdminDone, dropLogUpTo = 0): void {
     if (this.#loader.isBusy || this.#receiver.isBusy)
       done({ kind: 'refused', why: 'this node is installing a snapshot from the leader; try again later' });
-    else this.#asked.push(done);
+    else
+      this.#asked.push((answer) => {
+        if (answer.kind === 'done') this.#dropLog(dropLogUpTo);
+        done(answer);
+      });
+  }
+
+  /** Drops the log up to this index, as far as the newest snapshot covers it and no transfer needs it. */
+  #dropLog(wanted: number): void {
+    const { core, snapshots } = this.#parts;
+    const meta = snapshots.newest?.meta;
+    if (meta === undefined || meta.index > core.commitIndex) return;
+    const upTo = this.#outbox.mayDropUpTo(Math.min(wanted, meta.index), core.peers);
+    if (upTo > core.log.baseIndex)
+      this.#replica.give({ kind: 'snapshot-taken', meta, dropUpTo: logIndex(upTo) });
   }
 
   tick(): void {

@@ -171,6 +171,8 @@ class LogWriter implements DiskLogStore {
   readonly #reader: EntryReader;
   /** What was written up to here need not be kept. */
   #coveredUpTo = 0;
+  /** Whether the next batch begins a new segment, although it would fit into this one. */
+  #endsSegment = false;
 
   constructor(options: LogOptions, found: FoundLog) {
     this.#disk = options.disk;
@@ -227,6 +229,16 @@ class LogWriter implements DiskLogStore {
   dropUpTo(index: LogIndex): void {
     this.#coveredUpTo = Math.max(this.#coveredUpTo, index);
     this.#dropCovered();
+  }
+
+  endSegment(done: (lastIndex: number) => void): void {
+    const sequence = this.#segment?.sequence;
+    if (sequence === undefined || this.lacks !== 'nothing') return;
+    this.#endsSegment = true;
+    // Segments are removed only once a later one holds the term and vote, which an empty batch writes.
+    this.append({ hardState: null, reset: null, truncateFrom: null, entries: [] }, () => {
+      if (this.#segment?.sequence !== sequence) done(this.#older.list.at(-1)?.neededUpTo ?? 0);
+    });
   }
 
   /** The term and vote must stand in what is left, and they do where a batch has been written: in a segment that was just begun, with the next one. */
@@ -293,7 +305,9 @@ class LogWriter implements DiskLogStore {
     const [first] = this.#waiting;
     if (this.#state !== 'idle' || first === undefined) return;
     const segment = this.#segment;
-    const count = segment === null ? 0 : this.#countThatFit(segment);
+    const ends = this.#endsSegment && this.#reserver.readyBytes > 0 && segment?.position !== RECORDS_START;
+    this.#endsSegment = false;
+    const count = segment === null || ends ? 0 : this.#countThatFit(segment);
     if (segment !== null && count > 0) {
       this.#state = 'busy';
       const group = this.#waiting.splice(0, count);

@@ -53,6 +53,11 @@ export interface DiskLogStore extends LogStore {
   /** A durable snapshot covers every entry up to and with this one: segments that hold nothing else may go. */
   dropUpTo(index: LogIndex): void;
   /**
+   * Continues the log in a new segment, so that `dropUpTo` can remove all that was written so far. Calls back with the last index in the ended segments.
+   * Does nothing, and does not call back, if no segment is reserved.
+   */
+  endSegment?(done: (lastIndex: number) => void): void;
+  /**
    * Bytes of entries of kind `commands` that may be appended now without touching what is kept for votes, no-ops, membership and
    * resets, which always may: 0 while there is no room for the next segment. Above it, what was appended may wait for room, and all after it.
    */
