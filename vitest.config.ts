@@ -16,6 +16,18 @@ const LONG = /\/test\/(end-to-end|package|simulation|mutants|cli|releases|raft\/
 /** With a browser and a cluster for many tests in a row. */
 const LONGEST = /\/test\/web\/(chat-page|every-browser|cluster\/cluster-page)\./;
 
+/** The tests of the chat once more, with nearly every message in a history file. */
+const IN_A_FILE = {
+  extends: true as const,
+  test: {
+    name: 'history-file',
+    include: ['test/chat/**/*.test.ts', 'test/transport/pipe/**/*.test.ts'],
+    setupFiles: 'test/support/every-chat-in-a-file.ts',
+    // Random tests make their short number of runs.
+    env: { TEST_DEPTH: 'shallow' },
+  },
+};
+
 class LongFilesFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files);
@@ -44,6 +56,7 @@ export default defineConfig({
         test: { name: 'shared', isolate: false, include: ['test/**/*.test.ts'], exclude: mocking },
       },
       { extends: true, test: { name: 'mocking', include: mocking } },
+      ...(process.env['TEST_DEPTH'] === 'deep' ? [IN_A_FILE] : []),
     ],
     coverage: {
       provider: 'v8',

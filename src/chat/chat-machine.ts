@@ -27,11 +27,14 @@ import type { AccountIndex, ClientKey, ConnectionNumber, NodeId } from './ids.ts
 import { PeopleViews } from './views/people-views.ts';
 import { FileViews, OutsideViews } from './views/outside-views.ts';
 import { ConversationViews } from './views/conversation-views.ts';
+import { historyFigures, type HistoryFigures } from './views/history-figures.ts';
 import { WholeViews } from './views/whole-views.ts';
 import { leaveToOperator } from './state/settings-and-hooks.ts';
 import { setClock } from './state/conversation-tables.ts';
 import { snapshotPieces } from './snapshot/encode-snapshot.ts';
 import { SnapshotRestore } from './snapshot/snapshot-restore.ts';
+import type { ColdStore } from '../memory/cold-store.ts';
+import type { ColdMessages } from './state/cold-messages.ts';
 import { carryOut } from './state/change.ts';
 import { ChatState, recomputeHash, type FrozenState } from './state/chat-state.ts';
 import {
@@ -44,22 +47,49 @@ import {
 import { currentClient, touchReaders } from './state/presence.ts';
 import { accountWithId } from './state/people.ts';
 
+interface ChatMachineOptions {
+  /** Every version of the rules, the first one first. */
+  readonly rules?: readonly Rules[];
+  /** Holds old messages. Without it, all stay in memory. */
+  readonly cold?: ColdStore | null;
+}
+
 /**
  * The chat as a deterministic machine: committed commands in, the same state and results out on every replica. A
  * command is decided (reading only), then its changes are carried out (which cannot fail).
  */
 export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   readonly #rules: readonly Rules[];
-  #state = new ChatState();
+  readonly #cold: ColdStore | null;
+  #state: ChatState;
   #conversations: ConversationViews | null = null;
   #outside: OutsideViews | null = null;
   #lastSentMs = 0;
   /** The cluster time at which that message was applied. */
   #lastSentAtMs = 0;
 
-  /** `rules`: every version of them, the first one first. */
-  constructor({ rules = RULES }: { readonly rules?: readonly Rules[] } = {}) {
+  constructor({ rules = RULES, cold = null }: ChatMachineOptions = {}) {
     this.#rules = rules;
+    this.#cold = cold;
+    this.#state = new ChatState(cold);
+  }
+
+  /** The messages of the current state that are not in memory. */
+  get coldMessages(): ColdMessages {
+    return this.#state.messages.cold;
+  }
+
+  /** Null before version 2 of the rules. */
+  historyFigures(): HistoryFigures | null {
+    return this.#state.conversations.firstLine === 0 ? null : historyFigures(this.#state);
+  }
+
+  /** Makes every further use of the state throw this error. For a failed read of the cold store, which may have interrupted a command halfway. */
+  poison(error: Error): void {
+    const fail = (): never => {
+      throw error;
+    };
+    this.#state = new Proxy(this.#state, { get: fail, set: fail });
   }
 
   /** Everything that is stored, as it is now. */
@@ -191,6 +221,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   /** `add` and `finish` throw a `SnapshotError` or an `UnknownRulesError`; after either, begin a new restore. */
   beginRestore(): StateRestore {
     return new SnapshotRestore(
+      new ChatState(this.#cold),
       (version) => this.#rulesOf(version),
       (state) => {
         this.#state = state;
@@ -310,7 +341,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   room(): ReturnType<ChatViews['room']> {
-    return { usedBytes: this.#state.bytes, limitBytes: this.#state.limits.stateBytes };
+    return { usedBytes: this.#state.limitedBytes, limitBytes: this.#state.limits.stateBytes };
   }
 
   #newestTimeMs(): number | null {

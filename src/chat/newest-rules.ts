@@ -8,3 +8,5 @@ export const NEWEST = 5;
 export const VERSION_WITH_LOGINS = 5;
 /** From this version on a cluster takes in what other chats exported. */
 export const VERSION_WITH_IMPORTS = 5;
+/** From this version on the text of history does not count against the memory limit, because nodes keep it on disk. */
+export const VERSION_WITH_HISTORY_ON_DISK = 6;

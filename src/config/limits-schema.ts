@@ -60,6 +60,13 @@ const MIB = 1_024 * KIB;
 /** More than an office behind one address needs, and few enough that others get in. */
 export const CONNECTIONS_PER_ADDRESS = 1_000;
 
+/** The defaults of a new cluster, with which memory is the only practical limit of history. Nodes of 0.5 refuse higher ones when they join. */
+export const KEEP_HISTORY = {
+  historyDays: 36_500,
+  historyLines: 1_000_000,
+  storedMessages: 50_000_000,
+} as const;
+
 /** Limits of the chat state: what the founding entry of a new cluster is made of. */
 const stateLimits = {
   mailboxMessages: wholeNumber({
@@ -73,7 +80,7 @@ const stateLimits = {
     max: 50_000_000,
     description:
       'Maximum number of stored messages. Applies only to new clusters; change it later with conclave limits.',
-  }).default(2_000_000),
+  }).default(KEEP_HISTORY.storedMessages),
   accounts: wholeNumber({
     min: 1,
     max: 10_000_000,
@@ -107,13 +114,13 @@ const conversationLimits = {
     max: 36_500,
     description:
       'Days of history to keep. Applies only to new clusters; change it later with conclave limits.',
-  }).default(365),
+  }).default(KEEP_HISTORY.historyDays),
   historyLines: wholeNumber({
     min: 1,
     max: 1_000_000,
     description:
       'Messages to keep per conversation. Applies only to new clusters; change it later with conclave limits.',
-  }).default(20_000),
+  }).default(KEEP_HISTORY.historyLines),
   rooms: wholeNumber({
     min: 0,
     max: 100_000,

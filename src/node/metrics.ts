@@ -232,6 +232,19 @@ const CHAT: readonly Definition[] = [
     // Before the cluster has started there is no limit yet.
     ({ status }) => status.room.limitBytes || null,
   ),
+  ...(
+    [
+      [gauge, 'lines', 'lines', 'Stored lines of history.'],
+      [gauge, 'lines_left', 'linesLeft', 'Lines that fit before the oldest are deleted for lack of space.'],
+      [gauge, 'deleted_per_day', 'deletedPerDay', 'Lines that the limits delete in a day.'],
+      [gauge, 'file_bytes', 'fileBytes', 'Size of the history file.'],
+      [gauge, 'unwritten_bytes', 'unwrittenBytes', 'Old messages in memory that wait for the disk.'],
+      [counter, 'reads_total', 'reads', 'Reads of the history file.'],
+      [counter, 'blocking_reads_total', 'blockingReads', 'Reads of the history file that blocked the node.'],
+    ] as const
+  ).map(([metric, name, field, help]) =>
+    metric(`conclave_history_${name}`, help, ({ status }) => status.history?.[field] ?? null),
+  ),
 ];
 
 const secondsOf = (iso: string | null): number | null => (iso === null ? null : Date.parse(iso) / 1_000);

@@ -37,13 +37,16 @@ interface NodeFilesContext {
 /** In the data folder of a node. No earlier release looks into folders there. */
 export const filesFolder = (nodeFolder: string): string => join(nodeFolder, 'files');
 
-/** The thread in which files are looked at. */
-export function beginLooking(): Worker {
+/** Starts one of the `THREADS` of `bin/program.js`, by its path in `src` without the extension. */
+export function startThread(entry: string): Worker {
   const resourceLimits = { maxOldGenerationSizeMb: 128 };
   return import.meta.url.endsWith('.ts')
-    ? new Worker(programFile('bin/thread.js'), { workerData: 'src/file-store/file-look.ts', resourceLimits })
-    : new Worker(programFile('dist/file-store/file-look.js'), { resourceLimits });
+    ? new Worker(programFile('bin/thread.js'), { workerData: `src/${entry}.ts`, resourceLimits })
+    : new Worker(programFile(`dist/${entry}.js`), { resourceLimits });
 }
+
+/** The thread in which files are looked at. */
+export const beginLooking = (): Worker => startThread('file-store/file-look');
 
 const WARN_AGAIN_MS = 600_000;
 /** When nothing else wakes this node. */

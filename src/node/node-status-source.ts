@@ -50,6 +50,7 @@ type HealthStatus = Required<
     | 'backupAt'
     | 'backupsKnownSince'
     | 'files'
+    | 'history'
   >
 >;
 

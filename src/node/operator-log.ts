@@ -49,6 +49,12 @@ export class Alarms {
     else this.#clear(key, message);
   }
 
+  /** Why the history file cannot be written; null if it can. */
+  history(problem: string | null): void {
+    if (problem === null) this.#clear('history', 'the history file can be written again');
+    else this.#raise('history', problem);
+  }
+
   /** To be called now and then, with whether clients have this problem. */
   clients(has: (problem: Problem) => boolean): void {
     for (const problem of ['crowded', 'slow-readers', 'wrong-password'] as const) {

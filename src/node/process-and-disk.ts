@@ -142,6 +142,8 @@ async function openFiles(): Promise<number | null> {
 
 const DISK_EVERY_MS = 60_000;
 const KEEP_EVERY_MS = 600_000;
+/** After a start the node rebuilds its history file, which says nothing about how fast the disk fills. */
+const REBUILDING_MS = 600_000;
 const KEPT_FOR_MS = 24 * 3_600_000;
 
 /** What a disk said at one moment. */
@@ -155,6 +157,7 @@ export interface DiskLook {
 /** Looks once a minute how much room the disk of a folder has. */
 export class DiskWatch {
   readonly #folder: string;
+  readonly #steadyFromMs = performance.now() + REBUILDING_MS;
   #looks: readonly DiskLook[] = [];
   #newest: DiskLook | null = null;
   #timer: NodeJS.Timeout | null = null;
@@ -193,7 +196,7 @@ export class DiskWatch {
       const { bavail, blocks, bsize } = await statfs(this.#folder);
       const look = { atMs: performance.now(), freeBytes: bavail * bsize, sizeBytes: blocks * bsize };
       this.#newest = look;
-      this.#looks = withLook(this.#looks, look);
+      if (look.atMs >= this.#steadyFromMs) this.#looks = withLook(this.#looks, look);
     } catch {
       // A folder that is gone has an alarm of its own.
       this.#newest = null;

@@ -24,6 +24,8 @@ import { ClusterLog, memberAddresses, reachableNodes, streamMembers } from './me
 import type { EventLoopWatch } from './process-and-disk.ts';
 import { RaftCounts } from './counts.ts';
 import { letGoOfLog, type RaftFolder } from '../raft/runtime/raft-folder.ts';
+import { LogPurge } from './log-purge.ts';
+import { NodeHistory } from './node-history.ts';
 import type { Release } from './release.ts';
 import { LoginsAndMail } from './logins-and-mail.ts';
 import { PushSender, PushNotices } from '../transport/push-notices.ts';
@@ -36,6 +38,7 @@ interface ReplicationParts {
   readonly settings: Pick<SettingsFile, 'inForce' | 'whenChanged'>;
   readonly self: NodeConfig;
   readonly folder: RaftFolder;
+  readonly folderPath: string;
   readonly logger: Logger;
   readonly release: Release;
   readonly halt: Halt;
@@ -64,6 +67,7 @@ const PROXIES = ['strangers.httpProxies', 'strangers.trustedProxies'];
 /** The replicated heart of a node: Raft, the chat state and the pipe service, joined, and driven by ticks and turns. */
 export class Replication {
   readonly machine: ChatMachine;
+  readonly history: NodeHistory;
   readonly node: ClusterNode<ChatResult>;
   readonly clusterLog: ClusterLog;
   /** For web pages. */
@@ -80,6 +84,7 @@ export class Replication {
   readonly loginsAndMail: LoginsAndMail;
   readonly #parts: ReplicationParts;
   readonly #newest: NewestVersion;
+  readonly #purge: LogPurge;
   readonly #turns = new Turns(() => this.#turn());
   /** Made together with `node`: each needs the other. */
   #service!: PipeService;
@@ -115,7 +120,13 @@ export class Replication {
       this.#members = 'to-be-looked-at';
       this.#turns.schedule();
     });
-    this.machine = new ChatMachine({ rules: release.rules });
+    this.history = new NodeHistory({
+      folderPath: parts.folderPath,
+      machine: () => this.machine,
+      alarms: parts.alarms,
+      halt: (error) => parts.halt.because(error),
+    });
+    this.machine = new ChatMachine({ rules: release.rules, cold: this.history.file });
     const ownClocks = { wallMs: () => Date.now(), monotonicMs: () => performance.now() };
     this.clock = new CommonClock(self.id, ownClocks, () => this.machine.lastSentMs);
     this.#pushNotices = new PushNotices({
@@ -191,6 +202,7 @@ export class Replication {
       },
     );
     letGoOfLog(folder);
+    this.#purge = new LogPurge({ store: folder.store, node: this.node, jitter: random.below(1_000) / 1_000 });
     this.#newest = new NewestVersion(this.node, () =>
       this.#service.nodeCommands.limitConversations(conversationLimits(config), () => undefined),
     );
@@ -313,6 +325,7 @@ export class Replication {
     this.#ticker?.stop();
     this.#turns.stop();
     await this.pipe.close();
+    await this.history.close();
   }
 
   #tick(): void {
@@ -324,6 +337,7 @@ export class Replication {
 
   /** Does what is to be done now and then, when the node is awake anyway. */
   #look(): void {
+    if (this.#parts.halt.halted) return;
     const nowMs = performance.now();
     this.#parts.watch.look();
     this.#newest.look(nowMs);
@@ -334,6 +348,8 @@ export class Replication {
     if (nowMs - this.#lookedAtMs < POLL_EVERY_MS) return;
     this.#lookedAtMs = nowMs;
     this.#parts.folder.tend();
+    this.history.look(nowMs);
+    this.#purge.look(nowMs);
     this.#parts.alarms.clients((trouble) => this.#service.has(trouble));
     if (!this.#isLeaving) this.loginsAndMail.look(this.node.core?.role === 'leader' ? 'leader' : 'other');
     this.#clockLog.look();

@@ -2,7 +2,7 @@ import type { ChatLimits } from '../chat/state/records.ts';
 import { FIRST_CONVERSATION_LIMITS, type ConversationLimits } from '../chat/state/conversation.ts';
 import type { ClusterConfig } from '../config/cluster-config.ts';
 import type { NodeId } from '../ordered-log/index.ts';
-import { CONNECTIONS_PER_ADDRESS, LimitsSchema } from '../config/limits-schema.ts';
+import { CONNECTIONS_PER_ADDRESS, KEEP_HISTORY, LimitsSchema } from '../config/limits-schema.ts';
 import type { RaftSettings } from '../raft/driver/cluster-node.ts';
 import { MAX_CHUNK_BYTES } from '../raft/driver/frames.ts';
 import { DEFAULT_PIPE_OPTIONS, type PipeOptions } from '../transport/pipe/pipe-context.ts';
@@ -121,6 +121,13 @@ const CHANGED_LATER = ['mailboxMessages', 'storedMessages', 'accounts'] as const
 const CHANGED_BY_COMMAND = ['historyDays', 'historyLines', 'rooms', 'roomMembers'] as const;
 
 const DEFAULT_LIMITS = LimitsSchema.parse({});
+/** Nodes that joined under release 0.5.2 or earlier have these in their files. */
+const EARLIER_DEFAULTS = {
+  ...DEFAULT_LIMITS,
+  historyDays: 365,
+  historyLines: 20_000,
+  storedMessages: 2_000_000,
+};
 
 const OF_NEW_CLUSTERS = new Set(
   [...KEPT, ...CHANGED_LATER, 'stateHeapPercent', ...CHANGED_BY_COMMAND].map((key) => `limits.${key}`),
@@ -141,7 +148,7 @@ export function limitsToType(
   const keys = [...CHANGED_BY_COMMAND, ...CHANGED_LATER].filter((key) => {
     const [inFile, actual = inFile] = [limits[key], inForce[key]];
     // After a restart, nothing shows that the file was edited, except a raised value.
-    const isRaised = inFile !== DEFAULT_LIMITS[key] && inFile > actual;
+    const isRaised = inFile !== DEFAULT_LIMITS[key] && inFile !== EARLIER_DEFAULTS[key] && inFile > actual;
     return inFile !== actual && (inFile !== atStart[key] || isRaised);
   });
   if (keys.length === 0) return null;
@@ -162,6 +169,8 @@ export function limitsNotTaken(
   const keys = canChange ? KEPT : [...CHANGED_LATER, ...KEPT];
   const differences = keys
     .filter((key) => limits[key] !== inForce[key])
+    // Earlier releases founded clusters with a lower default.
+    .filter((key) => key !== 'storedMessages' || limits[key] !== KEEP_HISTORY.storedMessages)
     .map((key) => `limits.${key} is ${inForce[key]}, not ${limits[key]}`);
   if (differences.length === 0) return null;
   return `${file} changes limits that were fixed when the cluster was created: ${differences.join('; ')}`;

@@ -171,6 +171,7 @@ async function openServices(
     settings,
     self,
     folder,
+    folderPath,
     logger,
     release,
     halt,
@@ -232,6 +233,7 @@ async function openServices(
       backupAt: backupNotes.lastAt,
       backupsKnownSince: backupNotes.since,
       files: files.status,
+      history: replication.history.status,
     }),
   });
   const nodesOfSite = (): readonly SiteNode[] =>

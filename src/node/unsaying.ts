@@ -11,8 +11,8 @@ type Removal = Extract<OutsideCommand, { readonly kind: 'unsay' }>;
 type Ended = Removal['ended'][number];
 type Outcome = Parameters<TaskDone>;
 
-/** What one command removes. */
-const MAX_REMOVED = 1_000;
+/** What one command removes. Every node may have to read each of these messages from its disk while it applies the command. */
+const MAX_REMOVED = 100;
 /** What is on its way to somebody at this moment goes in a later round. */
 const MAX_ROUNDS = 3;
 const PAUSE_MS = 500;
@@ -74,6 +74,9 @@ async function find({ machine }: Parts, { name, room, sinceMs }: Unsay): Promise
   for (;;) {
     const step = search.next();
     if (step.done === true) return step.value;
+    await new Promise<void>((resolve) =>
+      step.value === undefined ? resolve() : step.value.whenDone(resolve),
+    );
     await othersHadTheirTurn();
   }
 }

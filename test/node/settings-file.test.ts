@@ -145,6 +145,6 @@ describe('what can only change when the node starts', () => {
 it('a limit that is for new clusters is told of as such', () => {
   write(sound({ limits: { historyDays: 30 } }));
   expect(said).toEqual([
-    `limits.historyDays changed from 365 to 30 in ${FILE}. This applies only to new clusters, so nothing changed here`,
+    `limits.historyDays changed from 36500 to 30 in ${FILE}. This applies only to new clusters, so nothing changed here`,
   ]);
 });

@@ -105,7 +105,7 @@ describe('what an account said', () => {
     for (let i = 0; i < 2_500; i += 1) chat.say('spammer', '#hall', 'buy');
     chat.do('ann', { kind: 'remove', room: '#hall', name: 'spammer' });
     expect(await chat.unsay()).toMatchObject(['done', { count: 2_500 }]);
-    expect(chat.removals).toBe(3);
+    expect(chat.removals).toBe(25);
     expect(chat.read('ann').filter((it) => it.includes('removed what'))).toHaveLength(1);
     expect(chat.chat.machine.people()?.journal).toMatchObject([
       { by: 'root', what: 'unsay', subject: 'spammer', note: '2500' },

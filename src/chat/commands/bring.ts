@@ -26,7 +26,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { TOPIC_SETTERS, WRITERS, isComing } from '../state/conversation.ts';
 import { shownNow } from '../state/conversation-tables.ts';
 import { fileLimits, storedFile } from '../state/margins.ts';
-import { HISTORY_SHARE } from '../state/retention.ts';
+import { HISTORY_SHARE, IMPORT_SHARE } from '../state/retention.ts';
 import { nameOfTalk } from './talk.ts';
 
 /** What a conversation begins as if it is not there. */
@@ -121,7 +121,8 @@ function noSpaceToBring(state: ChatState, count: number): Decision<never> | null
   const { messages, bytes } = conversations.history;
   if (messages + count > limits.storedMessages * HISTORY_SHARE)
     return changeNothing({ kind: 'full', what: 'messages', limit: limits.storedMessages });
-  if (bytes > limits.stateBytes * HISTORY_SHARE)
+  const isIndexFull = state.exemptBytes > 0 && state.limitedBytes > limits.stateBytes * IMPORT_SHARE;
+  if (bytes - state.exemptBytes > limits.stateBytes * HISTORY_SHARE || isIndexFull)
     return changeNothing({ kind: 'full', what: 'bytes', limit: limits.stateBytes });
   return noSpaceForLine(state);
 }

@@ -38,10 +38,12 @@ export const history = question('history', {
     page: 'talk',
   },
   *answer(asker, { conversation, query }) {
-    const read = (from: number) =>
-      asker.views.page(asker.account, conversation, { ...query, from }, HIDDEN_LINES);
-    let page = read(query.from);
-    for (; typeof page !== 'string' && page.hiddenTo !== undefined; page = read(page.hiddenTo)) yield;
+    function* read(from: number) {
+      yield* asker.views.loadPage(asker.account, conversation, { ...query, from });
+      return asker.views.page(asker.account, conversation, { ...query, from }, HIDDEN_LINES);
+    }
+    let page = yield* read(query.from);
+    for (; typeof page !== 'string' && page.hiddenTo !== undefined; page = yield* read(page.hiddenTo)) yield;
     if (typeof page === 'string') return { refused: page, subject: conversation };
     const { lines, more } = page;
     const isBefore = query.direction === 'before';

@@ -32,7 +32,7 @@ const MEGABYTE = 2 ** 20;
 
 /** How much is in use of what each limits. */
 const IN_USE = {
-  memoryMB: ({ bytes }: ChatState): number => Math.ceil(bytes / MEGABYTE),
+  memoryMB: ({ limitedBytes }: ChatState): number => Math.ceil(limitedBytes / MEGABYTE),
   storedMessages: ({ messages }: ChatState): number => messages.live,
   accounts: ({ accounts }: ChatState): number => accounts.size,
   /** The messages in the fullest mailbox. */

@@ -1,5 +1,6 @@
 import { linesFor, question } from '../views/question.ts';
 import { fault } from '../declare/line.ts';
+import type { Shortlist } from '../state/cold-messages.ts';
 import { searchTerms } from '../text/search-terms.ts';
 import type { Line } from '../views/conversation-views.ts';
 
@@ -42,11 +43,15 @@ export const search = question('search', {
     if (typeof query === 'string') return { refused: query, subject: conversation ?? '' };
     const found: Line[] = [];
     let next = below;
+    let shortlist: Shortlist | undefined;
     for (let looks = 0; next !== 0 && found.length < MAX_FOUND && looks < MAX_LOOKS; looks += LOOKS) {
-      const step = asker.views.search(asker.account, { ...query, below: next }, LOOKS);
+      if (shortlist === undefined || next <= shortlist.downTo)
+        shortlist = yield* asker.views.shortlist(asker.account, { ...query, below: next });
+      const step = asker.views.search(asker.account, { ...query, below: next, shortlist }, LOOKS);
       if (typeof step === 'string') return { refused: step, subject: conversation ?? '' };
       found.push(...step.found);
       next = step.below;
+      if (asker.isLate()) break;
       yield;
     }
     const shown = found.slice(0, MAX_FOUND);

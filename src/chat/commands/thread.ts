@@ -24,7 +24,7 @@ export const thread = question<'thread', ThreadQuery>('thread', {
     page: 'talk',
   },
   *answer(asker, query) {
-    const found = yield* asker.views.thread(asker.account, query);
+    const found = yield* asker.views.thread(asker.account, { ...query, isLate: asker.isLate });
     if (found === null) return { refused: 'no-message', subject: `${query.message}` };
     const { lines, upTo } = found;
     const others = upTo === 0 ? '' : `; more of them: thread|${query.message}|${upTo}`;

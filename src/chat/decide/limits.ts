@@ -14,7 +14,7 @@ const UNTIL_HISTORY_HAS_GONE = 1 / 16;
 
 /** Why nothing new is stored: the state has reached its bytes. Null if there is space. */
 export function noSpace(state: ChatState): Decision<never> | null {
-  return isBelow(state, state.bytes, state.limits.stateBytes) ? null : fullOfBytes(state);
+  return isBelow(state, state.limitedBytes, state.limits.stateBytes) ? null : fullOfBytes(state);
 }
 
 /** Why no line can be stored. Null if one can. */
@@ -33,7 +33,7 @@ function isBelow({ conversations }: ChatState, count: number, limit: number): bo
 
 /** Why nothing more is stored that makes the state larger, not even a result to remember. Null if there is space. */
 export function noReserve(state: ChatState): Decision<never> | null {
-  return state.bytes < state.limits.stateBytes * (1 + RESERVE) ? null : fullOfBytes(state);
+  return state.limitedBytes < state.limits.stateBytes * (1 + RESERVE) ? null : fullOfBytes(state);
 }
 
 /** Whether these changes free more than remembering their result takes. */

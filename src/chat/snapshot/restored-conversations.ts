@@ -11,7 +11,7 @@ import {
   type Block,
   type Conversation,
 } from '../state/conversation.ts';
-import { countMargins } from '../state/margins.ts';
+import { RestoredMargins } from '../state/margins.ts';
 import { setBlocks } from '../state/change-conversations.ts';
 import { ConversationScalars, Hour, clockFact } from '../state/conversation-tables.ts';
 import { deviceFact, type Account, type Client } from '../state/records.ts';
@@ -26,6 +26,7 @@ import { nameKey } from '../state/people.ts';
 
 /** Conversations, and which messages are theirs, from the items of a snapshot. */
 export class ConversationBuilder {
+  readonly margins: RestoredMargins;
   readonly #state: ChatState;
   /** Lines that were read after newer ones of their conversations. */
   readonly #older = new Map<ConversationIndex, MessageId[]>();
@@ -34,6 +35,7 @@ export class ConversationBuilder {
 
   constructor(state: ChatState) {
     this.#state = state;
+    this.margins = new RestoredMargins(state);
   }
 
   conversations(reader: ByteReader): void {
@@ -143,7 +145,8 @@ export class ConversationBuilder {
   /** Margins and pins stand before the messages that they are about. */
   *#deriveMargins(): Generator<undefined, void> {
     const state = this.#state;
-    yield* countMargins(state, (id) => new SnapshotError(`message ${id} has a margin, and is not in it`));
+    const missing = yield* this.margins.finish();
+    if (missing !== undefined) throw new SnapshotError(`message ${missing} has a margin, and is not in it`);
     for (const { conversation, messages } of state.pins.values()) {
       if (messages.some((it) => state.messages.lineHead(it)?.conversation !== conversation))
         throw new SnapshotError(`conversation ${conversation} has a pinned message that is not in it`);
@@ -200,6 +203,7 @@ export class MailPlacer {
       this.#note(record.id, line);
       hash.add(fact);
       if (line !== null) this.#state.conversations.history.add(line.conversation, fact.bytes);
+      this.#conversations.margins.message(record.id, record);
     });
   }
 

@@ -1,7 +1,7 @@
 import { ByteReader, UnreadableBytesError } from '../bytes/byte-reader.ts';
 import { UnknownRulesError } from '../rules.ts';
 import { nodeId, type StateRestore } from '../../ordered-log/index.ts';
-import { ChatState } from '../state/chat-state.ts';
+import type { ChatState } from '../state/chat-state.ts';
 import { FORMAT, ITEM, ItemSplitter, SnapshotError, WITH_APPS } from './snapshot-format.ts';
 import { limits, newNodeRecord, nodeFact } from '../state/records.ts';
 import { AccountBuilder, ClientBuilder, ConnectionBuilder } from './restored-accounts.ts';
@@ -18,8 +18,8 @@ export class SnapshotRestore implements StateRestore {
   #deriving: Generator<undefined, void> | null = null;
 
   /** `checkRules` throws for a version of the rules that this program does not have. `install` puts the state in place. */
-  constructor(checkRules: (version: number) => void, install: (state: ChatState) => void) {
-    const builder = new StateBuilder(checkRules);
+  constructor(empty: ChatState, checkRules: (version: number) => void, install: (state: ChatState) => void) {
+    const builder = new StateBuilder(empty, checkRules);
     this.#builder = builder;
     this.#splitter = new ItemSplitter((bytes, start, end) => builder.add(bytes, start, end));
     this.#install = install;
@@ -91,11 +91,11 @@ const LAST_SECTION = 8;
 
 /** Makes a state of the items of a snapshot, with everything that is derived from them. Throws for contradictions. */
 class StateBuilder {
-  readonly #state = new ChatState();
+  readonly #state: ChatState;
   readonly #reader = new ByteReader();
   readonly #checkRules: (version: number) => void;
-  readonly #conversations = new ConversationBuilder(this.#state);
-  readonly #mail = new MailPlacer(this.#state, this.#conversations);
+  readonly #conversations: ConversationBuilder;
+  readonly #mail: MailPlacer;
   readonly #accounts: AccountBuilder;
   readonly #clients: ClientBuilder;
   readonly #connections: ConnectionBuilder;
@@ -103,7 +103,10 @@ class StateBuilder {
   #section = -1;
   #hash = '';
 
-  constructor(checkRules: (version: number) => void) {
+  constructor(empty: ChatState, checkRules: (version: number) => void) {
+    this.#state = empty;
+    this.#conversations = new ConversationBuilder(empty);
+    this.#mail = new MailPlacer(empty, this.#conversations);
     this.#checkRules = checkRules;
     this.#accounts = new AccountBuilder(this.#state, this.#mail);
     this.#clients = new ClientBuilder(this.#state, this.#mail);

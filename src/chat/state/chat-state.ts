@@ -9,6 +9,7 @@ import {
   keptFact,
   limitsFact,
   messageFact,
+  messageFactBytes,
   nodeFact,
   ordinalFact,
   resultFact,
@@ -50,6 +51,8 @@ import { Hook, Setting, Subscription } from './settings-and-hooks.ts';
 import { Level, blockFact, conversationFact, levelKey, placeFact } from './conversation.ts';
 import { MessageStore, type FrozenMessages } from './message-store.ts';
 import { StateHash } from '../declare/state-hash.ts';
+import type { ColdStore } from '../../memory/cold-store.ts';
+import { VERSION_WITH_HISTORY_ON_DISK } from '../newest-rules.ts';
 import { viewed } from '../bytes/byte-writer.ts';
 
 /** Nothing is allowed before the cluster is founded. */
@@ -79,7 +82,7 @@ export class ChatState {
   readonly calledLately = new Map<string, AccountIndex>();
   /** Names in order of creation, an account's at the place of its index less one. */
   readonly nameList = new ChunkedList<string>();
-  readonly messages = new MessageStore();
+  readonly messages: MessageStore;
   readonly clients = new RecordTable<ClientKey, Client>(Client.copy);
   /** The clients that are bound to no account, in no particular order. */
   readonly unboundClients = new Set<ClientKey>();
@@ -115,6 +118,10 @@ export class ChatState {
   readonly news = new PendingNews();
   /** The cluster time of the entry that is being applied. Not part of the state. */
   atMs = 0;
+
+  constructor(cold: ColdStore | null = null) {
+    this.messages = new MessageStore(cold);
+  }
 
   get nextAccount(): AccountIndex {
     return accountIndex(this.nameList.length + 1);
@@ -183,6 +190,16 @@ export class ChatState {
   /** The approximate memory of the state. Calculated from the facts, so it is the same on every replica. */
   get bytes(): number {
     return this.hash.bytes + this.messages.chunkBytes + this.nameList.chunkBytes;
+  }
+
+  /** The part of `bytes` that does not count against `limits.stateBytes`. The index of history and its margins always count. */
+  get exemptBytes(): number {
+    return this.rules < VERSION_WITH_HISTORY_ON_DISK ? 0 : this.conversations.history.lineBytes;
+  }
+
+  /** What counts against `limits.stateBytes`. */
+  get limitedBytes(): number {
+    return this.bytes - this.exemptBytes;
   }
 
   /** An immutable view of the present state. Later changes copy what they touch. */
@@ -281,9 +298,14 @@ export function recomputeHash(state: FrozenState): string {
   });
 }
 
-/** The size of a state, calculated from all of its facts: what the maintained number must equal. */
+/** The `limitedBytes` of a state, calculated from all of its facts: what the maintained number must equal. */
 export function recomputeBytes(state: FrozenState): number {
-  return sumOfFacts(state).bytes + state.messages.chunkBytes + state.nameList.chunkBytes;
+  const { messages, conversations, rules } = state;
+  let bytes = sumOfFacts(state).bytes + messages.chunkBytes + state.nameList.chunkBytes;
+  if (rules < VERSION_WITH_HISTORY_ON_DISK || conversations.firstLine === 0) return bytes;
+  for (const { id, start, end } of messages.records())
+    if (id >= conversations.firstLine && !messages.isWaiting(id)) bytes -= messageFactBytes(end - start);
+  return bytes;
 }
 
 function sumOfFacts(state: FrozenState): StateHash {

@@ -383,6 +383,7 @@ const FIRST_SIZE = 4_096;
 class HistoryShare {
   #messages = 0;
   #bytes = 0;
+  #lineBytes = 0;
   #conversations = 0;
   /** How many of them each conversation has, and how many bytes they take. */
   #messagesOf = new Uint32Array(FIRST_SIZE);
@@ -394,6 +395,11 @@ class HistoryShare {
 
   get bytes(): number {
     return this.#bytes;
+  }
+
+  /** `bytes` without the margins. */
+  get lineBytes(): number {
+    return this.#lineBytes;
   }
 
   /** The margin of a line has grown by this many bytes, or shrunk. */
@@ -411,6 +417,7 @@ class HistoryShare {
     this.#bytesOf[conversation] = (this.#bytesOf[conversation] ?? 0) + bytes;
     this.#messages += 1;
     this.#bytes += bytes;
+    this.#lineBytes += bytes;
   }
 
   remove(conversation: ConversationIndex, bytes: number): void {
@@ -420,6 +427,7 @@ class HistoryShare {
     this.#bytesOf[conversation] = (this.#bytesOf[conversation] ?? 0) - bytes;
     this.#messages -= 1;
     this.#bytes -= bytes;
+    this.#lineBytes -= bytes;
   }
 
   /** Whether this conversation takes more than the average of all conversations with history. */

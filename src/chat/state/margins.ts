@@ -15,6 +15,8 @@ import {
 import { group } from '../declare/group.ts';
 import { initially, record } from '../declare/record.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
+import type { BytesInPlace } from '../bytes/byte-writer.ts';
+import { decodeLineHead } from './message-codec.ts';
 import type { ChatState } from './chat-state.ts';
 import { IdList } from './containers/message-lists.ts';
 
@@ -117,23 +119,36 @@ export function dropMargin(state: ChatState, message: MessageId): void {
 const isEmpty = ({ edit, reactions, file }: Margin): boolean =>
   edit === 0 && reactions.length === 0 && file === null;
 
-/** Rebuilds what is derived from restored margins. Yields after each. Throws for one whose message is not there. */
-export function* countMargins(
-  state: ChatState,
-  missing: (message: MessageId) => Error,
-): Generator<undefined, void> {
-  const withFiles: Margin[] = [];
-  for (const margin of state.margins.values()) {
-    const line = state.messages.lineHead(margin.message);
-    if (line === undefined) throw missing(margin.message);
-    state.conversations.history.changeBy(line.conversation, Margin.fact(margin).bytes);
-    if (margin.file !== null) withFiles.push(margin);
-    yield;
+/** Rebuilds what is derived from restored margins while their messages are loaded. Afterwards, each message would have to be read back from the disk. */
+export class RestoredMargins {
+  readonly #state: ChatState;
+  readonly #files: (readonly [MessageId, AccountIndex, StoredFile])[] = [];
+  #found = 0;
+
+  constructor(state: ChatState) {
+    this.#state = state;
   }
-  for (const { message, file } of withFiles.sort((a, b) => a.message - b.message)) {
-    const line = state.messages.lineHead(message);
-    if (line !== undefined && file !== null) state.files.add(message, line.sender, file);
-    yield;
+
+  /** A message has been read. All margins come before the first one. */
+  message(id: MessageId, bytes: BytesInPlace): void {
+    const { margins, conversations } = this.#state;
+    const margin = margins.size === 0 ? undefined : margins.get(id);
+    const line = margin === undefined ? null : decodeLineHead(bytes);
+    if (margin === undefined || line === null) return;
+    this.#found += 1;
+    conversations.history.changeBy(line.conversation, Margin.fact(margin).bytes);
+    if (margin.file !== null) this.#files.push([id, line.sender, margin.file]);
+  }
+
+  /** Yields after each file. Returns a message that has a margin and was not among them; undefined if there is none. */
+  *finish(): Generator<undefined, MessageId | undefined> {
+    const { margins, messages, files } = this.#state;
+    for (const file of this.#files.sort(([a], [b]) => a - b)) {
+      files.add(...file);
+      yield;
+    }
+    if (this.#found === margins.size) return undefined;
+    return [...margins.values()].find(({ message }) => messages.lineHead(message) === undefined)?.message;
   }
 }
 

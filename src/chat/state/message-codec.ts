@@ -165,7 +165,7 @@ export class StoredMail implements Mail {
 
   constructor(store: MessageStore, ids: Iterable<MessageId>) {
     this.ids = [...ids];
-    this.#places = this.ids.map((id) => store.bytesOf(id));
+    this.#places = this.ids.map((id) => store.bytesToKeep(id));
   }
 
   *[Symbol.iterator](): Iterator<Message> {

@@ -1,5 +1,5 @@
 import type { Message } from './result.ts';
-import type { BytesInPlace, TextInPlace } from '../bytes/byte-writer.ts';
+import { viewed, type BytesInPlace, type TextInPlace } from '../bytes/byte-writer.ts';
 import {
   decodeLine,
   decodeLineHead,
@@ -8,23 +8,17 @@ import {
   type StoredLine,
 } from './message-codec.ts';
 import { messageId, type MessageId } from '../ids.ts';
-import {
-  MessageHeap,
-  MessageIndex,
-  isWaiting,
-  newSlabRecord,
-  placeOf,
-  readRecord,
-  slabOf,
-  type FrozenIndex,
-  type FrozenSlabs,
-  type MessageSlab,
-  type SlabRecord,
-} from './message-memory.ts';
+import type { ColdStore } from '../../memory/cold-store.ts';
+import { ColdMessages } from './cold-messages.ts';
+import { MessageHeap, type FrozenSlabs } from './message-heap.ts';
+import { MessageIndex, isWaiting, placeOf, slabOf, type FrozenIndex } from './message-index.ts';
+import { newSlabRecord, readRecord, type MessageSlab, type SlabRecord } from './message-slab.ts';
 import type { Fact } from '../declare/state-hash.ts';
 
 /** Records are read together up to about so many bytes. */
 const RUN_BYTES = 8 * 1_024;
+/** How many cold slabs a snapshot reads ahead. */
+const SLABS_AHEAD = 8;
 /** What a page of the index takes in memory at most, besides its messages. Commands are decided by it, so only new rules may change it. */
 const PAGE_BYTES = 1_500;
 /** What a message takes at most besides the bytes of its text, and three for each letter of its sender's name. */
@@ -37,10 +31,18 @@ const MAX_BYTES = 64;
  */
 export class MessageStore {
   readonly #index = new MessageIndex();
-  readonly #heap = new MessageHeap();
+  readonly #heap: MessageHeap;
+  /** Reads and maintains the messages that are not in memory. */
+  readonly cold: ColdMessages;
   #length = 0;
   #live = 0;
   #latestBytes = 0;
+
+  /** @param store holds old messages; with null, all stay in memory. No result depends on it, but any read of a message may block on it, or throw. */
+  constructor(store: ColdStore | null = null) {
+    this.#heap = new MessageHeap(this.#index, store);
+    this.cold = new ColdMessages(this.#index, this.#heap, store);
+  }
 
   /** How many messages there ever were: the last one's ID. */
   get length(): number {
@@ -57,7 +59,7 @@ export class MessageStore {
     return this.#index.pages * PAGE_BYTES;
   }
 
-  /** What its messages take in memory on this replica, those included that were removed and have not been let go. */
+  /** What its messages take in memory and in the cold store on this replica, those included that were removed and have not been let go. */
   get heapBytes(): number {
     return this.#heap.bytes;
   }
@@ -71,6 +73,14 @@ export class MessageStore {
   bytesOf(id: MessageId): BytesInPlace | undefined {
     const spot = this.#index.find(id);
     return this.#heap.at(slabOf(spot))?.bytesAt(placeOf(spot));
+  }
+
+  /** Like `bytesOf`, for callers that keep the bytes. Cold ones are copied, because they would keep a whole page in memory. */
+  bytesToKeep(id: MessageId): BytesInPlace | undefined {
+    const bytes = this.bytesOf(id);
+    if (bytes === undefined || this.#heap.at(slabOf(this.#index.find(id)))?.cold === null) return bytes;
+    const copy = viewed(bytes).slice();
+    return { view: new DataView(copy.buffer), start: 0, end: copy.length };
   }
 
   has(id: MessageId): boolean {
@@ -153,6 +163,11 @@ export class MessageStore {
     this.#index.extendTo(length);
   }
 
+  /** How many messages are stored from one ID to below another. */
+  countBetween(from: number, below: number): number {
+    return this.#index.countBetween(from, below);
+  }
+
   /** The highest ID that is stored; 0 if there is none. */
   get newest(): MessageId | 0 {
     return this.#index.newest;
@@ -226,14 +241,13 @@ export class MessageStore {
 
   /** Moves a slab's remaining messages elsewhere. The slab is freed with the last one. */
   #empty(number: number): void {
-    const slab = this.#heap.at(number);
+    const slab = this.#heap.at(number)?.loadSync();
     if (slab === undefined) return;
     const record = newSlabRecord();
     for (let at = 0, next = 0; at < slab.usedBytes; at = next) {
       next = slab.read(at, record);
       const { id, start, end } = record;
-      const spot = this.#index.find(id);
-      if (slabOf(spot) !== number || placeOf(spot) !== at) continue;
+      if (!this.#index.liesAt(id, number, at)) continue;
       const to = this.#heap.slabFor(end - start);
       this.#index.move(id, this.#heap.newest, to.usedBytes);
       // With its digest: the state's hash holds that one.
@@ -268,6 +282,11 @@ export class FrozenMessages {
     for (let run = reader.next(); run !== null; run = reader.next()) yield run;
   }
 
+  /** Whether this is a message of a conversation that was not received yet. */
+  isWaiting(id: MessageId): boolean {
+    return isWaiting(this.#index.find(id));
+  }
+
   /** In no particular order. */
   *values(): Generator<Message> {
     for (const record of this.records()) yield decodeMessage(record.id, record);
@@ -290,6 +309,9 @@ class RunReader {
   readonly #slabs: FrozenSlabs;
   readonly #length: number;
   readonly #record = newSlabRecord();
+  /** Cold slabs that were read ahead, by their numbers; null while the read is running. */
+  readonly #ahead = new Map<number, MessageSlab | null>();
+  #slab: MessageSlab | undefined;
   #number = 0;
   #at = 0;
 
@@ -301,8 +323,8 @@ class RunReader {
 
   /** The next records that lie together, at least one; null behind the last one. */
   next(): BytesInPlace | null {
-    for (; this.#number < this.#slabs.length; this.#number += 1, this.#at = 0) {
-      const slab = this.#slabs[this.#number];
+    for (; this.#number < this.#slabs.length; this.#advance()) {
+      const slab = this.#slab;
       if (slab === undefined) continue;
       this.#skip(slab, 'removed', Infinity);
       const start = this.#at;
@@ -310,6 +332,20 @@ class RunReader {
       if (this.#at > start) return slab.part(start, this.#at);
     }
     return null;
+  }
+
+  /** Goes on to the next slab. Blocks on the disk only if the read ahead has not finished. */
+  #advance(): void {
+    const number = (this.#number += 1);
+    const loaded = this.#ahead.get(number);
+    if (loaded !== null) this.#ahead.delete(number);
+    this.#slab = loaded ?? this.#slabs[number]?.loadSync();
+    this.#at = 0;
+    const later = number + SLABS_AHEAD;
+    const slab = this.#slabs[later];
+    if (slab === undefined || slab.cold === null || this.#ahead.size >= SLABS_AHEAD) return;
+    this.#ahead.set(later, null);
+    slab.load((it) => (later > this.#number ? this.#ahead.set(later, it) : this.#ahead.delete(later)));
   }
 
   /** Goes on to the first record that is not such, or that begins at `end` or behind it. */

@@ -9,7 +9,9 @@ const HOUR_MS = 3_600_000;
 /** History takes no more than this share of what the state may hold, be it messages or bytes: beyond it, the oldest lines are removed. */
 export const HISTORY_SHARE = 1 / 2;
 /** Above this total, mailboxes included, history is removed faster, so that no command is refused because of it. */
-const NEARLY_FULL = 7 / 8;
+export const NEARLY_FULL = 7 / 8;
+/** Where the text of history is exempt from the limit, imports stop at this share of it, well before they would displace other lines. */
+export const IMPORT_SHARE = 3 / 4;
 /** The most lines that one command may examine, and remove. */
 const MAX_LOOKS = 256;
 const MAX_DROPS = 64;
@@ -68,7 +70,9 @@ function scarceFor(state: ChatState): Scarce | null {
   const { messages, bytes } = conversations.history;
   if (messages === 0) return null;
   if (messages > limits.storedMessages * HISTORY_SHARE || hasManyMessages(state)) return 'messages';
-  return bytes > limits.stateBytes * HISTORY_SHARE || hasManyBytes(state) ? 'bytes' : null;
+  return bytes - state.exemptBytes > limits.stateBytes * HISTORY_SHARE || hasManyBytes(state)
+    ? 'bytes'
+    : null;
 }
 
 const isNearlyFull = (state: ChatState): boolean => hasManyMessages(state) || hasManyBytes(state);
@@ -76,7 +80,8 @@ const isNearlyFull = (state: ChatState): boolean => hasManyMessages(state) || ha
 const hasManyMessages = ({ messages, limits }: ChatState): boolean =>
   messages.live >= limits.storedMessages * NEARLY_FULL;
 
-const hasManyBytes = ({ bytes, limits }: ChatState): boolean => bytes >= limits.stateBytes * NEARLY_FULL;
+const hasManyBytes = ({ limitedBytes, limits }: ChatState): boolean =>
+  limitedBytes >= limits.stateBytes * NEARLY_FULL;
 
 /**
  * If the conversation with the newest line takes more than its share, its own oldest lines are removed first, so a flood only displaces itself. Returns how

@@ -41,6 +41,10 @@ export function addressOf({ id, name, bytes, type, width, height, isGone }: File
   return `${pathOf({ id, name })}?bytes=${bytes}&type=${type}${size}${isGone ? '&gone=yes' : ''}`;
 }
 
+/** The text as it is shown once its file has been removed. */
+export const withFileGone = (text: string, file: FileAddress): string =>
+  `${text.slice(0, text.lastIndexOf('/files/'))}${addressOf({ ...file, isGone: true })}`;
+
 /** Where a node serves the file. */
 export const pathOf = ({ id, name }: Pick<FileAddress, 'id' | 'name'>): string =>
   `/files/${id}/${encodeURIComponent(name)}`;

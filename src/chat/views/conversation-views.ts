@@ -30,15 +30,16 @@ import {
 import {
   Remembered,
   firstSince,
+  loadPage,
   pageOf,
-  queryFor,
-  searchStep,
   summaryOf,
   threadOf,
-  type Spans,
   type Thread,
   type ThreadQuery,
 } from './history-views.ts';
+import { queryFor, searchStep, shortlistFor, type SearchQuery, type SearchStep } from './search-views.ts';
+import type { Pause } from '../../memory/cold-store.ts';
+import type { Shortlist } from '../state/cold-messages.ts';
 import {
   hooksIn,
   memberCalled,
@@ -180,27 +181,6 @@ export interface OutsiderSummary {
   readonly is: 'invited' | 'removed' | 'banned';
 }
 
-export interface SearchQuery {
-  /** A conversation, or null for all of the account's. */
-  readonly conversation: string | null;
-  /** Words in the form of `folded`. A line must have them all. */
-  readonly words: readonly string[];
-  /** Only lines below this ID. */
-  readonly below: number;
-  /** Only lines that show one of these names, in small letters, or that contain what was typed for it: nobody is called so any more, or never was. */
-  readonly from?: ReadonlyMap<string, string | null>;
-  readonly hasFile?: boolean;
-  /** Only in these conversations, and there only these lines. */
-  readonly spans?: Spans;
-}
-
-/** One step of a search: what was found, and from where to go on. */
-export interface SearchStep {
-  readonly found: readonly Line[];
-  /** Everything from here on was looked at; 0: everything was. */
-  readonly below: number;
-}
-
 /** A webhook of a room. */
 export interface HookSummary {
   readonly name: string;
@@ -274,6 +254,11 @@ export class ConversationViews {
   /** `looks`: at about so many lines at most, where nothing is found. */
   page(account: AccountIndex, conversation: string, query: PageQuery, looks?: number): Page | Refusal {
     return pageOf(this.#state, this.#remembered, account, conversation, query, looks);
+  }
+
+  /** Reads the lines of a page from the disk, so that `page` does not block. */
+  loadPage(account: AccountIndex, conversation: string, query: PageQuery): Generator<Pause, void> {
+    return loadPage(this.#state, account, conversation, query);
   }
 
   /** The conversations that the account takes part in, as the state has them now. */
@@ -373,7 +358,7 @@ export class ConversationViews {
   }
 
   /** The message and what answers it; null if the account does not see it. Yields about every millisecond. */
-  thread(account: AccountIndex, query: ThreadQuery): Generator<undefined, Thread | null> {
+  thread(account: AccountIndex, query: ThreadQuery): Generator<Pause, Thread | null> {
     return threadOf(this.#state, this.#remembered.edits, account, query);
   }
 
@@ -389,6 +374,11 @@ export class ConversationViews {
     conversation: string | null,
   ): Generator<undefined, Omit<SearchQuery, 'below'> | Refusal> {
     return queryFor(this.#state, account, terms, conversation);
+  }
+
+  /** The next lines that may match, read from the disk, so that `search` does not block. Undefined if all are in memory. */
+  shortlist(account: AccountIndex, query: SearchQuery): Generator<Pause, Shortlist | undefined> {
+    return shortlistFor(this.#state, account, query);
   }
 
   /** Looks at so many lines at most, the newest first, and at fewer if they are long. */

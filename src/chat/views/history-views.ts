@@ -2,19 +2,17 @@ import { firstLineSince } from '../state/change-brought.ts';
 import { isStarred, levelOf, marksIn, type Conversation } from '../state/conversation.ts';
 import { nameFor } from '../state/conversation-tables.ts';
 import type { Refusal } from '../state/result.ts';
-import type { ChatSummary, Line, Page, PageQuery, SearchQuery, SearchStep } from './conversation-views.ts';
+import type { Pause } from '../../memory/cold-store.ts';
+import type { ChatSummary, Line, Page, PageQuery } from './conversation-views.ts';
 import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { fileIn } from '../text/file-address.ts';
-import { folded, soughtIn, type SearchTerms } from '../text/search-terms.ts';
-import { accountCalled } from '../state/people.ts';
-import { LastEdits, isText, seen, seesText, viewerIn, viewerOf, withFate, type Viewer } from './who-sees.ts';
+import { LastEdits, isText, seen, viewerIn, viewerOf } from './who-sees.ts';
 import { conversationFor, talkersIn } from './room-views.ts';
 import { ActivityIndex } from './activity-index.ts';
 import { UnreadTexts } from './unread-texts.ts';
 import type { IdList } from '../state/containers/message-lists.ts';
 import { unreceivedBy } from '../state/presence.ts';
-import { decodeLineHead, decodeText, type LineHead } from '../state/message-codec.ts';
+import type { LineHead } from '../state/message-codec.ts';
 
 /** A node's caches of lookups. No decision depends on them. */
 export class Remembered {
@@ -50,6 +48,19 @@ export function pageOf(
     // The whole page is hidden. Look further, as the caller could not name a line from which to continue.
     at = readable[max - 1] ?? at;
   }
+}
+
+/** Reads the lines of that page from the disk, so that `pageOf` does not block. */
+export function* loadPage(
+  state: ChatState,
+  account: AccountIndex,
+  name: string,
+  { direction, from, max }: PageQuery,
+): Generator<Pause, void> {
+  const { cold } = state.messages;
+  const conversation = cold.isEmpty ? null : conversationFor(state, account, name);
+  if (conversation === null || typeof conversation === 'string') return;
+  yield* cold.load(state.conversations.lines.of(conversation.index)[direction](from, max));
 }
 
 /** Times only rise within a conversation, so a time is a place in it. */
@@ -114,86 +125,6 @@ function receivedUpTo(
   }
   return state.conversations.noteReceipt(index, account, upTo);
 }
-
-/** Conversations that are searched for a time before others have their turn. */
-const SOME_CONVERSATIONS = 25;
-
-/** What to look for, for what somebody typed. Times are looked up once, as places in each conversation. */
-export function* queryFor(
-  state: ChatState,
-  account: AccountIndex,
-  { words, from, sinceMs, untilMs, hasFile }: SearchTerms,
-  name: string | null,
-): Generator<undefined, Omit<SearchQuery, 'below'> | Refusal> {
-  const conversation = name === null ? null : conversationFor(state, account, name);
-  if (typeof conversation === 'string') return conversation;
-  const names = new Map(
-    from.map((it) => [it, accountCalled(state, it) === undefined ? folded(`from:${it}`) : null]),
-  );
-  const query = { conversation: name, words, hasFile, ...(names.size > 0 && { from: names }) };
-  if (sinceMs === 0 && untilMs === Infinity) return query;
-  const spans = new Map<ConversationIndex, Span>();
-  const where = conversation === null ? state.conversations.of(account).slice() : [conversation.index];
-  for (const [at, index] of where.entries()) {
-    const first = sinceMs === 0 ? 0 : firstLineSince(state, index, sinceMs);
-    const below = untilMs === Infinity ? Infinity : firstLineSince(state, index, untilMs);
-    spans.set(index, { first, below });
-    if (at % SOME_CONVERSATIONS === SOME_CONVERSATIONS - 1) yield;
-  }
-  return { ...query, spans };
-}
-
-/** A longer text counts as several lines, and so does one in which many words are looked for. */
-const CHARACTERS_OF_LOOK = 200;
-
-/** Looks for lines with all words, from the newest on. */
-export function searchStep(
-  state: ChatState,
-  { edits }: Remembered,
-  account: AccountIndex,
-  { conversation: name, words, below, from, hasFile = false, spans }: SearchQuery,
-  looks: number,
-): SearchStep | Refusal {
-  const conversation = name === null ? null : conversationFor(state, account, name);
-  if (typeof conversation === 'string') return conversation;
-  const all = conversation === null ? state.conversations.of(account) : [conversation.index];
-  const where = spans === undefined ? all : all.filter((index) => spans.has(index));
-  const viewers = new Map<ConversationIndex, Viewer | null>();
-  const viewerAt = (index: ConversationIndex): Viewer | null => {
-    const known = viewers.get(index);
-    if (known !== undefined) return known;
-    const viewer = viewerIn(state, edits, account, index);
-    viewers.set(index, viewer);
-    return viewer;
-  };
-  const found: Line[] = [];
-  let looked = 0;
-  for (const id of merged(state, where, below, 'before', spans)) {
-    const bytes = state.messages.bytesOf(id);
-    const head = bytes === undefined ? null : decodeLineHead(bytes);
-    const viewer = head === null ? null : viewerAt(head.conversation);
-    if (bytes !== undefined && head !== null && viewer !== null && seesText(viewer, id, head)) {
-      const text = soughtIn(withFate(state, decodeText(bytes)));
-      // Of a text that lacks one of the first words, little more than these was looked for.
-      const missing = words.findIndex((word) => !text.includes(word));
-      // Most lines lack a word: of these, nothing but the text is read.
-      const line = missing === -1 ? seen(viewer, id) : null;
-      const isWanted =
-        line !== null && (!hasFile || fileIn(line.text) !== null) && (!from || isFrom(from, line, text));
-      if (isWanted) found.push(line);
-      // Each text is read at least once, and once more for each name that may stand in it.
-      const tried = Math.max(1, missing === -1 ? words.length : missing + 1) + (from?.size ?? 0);
-      looked += Math.floor((text.length * tried) / CHARACTERS_OF_LOOK);
-    }
-    looked += 1;
-    if (looked >= looks) return { found, below: id };
-  }
-  return { found, below: 0 };
-}
-
-const isFrom = (wanted: ReadonlyMap<string, string | null>, line: Line, text: string): boolean =>
-  wanted.has(line.from.toLowerCase()) ||
-  [...wanted.values()].some((typed) => typed !== null && text.includes(typed));
 
 /** A message from before there were conversations: its sender's, as far as one can tell. */
 export function readOldMail(state: ChatState, id: MessageId): Line | null {
@@ -277,7 +208,7 @@ export function* inOrder(
 }
 
 /** Lines of a conversation from one ID to below another one. */
-interface Span {
+export interface Span {
   readonly first: number;
   readonly below: number;
 }
@@ -339,6 +270,8 @@ export interface ThreadQuery {
   readonly message: MessageId;
   /** Only lines above this ID; 0: all, the message itself included. */
   readonly after: number;
+  /** Whether to stop early, and say from where to go on. */
+  readonly isLate?: () => boolean;
 }
 
 export interface Thread {
@@ -356,8 +289,10 @@ export function* threadOf(
   state: ChatState,
   edits: LastEdits,
   account: AccountIndex,
-  { message, after }: ThreadQuery,
-): Generator<undefined, Thread | null> {
+  { message, after, isLate }: ThreadQuery,
+): Generator<Pause, Thread | null> {
+  const { cold } = state.messages;
+  yield* cold.load([message]);
   const index = state.messages.lineHead(message)?.conversation;
   const viewerNow = () => (index === undefined ? null : viewerIn(state, edits, account, index));
   let viewer = viewerNow();
@@ -368,6 +303,8 @@ export function* threadOf(
   let at = Math.max(after, message);
   for (let looked = 0; looked < MAX_LOOKS; looked += LOOKS) {
     const ids = state.conversations.lines.of(index).after(at, LOOKS);
+    if (yield* cold.load(ids)) viewer = viewerNow();
+    if (viewer === null) return null;
     for (const id of ids) {
       // The answers to long chains of answers are found on the way back up, which may take long.
       while (!belongs.isKnown(id)) {
@@ -381,6 +318,7 @@ export function* threadOf(
       if (lines.length === MAX_LINES) return { lines, upTo: at };
     }
     if (ids.length < LOOKS) return { lines, upTo: 0 };
+    if (isLate?.() === true) break;
     yield;
     viewer = viewerNow();
     if (viewer === null) return null;

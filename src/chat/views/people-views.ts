@@ -1,3 +1,4 @@
+import type { Pause } from '../../memory/cold-store.ts';
 import { logOut } from '../decide/logins.ts';
 import {
   accountIndex,
@@ -119,7 +120,7 @@ export class PeopleViews {
   }
 
   /** What an account said, by conversation. Yields about every millisecond. */
-  writtenBy(query: WrittenQuery): Generator<undefined, readonly Written[]> {
+  writtenBy(query: WrittenQuery): Generator<Pause, readonly Written[]> {
     return writtenBy(this.#state, query);
   }
 
@@ -313,7 +314,7 @@ interface WrittenQuery {
 export function* writtenBy(
   state: ChatState,
   { name, room, sinceMs }: WrittenQuery,
-): Generator<undefined, readonly Written[]> {
+): Generator<Pause, readonly Written[]> {
   const by = accountCalled(state, name)?.index;
   const { conversations, messages } = state;
   const only = room === '' ? null : conversations.roomCalled(room);
@@ -326,6 +327,7 @@ export function* writtenBy(
     const received: MessageId[] = [];
     let texts = 0;
     for (let some = linesAfter(state, index, 0); some.length > 0;) {
+      yield* messages.cold.load(some);
       for (const id of some) {
         const head = messages.lineHead(id);
         if (head === undefined || !isSaidBy(head, by)) continue;

@@ -1,3 +1,4 @@
+import type { Pause } from '../../memory/cold-store.ts';
 import type { Help, Terminal } from '../decide/command.ts';
 import { lineReader, type LineReader } from '../declare/line.ts';
 import type { AccountIndex } from '../ids.ts';
@@ -13,6 +14,8 @@ export interface Asker {
   readonly reader: 'program' | 'person';
   /** The line with file addresses that can be opened. */
   readonly readable: (line: Line) => Line;
+  /** Whether the request is about to time out. An answer that can be continued then returns what it has. */
+  readonly isLate: () => boolean;
   /** Whether the connection is to be told who comes and goes. */
   readonly watchPeople: (wanted: 'on' | 'off') => void;
 }
@@ -23,7 +26,7 @@ export type Answer =
   | { readonly refused: Refusal; readonly subject: string };
 
 /** What may take more than a millisecond is a generator, which yields about that often: then others have their turn. */
-export type Answering = Answer | Generator<undefined, Answer>;
+export type Answering = Answer | Generator<Pause, Answer>;
 
 type AnswerTo<Asked> = (asker: Asker, asked: Asked) => Answering;
 

@@ -13,7 +13,7 @@ import type { LineHead } from '../state/message-codec.ts';
 import type { Line } from './conversation-views.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { addressOf, fileIn } from '../text/file-address.ts';
+import { fileIn, withFileGone } from '../text/file-address.ts';
 
 /**
  * Decides who sees what, for everything that shows messages: live lines, history, search, lists of conversations, unread counts and reactions. From version 4
@@ -166,7 +166,7 @@ export function withFate(state: ChatState, text: string): string {
   // Its address may have been copied from another message.
   if (found === null || found.file.isGone || state.files.messageWith(found.file.id) !== undefined)
     return text;
-  return `${text.slice(0, text.lastIndexOf('/files/'))}${addressOf({ ...found.file, isGone: true })}`;
+  return withFileGone(text, found.file);
 }
 
 /** Lines that are looked at in one go. */

@@ -5,7 +5,7 @@ import {
   type ConversationIndex,
   type MessageId,
 } from '../ids.ts';
-import { VERSION_WITH_IMPORTS } from '../newest-rules.ts';
+import { VERSION_WITH_HISTORY_ON_DISK, VERSION_WITH_IMPORTS } from '../newest-rules.ts';
 import { broughtEnd } from '../state/change-brought.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import {
@@ -42,6 +42,8 @@ export interface WholeLine extends StoredLine {
 export interface ImportFacts {
   /** Whether the cluster can take one: that began with version 5 of the rules. */
   readonly takes: boolean;
+  /** Present if the text of history does not count against `stateBytes`. */
+  readonly isTextExempt?: true;
   readonly people: readonly KnownPerson[];
   readonly rooms: readonly KnownRoom[];
   /** Where people find the chat page; not known to the state. */
@@ -228,6 +230,7 @@ export class WholeViews {
     const { file, inAll: files, ofSender: filesOfSender } = fileLimits(this.#state);
     return {
       takes: this.takesImports,
+      ...(this.#state.rules >= VERSION_WITH_HISTORY_ON_DISK && { isTextExempt: true }),
       history: conversations.history.messages,
       fileBytes: this.#state.files.bytes,
       limits: {

@@ -160,7 +160,7 @@ const LimitsBody = z.strictObject({
   roomMembers: count(1, 10_000),
   roomsOfAccount: count(0, 10_000),
   blocked: count(0, 10_000),
-  historyLines: count(1, 1_000_000),
+  historyLines: count(1, 50_000_000),
   historyDays: count(1, 36_500),
   /** In megabytes: one file, all files together, and those of one sender. */
   fileMB: count(0, 100_000),

@@ -1,3 +1,4 @@
+import type { HistoryFigures } from '../../chat/views/history-figures.ts';
 import type { FilesStatus } from './stream-message.ts';
 
 /** What a node reports about itself at `/status`. All of it is the view of this node at this moment. */
@@ -90,6 +91,8 @@ export interface NodeStatus {
   /** Since when it would know, ISO 8601. Earlier releases know it since their start. */
   readonly backupsKnownSince?: string;
   readonly files?: FilesStatus;
+  /** Null before the cluster has conversations. */
+  readonly history?: HistoryStatus | null;
   /** What its configuration file says, and what it takes up when it is restarted. Earlier releases do not say. */
   readonly waitingSettings?: readonly WaitingSetting[];
   /** What an operator should look at, a sentence each. */
@@ -101,6 +104,19 @@ export interface WaitingSetting {
   readonly key: string;
   readonly inForce: string | null;
   readonly inFile: string | null;
+}
+
+/** The history of the chat, and this node's history file. In a large chat the figures may be a minute old. */
+export interface HistoryStatus extends HistoryFigures {
+  /** The size of the file, which has no name: `df` counts it, and `du` does not. */
+  readonly fileBytes: number;
+  /** Bytes that stay in memory because the disk has not taken them yet. */
+  readonly unwrittenBytes: number;
+  /** Bytes of messages that searches still read one by one, as after a start. */
+  readonly unpreparedBytes: number;
+  /** Reads of the file since the start, and those among them during which the node did nothing else. */
+  readonly reads: number;
+  readonly blockingReads: number;
 }
 
 /** The room on a disk, and how it has changed. */

@@ -20,6 +20,7 @@ import { LIST_ALL_PREFIX, LIST_MATCHED_PREFIX } from '../../chat/text/read-repli
 import type { FrozenNames } from '../../chat/views/chat-views.ts';
 import type { Answer, Answering, Asker } from '../../chat/views/question.ts';
 import type { ReadId } from '../../ordered-log/index.ts';
+import type { Pause, PendingReads } from '../../memory/cold-store.ts';
 import { publicKeyOf } from '../push-notices.ts';
 import { wait, type Connection, type PendingRequest, type Steps } from './connection.ts';
 import { readable } from './files.ts';
@@ -77,6 +78,8 @@ export class Answers {
   /** Patterns that wait to be compiled, and requests whose pattern is in memory. */
   #uncompiled: PatternSearch[] = [];
   readonly #withPattern = new Set<PendingRequest>();
+  /** Set by the answer that has just yielded, if it waits for old messages from the disk. */
+  #awaited: PendingReads | null = null;
   readonly #turn: TurnShare;
 
   constructor(service: PipeService) {
@@ -163,6 +166,11 @@ export class Answers {
       item.progress = { kind: 'written' };
       return 'over';
     }
+    if (this.#awaited !== null) {
+      this.#awaited.whenDone(() => this.#goOn(job));
+      this.#awaited = null;
+      return 'held-back';
+    }
     // As long as it only looks, it needs no room.
     if (value === '' || !this.#isFull(connection)) return 'more';
     // What a list or a mailbox has yet to say is read from the state when it is its turn.
@@ -206,7 +214,8 @@ export class Answers {
     account: AccountIndex,
     question: Asked,
   ): Generator<string, string | Reply> {
-    const { views, files } = this.#context;
+    const { views, files, clock, options } = this.#context;
+    const lateAtMs = clock.nowMs() + options.commandTimeoutMs / 2;
     const reader = tag === null ? 'person' : 'program';
     const asker: Asker = {
       get views() {
@@ -217,12 +226,16 @@ export class Answers {
       account,
       reader,
       readable: (line) => readable(line, files, reader),
+      isLate: () => clock.nowMs() >= lateAtMs,
       watchPeople: (wanted) => (connection.watchesPeople = wanted === 'on'),
     };
     const declared = ANSWERS.get(question.kind);
     const answering = typeof declared === 'function' ? declared(asker, question) : this.#pushKey();
     let answer = Symbol.iterator in answering ? answering.next() : { done: true as const, value: answering };
-    for (; answer.done !== true; answer = (answering as Generator<undefined, Answer>).next()) yield '';
+    for (; answer.done !== true; answer = (answering as Generator<Pause, Answer>).next()) {
+      if (answer.value?.isDone === false) this.#awaited = answer.value;
+      yield '';
+    }
     const { value } = answer;
     if ('refused' in value) return conversationReply(refused(value.refused, value.subject));
     return yield* textOf(tag, linesOf(value, reader));

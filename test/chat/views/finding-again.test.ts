@@ -12,7 +12,7 @@ const reply = (id: number, text: string): CommandBody => ({ kind: 'reply', messa
 const erase = (id: number): CommandBody => ({ kind: 'erase', message: messageId(id) });
 
 /** What a generator returns, and how often it let others have their turn. */
-function atOnce<Result>(steps: Generator<undefined, Result>): {
+function atOnce<Result>(steps: Generator<unknown, Result>): {
   readonly result: Result;
   readonly turns: number;
 } {

@@ -18,8 +18,8 @@ export const marginBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A node that has loaded a snapshot keeps lines that the others let go.',
     file: 'src/chat/state/margins.ts',
-    find: '    state.conversations.history.changeBy(line.conversation, Margin.fact(margin).bytes);\n    if (margin.file !== null) withFiles',
-    replace: '    if (margin.file !== null) withFiles',
+    find: '    conversations.history.changeBy(line.conversation, Margin.fact(margin).bytes);\n    if (margin.file !== null) this',
+    replace: '    if (margin.file !== null) this',
     heldBy: MARGINS,
   },
   {

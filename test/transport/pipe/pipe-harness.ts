@@ -3,6 +3,7 @@ import { encodeGenesis } from '../../../src/chat/command-codec.ts';
 import { RULES, type Rules } from '../../../src/chat/rules.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import { GREETING } from '../../../src/chat/pipe/replies.ts';
+import type { ColdStore } from '../../../src/memory/cold-store.ts';
 import { nodeId } from '../../../src/ordered-log/index.ts';
 import {
   DEFAULT_PIPE_OPTIONS,
@@ -301,11 +302,12 @@ export class PipeHarness {
     report: (report: Report) => void = () => undefined,
     configured: readonly ReachableNode[] = [],
     outside: Pick<PipeContext, 'companyLogins' | 'accountMail'> = {},
+    cold?: ColdStore,
   ) {
     this.outside = outside;
     this.report = report;
     this.configured = configured;
-    const machine = new ChatMachine({ rules });
+    const machine = new ChatMachine({ rules, ...(cold && { cold }) });
     machine.genesis(encodeGenesis({ ...LIMITS, ...limits }));
     machine.behaviourChanged(rules.length);
     this.cluster = new LocalCluster(machine);

@@ -1,0 +1,149 @@
+import { PendingReads, type ColdStore, type Pause } from '../../memory/cold-store.ts';
+import type { MessageId } from '../ids.ts';
+import type { MessageHeap } from './message-heap.ts';
+import { placeOf, slabOf, type MessageIndex } from './message-index.ts';
+import type { MessageSlab } from './message-slab.ts';
+import { placesWith } from './search-texts.ts';
+
+/** Reading this many messages of a slab one by one costs about as much as reading its search texts. */
+const PAGES_OF_SLAB = 16;
+/** One shortlist covers at most this many lines, and reads about this many pages. Each takes a millisecond or two. */
+const SHORTLIST_LINES = 8_000;
+const SHORTLIST_PAGES = 128;
+
+/** The lines of a range that may match a search. */
+export interface Shortlist {
+  /** Descending. */
+  readonly ids: readonly MessageId[];
+  /** The lowest ID of the range; 0 if there are no lines below it. */
+  readonly downTo: number;
+}
+
+/** Computes `searchTextsOf` for the bytes of a slab, usually in another thread. Calls back with null if that fails. */
+export type PrepareSearch = (slab: Uint8Array, done: (searchTexts: Uint8Array | null) => void) => void;
+
+/** The lines of a shortlist that are in one cold slab. */
+interface SlabLines {
+  count: number;
+  /** The places of the messages that contain the word; null if they are not known. */
+  matches: ReadonlySet<number> | null;
+}
+
+const isUnprepared = (slab: MessageSlab | undefined): slab is MessageSlab =>
+  slab !== undefined && slab.cold !== null && slab.searchTexts === undefined;
+
+/** Reads of cold messages that do not block, and the upkeep of cold slabs. Nothing here changes the state. */
+export class ColdMessages {
+  readonly #index: MessageIndex;
+  readonly #heap: MessageHeap;
+  readonly #store: ColdStore | null;
+
+  constructor(index: MessageIndex, heap: MessageHeap, store: ColdStore | null) {
+    this.#index = index;
+    this.#heap = heap;
+    this.#store = store;
+  }
+
+  /** Whether all messages are in memory. */
+  get isEmpty(): boolean {
+    return !this.#heap.hasColdSlabs;
+  }
+
+  /** The bytes of the cold slabs whose search texts are still to be prepared. */
+  get unpreparedBytes(): number {
+    return this.#heap.slabs.reduce((sum, it) => sum + (isUnprepared(it) ? it.usedBytes : 0), 0);
+  }
+
+  /** Brings up to a few hundred messages into the cache. Does not yield if they are in memory. Returns whether it yielded. */
+  *load(ids: readonly MessageId[]): Generator<Pause, boolean> {
+    if (this.isEmpty) return false;
+    for (let round = 0; round < 2; round++) {
+      const pending = new PendingReads();
+      for (const id of ids) {
+        const spot = this.#index.find(id);
+        this.#heap.at(slabOf(spot))?.prefetch(placeOf(spot), pending);
+      }
+      if (pending.isDone) return round > 0;
+      yield pending;
+    }
+    return true;
+  }
+
+  /**
+   * Takes the next lines from `descending`, drops those that certainly lack the word, and loads the others.
+   * @param word in the form of `folded`; empty to keep all lines.
+   */
+  *shortlist(descending: Iterable<MessageId>, word: string): Generator<Pause, Shortlist> {
+    const taken: MessageId[] = [];
+    const slabs = new Map<MessageSlab, SlabLines>();
+    let pages = 0;
+    let downTo = 0;
+    for (const id of descending) {
+      taken.push(id);
+      const slab = this.#heap.at(slabOf(this.#index.find(id)));
+      if (slab !== undefined && slab.cold !== null) {
+        let lines = slabs.get(slab);
+        if (lines === undefined) slabs.set(slab, (lines = { count: 0, matches: null }));
+        lines.count += 1;
+        if (lines.count <= PAGES_OF_SLAB) pages += 1;
+      }
+      if (taken.length < SHORTLIST_LINES && pages <= SHORTLIST_PAGES) continue;
+      downTo = id;
+      break;
+    }
+    const pending = new PendingReads();
+    for (const [{ searchTexts }, lines] of slabs) {
+      if (word === '' || lines.count < PAGES_OF_SLAB || !searchTexts) continue;
+      const finish = pending.add();
+      searchTexts.readAll((bytes) => {
+        lines.matches = placesWith(word, bytes);
+        finish();
+      });
+    }
+    yield pending;
+    // A line that was edited or moved meanwhile is in another slab now, and stays on the list.
+    const ids = taken.filter((id) => {
+      const spot = this.#index.find(id);
+      const slab = this.#heap.at(slabOf(spot));
+      return slab !== undefined && slabs.get(slab)?.matches?.has(placeOf(spot)) !== false;
+    });
+    yield* this.load(ids);
+    return { ids, downTo };
+  }
+
+  /** Prepares the search texts of one cold slab, the newest first. Returns false, and does not call back, if all have them. */
+  prepareSearch(prepare: PrepareSearch, done: () => void): boolean {
+    const slab = this.#heap.slabs.findLast(isUnprepared);
+    if (slab === undefined) return false;
+    slab.cold?.readAll((bytes) =>
+      prepare(bytes, (texts) => {
+        slab.searchTexts = texts === null ? null : this.#store?.put(texts);
+        done();
+      }),
+    );
+    return true;
+  }
+
+  /**
+   * Replaces the first cold slab above this number that still holds deleted text. Calls back with its number. Returns false, and does not call back, if
+   * there is none.
+   */
+  eraseAfter(after: number, done: (number: number) => void): boolean {
+    const number = this.#heap.slabs.findIndex((it, at) => at > after && it?.cold && it.hasWaste);
+    const slab = this.#heap.at(number);
+    if (slab === undefined) return false;
+    slab.load((loaded) => {
+      if (this.#heap.at(number) === slab) this.#heap.store(number, loaded);
+      done(number);
+    });
+    return true;
+  }
+
+  /** Marks all bytes that this state has in the cold store as in use. */
+  retain(): void {
+    for (const slab of this.#heap.slabs) {
+      slab?.cold?.retain();
+      slab?.searchTexts?.retain();
+    }
+  }
+}

@@ -1,0 +1,138 @@
+import type { ColdStore } from '../../memory/cold-store.ts';
+import { SLAB_BYTES } from '../../memory/memory.ts';
+import type { MessageIndex } from './message-index.ts';
+import { MessageSlab, recordBytes } from './message-slab.ts';
+
+/** Slabs are compacted when there is more waste than data, and more than this. */
+const WASTE_BYTES = 8 * 1_024 * 1_024;
+
+/** The slabs at one moment. What they held then stays in them. */
+export type FrozenSlabs = readonly (MessageSlab | undefined)[];
+
+/** The slabs that hold the messages, numbered from 1. The newest is written to. Old ones move to the cold store, if there is one. */
+export class MessageHeap {
+  readonly #slabs: (MessageSlab | undefined)[] = [undefined];
+  readonly #freeNumbers: number[] = [];
+  #newest = 0;
+  #slab = MessageSlab.empty(0);
+  /** Bytes of the records in all slabs but the newest, and what of them is still in use. */
+  #sealedBytes = 0;
+  #sealedLiveBytes = 0;
+  readonly #index: MessageIndex;
+  readonly #cold: ColdStore | null;
+  /** The numbers of the full slabs that are still in memory, the oldest first, and their bytes. */
+  readonly #warm = new Set<number>();
+  #warmBytes = 0;
+  #coldSlabs = 0;
+
+  constructor(index: MessageIndex, cold: ColdStore | null) {
+    this.#index = index;
+    this.#cold = cold;
+  }
+
+  get hasColdSlabs(): boolean {
+    return this.#coldSlabs > 0;
+  }
+
+  /** All slabs by their numbers, to be read at once. */
+  get slabs(): FrozenSlabs {
+    return this.#slabs;
+  }
+
+  /** Bytes of all records, waste included. */
+  get bytes(): number {
+    return this.#sealedBytes + this.#slab.usedBytes;
+  }
+
+  /** The number of the slab that is written to. */
+  get newest(): number {
+    return this.#newest;
+  }
+
+  /** The slab to write the next message to, of at most so many bytes. */
+  slabFor(length: number): MessageSlab {
+    const record = recordBytes(length);
+    if (!this.#slab.hasRoomFor(record)) this.#open(Math.max(this.#cold?.slabBytes ?? SLAB_BYTES, record));
+    return this.#slab;
+  }
+
+  at(number: number): MessageSlab | undefined {
+    return this.#slabs[number];
+  }
+
+  /** Frees the message at this place. A slab is freed with its last message. */
+  discard(number: number, at: number): void {
+    const slab = this.#slabs[number];
+    if (slab === undefined) return;
+    const before = slab.liveBytes;
+    slab.discard(at);
+    if (number === this.#newest) return;
+    this.#sealedLiveBytes -= before - slab.liveBytes;
+    if (slab.liveBytes === 0) this.#letGo(number, slab);
+  }
+
+  /** The slab to compact, which is the one with the least data; 0: there is not enough waste. */
+  get mostWasteful(): number {
+    const waste = this.#sealedBytes - this.#sealedLiveBytes;
+    if (waste <= WASTE_BYTES || waste <= this.#sealedLiveBytes) return 0;
+    let found = 0;
+    let least = 1;
+    for (const [number, slab] of this.#slabs.entries()) {
+      if (slab === undefined || number === this.#newest) continue;
+      const share = slab.liveBytes / slab.usedBytes;
+      if (share >= least) continue;
+      found = number;
+      least = share;
+    }
+    return found;
+  }
+
+  freeze(): FrozenSlabs {
+    return this.#slabs.slice();
+  }
+
+  /**
+   * Puts a slab into the cold store, without the contents of its removed messages. The others keep their places, so the index does not change. Frozen versions
+   * keep the old slab.
+   * @param loaded the slab with this number, in memory.
+   */
+  store(number: number, loaded: MessageSlab): void {
+    if (this.#cold === null) return;
+    const slab = loaded.hasWaste ? loaded.erased((id, at) => this.#index.liesAt(id, number, at)) : loaded;
+    slab.moveTo(this.#cold);
+    this.#slabs[number] = slab;
+  }
+
+  #open(bytes: number): void {
+    const [before, number] = [this.#slab, this.#newest];
+    this.#sealedBytes += before.usedBytes;
+    this.#sealedLiveBytes += before.liveBytes;
+    this.#newest = this.#freeNumbers.pop() ?? this.#slabs.length;
+    this.#slab = MessageSlab.empty(bytes);
+    this.#slabs[this.#newest] = this.#slab;
+    if (number === 0) return;
+    this.#warm.add(number);
+    this.#warmBytes += before.usedBytes;
+    if (before.liveBytes === 0) this.#letGo(number, before);
+    if (this.#cold !== null) this.#coolDownTo(this.#cold.warmBytes);
+  }
+
+  #coolDownTo(warmBytes: number): void {
+    for (const number of this.#warm) {
+      const slab = this.#slabs[number];
+      if (this.#warmBytes <= warmBytes || slab === undefined) return;
+      this.#warm.delete(number);
+      this.#warmBytes -= slab.usedBytes;
+      this.#coldSlabs += 1;
+      this.store(number, slab);
+    }
+  }
+
+  #letGo(number: number, slab: MessageSlab): void {
+    this.#sealedBytes -= slab.usedBytes;
+    if (this.#warm.delete(number)) this.#warmBytes -= slab.usedBytes;
+    else this.#coldSlabs -= 1;
+    this.#slabs[number] = undefined;
+    this.#freeNumbers.push(number);
+  }
+}

@@ -1,0 +1,252 @@
+import { messageId, type MessageId } from '../ids.ts';
+import type { ColdBytes, ColdStore, PendingReads } from '../../memory/cold-store.ts';
+import { copyFromUncounted, copyToUncounted, uncountedBytes } from '../../memory/memory.ts';
+import { UnreadableBytesError } from '../bytes/byte-reader.ts';
+import {
+  SHORT_BYTES,
+  putInPlace,
+  putWhole,
+  viewed,
+  type BytesInPlace,
+  type TextInPlace,
+} from '../bytes/byte-writer.ts';
+import { putLineHead, type LineHead } from './message-codec.ts';
+import { messageFactBytes, messageFactCopied } from './records.ts';
+import type { Fact, FactDigest } from '../declare/state-hash.ts';
+
+/** Before a message's bytes: its ID (f64), the two lanes of its fact (i32), the number of its bytes (u32). */
+const HEAD_BYTES = 20;
+const AT_LOW = 8;
+const AT_HIGH = 12;
+const AT_LENGTH = 16;
+
+const NOTHING = new Uint8Array(0);
+const NO_BYTES = new DataView(NOTHING.buffer);
+const utf8 = new TextEncoder();
+const found = { low: 0, high: 0, bytes: 0 };
+
+/** A message's ID, and where its bytes lie. One object serves many messages, one after the other. */
+export interface SlabRecord {
+  id: MessageId;
+  view: DataView;
+  start: number;
+  end: number;
+}
+
+export const newSlabRecord = (): SlabRecord => ({ id: messageId(0), view: NO_BYTES, start: 0, end: 0 });
+
+/** What a record of so many bytes takes, rounded up to a multiple of four. */
+export const recordBytes = (length: number): number => HEAD_BYTES + ((length + 3) & ~3);
+
+/** Reads the record that lies here. Gives where the next one begins. Throws an `UnreadableBytesError` if it does not end before `end`. */
+export function readRecord(view: DataView, at: number, end: number, into: SlabRecord): number {
+  const room = end - at - HEAD_BYTES;
+  const length = room < 0 ? 0 : view.getUint32(at + AT_LENGTH, true);
+  const next = at + recordBytes(length);
+  if (length > room || next > end) throw new UnreadableBytesError('A record ends too early.');
+  into.id = messageId(view.getFloat64(at, true));
+  into.view = view;
+  into.start = at + HEAD_BYTES;
+  into.end = at + HEAD_BYTES + length;
+  return next;
+}
+
+const lengthAt = (view: DataView, at: number): number => view.getUint32(at + AT_LENGTH, true);
+
+function factAt(view: DataView, at: number): Fact {
+  found.low = view.getInt32(at + AT_LOW, true);
+  found.high = view.getInt32(at + AT_HIGH, true);
+  found.bytes = messageFactBytes(lengthAt(view, at));
+  return found;
+}
+
+/**
+ * A large piece of memory that messages are written into, one after the other. Written bytes never change, so frozen versions of the store can share them.
+ * Removed messages only count as waste. A message's bytes are those of `encodeMessage`. A full slab can move to a cold store: single messages are
+ * then read from there, and `read` and `part` need a copy from `loadSync` or `load`.
+ */
+export class MessageSlab {
+  #bytes: Uint8Array;
+  #view: DataView;
+  #cold: ColdBytes | null = null;
+  #end: number;
+  #liveBytes: number;
+  /** The bytes of removed messages whose contents are overwritten with zeros. */
+  #erasedBytes = 0;
+  /** The search texts of a cold slab (`search-texts.ts`). Undefined: not prepared yet. Null: preparing them failed. */
+  searchTexts: ColdBytes | null | undefined;
+
+  private constructor(bytes: Uint8Array, end: number, liveBytes: number) {
+    this.#bytes = bytes;
+    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    this.#end = end;
+    this.#liveBytes = liveBytes;
+  }
+
+  static empty(size: number): MessageSlab {
+    return new MessageSlab(uncountedBytes(size), 0, 0);
+  }
+
+  /** Where its bytes are; null: in memory. */
+  get cold(): ColdBytes | null {
+    return this.#cold;
+  }
+
+  /** Whether it still holds the contents of a removed or rewritten message. */
+  get hasWaste(): boolean {
+    return this.#liveBytes + this.#erasedBytes < this.#end;
+  }
+
+  /** Bytes of all records. */
+  get usedBytes(): number {
+    return this.#end;
+  }
+
+  /** Bytes of the records of messages that were not removed. */
+  get liveBytes(): number {
+    return this.#liveBytes;
+  }
+
+  hasRoomFor(record: number): boolean {
+    return this.#end + record <= this.#bytes.length;
+  }
+
+  /** Writes a message, with a head if it belongs to a conversation. Gives its fact, to be used at once; it lies at what was `usedBytes`. */
+  write(
+    id: MessageId,
+    head: LineHead | null,
+    from: string,
+    wallTimeMs: number,
+    text: TextInPlace,
+  ): FactDigest {
+    const start = this.#end + HEAD_BYTES;
+    let at = head === null ? start : putLineHead(this.#bytes, start, head);
+    at = this.#putText(at, from);
+    at = putWhole(this.#bytes, at, wallTimeMs);
+    at = putWhole(this.#bytes, at, text.end - text.start);
+    return this.#finish(id, at - start, text);
+  }
+
+  /** Takes records over that lie one behind the other, as they are. The first one lies at what was `usedBytes`. */
+  append(records: BytesInPlace): void {
+    const bytes = records.end - records.start;
+    if (bytes > SHORT_BYTES) copyToUncounted(viewed(records), this.#bytes, this.#end);
+    else putInPlace(this.#view, this.#end, records);
+    this.#end += bytes;
+    this.#liveBytes += bytes;
+  }
+
+  /** Counts the record that lies here as waste. */
+  discard(at: number): void {
+    this.#liveBytes -= recordBytes(this.#lengthAt(at));
+  }
+
+  /** The fact of the message that lies here, to be used at once. */
+  fact(at: number): Fact {
+    if (this.#cold === null) return factAt(this.#view, at);
+    const { view, start } = this.#cold.window(at, HEAD_BYTES);
+    return factAt(view, start);
+  }
+
+  /** The bytes of the message that lies here, not copied. */
+  bytesAt(at: number): BytesInPlace {
+    const length = this.#lengthAt(at);
+    if (this.#cold === null)
+      return { view: this.#view, start: at + HEAD_BYTES, end: at + HEAD_BYTES + length };
+    const { view, start } = this.#cold.window(at + HEAD_BYTES, length);
+    return { view, start, end: start + length };
+  }
+
+  /** Starts to read the message that lies here, unless it is cached. Its length is in its head, so a long message takes two rounds. */
+  prefetch(at: number, pending: PendingReads): void {
+    if (this.#cold?.prefetch(at, HEAD_BYTES, pending) === true)
+      this.#cold.prefetch(at + HEAD_BYTES, this.#lengthAt(at), pending);
+  }
+
+  /** Moves the bytes of a full slab out of memory. */
+  moveTo(store: ColdStore): void {
+    this.#cold = store.put(this.#bytes.subarray(0, this.#end));
+    this.#bytes = NOTHING;
+    this.#view = NO_BYTES;
+  }
+
+  /** A view of the slab that stays in memory. Blocks on the disk if the slab is cold. */
+  loadSync(): MessageSlab {
+    return this.#copyWith(this.#cold?.readAllSync() ?? this.#bytes);
+  }
+
+  /** Like `loadSync`, without blocking. */
+  load(done: (loaded: MessageSlab) => void): void {
+    if (this.#cold === null) done(this.loadSync());
+    else this.#cold.readAll((bytes) => done(this.#copyWith(bytes)));
+  }
+
+  /** A copy in which only the lengths of removed records are left. Their ID reads as 0. */
+  erased(isStored: (id: MessageId, at: number) => boolean): MessageSlab {
+    const bytes = new Uint8Array(this.#end);
+    copyFromUncounted(this.#bytes.subarray(0, this.#end), bytes, 0);
+    const record = newSlabRecord();
+    for (let at = 0, next = 0; at < this.#end; at = next) {
+      next = this.read(at, record);
+      if (!isStored(record.id, at)) bytes.fill(0, at, at + AT_LENGTH).fill(0, at + HEAD_BYTES, next);
+    }
+    const copy = this.#copyWith(bytes);
+    copy.#erasedBytes = this.#end - this.#liveBytes;
+    return copy;
+  }
+
+  /** Reads the record that lies here, of a removed message too. Gives where the next one lies. */
+  read(at: number, into: SlabRecord): number {
+    return readRecord(this.#view, at, this.#end, into);
+  }
+
+  /** All records from one place to another, not copied. */
+  part(start: number, end: number): BytesInPlace {
+    return { view: this.#view, start, end };
+  }
+
+  #copyWith(bytes: Uint8Array): MessageSlab {
+    return new MessageSlab(bytes, this.#end, this.#liveBytes);
+  }
+
+  #lengthAt(at: number): number {
+    if (this.#cold === null) return lengthAt(this.#view, at);
+    const { view, start } = this.#cold.window(at, HEAD_BYTES);
+    return lengthAt(view, start);
+  }
+
+  /** Puts the rest of a message behind the `head` bytes of it that were written, and closes its record. */
+  #finish(id: MessageId, head: number, rest: BytesInPlace): FactDigest {
+    const at = this.#end;
+    const length = head + rest.end - rest.start;
+    const record = recordBytes(length);
+    this.#end += record;
+    this.#liveBytes += record;
+    const fact = messageFactCopied(id, this.#view, at + HEAD_BYTES, head, rest);
+    this.#view.setFloat64(at, id, true);
+    this.#view.setInt32(at + AT_LOW, fact.low, true);
+    this.#view.setInt32(at + AT_HIGH, fact.high, true);
+    this.#view.setUint32(at + AT_LENGTH, length, true);
+    return fact;
+  }
+
+  #putText(at: number, text: string): number {
+    const bytes = this.#bytes;
+    let to = at + 1;
+    for (let i = 0; i < text.length; i++) {
+      const code = text.charCodeAt(i);
+      if (code >= 0x80 || i === 0x7f) return this.#putAnyText(at, text);
+      bytes[to++] = code;
+    }
+    bytes[at] = text.length;
+    return to;
+  }
+
+  /** A text that is long, or not ASCII. Names are neither. */
+  #putAnyText(at: number, text: string): number {
+    const encoded = utf8.encode(text);
+    const to = putWhole(this.#bytes, at, encoded.length);
+    this.#bytes.set(encoded, to);
+    return to + encoded.length;
+  }
+}

@@ -1,0 +1,58 @@
+/*
+ * The texts of one slab in the form in which searches compare them, one after the other. One `indexOf` then replaces decoding and folding 2,000 messages.
+ * Layout: the number of texts, the end of each text, the place of each message in its slab (all u32), then the texts in UTF-8.
+ */
+
+import { fileIn, withFileGone } from '../text/file-address.ts';
+import { soughtIn } from '../text/search-terms.ts';
+import { decodeText } from './message-codec.ts';
+import { newSlabRecord, readRecord } from './message-slab.ts';
+
+const U32 = 4;
+
+/** @param slab the records of a slab. */
+export function searchTextsOf(slab: Uint8Array): Uint8Array {
+  const view = new DataView(slab.buffer, slab.byteOffset, slab.length);
+  const record = newSlabRecord();
+  const texts: string[] = [];
+  const ends: number[] = [];
+  const places: number[] = [];
+  let end = 0;
+  for (let at = 0, next = 0; at < slab.length; at = next) {
+    next = readRecord(view, at, slab.length, record);
+    // Erased.
+    if (record.id === 0) continue;
+    const text = searchTextOf(decodeText(record));
+    end += Buffer.byteLength(text);
+    texts.push(text);
+    ends.push(end);
+    places.push(at);
+  }
+  const table = [texts.length, ...ends, ...places];
+  const bytes = Buffer.alloc(U32 * table.length + end);
+  for (const [at, value] of table.entries()) bytes.writeUInt32LE(value, U32 * at);
+  bytes.write(texts.join(''), U32 * table.length);
+  return bytes;
+}
+
+/** A text with a file reads differently once the file is removed, so both forms are included. No word contains a line break. */
+function searchTextOf(text: string): string {
+  const found = fileIn(text);
+  return `${soughtIn(text)}\n${found === null ? '' : `${soughtIn(withFileGone(text, found.file))}\n`}`;
+}
+
+/** The places of the messages whose texts contain the word, which is not empty. */
+export function placesWith(word: string, searchTexts: Uint8Array): ReadonlySet<number> {
+  const bytes = Buffer.from(searchTexts.buffer, searchTexts.byteOffset, searchTexts.length);
+  const count = bytes.readUInt32LE(0);
+  const texts = bytes.subarray(U32 * (1 + 2 * count));
+  const endOf = (text: number): number => bytes.readUInt32LE(U32 * (1 + text));
+  const sought = Buffer.from(word);
+  const places = new Set<number>();
+  let text = 0;
+  for (let hit = texts.indexOf(sought); hit !== -1; hit = texts.indexOf(sought, endOf(text))) {
+    while (endOf(text) <= hit) text += 1;
+    places.add(bytes.readUInt32LE(U32 * (1 + count + text)));
+  }
+  return places;
+}

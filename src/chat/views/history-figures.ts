@@ -1,0 +1,86 @@
+import { conversationIndex } from '../ids.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import { HISTORY_SHARE, NEARLY_FULL } from '../state/retention.ts';
+
+const HOUR_MS = 3_600_000;
+const HOURS_A_DAY = 24;
+/** Growth is the median of this many days, so that one import or flood does not count. */
+const GROWTH_DAYS = 3;
+/** Assumed for a line while there are too few to tell: about 90 characters. */
+const USUAL_LINE_BYTES = 210;
+const ENOUGH_LINES = 1_000;
+/** Lines that are counted at most in conversations at their limit. */
+const MAX_COUNTED = 200_000;
+
+/** How much history a chat has, and what its limits delete. Estimates for operators; no decision depends on them. */
+export interface HistoryFigures {
+  /** Stored lines, without those that wait in a mailbox. */
+  readonly lines: number;
+  /** About how many more fit before the oldest are deleted, and which limit is reached first. */
+  readonly linesLeft: number;
+  readonly limitedBy: 'memoryMB' | 'storedMessages';
+  readonly historyDays: number;
+  readonly historyLines: number;
+  /** Conversations that have reached `historyLines`. */
+  readonly fullConversations: number;
+  /** New lines on a usual day; null while history is younger than three days. */
+  readonly addedPerDay: number | null;
+  /** Lines that the limits delete in a day. */
+  readonly deletedPerDay: number;
+}
+
+/** Takes a few milliseconds for ten million lines. */
+export function historyFigures(state: ChatState): HistoryFigures {
+  const { conversations, messages } = state;
+  const { historyDays, historyLines } = conversations.limits;
+  const nowHour = Math.floor(state.atMs / HOUR_MS);
+  /** The first message that is younger than this many days. */
+  const firstOfLast = (days: number): number =>
+    conversations.hours.find(({ hour }) => hour > nowHour - days * HOURS_A_DAY)?.first ?? messages.length + 1;
+  const added = Array.from({ length: GROWTH_DAYS }, (_, day) =>
+    messages.countBetween(firstOfLast(day + 1), firstOfLast(day)),
+  );
+  const isOldEnough = (conversations.hours[0]?.hour ?? nowHour) <= nowHour - GROWTH_DAYS * HOURS_A_DAY;
+  const yesterday = firstOfLast(1);
+  let fullConversations = 0;
+  let displaced = 0;
+  for (let at = 1; at <= conversations.ever; at++) {
+    const index = conversationIndex(at);
+    if (conversations.lines.size(index) < historyLines) continue;
+    fullConversations += 1;
+    displaced += conversations.lines.of(index).after(yesterday - 1, MAX_COUNTED - displaced).length;
+  }
+  const expiring = messages.countBetween(conversations.forgottenTo + 1, firstOfLast(historyDays - 1));
+  const space = spaceLeft(state);
+  return {
+    lines: conversations.history.messages,
+    ...space,
+    historyDays,
+    historyLines,
+    fullConversations,
+    addedPerDay: isOldEnough ? (added.toSorted((a, b) => a - b)[GROWTH_DAYS >> 1] ?? 0) : null,
+    deletedPerDay: Math.max(expiring + displaced, space.linesLeft === 0 ? (added[0] ?? 0) : 0),
+  };
+}
+
+/** Mirrors `scarceFor` in retention.ts. Less than a thousandth of the lines counts as none: a full chat hovers just below its limit. */
+function spaceLeft(state: ChatState): Pick<HistoryFigures, 'linesLeft' | 'limitedBy'> {
+  const { limits, messages, exemptBytes } = state;
+  const { messages: lines, bytes } = state.conversations.history;
+  const isKnown = lines >= ENOUGH_LINES;
+  const lineBytes = isKnown ? (bytes - exemptBytes) / lines : USUAL_LINE_BYTES;
+  const indexBytes = isKnown ? messages.chunkBytes / messages.live : 0;
+  const byMemory = Math.min(
+    (limits.stateBytes * HISTORY_SHARE - (bytes - exemptBytes)) / lineBytes,
+    (limits.stateBytes * NEARLY_FULL - state.limitedBytes) / (lineBytes + indexBytes),
+  );
+  const byCount = Math.min(
+    limits.storedMessages * HISTORY_SHARE - lines,
+    limits.storedMessages * NEARLY_FULL - messages.live,
+  );
+  const left = Math.floor(Math.min(byMemory, byCount));
+  return {
+    linesLeft: left <= lines / 1_000 ? 0 : left,
+    limitedBy: byCount < byMemory ? 'storedMessages' : 'memoryMB',
+  };
+}

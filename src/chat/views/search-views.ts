@@ -1,0 +1,145 @@
+import type { Pause } from '../../memory/cold-store.ts';
+import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
+import { firstLineSince } from '../state/change-brought.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import type { Shortlist } from '../state/cold-messages.ts';
+import { decodeLineHead, decodeText } from '../state/message-codec.ts';
+import { accountCalled } from '../state/people.ts';
+import type { Refusal } from '../state/result.ts';
+import { fileIn } from '../text/file-address.ts';
+import { folded, soughtIn, type SearchTerms } from '../text/search-terms.ts';
+import type { Line } from './conversation-views.ts';
+import { merged, type Remembered, type Span, type Spans } from './history-views.ts';
+import { conversationFor } from './room-views.ts';
+import { seen, seesText, viewerIn, withFate, type Viewer } from './who-sees.ts';
+
+export interface SearchQuery {
+  /** A conversation, or null for all of the account's. */
+  readonly conversation: string | null;
+  /** Words in the form of `folded`. A line must have them all. */
+  readonly words: readonly string[];
+  /** Only lines below this ID. */
+  readonly below: number;
+  /** Only lines that show one of these names, in small letters, or that contain what was typed for it: nobody is called so any more, or never was. */
+  readonly from?: ReadonlyMap<string, string | null>;
+  readonly hasFile?: boolean;
+  /** Only in these conversations, and there only these lines. */
+  readonly spans?: Spans;
+  /** From `shortlistFor`: the only lines to look at. */
+  readonly shortlist?: Shortlist | undefined;
+}
+
+/** One step of a search: what was found, and from where to go on. */
+export interface SearchStep {
+  readonly found: readonly Line[];
+  /** Everything from here on was looked at; 0: everything was. */
+  readonly below: number;
+}
+
+/** Conversations that are searched for a time before others have their turn. */
+const SOME_CONVERSATIONS = 25;
+
+/** What to look for, for what somebody typed. Times are looked up once, as places in each conversation. */
+export function* queryFor(
+  state: ChatState,
+  account: AccountIndex,
+  { words, from, sinceMs, untilMs, hasFile }: SearchTerms,
+  name: string | null,
+): Generator<undefined, Omit<SearchQuery, 'below'> | Refusal> {
+  const conversation = name === null ? null : conversationFor(state, account, name);
+  if (typeof conversation === 'string') return conversation;
+  const names = new Map(
+    from.map((it) => [it, accountCalled(state, it) === undefined ? folded(`from:${it}`) : null]),
+  );
+  const query = { conversation: name, words, hasFile, ...(names.size > 0 && { from: names }) };
+  if (sinceMs === 0 && untilMs === Infinity) return query;
+  const spans = new Map<ConversationIndex, Span>();
+  const where = conversation === null ? state.conversations.of(account).slice() : [conversation.index];
+  for (const [at, index] of where.entries()) {
+    const first = sinceMs === 0 ? 0 : firstLineSince(state, index, sinceMs);
+    const below = untilMs === Infinity ? Infinity : firstLineSince(state, index, untilMs);
+    spans.set(index, { first, below });
+    if (at % SOME_CONVERSATIONS === SOME_CONVERSATIONS - 1) yield;
+  }
+  return { ...query, spans };
+}
+
+/** The lines that a query covers, from the newest on. */
+function linesToSearch(
+  state: ChatState,
+  account: AccountIndex,
+  { conversation: name, below, spans }: SearchQuery,
+): Iterable<MessageId> | Refusal {
+  const conversation = name === null ? null : conversationFor(state, account, name);
+  if (typeof conversation === 'string') return conversation;
+  const all = conversation === null ? state.conversations.of(account) : [conversation.index];
+  const where = spans === undefined ? all : all.filter((index) => spans.has(index));
+  return merged(state, where, below, 'before', spans);
+}
+
+/** Narrows the next lines of a search by their search texts, and reads the rest from the disk. Undefined if all messages are in memory. */
+export function* shortlistFor(
+  state: ChatState,
+  account: AccountIndex,
+  query: SearchQuery,
+): Generator<Pause, Shortlist | undefined> {
+  const { cold } = state.messages;
+  const lines = cold.isEmpty ? null : linesToSearch(state, account, query);
+  if (lines === null || typeof lines === 'string') return undefined;
+  // The longest word is usually the rarest.
+  const [word = query.hasFile === true ? '/files/' : ''] = query.words.toSorted(
+    (a, b) => b.length - a.length,
+  );
+  return yield* cold.shortlist(lines, word);
+}
+
+/** A longer text counts as several lines, and so does one in which many words are looked for. */
+const CHARACTERS_OF_LOOK = 200;
+
+/** Looks for lines with all words, from the newest on. */
+export function searchStep(
+  state: ChatState,
+  { edits }: Remembered,
+  account: AccountIndex,
+  query: SearchQuery,
+  looks: number,
+): SearchStep | Refusal {
+  const { words, below, from, hasFile = false, shortlist } = query;
+  const all = linesToSearch(state, account, query);
+  if (typeof all === 'string') return all;
+  const viewers = new Map<ConversationIndex, Viewer | null>();
+  const viewerAt = (index: ConversationIndex): Viewer | null => {
+    const known = viewers.get(index);
+    if (known !== undefined) return known;
+    const viewer = viewerIn(state, edits, account, index);
+    viewers.set(index, viewer);
+    return viewer;
+  };
+  const found: Line[] = [];
+  let looked = 0;
+  for (const id of shortlist?.ids.filter((it) => it < below) ?? all) {
+    const bytes = state.messages.bytesOf(id);
+    const head = bytes === undefined ? null : decodeLineHead(bytes);
+    const viewer = head === null ? null : viewerAt(head.conversation);
+    if (bytes !== undefined && head !== null && viewer !== null && seesText(viewer, id, head)) {
+      const text = soughtIn(withFate(state, decodeText(bytes)));
+      // Of a text that lacks one of the first words, little more than these was looked for.
+      const missing = words.findIndex((word) => !text.includes(word));
+      // Most lines lack a word: of these, nothing but the text is read.
+      const line = missing === -1 ? seen(viewer, id) : null;
+      const isWanted =
+        line !== null && (!hasFile || fileIn(line.text) !== null) && (!from || isFrom(from, line, text));
+      if (isWanted) found.push(line);
+      // Each text is read at least once, and once more for each name that may stand in it.
+      const tried = Math.max(1, missing === -1 ? words.length : missing + 1) + (from?.size ?? 0);
+      looked += Math.floor((text.length * tried) / CHARACTERS_OF_LOOK);
+    }
+    looked += 1;
+    if (looked >= looks) return { found, below: id };
+  }
+  return { found, below: shortlist?.downTo ?? 0 };
+}
+
+const isFrom = (wanted: ReadonlyMap<string, string | null>, line: Line, text: string): boolean =>
+  wanted.has(line.from.toLowerCase()) ||
+  [...wanted.values()].some((typed) => typed !== null && text.includes(typed));

@@ -1,0 +1,381 @@
+import { crc32 } from 'node:zlib';
+import type { ColdBytes, ColdStore, ColdWindow, PendingReads } from '../memory/cold-store.ts';
+import { RecentMap, SLAB_BYTES } from '../memory/memory.ts';
+import type { RawFile } from './unnamed-file.ts';
+
+export interface HistoryFileSizes {
+  readonly slabBytes: number;
+  readonly warmBytes: number;
+  /** The unit of allocation, checksums and caching. */
+  readonly pageBytes: number;
+  readonly cachedPages: number;
+}
+
+const SIZES: HistoryFileSizes = {
+  slabBytes: SLAB_BYTES,
+  warmBytes: 16 * 2 ** 20,
+  pageBytes: 16 * 1_024,
+  cachedPages: 512,
+};
+
+/** The log needs the other threads of libuv's pool. */
+const MAX_READS = 2;
+/** Above this many queued writes, `put` blocks until one is written. That bounds the memory while a snapshot is loaded. */
+const MAX_QUEUED = 32;
+/** Bytes that nobody has retained for this many sweeps are released. Until then, a snapshot that is being written can still read them. */
+const GRACE_SWEEPS = 6;
+
+/** A read of the history file failed or returned wrong bytes. */
+export class HistoryReadError extends Error {
+  override readonly name = 'HistoryReadError';
+  readonly code = 'HISTORY_UNREADABLE';
+
+  constructor(cause: unknown) {
+    const why = cause instanceof Error ? cause.message : String(cause);
+    super(
+      `cannot read old messages from the history file (${why}). Nothing is lost: start the node again, and it rebuilds the file from its snapshot and log. If this happens again, replace the disk.`,
+      { cause },
+    );
+  }
+}
+
+export interface HistoryFileStatus {
+  /** The size of the file, including space that waits to be reused. */
+  readonly fileBytes: number;
+  /** Bytes that stay in memory because they are not written yet. */
+  readonly unwrittenBytes: number;
+  /** Why the last write failed; null if it succeeded. */
+  readonly writeError: string | null;
+  readonly reads: number;
+  /** Reads during which the node did nothing else. */
+  readonly blockingReads: number;
+}
+
+/** Consecutive pages of the file, which hold the bytes of one `put`. */
+class Extent {
+  readonly length: number;
+  /** Null once they are written or released. */
+  bytes: Uint8Array | null;
+  /** The first page; null until a write begins. */
+  first: number | null = null;
+  /** One for each page. They stay in memory, so they also detect lost and misdirected writes. */
+  checksums: readonly number[] = [];
+  idleSweeps = 0;
+  isReleased = false;
+
+  constructor(bytes: Uint8Array) {
+    this.bytes = bytes;
+    this.length = bytes.length;
+  }
+}
+
+/** A read of the pages from `from` to before `to` of an extent. */
+interface Read {
+  readonly extent: Extent;
+  from: number;
+  to: number;
+  readonly isForCache: boolean;
+  readonly waiting: ((bytes: Uint8Array) => void)[];
+}
+
+/**
+ * The file in which a node keeps old messages. It is a cache of the snapshot and the log: no other node knows of it, and it ends with the process. Has no
+ * timers, and does all I/O through `RawFile`, so the simulator runs it unchanged.
+ */
+export class HistoryFile implements ColdStore {
+  readonly slabBytes: number;
+  readonly warmBytes: number;
+  readonly #pageBytes: number;
+  readonly #file: RawFile;
+  readonly #onFailure: (error: HistoryReadError) => void;
+  readonly #extents = new Set<Extent>();
+  readonly #collected = new FinalizationRegistry<Extent>((extent) => this.#release(extent));
+  /** The first pages of overwritten extents, by their number of pages. */
+  readonly #free = new Map<number, number[]>();
+  /** By the page's number in the file. */
+  readonly #cache: RecentMap<number, DataView>;
+  /** Extents to write, and released ones to overwrite with zeros. */
+  readonly #writes = new Set<Extent>();
+  readonly #reads: Read[] = [];
+  /** The page that `prefetch` last moved to the young end of the cache. */
+  #refreshed: DataView | null = null;
+  #writing: Extent | null = null;
+  #reading = 0;
+  #pages = 0;
+  readonly #status: { -readonly [Key in keyof HistoryFileStatus]: HistoryFileStatus[Key] } = {
+    fileBytes: 0,
+    unwrittenBytes: 0,
+    writeError: null,
+    reads: 0,
+    blockingReads: 0,
+  };
+
+  /** @param onFailure is called when a read fails, before anything is thrown. It must stop the node. */
+  constructor(file: RawFile, onFailure: (error: HistoryReadError) => void, sizes = SIZES) {
+    this.#file = file;
+    this.#onFailure = onFailure;
+    this.slabBytes = sizes.slabBytes;
+    this.warmBytes = sizes.warmBytes;
+    this.#pageBytes = sizes.pageBytes;
+    this.#cache = new RecentMap(sizes.cachedPages);
+  }
+
+  get status(): HistoryFileStatus {
+    return { ...this.#status };
+  }
+
+  put(bytes: Uint8Array): ColdBytes {
+    const extent = new Extent(bytes);
+    this.#extents.add(extent);
+    this.#status.unwrittenBytes += extent.length;
+    if (this.#writes.size >= MAX_QUEUED && this.#status.writeError === null) this.#writeSync(extent);
+    else this.#writes.add(extent);
+    this.#writeNext();
+    return this.#handleOf(extent);
+  }
+
+  /** Tries again after a failed write. To be called every few seconds. */
+  retry(): void {
+    if (this.#writes.size === 0) this.#status.writeError = null;
+    this.#writeNext('also-after-error');
+  }
+
+  /** Releases the bytes that have not been retained for a while. To be called right after all bytes in use were retained. */
+  sweep(): void {
+    for (const extent of this.#extents) {
+      extent.idleSweeps += 1;
+      if (extent.idleSweeps > GRACE_SWEEPS) this.#release(extent);
+    }
+  }
+
+  close(): Promise<void> {
+    this.#extents.clear();
+    this.#writes.clear();
+    this.#file.close();
+    return Promise.resolve();
+  }
+
+  /** A method of its own, so that the closures do not keep the bytes of `put` in memory. */
+  #handleOf(extent: Extent): ColdBytes {
+    const handle: ColdBytes = {
+      window: (at, bytes) => this.#window(extent, at, bytes),
+      prefetch: (at, bytes, pending) => this.#prefetch(extent, at, bytes, pending),
+      readAllSync: () => extent.bytes ?? this.#readSync(extent, 0, this.#pagesOf(extent.length)),
+      readAll: (done) => {
+        if (extent.bytes !== null) return done(extent.bytes);
+        // The callback keeps the handle from being collected during the read.
+        const waiting = [done, () => handle.retain()];
+        this.#reads.push({ extent, from: 0, to: this.#pagesOf(extent.length), isForCache: false, waiting });
+        this.#readNext();
+      },
+      retain: () => {
+        extent.idleSweeps = 0;
+      },
+    };
+    this.#collected.register(handle, extent);
+    return handle;
+  }
+
+  #pagesOf(bytes: number): number {
+    return Math.ceil(bytes / this.#pageBytes);
+  }
+
+  // ---- writing ----
+
+  #release(extent: Extent): void {
+    if (!this.#extents.delete(extent)) return;
+    extent.isReleased = true;
+    this.#dropBytes(extent);
+    if (extent.first === null) {
+      this.#writes.delete(extent);
+      return;
+    }
+    for (let page = 0; page < extent.checksums.length; page++) this.#cache.delete(extent.first + page);
+    this.#writes.add(extent);
+    this.#writeNext();
+  }
+
+  #dropBytes(extent: Extent): void {
+    if (extent.bytes !== null) this.#status.unwrittenBytes -= extent.length;
+    extent.bytes = null;
+  }
+
+  #writeNext(when: 'unless-failing' | 'also-after-error' = 'unless-failing'): void {
+    if (this.#writing !== null || (this.#status.writeError !== null && when === 'unless-failing')) return;
+    const [extent] = this.#writes;
+    if (extent === undefined) return;
+    this.#writes.delete(extent);
+    this.#writing = extent;
+    const { bytes } = extent;
+    this.#file.write(bytes ?? new Uint8Array(extent.length), this.#place(extent), (error) => {
+      this.#writing = null;
+      this.#written(extent, bytes === null ? 'zeros' : 'bytes', error);
+      this.#writeNext();
+    });
+  }
+
+  #writeSync(extent: Extent): void {
+    let error: Error | null = null;
+    try {
+      if (extent.bytes !== null) this.#file.writeSync(extent.bytes, this.#place(extent));
+    } catch (thrown) {
+      error = thrown as Error;
+    }
+    this.#written(extent, 'bytes', error);
+  }
+
+  /** Allocates pages and computes the checksums, before the first write. Returns the position in the file. */
+  #place(extent: Extent): number {
+    const size = this.#pageBytes;
+    if (extent.first === null) {
+      const pages = this.#pagesOf(extent.length);
+      extent.first = this.#free.get(pages)?.pop() ?? this.#pages;
+      this.#pages = Math.max(this.#pages, extent.first + pages);
+      extent.checksums = Array.from({ length: pages }, (_, page) =>
+        crc32(extent.bytes?.subarray(page * size, (page + 1) * size) ?? ''),
+      );
+    }
+    return extent.first * size;
+  }
+
+  #written(extent: Extent, what: 'bytes' | 'zeros', error: Error | null): void {
+    this.#status.writeError = error?.message ?? null;
+    if (error !== null) {
+      this.#writes.add(extent);
+      return;
+    }
+    const first = extent.first ?? 0;
+    this.#status.fileBytes = Math.max(this.#status.fileBytes, first * this.#pageBytes + extent.length);
+    this.#dropBytes(extent);
+    if (what === 'bytes') return;
+    const pages = extent.checksums.length;
+    const free = this.#free.get(pages) ?? [];
+    this.#free.set(pages, free);
+    free.push(first);
+  }
+
+  // ---- reading ----
+
+  #window(extent: Extent, at: number, bytes: number): ColdWindow {
+    if (extent.bytes !== null) return { view: viewOf(extent.bytes), start: at };
+    const size = this.#pageBytes;
+    const page = Math.floor(at / size);
+    const start = at - page * size;
+    if (start + bytes <= size) return { view: this.#page(extent, page), start };
+    const joined = new Uint8Array(bytes);
+    for (let done = 0, next = page, from = start; done < bytes; next += 1, from = 0) {
+      const view = this.#page(extent, next);
+      const count = Math.min(size - from, bytes - done);
+      joined.set(new Uint8Array(view.buffer, from, count), done);
+      done += count;
+    }
+    return { view: viewOf(joined), start: 0 };
+  }
+
+  #cached({ first, isReleased }: Extent, page: number): DataView | undefined {
+    return first === null || isReleased ? undefined : this.#cache.get(first + page);
+  }
+
+  #page(extent: Extent, page: number): DataView {
+    const cached = this.#cached(extent, page);
+    if (cached !== undefined) return cached;
+    const view = viewOf(this.#readSync(extent, page, page + 1));
+    this.#cache.set((extent.first ?? 0) + page, view);
+    return view;
+  }
+
+  #readSync(extent: Extent, from: number, to: number): Uint8Array {
+    const { into, position } = this.#prepareRead(extent, from, to);
+    this.#status.blockingReads += 1;
+    let problem: unknown;
+    try {
+      this.#file.readSync(into, position);
+      problem = this.#damageIn(extent, from, into);
+    } catch (error) {
+      problem = error;
+    }
+    if (problem === null) return into;
+    const error = new HistoryReadError(problem);
+    this.#onFailure(error);
+    throw error;
+  }
+
+  #prefetch(extent: Extent, at: number, bytes: number, pending: PendingReads): boolean {
+    if (extent.bytes !== null) return true;
+    let isCached = true;
+    for (let page = Math.floor(at / this.#pageBytes); page < this.#pagesOf(at + bytes); page++) {
+      const cached = this.#cached(extent, page);
+      if (cached !== undefined) {
+        // The page must outlast those that are read for the same caller.
+        if (cached !== this.#refreshed) this.#cache.set((extent.first ?? 0) + page, cached);
+        this.#refreshed = cached;
+        continue;
+      }
+      isCached = false;
+      // Callers ask in ascending or descending order, so neighbours join the last read.
+      const last = this.#reads.at(-1);
+      if (last?.extent === extent && last.isForCache && page >= last.from - 1 && page <= last.to) {
+        last.from = Math.min(last.from, page);
+        last.to = Math.max(last.to, page + 1);
+        last.waiting.push(pending.add());
+      } else
+        this.#reads.push({ extent, from: page, to: page + 1, isForCache: true, waiting: [pending.add()] });
+    }
+    this.#readNext();
+    return isCached;
+  }
+
+  #readNext(): void {
+    while (this.#reading < MAX_READS) {
+      const read = this.#reads.shift();
+      if (read === undefined) return;
+      const { into, position } = this.#prepareRead(read.extent, read.from, read.to);
+      this.#reading += 1;
+      this.#file.read(into, position, (error) => {
+        this.#reading -= 1;
+        this.#finishRead(read, into, error);
+      });
+    }
+  }
+
+  #finishRead({ extent, from, isForCache, waiting }: Read, bytes: Uint8Array, error: Error | null): void {
+    // The slab of a prefetch may have been replaced and collected meanwhile.
+    if (!isForCache || !extent.isReleased) {
+      const problem = error ?? this.#damageIn(extent, from, bytes);
+      if (problem !== null) return this.#onFailure(new HistoryReadError(problem));
+      if (isForCache) this.#cachePages((extent.first ?? 0) + from, bytes);
+    }
+    this.#readNext();
+    for (const done of waiting) done(bytes);
+  }
+
+  /** Each page gets memory of its own, so that it does not keep its neighbours there. */
+  #cachePages(first: number, bytes: Uint8Array): void {
+    const size = this.#pageBytes;
+    for (let at = 0; at < bytes.length; at += size)
+      this.#cache.set(first + at / size, viewOf(bytes.length <= size ? bytes : bytes.slice(at, at + size)));
+  }
+
+  #prepareRead(
+    { first, length }: Extent,
+    from: number,
+    to: number,
+  ): { readonly into: Uint8Array; readonly position: number } {
+    const size = this.#pageBytes;
+    this.#status.reads += 1;
+    const into = new Uint8Array(Math.min(to * size, length) - from * size);
+    return { into, position: ((first ?? 0) + from) * size };
+  }
+
+  /** Why these pages are not what was written; null if they are. */
+  #damageIn({ first, checksums, isReleased }: Extent, from: number, bytes: Uint8Array): string | null {
+    if (isReleased) return 'they were released before the read';
+    const size = this.#pageBytes;
+    for (let at = 0, page = from; at < bytes.length; at += size, page += 1)
+      if (crc32(bytes.subarray(at, at + size)) !== checksums[page])
+        return `wrong checksum at byte ${((first ?? 0) + page) * size}`;
+    return null;
+  }
+}
+
+const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);

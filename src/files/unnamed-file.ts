@@ -1,0 +1,83 @@
+import { closeSync, openSync, read, readSync, rmSync, write, writeSync } from 'node:fs';
+
+type Done = (error: Error | null) => void;
+
+/** Reads and writes whole buffers at positions of one file. A short read or write is an error. */
+export interface RawFile {
+  readSync(into: Uint8Array, position: number): void;
+  writeSync(bytes: Uint8Array, position: number): void;
+  /** Never calls back during the call. */
+  read(into: Uint8Array, position: number, done: Done): void;
+  /** Never calls back during the call. */
+  write(bytes: Uint8Array, position: number, done: Done): void;
+  close(): void;
+}
+
+/** A file that is created by the first write and unlinked at once, so the system reclaims it when the process ends. It is never synced. */
+export class UnnamedFile implements RawFile {
+  readonly #path: string;
+  #descriptor: number | null = null;
+  #running = 0;
+  #isClosed = false;
+
+  constructor(path: string) {
+    this.#path = path;
+  }
+
+  readSync(into: Uint8Array, position: number): void {
+    const error = shortfall(readSync(this.#open(), into, 0, into.length, position), into);
+    if (error !== null) throw error;
+  }
+
+  writeSync(bytes: Uint8Array, position: number): void {
+    const error = shortfall(writeSync(this.#open(), bytes, 0, bytes.length, position), bytes);
+    if (error !== null) throw error;
+  }
+
+  read(into: Uint8Array, position: number, done: Done): void {
+    this.#start(into, done, (file, finish) => read(file, into, 0, into.length, position, finish));
+  }
+
+  write(bytes: Uint8Array, position: number, done: Done): void {
+    this.#start(bytes, done, (file, finish) => write(file, bytes, 0, bytes.length, position, finish));
+  }
+
+  /** The descriptor stays open until running calls have finished, because its number could be reused for the log. */
+  close(): void {
+    this.#isClosed = true;
+    if (this.#running > 0 || this.#descriptor === null) return;
+    closeSync(this.#descriptor);
+    this.#descriptor = null;
+  }
+
+  #start(
+    buffer: Uint8Array,
+    done: Done,
+    call: (descriptor: number, finish: (error: Error | null, count: number) => void) => void,
+  ): void {
+    const finish = (error: Error | null, count: number): void => {
+      this.#running -= 1;
+      if (this.#isClosed) this.close();
+      else done(error ?? shortfall(count, buffer));
+    };
+    this.#running += 1;
+    try {
+      call(this.#open(), finish);
+    } catch (error) {
+      setImmediate(finish, error as Error, 0);
+    }
+  }
+
+  #open(): number {
+    if (this.#isClosed) throw new Error('the file is closed');
+    if (this.#descriptor !== null) return this.#descriptor;
+    // A crash between the next two calls leaves an empty file.
+    rmSync(this.#path, { force: true });
+    this.#descriptor = openSync(this.#path, 'wx+', 0o600);
+    rmSync(this.#path);
+    return this.#descriptor;
+  }
+}
+
+const shortfall = (count: number, { length }: Uint8Array): Error | null =>
+  count === length ? null : new Error(`only ${count} of ${length} bytes were transferred`);

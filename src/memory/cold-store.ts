@@ -1,0 +1,63 @@
+/** Holds bytes that are rarely read outside of memory, for as long as the process runs. */
+export interface ColdStore {
+  /** The size of the slabs that callers fill before they store them. */
+  readonly slabBytes: number;
+  /** How many bytes of the newest slabs callers keep in memory. */
+  readonly warmBytes: number;
+  /** Takes over bytes that never change again. They stay in memory until the store has written them. */
+  put(bytes: Uint8Array): ColdBytes;
+}
+
+/**
+ * Bytes in a `ColdStore`. Their space is reclaimed when this object is collected, or when `retain` has not been called for several sweeps of the store.
+ * A read that fails is fatal for the process: blocking reads throw, and the others never call back.
+ */
+export interface ColdBytes {
+  /** At least `bytes` bytes from `at` on. Blocks on the disk unless they are cached. */
+  window(at: number, bytes: number): ColdWindow;
+  /** Returns whether that window is cached. If not, starts to read it, and adds the reads to `pending`. */
+  prefetch(at: number, bytes: number, pending: PendingReads): boolean;
+  /** All bytes, past the cache. Blocks on the disk. */
+  readAllSync(): Uint8Array;
+  /** All bytes, past the cache. Calls back at once if they are still in memory. */
+  readAll(done: (bytes: Uint8Array) => void): void;
+  /** Marks the bytes as in use. */
+  retain(): void;
+}
+
+/** The requested bytes begin at `start` of the view, and never change. */
+export interface ColdWindow {
+  readonly view: DataView;
+  readonly start: number;
+}
+
+/** Counts the reads that one caller waits for. */
+export class PendingReads {
+  #count = 0;
+  #onDone: (() => void) | null = null;
+
+  get isDone(): boolean {
+    return this.#count === 0;
+  }
+
+  /** Adds a read. Returns the function to call when it has finished. */
+  add(): () => void {
+    this.#count += 1;
+    return () => {
+      this.#count -= 1;
+      if (this.#count === 0) this.#onDone?.();
+    };
+  }
+
+  /** Calls back when all reads have finished; at once if they have. */
+  whenDone(onDone: () => void): void {
+    if (this.isDone) onDone();
+    else this.#onDone = onDone;
+  }
+}
+
+/**
+ * What a long view yields: nothing to let others run, or the reads to wait for. A caller that resumes the view early gets the same result, but blocks on the
+ * disk.
+ */
+export type Pause = PendingReads | undefined;

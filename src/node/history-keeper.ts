@@ -1,0 +1,65 @@
+import type { ColdMessages, PrepareSearch } from '../chat/state/cold-messages.ts';
+import type { HistoryFile } from '../files/history-file.ts';
+
+/** Deleted text waits up to this many sweeps for its slab to be replaced. The file overwrites the old slab at most seven sweeps later. */
+const SWEEPS_BETWEEN_ERASURES = 6;
+const MAX_UNWRITTEN_BYTES = 2 * 2 ** 20;
+
+export interface HistoryKeeperParts {
+  readonly file: Pick<HistoryFile, 'retry' | 'sweep' | 'status'>;
+  /** Those of the current state, which a snapshot may replace. */
+  readonly messages: () => ColdMessages;
+  readonly prepare: PrepareSearch;
+  readonly sweepEveryMs: number;
+}
+
+/** The background work on the history file: retries writes, erases deleted text, and prepares searches. Works on one slab at a time. */
+export class HistoryKeeper {
+  readonly #parts: HistoryKeeperParts;
+  #sweptAtMs: number | null = null;
+  #sweeps = 0;
+  /** The number of the slab up to which deleted text is erased in this pass; null between passes. */
+  #erasedUpTo: number | null = null;
+  #isWorking = false;
+  #load: 'idle' | 'busy' = 'idle';
+
+  constructor(parts: HistoryKeeperParts) {
+    this.#parts = parts;
+  }
+
+  /** To be called about once a second. A busy node prepares no searches, because that would take processor time from messages. */
+  look(nowMs: number, load: 'idle' | 'busy'): void {
+    const { file, messages, sweepEveryMs } = this.#parts;
+    this.#load = load;
+    file.retry();
+    this.#sweptAtMs ??= nowMs;
+    if (nowMs - this.#sweptAtMs >= sweepEveryMs) {
+      this.#sweptAtMs = nowMs;
+      messages().retain();
+      file.sweep();
+      this.#sweeps += 1;
+      if (this.#sweeps % SWEEPS_BETWEEN_ERASURES === 0) this.#erasedUpTo ??= 0;
+    }
+    if (!this.#isWorking) this.#work();
+  }
+
+  #work(): void {
+    this.#isWorking = true;
+    if (!this.#begin()) this.#isWorking = false;
+  }
+
+  /** Begins the work on one slab. Returns false if there is none to do now. */
+  #begin(): boolean {
+    const { file, messages, prepare } = this.#parts;
+    // Both tasks add bytes that stay in memory until they are written.
+    const { writeError, unwrittenBytes } = file.status;
+    if (writeError !== null || unwrittenBytes > MAX_UNWRITTEN_BYTES) return false;
+    const goOn = (number: number): void => {
+      this.#erasedUpTo = number;
+      this.#work();
+    };
+    if (this.#erasedUpTo !== null && messages().eraseAfter(this.#erasedUpTo, goOn)) return true;
+    this.#erasedUpTo = null;
+    return this.#load === 'idle' && messages().prepareSearch(prepare, () => this.#work());
+  }
+}

@@ -1,0 +1,52 @@
+import type { ClusterNode } from '../raft/driver/cluster-node.ts';
+import type { DiskLogStore } from '../raft/storage/stores.ts';
+
+const MINUTE_MS = 60_000;
+const HOUR_MS = 60 * MINUTE_MS;
+/** Two purges fit into the week within which deleted text must be gone. */
+const EVERY_MS = 72 * HOUR_MS;
+/** The time for followers to get the last entries of the ended segment, so that they need no snapshot. */
+const SETTLE_MS = 10 * MINUTE_MS;
+
+interface LogPurgeParts {
+  readonly store: Pick<DiskLogStore, 'endSegment'>;
+  readonly node: Pick<ClusterNode<unknown>, 'administer'>;
+  /** At least 0 and below 1. It keeps nodes that start together from writing their snapshots together. */
+  readonly jitter: number;
+}
+
+/**
+ * Removes deleted text from the log and the snapshot of a quiet chat, which would otherwise keep it for months. A purge ends the current log segment, takes a
+ * snapshot, and removes all ended segments. A node does not remember its last purge, so it purges one to two hours after each start.
+ */
+export class LogPurge {
+  readonly #parts: LogPurgeParts;
+  #dueAtMs: number | null = null;
+  /** The last index in the ended segments; null if the next step is to end one. */
+  #endedAt: number | null = null;
+
+  constructor(parts: LogPurgeParts) {
+    this.#parts = parts;
+  }
+
+  /** To be called about once a second. */
+  look(nowMs: number): void {
+    const { store, node, jitter } = this.#parts;
+    this.#dueAtMs ??= nowMs + HOUR_MS * (1 + jitter);
+    if (nowMs < this.#dueAtMs) return;
+    // A step that fails or never answers is repeated.
+    this.#dueAtMs = nowMs + HOUR_MS;
+    if (this.#endedAt === null) {
+      store.endSegment?.((index) => {
+        this.#endedAt = index;
+        this.#dueAtMs = nowMs + SETTLE_MS;
+      });
+      return;
+    }
+    node.administer({ kind: 'take-snapshot', dropLogUpTo: this.#endedAt }, ({ kind }) => {
+      if (kind !== 'done') return;
+      this.#endedAt = null;
+      this.#dueAtMs = nowMs + EVERY_MS;
+    });
+  }
+}

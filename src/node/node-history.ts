@@ -1,0 +1,128 @@
+import { join } from 'node:path';
+import type { Worker } from 'node:worker_threads';
+import type { ChatMachine } from '../chat/chat-machine.ts';
+import type { PrepareSearch } from '../chat/state/cold-messages.ts';
+import type { HistoryFigures } from '../chat/views/history-figures.ts';
+import type { HistoryStatus } from '../transport/http/node-status.ts';
+import { HistoryFile, type HistoryReadError } from '../files/history-file.ts';
+import { UnnamedFile } from '../files/unnamed-file.ts';
+import { HistoryKeeper } from './history-keeper.ts';
+import { startThread } from './node-files.ts';
+import type { Alarms } from './operator-log.ts';
+
+const MINUTE_MS = 60_000;
+const HOUR_MS = 60 * MINUTE_MS;
+const LARGE_MESSAGES = 100_000;
+/** A node that stores more messages than this between two looks is busy. */
+const BUSY_MESSAGES = 2_000;
+const THREAD_IDLE_MS = 10_000;
+
+/** Opens a history file on the disk of this folder. It has a name only for a moment. */
+export const openHistoryFile = (folder: string, onFailure: (error: HistoryReadError) => void): HistoryFile =>
+  new HistoryFile(new UnnamedFile(join(folder, `history-${process.pid}.tmp`)), onFailure);
+
+interface NodeHistoryParts {
+  readonly folderPath: string;
+  readonly machine: () => ChatMachine;
+  readonly alarms: Alarms;
+  readonly halt: (error: Error) => void;
+}
+
+/** The history file of a running node, with its keeper and the thread that prepares searches. */
+export class NodeHistory {
+  readonly file: HistoryFile;
+  readonly #parts: NodeHistoryParts;
+  readonly #keeper: HistoryKeeper;
+  readonly #thread = new SearchThread();
+  #lastMessage = 0;
+  #figures: { readonly key: string; readonly value: HistoryFigures | null } | null = null;
+
+  constructor(parts: NodeHistoryParts) {
+    this.#parts = parts;
+    this.file = openHistoryFile(parts.folderPath, (error) => {
+      parts.machine().poison(error);
+      parts.halt(error);
+    });
+    this.#keeper = new HistoryKeeper({
+      file: this.file,
+      messages: () => parts.machine().coldMessages,
+      prepare: this.#thread.prepare,
+      sweepEveryMs: HOUR_MS,
+    });
+  }
+
+  get status(): HistoryStatus | null {
+    const machine = this.#parts.machine();
+    // Anybody may ask for the status, so the figures of a large chat are computed once a minute, and when its limits change.
+    const { messages } = machine.counts();
+    const age = messages < LARGE_MESSAGES ? performance.now() : Math.floor(performance.now() / MINUTE_MS);
+    const key = JSON.stringify([age, machine.limits, machine.conversations()?.limits]);
+    if (this.#figures?.key !== key) this.#figures = { key, value: machine.historyFigures() };
+    const { fileBytes, unwrittenBytes, reads, blockingReads } = this.file.status;
+    const { unpreparedBytes } = machine.coldMessages;
+    const { value } = this.#figures;
+    return value && { ...value, fileBytes, unwrittenBytes, unpreparedBytes, reads, blockingReads };
+  }
+
+  /** To be called about once a second. */
+  look(nowMs: number): void {
+    const { machine, alarms, folderPath } = this.#parts;
+    const last = machine().conversations()?.last ?? 0;
+    this.#keeper.look(nowMs, last - this.#lastMessage > BUSY_MESSAGES ? 'busy' : 'idle');
+    this.#lastMessage = last;
+    const { writeError } = this.file.status;
+    alarms.history(
+      writeError === null
+        ? null
+        : `cannot write the history file in ${folderPath} (${writeError}). Old messages stay in memory, and the node retries every second. Free some disk space`,
+    );
+  }
+
+  async close(): Promise<void> {
+    await this.file.close();
+    await this.#thread.close();
+  }
+}
+
+/** Runs `search-thread.ts` while there is work for it. Takes one slab at a time. */
+class SearchThread {
+  #worker: Worker | null = null;
+  #idle: NodeJS.Timeout | undefined;
+  #done: ((searchTexts: Uint8Array | null) => void) | null = null;
+
+  readonly prepare: PrepareSearch = (slab, done) => {
+    clearTimeout(this.#idle);
+    this.#done = done;
+    (this.#worker ??= this.#start()).postMessage(slab, []);
+  };
+
+  async close(): Promise<void> {
+    clearTimeout(this.#idle);
+    const worker = this.#worker;
+    this.#worker = null;
+    this.#done = null;
+    await worker?.terminate();
+  }
+
+  #start(): Worker {
+    const worker = startThread('node/search-thread');
+    worker.unref();
+    // An error ends the thread. Searches then read the messages of that slab one by one.
+    return worker
+      .on('message', (searchTexts: Uint8Array) => this.#finish(searchTexts))
+      .on('error', () => undefined)
+      .once('exit', () => {
+        if (this.#worker !== worker) return;
+        this.#worker = null;
+        this.#finish(null);
+      });
+  }
+
+  #finish(searchTexts: Uint8Array | null): void {
+    const done = this.#done;
+    this.#done = null;
+    clearTimeout(this.#idle);
+    this.#idle = setTimeout(() => void this.close(), THREAD_IDLE_MS).unref();
+    done?.(searchTexts);
+  }
+}

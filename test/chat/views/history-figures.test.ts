@@ -1,0 +1,71 @@
+import { describe, expect, it } from 'vitest';
+import { FIRST_CONVERSATION_LIMITS, type ConversationLimits } from '../../../src/chat/state/conversation.ts';
+import type { ChatLimits } from '../../../src/chat/state/records.ts';
+import { Chat, n1, send } from '../harness.ts';
+
+const HOUR_MS = 3_600_000;
+
+/** A chat in which ann writes `perHour` lines to #tea every hour, for this many days. */
+function after(
+  days: number,
+  perHour: number,
+  limits: Partial<ConversationLimits>,
+  ofChat: Partial<ChatLimits> = {},
+) {
+  const chat = new Chat({ storedMessages: 1_000_000, ...ofChat });
+  chat.machine.behaviourChanged(5);
+  chat.do(
+    { node: n1, number: 0 },
+    { kind: 'configure', limits: { ...FIRST_CONVERSATION_LIMITS, ...limits } },
+  );
+  const ann = chat.person('ann');
+  chat.do(ann, { kind: 'found', room: '#tea', entry: 'open', shows: 'all' });
+  const write = (lines: number): void => {
+    for (let line = 0; line < lines; line++) chat.do(ann, send('#tea', 'x'.repeat(90)));
+  };
+  for (let hour = 0; hour < 24 * days; hour++) {
+    chat.pass(HOUR_MS);
+    write(perHour);
+  }
+  return { chat, write, figures: () => chat.machine.historyFigures()! };
+}
+
+describe('the figures of history', () => {
+  it('report no deletions while all limits are far away, and no growth in the first days', () => {
+    expect(after(2, 2, {}).figures()).toMatchObject({ lines: 97, addedPerDay: null, deletedPerDay: 0 });
+  });
+
+  it('count the lines that expire in a day', () => {
+    const { addedPerDay, deletedPerDay } = after(8, 5, { historyDays: 4 }).figures();
+    expect(addedPerDay).toBe(120);
+    expect(deletedPerDay).toBeGreaterThanOrEqual(120);
+    expect(deletedPerDay).toBeLessThanOrEqual(125);
+  });
+
+  it('count the lines that a full conversation displaces in a day', () => {
+    expect(after(4, 5, { historyLines: 200 }).figures()).toMatchObject({
+      fullConversations: 1,
+      deletedPerDay: 120,
+    });
+  });
+
+  it('take neither one flood nor the gap in IDs after a restore for growth', () => {
+    const { chat, write, figures } = after(4, 5, {});
+    chat.machine.skipMessageNumbers(400_000_000);
+    write(2_000);
+    expect(figures().addedPerDay).toBe(120);
+  });
+
+  it.each([
+    ['memoryMB', { stateBytes: 1_000_000 }],
+    ['storedMessages', { storedMessages: 5_000 }],
+  ])('predict how many lines fit below %s', (limitedBy, limits) => {
+    const { write, figures } = after(1, 50, {}, limits);
+    const { lines, linesLeft } = figures();
+    write(Math.floor(0.97 * linesLeft));
+    expect(figures()).toMatchObject({ lines: lines + Math.floor(0.97 * linesLeft), deletedPerDay: 0 });
+    write(Math.floor(0.1 * linesLeft));
+    expect(figures()).toMatchObject({ linesLeft: 0, limitedBy });
+    expect(figures().deletedPerDay).toBeGreaterThan(0);
+  });
+});

@@ -1,0 +1,43 @@
+/* The setup of a deep run: every `ChatMachine` of a test keeps all but its last messages in a history file. */
+
+import { vi } from 'vitest';
+import type * as Original from '../../src/chat/chat-machine.ts';
+import type { ColdStore } from '../../src/memory/cold-store.ts';
+import type { CommittedCommand } from '../../src/ordered-log/index.ts';
+
+vi.mock('../../src/chat/chat-machine.ts', async (importOriginal) => {
+  const original = await importOriginal<typeof Original>();
+  const { SmallHistory } = await import('./history-in-file.ts');
+  type History = InstanceType<typeof SmallHistory>;
+
+  /** These tests complete no I/O, so each read finishes before its call returns. */
+  const eager = ({ file, raw }: History): ColdStore => ({
+    slabBytes: file.slabBytes,
+    warmBytes: file.warmBytes,
+    put(bytes) {
+      const cold = file.put(bytes);
+      raw.settle();
+      return {
+        ...cold,
+        prefetch: (...wanted) => (cold.prefetch(...wanted), raw.settle(), true),
+        readAll: (done) => done(cold.readAllSync()),
+      };
+    },
+  });
+
+  class ChatMachine extends original.ChatMachine {
+    readonly #history: History | null;
+
+    constructor(options: ConstructorParameters<typeof original.ChatMachine>[0] = {}) {
+      const history = new SmallHistory({ slabBytes: 1_000, pageBytes: 512, cachedPages: 16 });
+      super({ cold: eager(history), ...options });
+      this.#history = options.cold === undefined ? history : null;
+    }
+
+    override apply(command: CommittedCommand): ReturnType<Original.ChatMachine['apply']> {
+      if (command.index % 50 === 0) this.#history?.idle(this);
+      return super.apply(command);
+    }
+  }
+  return { ...original, ChatMachine };
+});

@@ -1,0 +1,41 @@
+import type { ChatMachine } from '../../src/chat/chat-machine.ts';
+import { searchTextsOf } from '../../src/chat/state/search-texts.ts';
+import { HistoryFile, type HistoryFileSizes } from '../../src/files/history-file.ts';
+import { HistoryKeeper } from '../../src/node/history-keeper.ts';
+import { MemoryFile } from './memory-file.ts';
+
+/** A history file in memory, so small that nearly every message goes there. */
+export class SmallHistory {
+  readonly raw = new MemoryFile();
+  readonly file: HistoryFile;
+  readonly failures: Error[] = [];
+
+  constructor(sizes: Partial<HistoryFileSizes> = {}) {
+    const all = { slabBytes: 400, warmBytes: 0, pageBytes: 128, cachedPages: 4, ...sizes };
+    this.file = new HistoryFile(this.raw, (error) => this.failures.push(error), all);
+  }
+
+  /** Does the background work of a node that has nothing else to do, for this many hours. */
+  idle(machine: ChatMachine, hours = 0): void {
+    const keeper = new HistoryKeeper({
+      file: this.file,
+      messages: () => machine.coldMessages,
+      prepare: (slab, done) => done(searchTextsOf(slab)),
+      sweepEveryMs: 3_600_000,
+    });
+    for (let hour = 0; hour <= hours; hour++) {
+      this.raw.settle();
+      keeper.look(hour * 3_600_000, 'idle');
+    }
+    this.raw.settle();
+  }
+
+  /** Runs a view to its end, and completes the reads that it waits for. */
+  finish<Result>(view: Generator<unknown, Result>): Result {
+    for (;;) {
+      const step = view.next();
+      if (step.done === true) return step.value;
+      this.raw.settle();
+    }
+  }
+}
