@@ -91,6 +91,13 @@ const BUGS_OF_THEME: Readonly<Record<string, readonly string[]>> = {
     'reminded-once-and-never-again',
     'no-more-mail-ignored',
   ],
+  history: [
+    'history-checksum-ignored',
+    'history-failed-read-goes-on',
+    'history-dropped-on-a-full-disk',
+    'history-in-use-is-released',
+    'history-erases-what-is-stored',
+  ],
   'no room': ['full-disk-takes-commands', 'room-never-found-again', 'nothing-kept-for-votes'],
 };
 

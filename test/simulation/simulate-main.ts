@@ -40,6 +40,7 @@ Faults:
   damage     flipped bits; lost segments, marks or log tails; a log file that
              goes back in time; folders emptied, or replaced by those of another
              node or cluster
+  history    files that fill up, fail, or return wrong bytes; logs purged
   clients    slow, disconnected, or restarted with what they had saved
   operators  nodes added, removed, replaced, or returned with their old folder;
              rolling upgrades and downgrades

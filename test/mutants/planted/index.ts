@@ -8,6 +8,7 @@ import { electionBugs } from './election.ts';
 import { fileBugs } from './files.ts';
 import { foundingBugs } from './founding.ts';
 import { hintBugs } from './hint.ts';
+import { historyBugs } from './history.ts';
 import { hookBugs } from './hooks.ts';
 import { ircBugs } from './irc.ts';
 import { loginBugs } from './logins.ts';
@@ -53,6 +54,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...chatBugs,
   ...conversationBugs,
   ...marginBugs,
+  ...historyBugs,
   ...rankBugs,
   ...orderBugs,
   ...hookBugs,

@@ -133,6 +133,7 @@ function onTheme(plan: Plan, theme: Theme, dice: Dice): Plan {
       ...plan.settings,
       segmentBytes: theme.segmentBytes ?? plan.settings.segmentBytes,
       raft: { ...raft, ...theme.raft, snapshots },
+      ...(theme.historyFiles && { historyFiles: true }),
       // History gives way when half of it is used.
       ...(theme.devices === undefined
         ? {}

@@ -43,6 +43,8 @@ export class FaultRunner {
       host.disk.slowness = 1;
       host.disk.hangsUntilUs = 0;
       host.disk.sim.freeBytes = Number.MAX_SAFE_INTEGER;
+      host.history.isFull = false;
+      host.history.misreadNext(null);
       host.ticksStallUntilUs = 0;
       host.turnsEveryMs = 0;
       if (plan.budget === 'within') operator.mend(host);
@@ -136,6 +138,26 @@ export class FaultRunner {
       case 'misread':
         this.#misread(fault);
         return;
+      case 'history-misread':
+        this.#host(fault.node).history.misreadNext(fault.how);
+        return;
+      case 'purge-log': {
+        const host = this.#host(fault.node);
+        const drop = (dropLogUpTo: number): void =>
+          host.later(fault.afterMs * MS, ({ node }) =>
+            node.administer({ kind: 'take-snapshot', dropLogUpTo }, () => undefined),
+          );
+        host.act(({ store }) => store.endSegment?.(drop));
+        return;
+      }
+      case 'history-full': {
+        const { history } = this.#host(fault.node);
+        history.isFull = true;
+        this.#later(fault.forMs, () => {
+          history.isFull = false;
+        });
+        return;
+      }
       case 'transfer':
         handOver(this.#host(fault.node), fault.to);
         return;

@@ -1,3 +1,4 @@
+import type { Misread } from '../../support/memory-file.ts';
 import type { NodeId } from '../../../src/ordered-log/index.ts';
 import type { WorldSettings } from '../world/settings.ts';
 
@@ -196,6 +197,12 @@ export type Fault = Timed &
       }
     /** A disk gives back a wrong bit of the log until somebody sees to it. Strikes only whoever is alone. */
     | { readonly kind: 'misread'; readonly node: NodeId; readonly downMs: number }
+    /** The node's next read of its history file fails, or returns wrong bytes. */
+    | { readonly kind: 'history-misread'; readonly node: NodeId; readonly how: Misread }
+    /** The node ends its log segment, and a moment later takes a snapshot and drops the ended segments. */
+    | { readonly kind: 'purge-log'; readonly node: NodeId; readonly afterMs: number }
+    /** The history file cannot grow for a while. */
+    | { readonly kind: 'history-full'; readonly node: NodeId; readonly forMs: number }
     /** The disks of several nodes are full at the same time. */
     | { readonly kind: 'full-disks'; readonly nodes: readonly NodeId[]; readonly forMs: number }
     /** Somebody changes who belongs to the cluster, and insists for a while. */

@@ -233,3 +233,21 @@ export const mixedUp = kind('damage', 5, (s, ids) => ({
   how: 'misplaced',
   downMs: s.between(1, 60),
 }));
+
+export const historyMisread = kind('history-misread', 2, (s, ids) => ({
+  kind: 'history-misread',
+  node: s.pick(ids),
+  how: s.pick(['error', 'flipped-bit', 'stale', 'misdirected'] as const),
+}));
+
+export const historyFull = kind('history-full', 2, (s, ids) => ({
+  kind: 'history-full',
+  node: s.pick(ids),
+  forMs: s.between(20, 600),
+}));
+
+export const purged = kind('purge-log', 8, (s, ids) => ({
+  kind: 'purge-log',
+  node: s.pick(ids),
+  afterMs: s.skewed(100),
+}));

@@ -16,6 +16,8 @@ import {
   gone,
   handedOver,
   handedToOne,
+  historyFull,
+  historyMisread,
   joined,
   kind,
   lastWords,
@@ -25,6 +27,7 @@ import {
   newcomers,
   overtaken,
   powerCut,
+  purged,
   shortTurns,
   slow,
   slowForLong,
@@ -57,6 +60,8 @@ export interface Theme {
   readonly people?: number;
   /** Programs that are devices, in a cluster that is upgraded to rooms, history and devices. */
   readonly devices?: readonly number[];
+  /** Nodes keep nearly all messages in history files. */
+  readonly historyFiles?: true;
   /** Machines that may join; without it, as drawn. */
   readonly spares?: number;
   /**
@@ -296,6 +301,24 @@ export const THEMES: readonly Theme[] = [
     people: 9,
     // A few turns are enough to have more than that waiting.
     raft: { keptLogBytes: 500, waitingLogBytes: 1_000, maxUncommittedBytes: 2_048, maxInflightBytes: 2_048 },
+    inRuns: 0.02,
+  },
+  {
+    name: 'history',
+    kinds: [historyMisread, historyFull, deaf, gone],
+    weather: {},
+    snapshots: often,
+    thinkMs: BUSY,
+    devices: [3, 5],
+    historyFiles: true,
+    inRuns: 0.05,
+  },
+  {
+    name: 'purged',
+    kinds: [purged, always('crash'), always('leader'), always('full-disk'), always('crash-all')],
+    weather: {},
+    snapshots: () => ({ everyLogBytes: 1_000_000_000, trailingBytes: 1_000_000 }),
+    thinkMs: BUSY,
     inRuns: 0.02,
   },
 ];

@@ -18,6 +18,7 @@ import { MS, PIPE_TICK_MS } from './settings.ts';
 import { startOf } from '../../../src/raft/checker/core-facts.ts';
 import { tapCore } from './core-tap.ts';
 import type { Stream } from './dice.ts';
+import { HistoryDisk } from './history-disk.ts';
 import { HostClock } from './host-clock.ts';
 import { StartOptions } from './start-options.ts';
 import { TimedDisk } from './timed-disk.ts';
@@ -32,6 +33,7 @@ export class NodeHost {
   readonly id: NodeId;
   readonly place: number;
   readonly disk: TimedDisk;
+  readonly history: HistoryDisk;
   readonly health: FolderHealth;
   process: NodeProcess | null = null;
   /** A machine that is on refuses connections to a process that is not there; one without power answers nothing. */
@@ -82,6 +84,7 @@ export class NodeHost {
       noticed: (what: string) => this.strike(what as Moment),
     };
     this.disk = new TimedDisk(new SimDisk(`/${id}`), timing, world.dice.of('disk', id));
+    this.history = new HistoryDisk(world.dice.of('history file', id), timing.later);
     this.health = new FolderHealth(world, id, this.disk.sim);
   }
 
@@ -118,6 +121,7 @@ export class NodeHost {
         joining,
         release: this.release,
         disk: this.disk,
+        history: this.history,
         settings: world.settings,
         chance: world.dice.of('process', this.id, this.#lives),
         network: world.mesh.endOf(this),
@@ -226,9 +230,15 @@ export class NodeHost {
       return;
     }
     try {
+      this.history.isNodeActing = true;
       act(process);
+      if (this.history.failure !== null) throw this.history.failure;
     } catch (error) {
       if (error instanceof BrokenInvariant) throw error;
+      if (this.history.failure !== null) {
+        this.kill('its history file failed', { of: 'process', keep: 100 }, STARTED_AGAIN_MS, this.#lives);
+        return;
+      }
       if (error instanceof SimPowerCut) {
         this.#powerIsCut('the power failed');
         return;
@@ -241,6 +251,8 @@ export class NodeHost {
       throw new BrokenInvariant('A Node Never Breaks', `${this.id} stopped itself: ${what}`, {
         cause: error,
       });
+    } finally {
+      this.history.isNodeActing = false;
     }
     this.#eventIsOver(process);
   }
@@ -425,6 +437,7 @@ export class NodeHost {
     this.later((PIPE_TICK_MS * MS) / this.#clock.rate, ({ service }) => {
       this.#planPipeTick();
       service.tick();
+      this.history.look(this.#world.nowUs / MS);
     });
   }
 }

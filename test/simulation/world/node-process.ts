@@ -20,6 +20,7 @@ import { clientKeyOf } from '../../../src/transport/pipe/client-identity.ts';
 import type { ChatViews } from '../../../src/chat/views/chat-views.ts';
 import { accountOfLink } from '../clients/workload.ts';
 import type { Stream } from './dice.ts';
+import type { HistoryDisk } from './history-disk.ts';
 import type { Release } from '../../../src/node/release.ts';
 import { RecordingMachine, type MachineEvents } from './recording-machine.ts';
 import { TICK_MS, type WorldSettings } from './settings.ts';
@@ -32,6 +33,7 @@ export interface ProcessParts {
   readonly joining: boolean;
   readonly release: Release;
   readonly disk: Disk;
+  readonly history: HistoryDisk;
   readonly settings: WorldSettings;
   readonly chance: Stream;
   readonly network: PeerNetwork;
@@ -81,7 +83,8 @@ export class NodeProcess {
     events.recovered(recovered, folderId);
     this.folder = folder;
     this.store = store;
-    this.machine = new RecordingMachine(events, release.rules);
+    const cold = settings.historyFiles === true ? parts.history.open(() => this.machine) : null;
+    this.machine = new RecordingMachine(events, release.rules, cold);
     this.node = new ClusterNode<ChatResult>(
       {
         ...folder,

@@ -1,6 +1,7 @@
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import type { Rules } from '../../../src/chat/rules.ts';
+import type { ColdStore } from '../../../src/memory/cold-store.ts';
 import type { CommittedCommand, IncarnationChange } from '../../../src/ordered-log/index.ts';
 
 export interface MachineEvents {
@@ -13,8 +14,8 @@ export interface MachineEvents {
 export class RecordingMachine extends ChatMachine {
   readonly #events: MachineEvents;
 
-  constructor(events: MachineEvents, rules: readonly Rules[]) {
-    super({ rules });
+  constructor(events: MachineEvents, rules: readonly Rules[], cold: ColdStore | null) {
+    super({ rules, cold });
     this.#events = events;
   }
 

@@ -16,6 +16,8 @@ export interface WorldSettings {
   readonly pipe: PipeOptions;
   readonly client: ClientLimits;
   readonly chat: ChatLimits;
+  /** Nodes keep old messages in history files. Absent: in memory. */
+  readonly historyFiles?: true;
 }
 
 /** Mostly so often, and in so small pieces, that they meet every other trouble; in some runs never. */
