@@ -99,6 +99,15 @@ groups:
           summary: 'The chat of {{ $labels.job }} takes {{ $value | humanizePercentage }} of the memory that it may take.'
           description: 'At the limit, new messages are refused. Keep less history ("conclave limits historyDays=30"), and see that people read their messages.'
 
+      - alert: ConclaveHistoryNearLimit
+        expr: max by (job) (conclave_history_lines) > 9 * min by (job) (conclave_history_lines_left)
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The history of {{ $labels.job }} fills more than 90 % of its space.'
+          description: 'At the limit, the oldest messages are deleted. "conclave status" shows how many more lines fit. Raise the limit ("conclave limits history=keep", then "memoryMB=…"), or keep less history.'
+
       - alert: ConclaveFrequentElections
         expr: sum by (job) (increase(conclave_raft_elections_total[30m])) > 5
         labels:

@@ -2,6 +2,7 @@ import { sizeInWords } from '../chat/text/file-address.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 import type { Archive } from './archive.ts';
 import type { ImportFacts } from '../chat/views/whole-views.ts';
+import { IMPORT_SHARE } from '../chat/state/retention.ts';
 import { HISTORY_SHARE, otherLines } from './import-run.ts';
 import type { Plan } from './plan.ts';
 import type { Survey } from './survey.ts';
@@ -25,8 +26,14 @@ const COLUMN = 16;
 const MAX_NAMES = 12;
 const DAY_MS = 86_400_000;
 const MEGABYTE = 2 ** 20;
-/** What a line takes in memory besides its text, about. */
-const LINE_BYTES = 90;
+/** What a line counts against the memory limit besides its text, about; and what it counts where its text is exempt. */
+const LINE_BYTES = 120;
+const INDEX_BYTES = 24;
+/** What a line takes in a snapshot besides its text. Snapshots, the log and the history file need up to seven times as much. */
+const STORED_BYTES = 40;
+const DISK_FACTOR = 7;
+/** Less disk space than this is not worth a line. */
+const NOTABLE_BYTES = 100 * MEGABYTE;
 /** Once history is full, each message that people write displaces an old one: so there is space for half as many again. */
 const SPARE = 1.5;
 const NEARLY_FULL = 1.1;
@@ -44,6 +51,7 @@ export function reportOn(
     `${headOf(archive, found, plan)}.`,
     '',
     ...section('new', [whatComes(archive, found)]),
+    ...section('needs', diskSpace(found)),
     ...section('changes', whatChanges(archive, found, plan)),
     ...lossesIn(archive, found, plan),
     ...section('over the limit', facts === null ? [] : tooMuch(archive, found, plan, facts, nowMs, cluster)),
@@ -90,6 +98,11 @@ function whatComes({ rooms }: Archive, { answers, files }: Survey): string {
     'members',
     ...(files > 0 ? ['files'] : []),
   ].join('; ');
+}
+
+function diskSpace({ lines, textBytes, fileBytes }: Survey): readonly string[] {
+  const bytes = DISK_FACTOR * (textBytes + lines.size * STORED_BYTES) + fileBytes;
+  return bytes < NOTABLE_BYTES ? [] : [`up to ${sizeInWords(bytes)} of disk space on each node`];
 }
 
 function whatChanges({ format, people }: Archive, { answers }: Survey, plan: Plan): readonly string[] {
@@ -174,11 +187,14 @@ function tooMuch(
     const problem = `The export has ${counted(lines.size, 'message')}, and the cluster has space for ${number(kept - others)}. ${effect}`;
     exceeds(problem, 'storedMessages', (SPARE * inAll) / HISTORY_SHARE, takes);
   }
-  const neededMb = (textBytes + lines.size * LINE_BYTES) / MEGABYTE;
-  const historyMb = (limits.stateBytes * HISTORY_SHARE) / MEGABYTE;
+  const [neededBytes, share] = facts.isTextExempt
+    ? [lines.size * INDEX_BYTES, IMPORT_SHARE]
+    : [textBytes + lines.size * LINE_BYTES, HISTORY_SHARE];
+  const neededMb = neededBytes / MEGABYTE;
+  const historyMb = (limits.stateBytes * share) / MEGABYTE;
   if (neededMb > historyMb) {
     const problem = `The messages need about ${number(Math.ceil(neededMb))} MB of memory on each node, but history may use only ${number(historyMb)} MB.`;
-    exceeds(problem, 'memoryMB', (SPARE * neededMb) / HISTORY_SHARE, takes);
+    exceeds(problem, 'memoryMB', (SPARE * neededMb) / share, takes);
   }
   const newAccounts = plan.people.filter(({ is }) => is === 'new').length;
   if (people.length + newAccounts > limits.accounts) {
@@ -213,7 +229,7 @@ function tooMuch(
   }
   if (limits.historyDays < LONG_DAYS && lines.size > 0) {
     const problem = `Messages are kept for ${counted(limits.historyDays, 'day')}, so those imported today are deleted on ${dayOf(nowMs + limits.historyDays * DAY_MS)}.`;
-    exceeds(problem, 'historyDays', 10 * LONG_DAYS);
+    found.push(problem, `  ${cluster('limits history=keep')}`);
   }
   return found;
 }

@@ -27,6 +27,7 @@ import {
   whyNone,
   type ClusterOptions,
 } from './ask-cluster.ts';
+import { historyReport, keepChanges } from './history.ts';
 import { checkedNodeId, howToStop, stillRunning } from './preflight.ts';
 import type { MemberStatus } from '../transport/http/node-status.ts';
 import { askHttp, type NodeAnswer } from './ask-node.ts';
@@ -161,8 +162,12 @@ export function transferCommand(id: string | undefined, options: ClusterOptions)
 }
 
 /** `conclave upgrade`: the cluster writes, from now on, the newest version that all of its nodes read. There is no way back. */
-export function upgradeCommand(options: ClusterOptions): Promise<number> {
-  return runRequest(options, { method: 'POST', path: '/upgrade' }, beforeUpgrade);
+export async function upgradeCommand(options: ClusterOptions): Promise<number> {
+  const exitCode = await runRequest(options, { method: 'POST', path: '/upgrade' }, beforeUpgrade);
+  if (exitCode !== EXIT.ok) return exitCode;
+  const { answers } = await askCluster(options);
+  for (const line of historyReport(answers, 'deletions')) say(line);
+  return exitCode;
 }
 
 /** What to do first, a line for each way: nodes that are down have to answer or to go, and older programs to be replaced. Pure. */
@@ -208,22 +213,31 @@ export async function snapshotCommand(ids: readonly string[], options: ClusterOp
 }
 
 const CHANGE = /^([A-Za-z]+)=(-?[0-9]{1,9})$/;
+const KEEP = 'history=keep';
 const TIMEOUT_MS = 10_000;
 
 /** `conclave limits`: prints how conversations are limited; with changes, makes them on the whole cluster. */
 export async function limitsCommand(changes: readonly string[], options: ClusterOptions): Promise<number> {
   if (changes.length === 0) return showLimits(options);
-  const body = Object.fromEntries(changes.map(parseChange));
+  const given = Object.fromEntries(changes.filter((text) => text !== KEEP).map(parseChange));
+  const body = changes.includes(KEEP) ? { ...keepChanges(await limitsInForce(options)), ...given } : given;
   return runRequest(options, { method: 'POST', path: '/limits', body });
 }
 
 function parseChange(text: string): readonly [string, number] {
   const [, name, value] = CHANGE.exec(text) ?? [];
-  if (name === undefined) throw new CliError(`${text}: expected NAME=VALUE, such as historyDays=30.`);
+  if (name === undefined)
+    throw new CliError(`${text}: expected NAME=VALUE, such as historyDays=30 or ${KEEP}.`);
   return [name, Number(value)];
 }
 
 async function showLimits(options: ClusterOptions): Promise<number> {
+  for (const [name, value] of Object.entries(await limitsInForce(options)))
+    process.stdout.write(`${name}=${String(value)}\n`);
+  return EXIT.ok;
+}
+
+async function limitsInForce(options: ClusterOptions): Promise<Readonly<Record<string, unknown>>> {
   const { answers, members, ways } = await askCluster(options);
   const http = whomToAsk(answers, members);
   if (http === null)
@@ -231,8 +245,7 @@ async function showLimits(options: ClusterOptions): Promise<number> {
   const reply = await askHttp(http, '/limits', { method: 'GET', timeoutMs: TIMEOUT_MS, ways });
   const limits = reply.json() as Readonly<Record<string, unknown>>;
   if (reply.status !== 200) throw new CliError(String(limits['message']));
-  for (const [name, value] of Object.entries(limits)) process.stdout.write(`${name}=${String(value)}\n`);
-  return EXIT.ok;
+  return limits;
 }
 
 /**

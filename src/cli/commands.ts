@@ -137,7 +137,10 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
   program
     .command('limits')
     .description('show or change limits: history, files, memory, accounts, rooms')
-    .argument('[changes...]', 'NAME=VALUE pairs, such as historyDays=30; omit them to show all limits')
+    .argument(
+      '[changes...]',
+      'NAME=VALUE pairs, such as historyDays=30 or history=keep; omit them to show all limits',
+    )
     .option(...CONFIG_OPTION)
     .option(...ASK_OPTION)
     .action(async (changes: string[], options: ClusterOptions) =>

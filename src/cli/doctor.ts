@@ -7,6 +7,8 @@ import { comparedSettings, configFilePath } from '../config/load-config.ts';
 import { EXIT, coloursFor, commandToStart, say, sizeWords, type Colours } from './output.ts';
 import { askCluster, type ClusterAnswers, type ClusterOptions } from './ask-cluster.ts';
 import { nodeJsAdvice } from './node-js-support.ts';
+import { KEEP_HISTORY } from '../config/limits-schema.ts';
+import { historyFull, historyRetention, historySize } from './history.ts';
 import { read } from './people.ts';
 import { askHttp, type NodeAnswer } from './ask-node.ts';
 import type { DiskStatus, MemberStatus, NodeStatus } from '../transport/http/node-status.ts';
@@ -173,6 +175,9 @@ export function examine(examination: Examination): Findings {
   const parts = [disks(up), files(up, verdict), backups(up, examination.nowMs)];
   const known = [
     ...parts.flatMap((part) => part.known ?? []),
+    ...historySize(up),
+    // Some companies must delete messages.
+    ...historyRetention(up),
     // Not a thing to do: the exit code of a script must not change with the date.
     ...saidBy(up, ({ nodeJs = '' }) => nodeJsAdvice(nodeJs, examination.nowMs)),
   ];
@@ -201,6 +206,7 @@ export function examine(examination: Examination): Findings {
       ...saidBy(up, ({ slowSyncMs = null }) => (slowSyncMs === null ? [] : slowSyncs(slowSyncMs))),
       ...saidBy(up, ({ openFiles }) => (openFiles === undefined ? [] : fewFiles(openFiles))),
       ...parts.flatMap(({ toDo }) => toDo),
+      ...historyFull(up),
       ...abandonedWebhooks(examination.webhooks ?? []),
       ...(examination.outside ?? []),
     ],
@@ -292,6 +298,8 @@ function fewFiles({
 
 /** How much each node logs is its own business. */
 const OWN = new Set(['log']);
+/** Their defaults differ between releases, and they have no effect once the cluster is founded. */
+const CHANGED_DEFAULTS = new Set(Object.keys(KEEP_HISTORY).map((name) => `limits.${name}`));
 
 /**
  * Names each setting that differs between nodes, with each node's value. Settings that a node does not know are left out: it runs another version. So are those that wait for a
@@ -306,7 +314,7 @@ function differentSettings(all: readonly SettingsOf[], up: readonly NodeStatus[]
       byKey.set(key, values.set(value, [...(values.get(value) ?? []), of]));
     }
   return [...byKey]
-    .filter(([key, values]) => values.size > 1 && !waiting.has(key))
+    .filter(([key, values]) => values.size > 1 && !waiting.has(key) && !CHANGED_DEFAULTS.has(key))
     .map(([key, values]) => {
       const who = [...values].map(([value, names]) => `${value} (${names.join(', ')})`);
       return `${key} differs between nodes: ${who.join(', ')}. Set the same value in all files`;
@@ -337,7 +345,7 @@ function leavesOf(value: unknown, key: string): readonly (readonly [string, stri
 const HOUR_MS = 3_600_000;
 /** A shorter time says nothing: a snapshot is written, and the old log goes. */
 const ENOUGH_MS = HOUR_MS;
-const SOON_MS = 14 * 24 * HOUR_MS;
+const SOON_MS = 28 * 24 * HOUR_MS;
 /** For the log, and whatever else is on that disk. */
 const LEAST_BYTES = 1e9;
 
@@ -353,7 +361,7 @@ function disks(up: readonly NodeStatus[]): Findings {
 
 function littleRoom(
   { freeBytes, shrunk }: DiskStatus,
-  { snapshot, diskFull }: NodeStatus,
+  { snapshot, diskFull, history }: NodeStatus,
 ): readonly string[] {
   // There is an alarm already.
   if (diskFull) return [];
@@ -363,8 +371,8 @@ function littleRoom(
     return [
       `${free}, ${sizeWords(shrunk.bytes)} less than ${durationText(shrunk.inMs)} ago. It will be full in about ${durationText(leftMs)}. Free up space, or use a larger disk`,
     ];
-  // While a snapshot is written, the one before is there, too.
-  const needed = LEAST_BYTES + 2 * (snapshot?.bytes ?? 0);
+  // While a snapshot is written, the one before is there, too. So is the old history while one is loaded.
+  const needed = LEAST_BYTES + 2 * (snapshot?.bytes ?? 0) + (history?.fileBytes ?? 0);
   return freeBytes < needed ? [`${free}, but needs ${sizeWords(needed)}. Free up space`] : [];
 }
 

@@ -12,6 +12,7 @@ import { askCluster, type ClusterOptions } from './ask-cluster.ts';
 import { filesText, judgeCopies, lackingText, type Copies } from '../transport/http/stream-message.ts';
 import type { KeysStatus, NodeStatus, WaitingSetting } from '../transport/http/node-status.ts';
 import { membersOf, type NodeAnswer } from './ask-node.ts';
+import { historyReport } from './history.ts';
 import { quorumOf } from '../config/cluster-config.ts';
 import { parseAddress } from '../config/address.ts';
 import { isLoopback } from '../transport/http/admin-guard.ts';
@@ -82,6 +83,7 @@ export function renderStatus(answers: readonly NodeAnswer[], verdict: Verdict, p
     '',
     paint(STYLES[state], `${state}: ${verdict.line}`),
     ...verdict.hints,
+    ...historyReport(answers).map((line) => paint('dim', line)),
     ...verdict.warnings.map((warning) => paint('yellow', `warning: ${warning}`)),
   ].join('\n');
 }

@@ -65,6 +65,8 @@ tests:
       - { series: 'conclave_disk_size_bytes{job="conclave", instance="n1"}', values: '1000x60' }
       - { series: 'conclave_chat_memory_used_bytes{job="conclave", instance="n1"}', values: '90x60' }
       - { series: 'conclave_chat_memory_limit_bytes{job="conclave", instance="n1"}', values: '100x60' }
+      - { series: 'conclave_history_lines{job="conclave", instance="n1"}', values: '950x60' }
+      - { series: 'conclave_history_lines_left{job="conclave", instance="n1"}', values: '50x60' }
       - { series: 'conclave_clock_error_seconds{job="conclave", instance="n1"}', values: '-9x60' }
       - {
           series: 'conclave_backup_known_since_timestamp_seconds{job="conclave", instance="n1"}',
@@ -97,6 +99,7 @@ tests:
           - { labels: '{alertname="ConclaveDiskFullSoon"}', value: 1 }
           - { labels: '{alertname="ConclaveNoBackup"}', value: 1 }
           - { labels: '{alertname="ConclaveChatMemoryNearLimit"}', value: 1 }
+          - { labels: '{alertname="ConclaveHistoryNearLimit"}', value: 1 }
           - { labels: '{alertname="ConclaveFrequentElections"}', value: 1 }
           - { labels: '{alertname="ConclaveFollowerBehind"}', value: 1 }
           - { labels: '{alertname="ConclaveWrongClock"}', value: 1 }

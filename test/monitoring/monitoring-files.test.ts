@@ -70,6 +70,7 @@ describe('the files for Prometheus and Grafana', () => {
       'DiskFullSoon',
       'NoBackup',
       'ChatMemoryNearLimit',
+      'HistoryNearLimit',
       'FrequentElections',
       'FollowerBehind',
       'WrongClock',
