@@ -10,6 +10,7 @@ import { filesReport } from './files/files-report.ts';
 import { runFiles } from './files/run-files.ts';
 import { growReport } from './grow/grow-report.ts';
 import { runGrow } from './grow/run-grow.ts';
+import { historyReport, runHistory, type HistoryResult } from './history/run-history.ts';
 import { idleReport, runIdle, type IdleOptions } from './idle/run-idle.ts';
 import { parseCount, parseCounts, parseKinds, parseLevels } from './levels.ts';
 import { loginsReport } from './logins/logins-report.ts';
@@ -175,13 +176,23 @@ export async function main(argv: readonly string[]): Promise<void> {
     });
   program
     .command('apply')
-    .description('what it costs a replica to apply a message, without network and disk')
+    .description('what it costs a replica to apply a message, without network and log')
     .option('--runs <n>', 'of 25,600 messages each', parseCount, 30)
     .option('--json <file>', 'all figures, for machines')
     .action(async ({ runs, json }: ApplyFlags) => {
       const results: ApplyResult[] = [];
       for (const kind of APPLY_KINDS) results.push(await runApply(kind, runs));
       tell(applyReport(results, circumstances()), results, json);
+    });
+  program
+    .command('history')
+    .description('a start, a search, a snapshot, a backup and a joining node, with millions of lines')
+    .option('--lines <list>', 'in the chat', parseCounts, [1_000, 1_000_000, 5_000_000, 10_000_000])
+    .option('--json <file>', 'all figures, for machines')
+    .action(async ({ lines, json }: { readonly lines: readonly number[]; readonly json?: string }) => {
+      const results: HistoryResult[] = [];
+      for (const count of lines) results.push(await runHistory(count, say));
+      tell(historyReport(results, circumstances()), results, json);
     });
   program
     .command('pauses')

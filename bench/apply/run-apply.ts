@@ -1,3 +1,8 @@
+import { tmpdir } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ChatLimits } from '../../src/chat/state/records.ts';
+import { openHistoryFile } from '../../src/node/node-history.ts';
+import { THIS_RELEASE } from '../../src/node/release.ts';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { encodeGenesis } from '../../src/chat/command-codec.ts';
 import { sealEntry } from '../../src/raft/codec/entries-and-messages.ts';
@@ -6,10 +11,10 @@ import { logIndex, term } from '../../src/raft/core/ids.ts';
 import { Applier, type ApplyVisitor } from '../../src/raft/driver/applier.ts';
 import { BatchPieces, CommandKeeper } from '../../src/raft/driver/submitter.ts';
 import {
-  PROGRAM,
   encodeCommandBatch,
   encodeIncarnation,
   encodeMembers,
+  encodeVersions,
   nonceOf,
 } from '../../src/raft/driver/payloads.ts';
 import { nodeId, submissionId } from '../../src/ordered-log/index.ts';
@@ -29,6 +34,15 @@ const NODE = nodeId('n1');
 const BATCH = 64;
 const RUN = 25_600;
 const LIMIT = 10_000_000;
+const LIMITS: ChatLimits = {
+  mailboxMessages: LIMIT,
+  storedMessages: LIMIT,
+  accounts: LIMIT,
+  clientsPerAccount: 8,
+  clientsWithoutAccount: LIMIT,
+  outstandingPerClient: 1_024,
+  stateBytes: Number.MAX_SAFE_INTEGER,
+};
 const NOBODY_WAITS: ApplyVisitor<unknown> = {
   command: () => undefined,
   incarnationChanged: () => undefined,
@@ -37,7 +51,8 @@ const NOBODY_WAITS: ApplyVisitor<unknown> = {
 
 /** Applies entries as a replica does, without network, disk and connections: `runs` times the same number of messages. */
 export async function runApply(kind: ApplyKind, runs: number): Promise<ApplyResult> {
-  const machine = new ChatMachine();
+  const cold = openHistoryFile(tmpdir(), () => undefined);
+  const machine = new ChatMachine({ cold });
   const replica = new Replica(machine);
   const script = new ApplyScript(kind);
   replica.applyAll(replica.batched(script.opening()));
@@ -49,30 +64,27 @@ export async function runApply(kind: ApplyKind, runs: number): Promise<ApplyResu
     const beganAtMs = performance.now();
     const before = process.cpuUsage();
     replica.applyAll(entries);
+    // The writes of the history file are part of the cost.
+    while (cold.status.unwrittenBytes > 0 && cold.status.writeError === null) await sleep(20);
     const { user, system } = process.cpuUsage(before);
     costsUs.push((user + system) / RUN);
     collector.span(beganAtMs, performance.now());
   }
   const majorCollections = await collector.majorCollections();
+  await cold.close();
   return { kind, costsUs, majorCollections, stateHash: machine.stateHash() };
 }
 
-class Replica {
-  readonly #applier: Applier<unknown>;
+/** Applies commands of n1 under the newest rules of the program. */
+export class Replica {
+  readonly applier: Applier<unknown>;
   #index = 0;
+  #timeMs = 0;
   #seq = 1;
 
-  constructor(machine: ChatMachine) {
-    this.#applier = new Applier(machine, PROGRAM);
-    const genesis = encodeGenesis({
-      mailboxMessages: LIMIT,
-      storedMessages: LIMIT,
-      accounts: LIMIT,
-      clientsPerAccount: 8,
-      clientsWithoutAccount: LIMIT,
-      outstandingPerClient: 1_024,
-      stateBytes: Number.MAX_SAFE_INTEGER,
-    });
+  constructor(machine: ChatMachine, program = THIS_RELEASE.program, limits = LIMITS) {
+    this.applier = new Applier(machine, program);
+    const genesis = encodeGenesis(limits);
     const clusterId = '0'.repeat(32);
     this.applyAll([
       this.#entry('members', encodeMembers({ clusterId, members: [], genesis })),
@@ -80,8 +92,8 @@ class Replica {
         'incarnation',
         encodeIncarnation({ node: NODE, replaces: 0, nonce: nonceOf(new Uint8Array(8).fill(1)) }),
       ),
+      this.#entry('version', encodeVersions({ writes: program.reads.highest, behaviour: program.behaviour })),
     ]);
-    machine.behaviourChanged(machine.newestBehaviour);
   }
 
   batched(commands: Iterable<Uint8Array>): Entry[] {
@@ -102,11 +114,13 @@ class Replica {
   }
 
   applyAll(entries: readonly Entry[]): void {
-    for (const entry of entries) this.#applier.apply(entry, NOBODY_WAITS);
+    for (const entry of entries) this.applier.apply(entry, NOBODY_WAITS);
   }
 
   #entry(kind: EntryKind, payload: Uint8Array): Entry {
     this.#index += 1;
-    return sealEntry(term(1), logIndex(this.#index), { kind, clusterTimeMs: this.#index, payload });
+    // Earlier releases ran this benchmark without that entry, and their hashes are compared.
+    if (kind !== 'version') this.#timeMs += 1;
+    return sealEntry(term(1), logIndex(this.#index), { kind, clusterTimeMs: this.#timeMs, payload });
   }
 }

@@ -1,0 +1,76 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { ChatMachine } from '../../src/chat/chat-machine.ts';
+import { encodeCommand } from '../../src/chat/command-codec.ts';
+import type { CommandBody } from '../../src/chat/commands/index.ts';
+import { connectionNumber, messageId } from '../../src/chat/ids.ts';
+import { foundWithChat } from '../../src/node/backups.ts';
+import { openHistoryFile } from '../../src/node/node-history.ts';
+import { chatLimits, conversationLimits } from '../../src/node/settings.ts';
+import { nodeId } from '../../src/ordered-log/index.ts';
+import { seededRandom } from '../../src/raft/core/random.ts';
+import { Replica } from '../apply/run-apply.ts';
+import type { BenchFolder } from '../system/bench-folder.ts';
+import { NEXT_RELEASE } from './next-release.ts';
+
+const ROOMS = 50;
+const BATCH = 5_000;
+const CHARACTERS = 90;
+/** One line in so many gets a reaction. */
+const REACTED = 50;
+
+/** The oldest line of the chat, in `#room0`. No other line has its first word. */
+export const FIRST_LINE = 'xylophone is the first word of this chat';
+
+const command = (body: CommandBody, connection = 1): Uint8Array =>
+  encodeCommand({ connection: connectionNumber(connection), request: null, body });
+
+/**
+ * Applies this many lines of the account `ann` without a cluster, and writes the chat into the folder of n1 as `conclave restore` would. The limits are those
+ * of a new cluster with this heap.
+ */
+export async function makeChat(
+  { path, config }: BenchFolder,
+  lines: number,
+  heapBytes: number,
+): Promise<void> {
+  const cold = openHistoryFile(path, () => undefined);
+  const machine = new ChatMachine({ rules: NEXT_RELEASE.rules, cold });
+  const replica = new Replica(machine, NEXT_RELEASE.program, chatLimits(config, heapBytes));
+  const rooms = Array.from({ length: ROOMS }, (_, at) => `#room${at}`);
+  const random = seededRandom(1);
+  const letter = (): string => 'etaoinshrdlucmfw'.charAt(random.below(16));
+  const words = Array.from({ length: 5_000 }, () =>
+    Array.from({ length: 2 + random.below(7) }, letter).join(''),
+  );
+  const texts = Array.from({ length: 20_000 }, () =>
+    Array.from({ length: CHARACTERS / 3 }, () => words[random.below(words.length)])
+      .join(' ')
+      .slice(0, CHARACTERS),
+  );
+  const say = (to = '', text = ''): Uint8Array => command({ kind: 'send', to, text, wallTimeMs: 0 });
+  const apply = (commands: readonly Uint8Array[]): void => replica.applyAll(replica.batched(commands));
+  apply([
+    command({ kind: 'configure', limits: conversationLimits(config) }, 0),
+    command({ kind: 'create', name: 'ann', passwordHash: null }),
+    ...rooms.map((room) => command({ kind: 'found', room, entry: 'open', shows: 'all' })),
+    say(rooms[0], FIRST_LINE),
+  ]);
+  for (let made = 0; made < lines; made += BATCH) {
+    const count = Math.min(BATCH, lines - made);
+    apply(
+      Array.from({ length: count }, () => say(rooms[random.below(ROOMS)], texts[random.below(texts.length)])),
+    );
+    const last = machine.conversations()?.last ?? 0;
+    const react = (_: unknown, at: number): Uint8Array =>
+      command({ kind: 'react', message: messageId(last - at * REACTED), emoji: '👍' });
+    apply(Array.from({ length: count / REACTED }, react));
+    await nextTurn();
+  }
+  const { applier } = replica;
+  await foundWithChat(
+    { machine, applier, index: applier.appliedIndex, atMs: Date.now() },
+    config,
+    nodeId('n1'),
+  );
+  await cold.close();
+}

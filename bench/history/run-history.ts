@@ -1,0 +1,158 @@
+import { execFile } from 'node:child_process';
+import { statSync } from 'node:fs';
+import { connect } from 'node:net';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { askNode, askReady } from '../../src/cli/ask-node.ts';
+import { LocalCluster } from '../../src/cli/local-cluster.ts';
+import { formatAddress } from '../../src/config/address.ts';
+import type { NodeConfig } from '../../src/config/cluster-config.ts';
+import type { NodeStatus } from '../../src/transport/http/node-status.ts';
+import type { Circumstances } from '../machine.ts';
+import { figure, markdownTable } from '../report/table.ts';
+import { makeBenchFolder } from '../system/bench-folder.ts';
+import { mostResidentBytes, processorTimeUs } from '../system/proc-stat.ts';
+import { FIRST_LINE, makeChat } from './make-chat.ts';
+
+const MEGABYTE = 2 ** 20;
+const PROGRAM = join(import.meta.dirname, 'next-node.js');
+const WITHIN_MS = 30 * 60_000;
+
+export interface HistoryResult {
+  readonly lines: number;
+  /** Sizes by their names. */
+  readonly megabytes: Record<string, number>;
+  /** By the step's name: the processor time of all nodes, and the time that passed. */
+  readonly steps: Record<string, { readonly cpuS: number; readonly wallS: number }>;
+}
+
+/**
+ * Restores a chat of this many lines on one node, under the rules of version 6, and measures what grows with it. The oldest line must be found, read, edited
+ * and replied to after the restore, after a kill, and on a node that joins.
+ */
+export async function runHistory(lines: number, say: (line: string) => void): Promise<HistoryResult> {
+  const heapMB = lines <= 5_000_000 ? 512 : Math.ceil(lines / 5_000_000) * 512;
+  process.env['NODE_OPTIONS'] = `--max-old-space-size=${heapMB}`;
+  const folder = await makeBenchFolder(2);
+  const { config } = folder;
+  const [n1, n2] = config.nodes as readonly [NodeConfig, NodeConfig];
+  const said: string[] = [];
+  const onLine = (node: string, line: string): void => void said.push(`${node} | ${line}`);
+  const cluster = new LocalCluster({ config, program: PROGRAM, onLine, onExit: () => undefined });
+  const result: HistoryResult = { lines, megabytes: { 'heap limit': heapMB }, steps: {} };
+  const cpuS = (): number => cluster.processes.reduce((sum, { pid }) => sum + processorTimeUs(pid), 0) / 1e6;
+  const measure = async (name: string, step: () => Promise<unknown>): Promise<void> => {
+    const [cpuBefore, before] = [cpuS(), performance.now()];
+    await step();
+    result.steps[name] = { cpuS: cpuS() - cpuBefore, wallS: (performance.now() - before) / 1_000 };
+    say(`${lines} lines, ${name}: ${JSON.stringify(result.steps[name])}`);
+  };
+  const until = async (isSo: () => Promise<boolean>): Promise<void> => {
+    for (const end = performance.now() + WITHIN_MS; !(await isSo()); await sleep(100))
+      if (performance.now() > end || cluster.processes.some(({ isOver }) => isOver))
+        throw new Error(`a node ended or hangs:\n${said.slice(-30).join('\n')}`);
+  };
+  const start = (node: NodeConfig): Promise<void> => {
+    cluster.start(node);
+    return until(async () => (await askReady(node.http)) && (await statusOf(node))?.standing === 'voting');
+  };
+  try {
+    await makeChat(folder, lines, heapMB * MEGABYTE);
+    await start(n1);
+    await useFirstLine(n1);
+    cluster.kill();
+    await cluster.process(n1.id)?.exited;
+    await measure('start after a kill', () => start(n1));
+    await measure('preparing searches', () =>
+      until(async () => (await statusOf(n1))?.history?.unpreparedBytes === 0),
+    );
+    await useFirstLine(n1, (search) => measure('search', search));
+    const post = { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{}' };
+    await measure('snapshot', () => fetch(`http://${formatAddress(n1.http)}/snapshot`, post));
+    const backup = join(folder.path, 'backup');
+    await useFirstLine(n1);
+    await measure('backup', () =>
+      promisify(execFile)(process.execPath, [PROGRAM, 'backup', backup, '--config', config.file]),
+    );
+    const status = await statusOf(n1);
+    result.megabytes['snapshot'] = statSync(backup).size / MEGABYTE;
+    result.megabytes['history file'] = (status?.history?.fileBytes ?? 0) / MEGABYTE;
+    result.megabytes['peak memory'] = mostResidentBytes(cluster.process(n1.id)?.pid ?? 0) / MEGABYTE;
+    if ((status?.messages ?? 0) < lines) throw new Error(`only ${status?.messages} lines are stored`);
+    await measure('a node joins', () => start(n2));
+    await useFirstLine(n2);
+    await until(async () => (await statusOf(n1))?.stateHash === (await statusOf(n2))?.stateHash);
+    return result;
+  } finally {
+    cluster.kill();
+    await Promise.all(cluster.processes.map(({ exited }) => exited));
+    folder.remove();
+  }
+}
+
+async function statusOf({ id, http }: NodeConfig): Promise<NodeStatus | null> {
+  const answer = await askNode(id, http);
+  return answer.kind === 'up' ? answer.status : null;
+}
+
+/** Searches for the oldest line, reads it, edits it and replies to it. Throws if one of these fails. Only a timed search covers all rooms. */
+async function useFirstLine(
+  { client }: NodeConfig,
+  timed?: (search: () => Promise<void>) => Promise<void>,
+): Promise<void> {
+  const socket = connect(client.port, client.host);
+  const lines = createInterface({ input: socket })[Symbol.asyncIterator]();
+  const ask = async (request: string, tries = 5): Promise<readonly string[]> => {
+    socket.write(`#q|${request}\n`);
+    const answer: string[] = [];
+    for (let next = await lines.next(); next.done !== true; next = await lines.next()) {
+      if (!next.value.startsWith('#q|')) continue;
+      answer.push(next.value);
+      if (next.value.startsWith('#q|ok|')) return answer;
+      if (next.value.startsWith('#q|busy|') && tries > 1) return ask(request, tries - 1);
+      if (!next.value.startsWith('#q|+|')) break;
+    }
+    throw new Error(`${request} failed: ${answer.at(-1)}`);
+  };
+  try {
+    await ask('0|ann123');
+    const found: string[] = [];
+    const search = async (): Promise<void> => {
+      for (let below: string | undefined = ''; below !== undefined;) {
+        const answer = await ask(`search|xylophone|${timed === undefined ? '#room0' : ''}|${below}`);
+        found.push(...answer.slice(0, -1));
+        below = /\|more\|(\d+)$/.exec(answer.at(-1) ?? '')?.[1];
+      }
+    };
+    await (timed?.(search) ?? search());
+    const [line = ''] = found;
+    const page = await ask('history|#room0|after|0|5');
+    if (found.length !== 1 || !line.includes(FIRST_LINE) || !page.includes(line))
+      throw new Error(`the first line is missing: ${JSON.stringify({ found, page })}`);
+    const id = line.split('|')[2];
+    await ask(`edit|${id}|${FIRST_LINE}, edited`);
+    await ask(`reply|${id}|a reply`);
+  } finally {
+    socket.destroy();
+  }
+}
+
+export function historyReport(
+  results: readonly HistoryResult[],
+  { at, commit, machine, node }: Circumstances,
+): string {
+  const { steps, megabytes } = results[0] ?? { steps: {}, megabytes: {} };
+  const timeOf = ({ cpuS = 0, wallS = 0 } = {}): string => `${figure(cpuS)} (${figure(wallS)})`;
+  const rows = [
+    ...Object.keys(steps).map((name) => [name, ...results.map((it) => timeOf(it.steps[name]))]),
+    ...Object.keys(megabytes).map((name) => [
+      `${name}, MB`,
+      ...results.map((it) => figure(it.megabytes[name] ?? 0)),
+    ]),
+  ];
+  const head = ['lines', ...results.map(({ lines }) => lines.toLocaleString('en'))];
+  const note = `Seconds of processor time of the nodes (and of the clock). ${at}, ${commit}, ${machine}, Node ${node}.`;
+  return `${markdownTable(head, rows)}\n\n${note}\n`;
+}
