@@ -109,23 +109,23 @@ const ROWS: Readonly<Record<string, () => Promise<string | null>>> = {
     return (await comes({ preferred_username: 'married' })) === 'ann' ? 'yes' : null;
   },
   'an employee who is new here': async () => ((await comes()) === 'ann' ? 'new' : null),
-  async 'an employee whose mail address an operator gave to an account'() {
+  async 'an employee whose email address an operator gave to an account'() {
     makes('anna');
     gives('anna', 'ann@example.com');
     const mail = { email: 'ann@example.com', email_verified: true };
     const first = await comes(mail);
     return first === 'anna' && (await comes({ sub: '43', ...mail })) === 'ann' ? 'once' : null;
   },
-  async 'a new employee with the name of one who has left'() {
+  async 'a new employee with the name of a former one'() {
     makes('ann');
     return (await comes()) === 'ann2' ? 'new' : null;
   },
-  async 'an employee who claims the mail address of another'() {
+  async "an employee who claims another user's email address"() {
     makes('boss');
     gives('boss', 'boss@example.com');
     return (await comes({ email: 'boss@example.com' })) === 'ann' ? 'new' : null;
   },
-  async 'an employee with the address that somebody gave to the own account'() {
+  async 'an employee whose address another user entered for their own account'() {
     const eve = chat.connect();
     eve.says('1|eve|secret');
     eve.says('mail|boss@example.com');
@@ -136,7 +136,7 @@ const ROWS: Readonly<Record<string, () => Promise<string | null>>> = {
     const mail = { email: 'boss@example.com', email_verified: true };
     return (await comes({ ...mail, preferred_username: 'boss' })) === 'boss' ? 'new' : null;
   },
-  async 'an employee who is not in the group that the chat takes'() {
+  async 'an employee outside the required group'() {
     orders(providerIs('groups=chat'));
     return comes({ groups: ['staff'] });
   },
@@ -145,7 +145,7 @@ const ROWS: Readonly<Record<string, () => Promise<string | null>>> = {
     orders({ kind: 'ban', name: 'ann', note: 'has left' });
     return comes();
   },
-  async 'somebody whose last login at the company was 30 days ago'() {
+  async 'a user whose last single sign-on was 30 days ago'() {
     const ann = chat.connect();
     ann.says('1|ann|secret');
     enters(await ticketOf(await goesThere()), TAB, ann);
@@ -157,36 +157,36 @@ const ROWS: Readonly<Record<string, () => Promise<string | null>>> = {
     expect(answer).toContain('sign in with Example Ltd');
     return answer.startsWith('user : ') ? 'yes' : null;
   },
-  'somebody with a token of another provider': () => comes({ iss: 'https://evil.example' }),
-  'somebody with a token for another program': () => comes({ aud: 'another' }),
-  async 'somebody with a token from two minutes ago'() {
+  'a user with a token from another provider': () => comes({ iss: 'https://evil.example' }),
+  'a user with a token for another application': () => comes({ aud: 'another' }),
+  async 'a user with a token that is two minutes old'() {
     company.skewS = -181;
     return comes();
   },
-  async 'somebody who brings the answer to another login'() {
+  async 'a user with the response to another login'() {
     const [ann, eve] = [await goesThere(), await goesThere()];
     return enters(await ticketOf({ query: ann.query, cookie: eve.cookie }));
   },
-  async 'somebody who opens the address of a login again'() {
+  async "a user who opens a login's URL a second time"() {
     const login = await goesThere();
     expect(enters(await ticketOf(login))).toBe('ann');
     return enters(await ticketOf(login));
   },
-  async 'somebody who opens a link with the ticket of another'() {
+  async "a user who opens a link with another user's ticket"() {
     const ticket = await ticketOf(await goesThere());
     return enters(ticket, 'the-code-of-their-own-tab');
   },
-  async 'a page of another site that begins a login in the browser of somebody'() {
+  async "another site that starts a login in a user's browser"() {
     // It has chosen the code, but the ticket goes to the page of the chat, which has another one.
     const ticket = await ticketOf(await goesThere({}, 'a-code-of-the-other-site'));
     return enters(ticket);
   },
-  async 'somebody with a ticket from a minute ago'() {
+  async 'a user with a ticket that is a minute old'() {
     const ticket = await ticketOf(await goesThere());
     nowMs += 60_000;
     return enters(ticket);
   },
-  async 'somebody with a link to a new password that was used, or is old'() {
+  async 'a user with a used or expired password reset link'() {
     makes('ann');
     gives('ann', 'ann@example.com');
     const linked = (): string => {
@@ -209,10 +209,10 @@ const SAYS: Readonly<Record<string, RegExp>> = {
 };
 
 const TABLE = readFileSync(join(import.meta.dirname, '../../SECURITY.md'), 'utf8')
-  .split('## Who gets in through a company\n')[1]!
+  .split('## Single sign-on\n')[1]!
   .split('\n## ')[0]!
   .split('\n')
-  .filter((line) => /^\| (?!who comes|-)/.test(line))
+  .filter((line) => /^\| (?!who logs in|-)/.test(line))
   .map((line) => line.split('|').map((cell) => cell.trim()))
   .map(([, who = '', result = '']) => ({ who, result }));
 
