@@ -215,4 +215,22 @@ export const logOnDiskBugs: readonly Mutant[] = [
     replace: '',
     heldBy: 'test/raft/storage/folder-lock-full.test.ts',
   },
+  {
+    name: 'truncated-entries-sought-in-old-segment',
+    origin: plantedByUs,
+    breaks: 'After a truncation, entries are looked for in the segment that held those that were cut off.',
+    file: 'src/raft/storage/log-writer.ts',
+    find: '      for (const { drops } of group) for (const record of drops) this.#older.apply(record);\n',
+    replace: '',
+    heldBy: 'test/raft/storage/entry-reader.test.ts',
+  },
+  {
+    name: 'stored-sends-outlive-their-connection',
+    origin: plantedByUs,
+    breaks: 'Entries that were read from the disk for one server are sent to the next of that name.',
+    file: 'src/raft/driver/core-runner.ts',
+    find: '    this.#stored.forget(peer);\n',
+    replace: '',
+    heldBy: 'test/raft/driver/stored-commands.test.ts',
+  },
 ];

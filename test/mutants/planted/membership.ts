@@ -108,4 +108,22 @@ export const membershipBugs: readonly Mutant[] = [
     find: "role === 'voter' && replaces !== null && now.members",
     replace: "role === 'learner' && replaces !== null && now.members",
   },
+  {
+    name: 'removed-leader-hears-itself',
+    origin: shippedBy('Kafka', 'KAFKA-16531'),
+    breaks: 'A leader that is being removed counts itself in check-quorum, and leads on without a majority.',
+    file: 'src/raft/core/leader.ts',
+    find: 'return countHeard(state, role, voters) >=',
+    replace: 'return countHeard(state, role, [...new Set([...voters, state.id])]) >=',
+    heldBy: 'test/raft/core/removal.test.ts',
+  },
+  {
+    name: 'readded-member-still-leaving',
+    origin: shippedBy('hashicorp/raft', '#78'),
+    breaks: 'A member that is removed and added again at once is dropped by its leader.',
+    file: 'src/raft/core/membership-leader.ts',
+    find: '      peer.leavingAt = null;\n',
+    replace: '',
+    heldBy: 'test/raft/core/removal.test.ts',
+  },
 ];

@@ -228,4 +228,13 @@ export const replicationBugs: readonly Mutant[] = [
     replace: 'const isOwn = entry.index > 0;',
     heldBy: 'test/raft/driver/stored-commands.test.ts',
   },
+  {
+    name: 'long-frame-taken-for-silence',
+    origin: plantedByUs,
+    breaks: 'A frame that takes longer than an election timeout causes an election.',
+    file: 'src/raft/driver/replica.ts',
+    find: '        this.leadership.heard(input.from);\n        this.runner.step(input);\n',
+    replace: '',
+    heldBy: 'test/raft/driver/long-frames.test.ts',
+  },
 ];

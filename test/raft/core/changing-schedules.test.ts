@@ -27,11 +27,25 @@ describe('random schedules in which logs are compacted, members come and go, and
         seen.installed += promises.installed;
         seen.changed += promises.changed;
       };
-      fc.assert(fc.property(choices, check), { numRuns: RUNS });
+      fc.assert(fc.property(choices, check), { numRuns: RUNS, endOnFailure: true });
       // A schedule in which nothing happens breaks no promise either: see that things happen.
       expect(Object.entries(seen).filter(([, count]) => count === 0)).toEqual([]);
     },
   );
+
+  it('from five voters to one and back, with members removed and added at once, no promise is broken', () => {
+    const seen = { regrown: 0, readded: 0 };
+    const check = (list: readonly number[]): void => {
+      const schedule = new ChangingSchedule(FIVE, [], 'none');
+      schedule.play(list);
+      schedule.heal();
+      const { sizes, readded } = schedule.resized;
+      if (sizes.includes(1) && Math.max(...sizes.slice(sizes.indexOf(1))) >= 3) seen.regrown += 1;
+      seen.readded += readded;
+    };
+    fc.assert(fc.property(choices, check), { numRuns: RUNS, endOnFailure: true });
+    expect(Math.min(seen.regrown, seen.readded)).toBeGreaterThan(0);
+  });
 
   it('though more disks forget than a cluster can bear, no promise is broken: at worst it waits', () => {
     // So many disks forget that only one schedule in twelve commits anything.

@@ -9,6 +9,7 @@ import {
   effectsOf,
   ELECTION_TICKS,
   FIVE,
+  heartbeatAnswer,
   n1,
   n2,
   n3,
@@ -25,6 +26,17 @@ import {
 import { change, settledLeader } from './support/settled-leader.ts';
 
 describe('a leader that removes itself (dissertation §4.2.2)', () => {
+  it('does not count itself as heard', () => {
+    const server = settledLeader();
+    change(server, voters(n2, n3));
+    server.disk();
+    for (let tick = 0; tick < 3 * ELECTION_TICKS && server.core.role === 'leader'; tick += 1) {
+      server.receive(n2, heartbeatAnswer(server));
+      server.tick();
+    }
+    expect(server.core.role).toBe('follower');
+  });
+
   it('does not count itself from then on', () => {
     const server = settledLeader();
     change(server, voters(n2, n3));
@@ -125,5 +137,21 @@ describe('a candidate that was removed', () => {
     server.step({ kind: 'snapshot-received', from: n2, term: term(1), meta });
     for (const id of [n2, n3]) server.receive(id, voteGrant(server.core.term));
     expect(server.core.role).toBe('follower');
+  });
+});
+
+describe('a member that is removed and added again before it has heard of either', () => {
+  it('is no longer leaving', () => {
+    const server = settledLeader();
+    change(server, voters(n1, n2));
+    server.disk();
+    server.receive(n2, accepted(server, 2));
+    change(server, voters(n1, n2, n3));
+    server.disk();
+    for (const id of [n2, n3]) server.receive(id, accepted(server, 3));
+    expect(server.core.peers.map(({ id, leaving }) => [id, leaving])).toEqual([
+      [n2, false],
+      [n3, false],
+    ]);
   });
 });

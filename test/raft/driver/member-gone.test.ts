@@ -44,6 +44,22 @@ describe('a leader whose last other voter dies and is removed', () => {
   });
 });
 
+describe('a transfer of leadership that comes to nothing', () => {
+  it('loses no command that came meanwhile', () => {
+    const lab = bornLab(3);
+    const leader = lab.leader!;
+    const [target, other] = lab.nodes.filter((node) => node !== leader);
+    lab.kill(target!);
+    leader.node.transfer(target!.id);
+    lab.pass(1);
+    const ids = [lab.submit(other!, 'a'), lab.submit(leader, 'b')] as const;
+    expect(lab.pass(400, () => other!.notes.results.has(ids[0]) && leader.notes.results.has(ids[1]))).toBe(
+      true,
+    );
+    expect(lab.leader).toBe(leader);
+  });
+});
+
 describe('an only voter with a learner that never came', () => {
   it('stops without waiting to transfer leadership', () => {
     const lab = bornLab(1);

@@ -151,6 +151,24 @@ it('what a leader was still reading when its term ended is sent to nobody', () =
   expect(late).toEqual([]);
 });
 
+it('what a leader was still reading for a connection is not sent over the next one', () => {
+  const lab = bornLab(3, { settings });
+  const leader = lab.leader!;
+  const away = lab.nodes.find((one) => one !== leader)!;
+  talkWithout(lab, away);
+  const held: (() => void)[] = [];
+  const read = leader.log.readEntries.bind(leader.log);
+  leader.log.readEntries = (wanted, done) => void held.push(() => read(wanted, done));
+  lab.restart(away);
+  expect(lab.pass(100, () => held.length > 0)).toBe(true);
+  const forOldServer = held.splice(0);
+  lab.restart(away, { kind: 'emptied' });
+  leader.events.length = 0;
+  for (const goOn of forOldServer) goOn();
+  lab.settle();
+  expect(leader.events.filter((event) => event.kind === 'sent' && event.to === away.id)).toEqual([]);
+});
+
 it('a leader whose disk stands still writes what it took, though it is cut off the log, and goes on as a follower', () => {
   const lab = bornLab(3, { settings });
   const old = lab.leader!;

@@ -1,6 +1,8 @@
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Entry } from '../../../src/raft/core/entry.ts';
 import type { LogIndex, Term } from '../../../src/raft/core/ids.ts';
+import { randomRuns } from '../../support/random-runs.ts';
 import { at, batchOf, entryOf, LogLab } from './log-lab.ts';
 
 const names = (...entries: readonly (readonly [index: number, term: number])[]) =>
@@ -89,4 +91,52 @@ it('says so when entries cannot be read: dropped, never there, or damaged', () =
     .findLast((file) => file.startsWith('log-') && lab.disk.readFile(file)[5_000] !== 0)!;
   lab.disk.overwrite(name, 4_096, new Uint8Array(12_000).fill(7));
   expect(readBack(lab, names([59, 1], [60, 1]))).toBeNull();
+});
+
+it('gives the wanted entries or none while the log is truncated, and always those that stay', () => {
+  const step = fc.record({
+    kind: fc.constantFrom('append', 'append', 'truncate', 'read', 'disk'),
+    size: fc.nat(1_000),
+  });
+  const textOf = (index: number, term: number): string => `${index} of ${term} ${'x'.repeat(1_000)}`;
+  const check = (steps: readonly { kind: string; size: number }[]): void => {
+    const lab = opened(16_384);
+    const terms: number[] = [];
+    const durable = new Set<string>();
+    let term = 1;
+    let reading = 0;
+    const read = (from: number, count: number): void => {
+      const wanted = names(...terms.map((of, place) => [place + 1, of] as const).slice(from, from + count));
+      if (!wanted.every((name) => durable.has(`${name.index}@${name.term}`))) return;
+      reading += 1;
+      lab.store.readEntries!(wanted, (entries) => {
+        reading -= 1;
+        if (entries === null && wanted.some((name) => terms[name.index - 1] !== name.term)) return;
+        const texts = entries?.map(({ payload }) => Buffer.from(payload).toString());
+        expect(texts).toEqual(wanted.map((name) => textOf(name.index, name.term)));
+      });
+    };
+    for (const { kind, size } of steps) {
+      if (kind === 'read') read(size % (terms.length + 1), 1 + (size % 20));
+      else if (kind === 'disk') for (let count = size % 12; count > 0; count -= 1) lab.disk.completeNext();
+      else {
+        const truncates = kind === 'truncate' && terms.length > 0;
+        if (truncates) [terms.length, term] = [size % terms.length, term + 1];
+        const from = terms.length + 1;
+        const entries = Array.from({ length: 1 + (size % 9) }, () =>
+          entryOf(terms.push(term), term, textOf(terms.length, term)),
+        );
+        lab.store.append(batchOf({ entries, ...(truncates ? { truncateFrom: from } : {}) }), () => {
+          for (const entry of entries) durable.add(`${entry.index}@${entry.term}`);
+        });
+      }
+    }
+    lab.disk.completeAll();
+    for (const from of terms.keys()) read(from, 2);
+    lab.disk.completeAll();
+    expect(reading).toBe(0);
+  };
+  fc.assert(fc.property(fc.array(fc.noBias(step), { minLength: 40, maxLength: 80 }), check), {
+    numRuns: randomRuns(120),
+  });
 });

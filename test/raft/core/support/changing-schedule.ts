@@ -7,7 +7,7 @@ import { learner, membersEntry, readMembership, voter } from './memberships.ts';
 import { Promises } from './promises.ts';
 
 /** How many kinds of choice there are; the first ones are loss, disorder, crashes and slow disks. */
-export const CHOICES = 80;
+export const CHOICES = 84;
 export const PLAIN_CHOICES = 65;
 
 const LIMITS = {
@@ -15,6 +15,9 @@ const LIMITS = {
   maxInflightBytes: 5 * BYTES_PER_COMMAND,
   putOffBytes: 3 * BYTES_PER_COMMAND,
 };
+
+/** How many disks may forget. With `none`, the cluster may shrink to one voter. With `any`, it may wait for ever, and must break no promise. */
+type Budget = 'none' | 'bearable' | 'any';
 
 /**
  * A schedule in which, beside loss, disorder and crashes, logs are compacted, members come and go, and disks forget. A
@@ -24,17 +27,14 @@ const LIMITS = {
 export class ChangingSchedule {
   readonly cluster: Cluster;
   readonly promises: Promises;
-  /** Whether more disks may forget than a cluster can bear: then it may wait for ever, and must break no promise. */
-  readonly #budget: 'bearable' | 'any';
+  readonly #budget: Budget;
+  /** Numbers of voters that were committed while a leader resized the cluster, and how often a member was removed and added at once. */
+  readonly resized = { sizes: [] as number[], readded: 0 };
   #reads = 0;
   #commands = 0;
 
   /** The founders are voters from the start; the others have empty folders, and may be let in. */
-  constructor(
-    founders: readonly NodeId[],
-    joiners: readonly NodeId[],
-    budget: 'bearable' | 'any' = 'bearable',
-  ) {
+  constructor(founders: readonly NodeId[], joiners: readonly NodeId[], budget: Budget = 'bearable') {
     this.#budget = budget;
     const birth = membersEntry(
       1,
@@ -81,7 +81,10 @@ export class ChangingSchedule {
         return false;
       }
       const isEqual = this.#members(leader).every(({ id }) => cluster.core(id).commitIndex === log.lastIndex);
-      return isEqual && promises.served > served;
+      const isMember = ({ id }: { readonly id: NodeId }): boolean =>
+        this.#members(leader).some((one) => one.id === id);
+      const isAnyLeaving = cluster.core(leader).peers.some((peer) => peer.leaving && isMember(peer));
+      return isEqual && !isAnyLeaving && promises.served > served;
     });
     if (equal === undefined) throw new Error(`not all are equal: ${this.#describe()}`);
   }
@@ -123,7 +126,53 @@ export class ChangingSchedule {
     else if (what < 75) this.#readmit(node);
     else if (what === 75) this.#forget(node, () => cluster.empty(node));
     else if (what < 78) this.#forget(node, () => cluster.cut(node, more % 6));
-    else this.#suspectLeader(node);
+    else if (what < 80) this.#suspectLeader(node);
+    else if (what < 82) cluster.step(node, { kind: 'arriving', from: ids[more % ids.length] ?? node });
+    else if (this.#budget === 'none') this.#resize(what === 82 ? 'shrink' : 'grow', which);
+  }
+
+  /**
+   * The leader changes the voters several times in a row, with only a round trip or less between the changes. Some of those that it
+   * removes have just died, with a read waiting for them; some it adds again at once.
+   */
+  #resize(way: 'shrink' | 'grow', which: number): void {
+    const { cluster, promises } = this;
+    const leader = cluster.leaders[0];
+    if (leader === undefined) return;
+    const change = (members: readonly Member[]): boolean =>
+      cluster.changeMembers(leader, members).some(({ kind }) => kind === 'persist');
+    const roundTrip = (): void => {
+      for (const _ of [1, 2, 3]) {
+        for (const id of cluster.ids) cluster.save(id);
+        promises.check();
+        for (const letter of cluster.letters.splice(0)) {
+          cluster.deliver(letter);
+          promises.check();
+        }
+      }
+      const core = cluster.core(leader);
+      if (core.membershipCommitted) this.resized.sizes.push(votersOf(core.membership).length);
+    };
+    roundTrip();
+    for (const [place, id] of cluster.ids.entries()) {
+      const members = this.#members(leader);
+      const others = members.filter((one) => one.id !== id);
+      const mood = (which >> place) % 8;
+      if (id === leader || !cluster.isUp(leader)) continue;
+      if (way === 'grow') change([...others, voter(id)]);
+      else {
+        if (mood < 2) cluster.crash(id);
+        this.#read(leader);
+        const isRemoved = others.length < members.length && change(others);
+        if (isRemoved && mood === 7) {
+          cluster.carries = ({ to }) => to !== id;
+          roundTrip();
+          cluster.heal();
+          if (change(members)) this.resized.readded += 1;
+        }
+      }
+      roundTrip();
+    }
   }
 
   /** A letter, any of them, arrives; now and then it is lost, or arrives and comes again later. */
@@ -144,7 +193,11 @@ export class ChangingSchedule {
     if (!this.cluster.isUp(node)) return;
     this.#reads += 1;
     this.promises.readBegan(this.#reads);
-    this.cluster.step(node, { kind: 'read', id: readId(this.#reads) });
+    const effects = this.cluster.step(node, { kind: 'read', id: readId(this.#reads) });
+    const { role, membership } = this.cluster.core(node);
+    const isAlone = role === 'leader' && votersOf(membership).join() === node;
+    if (isAlone && !effects.some(({ kind }) => kind === 'read-ready'))
+      throw new Error(`${node} is the only voter, and its read waits`);
   }
 
   #restart(node: NodeId): void {
@@ -204,11 +257,12 @@ export class ChangingSchedule {
   /** An operator removes nobody while that leaves too few that could agree to it. */
   #mayGo(id: NodeId): boolean {
     const unsound = this.#unsound().filter((one) => one !== id);
-    return this.#smallest() > 3 && unsound.length <= (this.#smallest() - 2) / 2;
+    return this.#budget === 'none' || (this.#smallest() > 3 && unsound.length <= (this.#smallest() - 2) / 2);
   }
 
   /** Its disk loses something, and it is another server from then on. */
   #forget(node: NodeId, lose: () => void): void {
+    if (this.#budget === 'none') return;
     if (this.#budget === 'bearable' && !this.#mayForget([...this.#unsound(), node])) return;
     this.promises.disksRemember = false;
     this.cluster.crash(node);

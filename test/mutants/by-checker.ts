@@ -1,0 +1,73 @@
+/*
+ * `npx tsx test/mutants/by-checker.ts`: plants each bug of Raft's core, runs random schedules with only the trace checker watching, and
+ * prints what caught the bug. It shows what `conclave replay` can see.
+ */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { build } from 'esbuild';
+import { seededRandom } from '../../src/raft/core/random.ts';
+import type * as Schedules from '../raft/core/support/changing-schedule.ts';
+import { FIVE, THREE } from '../raft/core/support/server.ts';
+import { PROJECT } from './copy-folder.ts';
+import { plant, type Mutant } from './mutant.ts';
+import { MUTANTS } from './planted/index.ts';
+
+const SCHEDULES = 60;
+const CHOICES_EACH = 1_500;
+
+async function schedulesWith(mutant: Mutant | null): Promise<typeof Schedules> {
+  const { outputFiles } = await build({
+    entryPoints: [join(PROJECT, 'test/raft/core/support/changing-schedule.ts')],
+    bundle: true,
+    write: false,
+    format: 'esm',
+    platform: 'node',
+    plugins: [
+      {
+        name: 'plant',
+        setup: (bundler) =>
+          bundler.onLoad({ filter: /core/ }, ({ path }) =>
+            mutant !== null && path === join(PROJECT, mutant.file)
+              ? { contents: plant(mutant, readFileSync(path, 'utf8')), loader: 'ts' }
+              : undefined,
+          ),
+      },
+    ],
+  });
+  return (await import(
+    `data:text/javascript;base64,${Buffer.from(outputFiles[0]!.contents).toString('base64')}`
+  )) as typeof Schedules;
+}
+
+function verdict({ ChangingSchedule, CHOICES }: typeof Schedules): string {
+  let found = 'unseen';
+  for (let seed = 0; seed < SCHEDULES; seed += 1) {
+    const random = seededRandom(seed);
+    const budget = seed % 2 === 0 ? 'none' : 'bearable';
+    const schedule =
+      seed % 4 === 0
+        ? new ChangingSchedule(FIVE, [], budget)
+        : new ChangingSchedule(THREE, FIVE.slice(3, 3 + (seed % 3)), budget);
+    // The schedules need to know what is committed, but their own checks must not come first.
+    const check = schedule.promises.check.bind(schedule.promises);
+    schedule.promises.check = () => {
+      try {
+        check();
+      } catch {
+        // Not the checker's finding.
+      }
+    };
+    try {
+      schedule.play(Array.from({ length: CHOICES_EACH }, () => random.below(CHOICES * 1_000)));
+      schedule.heal();
+    } catch (error) {
+      const { name, message } = error as Error;
+      if (name === 'TraceRejected') return `checker: ${message}`;
+      if (name === 'RaftInvariantError') found = `core assertion: ${message}`;
+    }
+  }
+  return found;
+}
+
+for (const mutant of [null, ...MUTANTS.filter(({ file }) => file.startsWith('src/raft/core/'))])
+  console.log(`${mutant?.name ?? '(no bug)'}\t${verdict(await schedulesWith(mutant))}`);
