@@ -2,12 +2,27 @@
  * Raft for Node: a replicated state machine over a log on disk. Imports nothing beyond Node. Begin with `startReplica`; build on
  * `ClusterNode` for versions and limits of your own, or on `Raft` for the bare algorithm. See docs/embedding.md.
  */
-export { recoverReplica, startReplica } from './library/start-replica.ts';
-export type { RecoverOptions, RecoveredReplica, RunningReplica } from './library/start-replica.ts';
+export { startReplica } from './library/start-replica.ts';
+export type { RunningReplica } from './library/start-replica.ts';
+export { foundCluster, recoverReplica } from './library/new-cluster.ts';
+export type { RecoverOptions, RecoveredReplica } from './library/new-cluster.ts';
+export type { ReplicaCounters } from './library/monitor.ts';
 export { AdminError, PromisedLog, ProposalError } from './library/promises.ts';
-export type { AdminErrorCode, ProposalErrorCode, ReplicaAdmin, WaitOptions } from './library/promises.ts';
+export type {
+  AdminErrorCode,
+  After,
+  MemberOptions,
+  ProposalErrorCode,
+  ReplicaAdmin,
+  WaitOptions,
+} from './library/promises.ts';
 export { ReplicaOptionsError, replicaSettings } from './library/replica-options.ts';
-export type { ReplicaMachine, ReplicaNetwork, ReplicaOptions } from './library/replica-options.ts';
+export type {
+  ReplicaMachine,
+  ReplicaNetwork,
+  ReplicaOptions,
+  ReplicaWarning,
+} from './library/replica-options.ts';
 export type { DiskAlarm, RaftFolderOptions } from './runtime/raft-folder.ts';
 export type { AbortSignalLike } from '../arguments/arguments.ts';
 export { ClusterNode, openRaftFolder, Raft } from './released.ts';

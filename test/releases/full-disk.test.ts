@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { openFolder, type OpenedFolder } from '../../src/raft/storage/open-folder.ts';
-import { SimDisk } from '../simulation/sim-disk.ts';
+import { SimDisk } from '../../src/raft/testing/sim-disk.ts';
 import { unpackData } from './stored-release.ts';
 
 const SEGMENT_BYTES = 65_536;

@@ -14,7 +14,7 @@ import {
 import { assertNothingDeleted } from './oracle/clear-refusal.ts';
 import { ReferenceChat } from './oracle/reference-chat.ts';
 import { LIMITS } from '../chat/harness.ts';
-import { SimDisk } from './sim-disk.ts';
+import { SimDisk } from '../../src/raft/testing/sim-disk.ts';
 
 describe('a folder in doubt from which the last batch of a segment is gone', () => {
   const name = segmentFileName(1);

@@ -112,6 +112,8 @@ function causeOf(node: string, input: Input): TraceEvent {
       const { from, message } = input;
       return { name: `Receive${NAMES[message.kind]}`, msg: { from, to: node, ...fieldsOf(message) } };
     }
+    case 'arriving':
+      return { name: 'Arriving', from: input.from };
     case 'propose':
       return { name: 'ClientRequest', count: input.proposals.length };
     case 'hurry':

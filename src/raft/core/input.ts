@@ -9,6 +9,8 @@ export type Input =
   /** One tick of the driver's clock has passed. All of the core's timings are counted in ticks. */
   | { readonly kind: 'tick' }
   | { readonly kind: 'receive'; readonly from: NodeId; readonly message: Message }
+  /** Part of a long message has arrived, and the heartbeats or responses of this peer wait behind it. It only keeps timers from running out. */
+  | { readonly kind: 'arriving'; readonly from: NodeId }
   /** Append these, if this node leads; otherwise `proposal-refused`. `awaited`: `here` if nobody at another node waits for them. */
   | {
       readonly kind: 'propose';

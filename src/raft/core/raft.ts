@@ -18,7 +18,7 @@ import { assertOptions } from './options-check.ts';
 import { onLeaderSuspected, tickElectionTimer } from './pre-vote.ts';
 import type { Peer, Progress } from './progress.ts';
 import { read } from './reads.ts';
-import { receive } from './receive.ts';
+import { onArriving, receive } from './receive.ts';
 import { hurry, isPutOff, onSnapshotNotSent, propose, sendPutOff } from './replication-leader.ts';
 import type { LogPosition, SnapshotMeta } from './snapshot-meta.ts';
 import { RaftState } from './state.ts';
@@ -215,6 +215,9 @@ export class Raft {
         return;
       case 'receive':
         receive(this.#state, input.from, input.message);
+        return;
+      case 'arriving':
+        onArriving(this.#state, input.from);
         return;
       case 'propose':
         propose(this.#state, input.proposals, input.awaited);

@@ -11,7 +11,7 @@ import { heardFrom, onHeartbeatResponse } from './leader.ts';
 import type { Message } from './messages.ts';
 import { onPreVote, onPreVoteResponse } from './pre-vote.ts';
 import { onReadIndexRequest, onReadIndexResponse } from './reads.ts';
-import { onAppendEntries, onHeartbeat } from './replication-follower.ts';
+import { followLeader, onAppendEntries, onHeartbeat } from './replication-follower.ts';
 import { onAppendEntriesAccepted, onAppendEntriesRejected } from './replication-leader.ts';
 import { becomeFollower } from './role-change.ts';
 import { answerStale } from './stale-term.ts';
@@ -37,6 +37,20 @@ export function receive(state: RaftState, from: NodeId, message: Message): void 
   }
   if (message.term > state.term) followTerm(state, from, message);
   receiveOfThisTerm(state, from, message);
+}
+
+/**
+ * Bytes that arrive are a sign of life at both ends. A follower whose heartbeat is overdue answers as if it had come, so that the leader's
+ * check-quorum hears it. That response confirms no read round.
+ */
+export function onArriving(state: RaftState, from: NodeId): void {
+  const { role, term, options } = state;
+  const peer = role.kind === 'leader' ? role.peers.get(from) : undefined;
+  if (peer?.hasAnswered === true) peer.ticksSinceHeard = 0;
+  if (role.kind !== 'follower' || role.leader !== from || role.timer.elapsedTicks <= options.heartbeatTicks)
+    return;
+  followLeader(state, from);
+  state.send(from, { kind: 'heartbeat-response', term, readSeq: 0 });
 }
 
 /**

@@ -70,6 +70,8 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   readonly #duplicates: DuplicateNodes;
   readonly #process: string;
   readonly #lostMajority: LostMajorityWatch;
+  /** Peers whose unfinished frames the core has been told of in this tick. */
+  readonly #arriving = new Set<NodeId>();
   #failedReads: ReadId[] = [];
   #phase: Phase<Result> = { kind: 'founding', waitingFor: null };
   /** Why a cluster that names this node as a founder was not joined. */
@@ -162,7 +164,14 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
       address: address === '' ? null : address,
       client,
       http,
+      timings: this.#timings,
     };
+  }
+
+  get #timings(): string | undefined {
+    const { tickMs, settings, timingsDiffer } = this.#parts;
+    if (tickMs === undefined || timingsDiffer === undefined) return undefined;
+    return `electionTimeoutMs ${settings.electionTicks * tickMs} and heartbeatMs ${settings.heartbeatTicks * tickMs}`;
   }
 
   admit(greeting: Greeting): Admission {
@@ -175,6 +184,10 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   connected(peer: NodeId, greeting: Greeting): void {
     this.#peers.connected(peer, greeting);
     this.#parts.observer({ kind: 'peer-connected', peer });
+    if (greeting.timings !== undefined && greeting.timings !== this.#timings)
+      this.#parts.timingsDiffer?.(
+        `${peer} runs with ${greeting.timings}, and ${greeting.to} with ${this.#timings}. Use the same on all nodes, or they may hold needless elections.`,
+      );
     if (this.#phase.kind === 'running') {
       this.#tellEmptyNodes(this.#phase.replica);
       this.#phase.replica.connected(peer);
@@ -214,6 +227,13 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     }
   }
 
+  arriving(from: NodeId): void {
+    this.#count(this.#passed.before(this.#parts.nowMs()));
+    if (this.#arriving.has(from)) return;
+    this.#arriving.add(from);
+    this.#give({ kind: 'arriving', from });
+  }
+
   /** A tick has passed; or, if the length of a tick is known, the time of `nextTickMs` has come. */
   tick(): void {
     this.#count(this.#passed.due(this.#parts.nowMs()));
@@ -235,6 +255,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
 
   #tick(): void {
     this.#duplicates.tick();
+    if (this.#arriving.size > 0) this.#arriving.clear();
     if (this.#phase.kind !== 'running') return;
     this.#phase.replica.give({ kind: 'tick' });
     this.#ticksToEmptyNodes -= 1;
@@ -301,7 +322,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
       peers: this.#peers,
       twins: this.#duplicates.all,
       snapshot: snapshots.newest,
-      doubt: whyRecovering(replica.core.standing, doubt?.what ?? null, self),
+      doubt: whyRecovering(replica.news.ownPlace, doubt?.what ?? null, self),
       waitingFor: this.#lostMajority.why,
       highestReadable: this.#program.reads.highest,
     });
@@ -421,7 +442,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     const clusterId = replica.members.inForce?.clusterId ?? noted;
     if (clusterId === null) throw new CodecError('the log does not begin with a members entry');
     this.#phase = { kind: 'running', clusterId, replica, applier };
-    const why = whyRecovering(replica.core.standing, doubt?.what ?? null, self);
+    const why = whyRecovering(replica.news.ownPlace, doubt?.what ?? null, self);
     if (why !== null) observer({ kind: 'recovering', why });
     for (const peer of this.#peers.greetings.keys()) replica.give({ kind: 'peer-connected', peer });
     this.#tellEmptyNodes(replica);

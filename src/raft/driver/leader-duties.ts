@@ -289,14 +289,14 @@ export class LeaderDuties<Result> {
     return greeting === undefined ? member : asItSays(member, greeting);
   }
 
-  /** All members vote, none replaces another, and each has the folder and the address that the log knows: the policy has nothing to do. */
+  /** No member is to be promoted, none replaces another, and each has the folder and the address that the log knows: the policy has nothing to do. */
   #areSettled({ members }: MembersPayload): boolean {
     const { id: self, folderId, peers } = this.#parts;
     const isSettled = (member: ClusterMember): boolean => {
-      const { id, role, replaces, folderId: known } = member;
+      const { id, role, promote, replaces, folderId: known } = member;
       const folder = id === self ? folderId : (peers.listening(id) ?? known);
       const isAsKnown = folder === known && isSamePlace(member, this.#placeOf(member));
-      return role === 'voter' && replaces === null && isAsKnown;
+      return (role === 'voter' || !promote) && replaces === null && isAsKnown;
     };
     return members.every(isSettled);
   }

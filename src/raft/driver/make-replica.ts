@@ -165,6 +165,8 @@ export interface ClusterNodeParts<Result> {
   readonly noteForgotten?: (what: string, log: ForgottenLog) => void;
   /** Stores the core's recording when the node stops with a `RaftInvariantError`. Returns the file, or null if it could not be written. */
   readonly keepRecording?: ((json: string) => string | null) | undefined;
+  /** Told if a peer has another election timeout or heartbeat interval. Needs `tickMs`. */
+  readonly timingsDiffer?: (message: string) => void;
   /** What an operator is told to do when a majority has lost its data: `run conclave recover` unless given. */
   readonly recoverWords?: string;
   /** Asks for a call of `turn` soon. Asked several times, one call is enough. */
@@ -241,6 +243,7 @@ export type ReplicaInput =
       readonly folderId: string | undefined;
       readonly bytes: Uint8Array;
     }
+  | { readonly kind: 'arriving'; readonly from: NodeId }
   | { readonly kind: 'peer-connected'; readonly peer: NodeId }
   | { readonly kind: 'persisted'; readonly ticket: Ticket }
   | { readonly kind: 'transfer'; readonly to: NodeId | null }

@@ -10,8 +10,8 @@ export interface NewMember extends MemberAddresses {
 
 /** A change of who belongs to the cluster. */
 export type MembersWish =
-  /** It joins as a learner, and votes once it has caught up. */
-  | { readonly kind: 'add-member'; readonly member: NewMember }
+  /** It joins as a learner, and votes once it has caught up. With `voter: false` it stays a learner, until it is added again without that. */
+  | { readonly kind: 'add-member'; readonly member: NewMember; readonly voter?: boolean }
   | { readonly kind: 'remove-member'; readonly id: NodeId }
   /** The new one joins as above; when it votes the old one is removed. */
   | { readonly kind: 'replace-member'; readonly old: NodeId; readonly member: NewMember };
@@ -267,7 +267,9 @@ type MembersChange =
 function changeFor(wish: MembersWish, now: MembersPayload): MembersChange {
   switch (wish.kind) {
     case 'add-member':
-      return addition(wish.member, null, now);
+      return wish.voter === false
+        ? addition(wish.member, null, now, false)
+        : promotionOrAddition(wish.member, now);
     case 'replace-member':
       return replacement(wish.old, wish.member, now);
     case 'remove-member':
@@ -281,6 +283,7 @@ function changeFor(wish: MembersWish, now: MembersPayload): MembersChange {
 function wordsFor(wish: MembersWish): string {
   switch (wish.kind) {
     case 'add-member':
+      if (wish.voter === false) return `${wish.member.id} is a member without a vote now`;
       return `${wish.member.id} is a learner of this cluster now; it votes once it has caught up`;
     case 'replace-member':
       return `${wish.member.id} is a learner of this cluster now; once it votes, ${wish.old} is removed`;
@@ -295,7 +298,21 @@ function withMembers(now: MembersPayload, members: readonly ClusterMember[]): Me
   return { clusterId: now.clusterId, members, genesis: new Uint8Array() };
 }
 
-function addition(member: NewMember, replaces: NodeId | null, now: MembersPayload): MembersChange {
+function promotionOrAddition(member: NewMember, now: MembersPayload): MembersChange {
+  const known = now.members.find(
+    ({ id, role, promote }) => id === member.id && role === 'learner' && !promote,
+  );
+  if (known === undefined) return addition(member, null, now);
+  const members = now.members.map((one) => (one === known ? { ...one, promote: true } : one));
+  return { kind: 'change', members: withMembers(now, members) };
+}
+
+function addition(
+  member: NewMember,
+  replaces: NodeId | null,
+  now: MembersPayload,
+  promote = true,
+): MembersChange {
   if (now.members.some(({ id }) => id === member.id)) {
     return { kind: 'refused', why: `${member.id} is a member already; choose another name for a new node` };
   }
@@ -309,7 +326,7 @@ function addition(member: NewMember, replaces: NodeId | null, now: MembersPayloa
     ...member,
     folderId: member.folderId ?? '',
     role: 'learner',
-    promote: true,
+    promote,
     replaces,
   };
   return { kind: 'change', members: withMembers(now, [...now.members, learner]) };

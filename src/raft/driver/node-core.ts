@@ -114,6 +114,7 @@ export class NodeCore extends Raft {
   #withServers(input: Input): Input {
     switch (input.kind) {
       case 'receive':
+      case 'arriving':
         return { ...input, from: this.#speaker(input.from) };
       case 'snapshot-received': {
         // Another process may speak under that name by now: what is told here was sent by the leader of that term.
@@ -362,11 +363,16 @@ export const WHY_REMOVED = 'it was removed from the cluster, and does not vote';
 
 /** Why a node that is `recovering` is, for people. `found`: what was wrong with its folder at this start, if anything was. */
 export function whyRecovering(
-  standing: Standing,
+  {
+    standing,
+    isRemoved,
+    neverVotes,
+  }: { readonly standing: Standing; readonly isRemoved: boolean; readonly neverVotes: boolean },
   found: string | null,
   { joining }: { readonly joining: boolean },
 ): string | null {
-  if (standing === 'voting') return null;
+  if (standing === 'voting' || neverVotes) return null;
+  if (isRemoved) return WHY_REMOVED;
   const unsaid = joining
     ? 'it is new to this cluster, or its data folder is'
     : 'its data folder is new, outdated or damaged';

@@ -9,6 +9,7 @@ import type { ReplicaParts } from './make-replica.ts';
 import type { Replica } from './replica.ts';
 import type { Entry } from '../core/entry.ts';
 import type { Term } from '../core/ids.ts';
+import type { Standing } from '../core/membership.ts';
 import type { Message } from '../core/messages.ts';
 import { majorityOf } from '../core/quorum.ts';
 
@@ -35,6 +36,8 @@ export interface Greeting {
   /** Where clients and HTTP reach it: `host:port`, empty if it takes any free port; undefined of one that does not say. */
   readonly client?: string | undefined;
   readonly http?: string | undefined;
+  /** Its election timeout and heartbeat interval in words, only to be compared; undefined if it does not say. */
+  readonly timings?: string | undefined;
 }
 
 /** Versions that a node understands, both ends included. */
@@ -101,6 +104,8 @@ export interface PeerNetworkListener {
   unreachable(peer: NodeId): void;
   /** Frames of this peer, in the order in which it sent them; some may be missing. */
   received(from: NodeId, frames: readonly Uint8Array[]): void;
+  /** Bytes of an unfinished frame have arrived. Without this sign of life, a frame that takes longer than an election timeout causes an election. */
+  arriving?(from: NodeId): void;
 }
 
 /** What this process knows of the other nodes besides what the log says: who is connected, and what each one said of itself. */
@@ -271,6 +276,14 @@ export class MemberNews<Result> {
     const { core, applier } = this.#parts;
     const hasAll = applier.appliedIndex === core.commitIndex;
     return core.leader === null && this.#wasMember && hasAll && this.isRemoved;
+  }
+
+  /** Why this node does not vote, if it does not. One that joins copies earlier memberships without it, but hears a leader meanwhile. */
+  get ownPlace(): { readonly standing: Standing; readonly isRemoved: boolean; readonly neverVotes: boolean } {
+    const { core, id } = this.#parts;
+    const own = this.#members.inForce?.members.find((member) => member.id === id);
+    const isRemoved = this.isRemoved && (this.#wasMember || core.leader === null);
+    return { standing: core.standing, isRemoved, neverVotes: own?.role === 'learner' && !own.promote };
   }
 
   /** Another membership is in force at this core, or is committed now. */

@@ -186,6 +186,10 @@ export class Replica<Result> {
         if (input.folderId === this.#parts.peers.speaking(input.from))
           this.#takeFrame(input.from, input.bytes);
         return;
+      case 'arriving':
+        this.leadership.heard(input.from);
+        this.runner.step(input);
+        return;
       case 'peer-connected':
         // What was on its way over the old connection may be gone.
         if (input.peer === this.#core.leader) this.own.doubt();

@@ -93,6 +93,9 @@ export type OwnWord =
   | { readonly kind: 'commands'; readonly batch: CommandBatch }
   | { readonly kind: 'incarnation'; readonly payload: IncarnationPayload };
 
+/** A large command gets an election timeout for each so many bytes before it is sent again: copies would only queue up behind it. */
+const BYTES_PER_TIMEOUT = 256 * 1024;
+
 /** How many ticks to leave a leader alone that could not take our commands: at first so many, then twice as many each time. */
 const FIRST_HOLD_TICKS = 2;
 
@@ -143,7 +146,8 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     this.#ticksWithoutProgress = stands ? this.#ticksWithoutProgress + 1 : 0;
     if (!stands) this.#nextHoldTicks = FIRST_HOLD_TICKS;
     this.#progressSeq = appliedSeq;
-    if (this.#ticksWithoutProgress >= this.#doubtTicks) this.doubt();
+    const timeouts = Math.max(1, this.#submitter.oldestBytes / BYTES_PER_TIMEOUT);
+    if (this.#ticksWithoutProgress >= timeouts * this.#doubtTicks) this.doubt();
   }
 
   /** A new leader, a new connection, silence: what was sent may be lost. */

@@ -1,6 +1,5 @@
 import { isUint8Array } from 'node:util/types';
 import type { SnapshotMeta } from '../core/snapshot-meta.ts';
-import type { DiskDone } from '../../files/disk.ts';
 import type { SnapshotReader, SnapshotStore, SnapshotWriter, StoredSnapshot } from '../storage/stores.ts';
 import type { TurnTime } from './core-runner.ts';
 import type { NodeId, StateMachine, StateRestore } from '../../ordered-log/index.ts';
@@ -55,10 +54,12 @@ export class SnapshotTaker {
   /** Begins, unless one is being taken: there are never two at once. `freeze` is called only if this one is. */
   begin(freeze: () => FrozenReplica): void {
     if (this.#taking !== null) return;
-    const { meta, pieces } = freeze();
-    const writer = this.#parts.store.write(meta);
-    this.#taking = { meta, pieces, writer, startedMs: this.#parts.nowMs(), busy: false };
-    this.#parts.schedule();
+    this.#survivingMachine(() => {
+      const { meta, pieces } = fromMachine(freeze);
+      const writer = this.#parts.store.write(meta);
+      this.#taking = { meta, pieces, writer, startedMs: this.#parts.nowMs(), busy: false };
+      this.#parts.schedule();
+    });
   }
 
   /** The next pieces, if the disk is ready for them. */
@@ -66,7 +67,21 @@ export class SnapshotTaker {
     const taking = this.#taking;
     if (taking === null || taking.busy) return;
     taking.busy = true;
-    const { value } = taking.pieces.next();
+    this.#survivingMachine(() => this.#writeNext(taking));
+  }
+
+  /** The log still has everything, so a state machine that cannot give a snapshot does not stop the replica. */
+  #survivingMachine(work: () => void): void {
+    try {
+      work();
+    } catch (error) {
+      if (!(error instanceof MachineError)) throw error;
+      this.#fail(error);
+    }
+  }
+
+  #writeNext(taking: Taking): void {
+    const value = nextPiece(taking);
     if (value === undefined) this.#finish(taking);
     else
       taking.writer.add(this.#piecesFrom(value, taking), (error) => {
@@ -84,9 +99,9 @@ export class SnapshotTaker {
   }
 
   /** This piece and those that follow, as many as one write takes and there is time for. */
-  *#piecesFrom(first: Uint8Array, { pieces }: Taking): Generator<Uint8Array> {
+  *#piecesFrom(first: Uint8Array, taking: Taking): Generator<Uint8Array> {
     let bytes = 0;
-    for (let piece: Uint8Array | undefined = first; piece !== undefined; piece = pieces.next().value) {
+    for (let piece: Uint8Array | undefined = first; piece !== undefined; piece = nextPiece(taking)) {
       bytes += piece.byteLength;
       yield piece;
       if (bytes >= WRITE_BYTES || !this.#parts.time.mayDoMore) return;
@@ -102,11 +117,23 @@ export class SnapshotTaker {
     });
   }
 
-  #fail(error: NonNullable<Parameters<DiskDone>[0]>): void {
+  #fail(error: Error): void {
     this.abandon();
     this.#parts.failed(error.message);
   }
 }
+
+class MachineError extends Error {}
+
+function fromMachine<T>(call: () => T): T {
+  try {
+    return call();
+  } catch (cause) {
+    throw new MachineError(`takeSnapshot threw ${String(cause)}`, { cause });
+  }
+}
+
+const nextPiece = ({ pieces }: Taking): Uint8Array | undefined => fromMachine(() => pieces.next().value);
 
 /** A whole state, read and built aside; `swap` puts the state machine into it. */
 export interface LoadedSnapshot {

@@ -49,6 +49,12 @@ export class Submitter {
     return this.#window.length > 0;
   }
 
+  /** Bytes of the command that is to be applied next; 0 if none is on its way. */
+  get oldestBytes(): number {
+    const oldest = this.#window.at(0);
+    return oldest === undefined ? 0 : bytesOf(oldest);
+  }
+
   get unsettled(): number {
     return this.#window.length + this.#waiting.length;
   }

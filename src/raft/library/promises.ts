@@ -33,6 +33,14 @@ class UnsafeRead extends ProposalError {}
 
 const ASK_AGAIN_MS = 50;
 
+/** Calls back after a time. Returns a function that cancels the call. */
+export type After = (ms: number, callback: () => void) => () => void;
+
+const afterRealTime: After = (ms, callback) => {
+  const timer = setTimeout(callback, ms);
+  return () => clearTimeout(timer);
+};
+
 /** How long to wait for an answer. */
 export interface WaitOptions {
   /**
@@ -88,6 +96,7 @@ class Waiters<Id, T> {
 export class PromisedLog<Result> implements LogListener<Result> {
   readonly #log: OrderedLog;
   readonly #maxCommandBytes: () => number;
+  readonly #after: After;
   readonly #proposals = new Waiters<SubmissionId, Result>();
   readonly #reads = new Waiters<ReadId, void>();
   /** Reads that could not be made safe, until they are asked for again. */
@@ -96,8 +105,9 @@ export class PromisedLog<Result> implements LogListener<Result> {
   #outOfWork: string | null = null;
 
   /** `maxCommandBytes`: larger commands are refused; none unless given. */
-  constructor(log: OrderedLog, maxCommandBytes: () => number = () => Infinity) {
+  constructor(log: OrderedLog, maxCommandBytes: () => number = () => Infinity, after = afterRealTime) {
     this.#log = log;
+    this.#after = after;
     this.#maxCommandBytes = maxCommandBytes;
   }
 
@@ -201,12 +211,12 @@ export class PromisedLog<Result> implements LogListener<Result> {
   #aMoment(signal: AbortSignalLike | undefined): Promise<void> {
     return new Promise((resolve) => {
       const wake = (): void => {
-        clearTimeout(timer);
+        cancel();
         stopListening();
         this.#asleep.delete(wake);
         resolve();
       };
-      const timer = setTimeout(wake, ASK_AGAIN_MS);
+      const cancel = this.#after(ASK_AGAIN_MS, wake);
       const stopListening = whenAborted(signal, wake);
       this.#asleep.add(wake);
     });
@@ -280,13 +290,18 @@ export class AdminError extends Error {
   }
 }
 
+export interface MemberOptions {
+  /** With `false`, the node copies everything and serves commands and reads, but never votes or leads. Add it again to make it a voter. */
+  readonly voter?: boolean;
+}
+
 /** What an operator can ask of a replica. Everything but `takeSnapshot` is the leader's to do. All reject with `AdminError`. */
 export interface ReplicaAdmin {
   /**
    * Takes another node into the cluster. It learns first, and votes once it has caught up. Start it afterwards, with the option `joining`.
    * @param address where it listens for the others, `host:port`; needed over TCP.
    */
-  addMember(id: string, address?: string): Promise<void>;
+  addMember(id: string, address?: string, options?: MemberOptions): Promise<void>;
   /** The same, and removes `old` once the new node votes. */
   replaceMember(old: string, id: string, address?: string): Promise<void>;
   /** Removes a node for good. Stop it afterwards. */
@@ -313,8 +328,12 @@ export class PromisedAdmin implements ReplicaAdmin {
     this.#takesAddress = takesAddress;
   }
 
-  addMember(id: string, address = ''): Promise<void> {
-    return this.#ask(() => ({ kind: 'add-member', member: this.#memberOf(id, address) }));
+  addMember(id: string, address = '', { voter = true }: MemberOptions = {}): Promise<void> {
+    return this.#ask(() => {
+      if (typeof voter !== 'boolean')
+        throw new AdminError('REFUSED', `voter must be true or false, not ${nameValue(voter)}.`);
+      return { kind: 'add-member', member: this.#memberOf(id, address), ...(voter ? {} : { voter }) };
+    });
   }
 
   replaceMember(old: string, id: string, address = ''): Promise<void> {

@@ -1,5 +1,5 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-import { isUint8Array } from 'node:util/types';
+import { isPromise, isUint8Array } from 'node:util/types';
 import { nameValue } from '../../arguments/arguments.ts';
 import type { Observer } from '../driver/node-status.ts';
 import type { PeerAddress, PeerNetwork, PeerNetworkListener } from '../driver/peers.ts';
@@ -19,6 +19,14 @@ const MAX_NODES = 7;
 const MAX_ID_CHARACTERS = 256;
 /** The longest time that a Node timer takes. */
 const MAX_TICK_MS = 2 ** 31 - 1;
+
+/** A problem with which a replica continues. */
+export interface ReplicaWarning {
+  /** Stable from release to release. */
+  readonly code: 'async-apply' | 'snapshot-failed' | 'timings-differ';
+  /** What is wrong, and what to do. */
+  readonly message: string;
+}
 
 /** What `startReplica` is given. */
 export interface ReplicaOptions<Result> {
@@ -46,8 +54,19 @@ export interface ReplicaOptions<Result> {
   readonly observer?: Observer;
   /** Told when something cannot be written to the disk for the moment, and when it can again. Without it, it is a warning of the process. */
   readonly onDiskAlarm?: (alarm: DiskAlarm) => void;
-  /** At least 1; 10 unless given. Elections take from 30 ticks, heartbeats go out every 5. The same on all nodes. */
+  /** Told of the new leader, or of null when none is known. It is called between turns, so it may call the replica. */
+  readonly onLeaderChanged?: (leader: string | null, term: number) => void;
+  /** Told of problems with which the replica continues. Without it, each is a warning of the process. */
+  readonly onWarning?: (warning: ReplicaWarning) => void;
+  /** The resolution of all timers, in milliseconds: at least 1, and 10 unless given. */
   readonly tickMs?: number;
+  /**
+   * A follower that has not heard its leader for this long, plus a random part of as much again, starts an election. At least three
+   * heartbeats, and six unless given. Make it ten round trips or more, and the same on all nodes.
+   */
+  readonly electionTimeoutMs?: number;
+  /** The time between a leader's heartbeats: a sixth of `electionTimeoutMs` if that is given, otherwise five ticks. The same on all nodes. */
+  readonly heartbeatMs?: number;
   /**
    * Bytes of log after which a snapshot is taken, or a quarter of the bytes of the last one if that is more; at least 1, 64 MiB unless
    * given. A quarter of it stays in the log behind each. A command larger than a log file (16 MiB) gets a file of its own.
@@ -71,13 +90,52 @@ export function assertReplicaOptions<Result>(options: ReplicaOptions<Result>): v
     throw new ReplicaOptionsError(
       `network must be a function that makes the network, as tcpNetwork(…) of conclave/raft/tcp is, not ${nameValue(options.network)}.`,
     );
-  for (const name of ['observer', 'onDiskAlarm'] as const)
+  for (const name of ['observer', 'onDiskAlarm', 'onLeaderChanged', 'onWarning'] as const)
     if (options[name] !== undefined && typeof options[name] !== 'function')
       throw new ReplicaOptionsError(`${name} must be a function, not ${nameValue(options[name])}.`);
   assertAtLeastOne('tickMs', tickMs);
   if (tickMs > MAX_TICK_MS)
     throw new ReplicaOptionsError(`tickMs must be at most ${MAX_TICK_MS}, not ${tickMs}.`);
   assertAtLeastOne('snapshotEveryBytes', snapshotEveryBytes);
+  settingsOf(options);
+}
+
+export const DEFAULT_TICK_MS = 10;
+
+/** The settings for these options. Waits that depend on the network grow with the election timeout. Throws `ReplicaOptionsError`. */
+export function settingsOf<Result>(options: ReplicaOptions<Result>): RaftSettings {
+  const { tickMs = DEFAULT_TICK_MS } = options;
+  const ticksOf = (name: 'electionTimeoutMs' | 'heartbeatMs'): number | undefined => {
+    const ms = options[name];
+    if (ms === undefined) return undefined;
+    if (typeof ms === 'number' && ms >= tickMs && ms <= MAX_TICK_MS) return Math.round(ms / tickMs);
+    throw new ReplicaOptionsError(
+      `${name} must be from tickMs (${tickMs}) to ${MAX_TICK_MS}, not ${nameValue(ms)}.`,
+    );
+  };
+  const usual = replicaSettings(options.snapshotEveryBytes);
+  const heartbeat = ticksOf('heartbeatMs');
+  const electionTicks = ticksOf('electionTimeoutMs') ?? 6 * (heartbeat ?? usual.heartbeatTicks);
+  const heartbeatTicks = heartbeat ?? Math.max(1, Math.floor(electionTicks / 6));
+  if (electionTicks < 3 * heartbeatTicks)
+    throw new ReplicaOptionsError(
+      `electionTimeoutMs must be at least three heartbeats (${3 * heartbeatTicks * tickMs}), not ${electionTicks * tickMs}.`,
+    );
+  const scaled = (ticks: number): number =>
+    Math.ceil(ticks * Math.max(1, electionTicks / usual.electionTicks));
+  const { silenceTicks, stopPhaseTicks, snapshots } = usual;
+  return {
+    ...usual,
+    electionTicks,
+    heartbeatTicks,
+    silenceTicks: scaled(silenceTicks),
+    stopPhaseTicks: scaled(stopPhaseTicks),
+    snapshots: {
+      ...snapshots,
+      resendTicks: scaled(snapshots.resendTicks),
+      stallTicks: scaled(snapshots.stallTicks),
+    },
+  };
 }
 
 export function assertReplicaFolder(folder: unknown): void {
@@ -192,11 +250,18 @@ export function assertReplicaMachine(machine: unknown): void {
       throw new ReplicaOptionsError(`machine.${name} must be a method, not ${nameValue(methods[name])}.`);
 }
 
-/** The machine with all methods: it does nothing in those that it lacks. */
-export function wholeMachine<Result>(machine: ReplicaMachine<Result>): StateMachine<Result> {
+/** The machine with all methods: it does nothing in those that it lacks. `isAsync`: called whenever `apply` returns a promise. */
+export function wholeMachine<Result>(
+  machine: ReplicaMachine<Result>,
+  isAsync = (): void => undefined,
+): StateMachine<Result> {
   const whole: StateMachine<Result> = {
     genesis: (body) => machine.genesis?.(body),
-    apply: (command) => machine.apply(command),
+    apply(command) {
+      const result = machine.apply(command);
+      if (isPromise(result)) isAsync();
+      return result;
+    },
     incarnationChanged: (change) => machine.incarnationChanged?.(change),
     stateHash: () => machine.stateHash?.() ?? '',
     behaviourChanged: (version) => machine.behaviourChanged?.(version),
@@ -212,6 +277,8 @@ export function wholeMachine<Result>(machine: ReplicaMachine<Result>): StateMach
 function piecesOf(
   taken: Iterable<Uint8Array> | Iterator<Uint8Array, unknown>,
 ): Iterator<Uint8Array, undefined> {
+  if (isPromise(taken) || Symbol.asyncIterator in taken)
+    throw new TypeError('takeSnapshot must not be async');
   const pieces: Iterator<Uint8Array, unknown> = Symbol.iterator in taken ? taken[Symbol.iterator]() : taken;
   return goOn(pieces, pieces.next());
 }

@@ -1,41 +1,54 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import { randomBytes, randomInt } from 'node:crypto';
-import { existsSync, renameSync } from 'node:fs';
-import { dirname } from 'node:path';
 import { nodeId } from '../../ordered-log/index.ts';
 import { seededRandom } from '../core/random.ts';
 import { ClusterNode, type ClusterNodeParts } from '../driver/cluster-node.ts';
 import type { NodeSnapshot } from '../driver/node-status.ts';
 import {
   diskAlarm,
-  foundWithState,
   letGoOfLog,
   openRaftFolder,
-  replay,
   tellDiskAlarm,
   type RaftFolder,
+  type RaftFolderOptions,
 } from '../runtime/raft-folder.ts';
-import { PromisedAdmin, PromisedLog, type ReplicaAdmin, type WaitOptions } from './promises.ts';
+import { Ticker, Turns } from '../runtime/ticks-and-turns.ts';
+import type { OpenedFolder } from '../storage/open-folder.ts';
+import { Monitor, type ReplicaCounters } from './monitor.ts';
+import { PromisedAdmin, PromisedLog, type After, type ReplicaAdmin, type WaitOptions } from './promises.ts';
 import {
+  DEFAULT_TICK_MS,
   LateNetwork,
-  ReplicaOptionsError,
   SEGMENT_BYTES,
-  assertNodes,
-  assertReplicaFolder,
-  assertReplicaMachine,
   assertReplicaOptions,
-  replicaSettings,
+  settingsOf,
   wholeMachine,
   type ReplicaOptions,
 } from './replica-options.ts';
-import { Ticker, Turns } from '../runtime/ticks-and-turns.ts';
-import { syncFolder } from '../../files/durable-files.ts';
-import { PROGRAM } from '../driver/payloads.ts';
-import { NodeDisk } from '../../files/node-disk.ts';
-import { lockFolder } from '../../files/folder-lock.ts';
-import { endOf, readFolder } from '../storage/open-folder.ts';
 
-const DEFAULT_TICK_MS = 10;
+type Folder = OpenedFolder & Pick<RaftFolder, 'tend' | 'close' | 'keepRecording'>;
+
+/** The disk, time and randomness of a replica. `conclave/raft/testing` simulates them. */
+export interface Platform extends Pick<ClusterNodeParts<unknown>, 'nowMs' | 'randomBytes'> {
+  readonly after?: After;
+  seed(): number;
+  openFolder(options: RaftFolderOptions): Promise<Folder>;
+  turns(turn: () => void): Pick<Turns, 'schedule' | 'scheduleLater' | 'runNow' | 'stop'>;
+  ticker(tickMs: number, tick: () => void, nextMs: () => number | null): Pick<Ticker, 'look' | 'stop'>;
+}
+
+const THIS_PROCESS: Platform = {
+  nowMs: () => performance.now(),
+  randomBytes,
+  seed: () => randomInt(2 ** 31),
+  openFolder: openRaftFolder,
+  turns: (turn) => new Turns(turn),
+  ticker: (tickMs, tick, nextMs) => new Ticker(tickMs, tick, nextMs),
+};
+
+const ASYNC_APPLY =
+  'apply returned a promise. It must be synchronous, or replicas may apply commands in different orders. The next minor release will refuse it.';
+
 /** The data folder is looked after so often. */
 const TEND_EVERY_MS = 1_000;
 
@@ -57,7 +70,9 @@ export interface RunningReplica<Result> extends ReplicaAdmin {
   drained(): Promise<void>;
   /** How this replica is at this moment. */
   snapshot(): NodeSnapshot;
-  /** Hands leadership over, lets commands settle, and closes the folder. Takes 300 ticks at the most, and what the disk takes. */
+  /** What it has done since it started, for metrics. */
+  counters(): ReplicaCounters;
+  /** Hands leadership over, lets commands settle, and closes the folder. Takes ten election timeouts or 300 ticks at the most, whichever is more, and what the disk takes. */
   stop(): Promise<void>;
   /** Ends at once, as if the process had died, and closes the folder. */
   kill(): Promise<void>;
@@ -105,12 +120,19 @@ class Failure {
  * Starts one replica of a state machine. Each command that any replica proposes is applied by all of them, once, in one
  * order. Throws `ReplicaOptionsError`, `VersionError`, what `openRaftFolder` throws, and what the network cannot be made for.
  */
-export async function startReplica<Result>(options: ReplicaOptions<Result>): Promise<RunningReplica<Result>> {
+export function startReplica<Result>(options: ReplicaOptions<Result>): Promise<RunningReplica<Result>> {
+  return startOn(THIS_PROCESS, options);
+}
+
+export async function startOn<Result>(
+  platform: Platform,
+  options: ReplicaOptions<Result>,
+): Promise<RunningReplica<Result>> {
   assertReplicaOptions(options);
   const failure = new Failure();
-  const folder = await openFolderOf(options, failure);
+  const folder = await openFolderOf(platform, options, failure);
   try {
-    return await run(options, folder, failure);
+    return await run(platform, options, folder, failure);
   } catch (error) {
     failure.because(asError(error));
     await folder.close();
@@ -119,10 +141,11 @@ export async function startReplica<Result>(options: ReplicaOptions<Result>): Pro
 }
 
 async function openFolderOf<Result>(
+  platform: Platform,
   { folder: path, id, ...options }: ReplicaOptions<Result>,
   failure: Failure,
-): Promise<RaftFolder> {
-  const folder = openRaftFolder({
+): Promise<Folder> {
+  const folder = platform.openFolder({
     path,
     nodeId: id,
     segmentBytes: SEGMENT_BYTES,
@@ -139,10 +162,12 @@ async function openFolderOf<Result>(
 const asError = (thrown: unknown): Error => (thrown instanceof Error ? thrown : new Error(String(thrown)));
 
 function partsOf<Result>(
+  platform: Platform,
   options: ReplicaOptions<Result>,
-  folder: RaftFolder,
+  folder: Folder,
   network: LateNetwork,
-  { schedule, scheduleLater }: Turns,
+  monitor: Monitor,
+  { schedule, scheduleLater }: Pick<Turns, 'schedule' | 'scheduleLater'>,
 ): ClusterNodeParts<Result> {
   const { recovered, doubt, clusterId, store, snapshots, folderId, forgotCluster } = folder;
   return {
@@ -158,35 +183,37 @@ function partsOf<Result>(
     clusterId,
     store,
     snapshots,
-    machine: wholeMachine(options.machine),
+    machine: wholeMachine(options.machine, () => monitor.warn('async-apply', ASYNC_APPLY)),
     genesis: options.genesis ?? new Uint8Array(),
     network,
-    observer: options.observer ?? (() => undefined),
-    settings: replicaSettings(options.snapshotEveryBytes),
+    observer: monitor.observe,
+    timingsDiffer: (message) => monitor.warn('timings-differ', message),
+    settings: settingsOf(options),
     tickMs: options.tickMs ?? DEFAULT_TICK_MS,
     recoverWords: RECOVER_TEXT,
-    random: seededRandom(randomInt(2 ** 31)),
-    randomBytes,
+    random: seededRandom(platform.seed()),
+    randomBytes: platform.randomBytes,
     rememberCluster: (id) => folder.rememberCluster(id),
     rememberVoters: (voters) => folder.rememberVoters(voters),
     keepRecording: folder.keepRecording,
     noteForgotten: (what, log) => folder.noteForgotten(what, log),
     schedule,
     scheduleLater,
-    nowMs: () => performance.now(),
+    nowMs: platform.nowMs,
   };
 }
 
 async function run<Result>(
+  platform: Platform,
   options: ReplicaOptions<Result>,
-  folder: RaftFolder,
+  folder: Folder,
   failure: Failure,
 ): Promise<RunningReplica<Result>> {
   let onStopped: () => void = () => undefined;
   const stopped = new Promise<void>((resolve) => {
     onStopped = resolve;
   });
-  const turns = new Turns(() => {
+  const turns = platform.turns(() => {
     if (failure.hasHappened) return;
     try {
       node.turn();
@@ -200,10 +227,12 @@ async function run<Result>(
     }
   });
   const network = new LateNetwork();
+  const monitor = new Monitor(options);
   let log: PromisedLog<Result> | undefined;
   const node = new ClusterNode<Result>(
-    partsOf(options, folder, network, turns),
-    (orderedLog) => (log = new PromisedLog<Result>(orderedLog, () => network.maxCommandBytes)),
+    partsOf(platform, options, folder, network, monitor, turns),
+    (orderedLog) =>
+      (log = new PromisedLog<Result>(orderedLog, () => network.maxCommandBytes, platform.after)),
   );
   letGoOfLog(folder);
   const promised = log ?? new PromisedLog<Result>(node);
@@ -214,8 +243,8 @@ async function run<Result>(
   const drain = new Drain(() => node.pressure);
   let tendedAtMs = 0;
   const tend = (): void => {
-    if (performance.now() - tendedAtMs < TEND_EVERY_MS) return;
-    tendedAtMs = performance.now();
+    if (platform.nowMs() - tendedAtMs < TEND_EVERY_MS) return;
+    tendedAtMs = platform.nowMs();
     folder.tend();
   };
   const tick = (): void => {
@@ -224,9 +253,9 @@ async function run<Result>(
     tend();
   };
   // A turn may come before the network is made.
-  let ticker: Ticker | null = null;
+  let ticker: Pick<Ticker, 'look' | 'stop'> | null = null;
   network.become(await options.network(node));
-  ticker = new Ticker(options.tickMs ?? DEFAULT_TICK_MS, tick, () => node.nextTickMs);
+  ticker = platform.ticker(options.tickMs ?? DEFAULT_TICK_MS, tick, () => node.nextTickMs);
   // Nothing happens here any more: who waits for something would wait for ever.
   const end = (): void => {
     ticker?.stop();
@@ -260,81 +289,18 @@ async function run<Result>(
       return node.pressure;
     },
     drained: () => drain.wait(),
-    addMember: (id, address) => admin.addMember(id, address),
+    addMember: (id, address, options) => admin.addMember(id, address, options),
     replaceMember: (old, id, address) => admin.replaceMember(old, id, address),
     removeMember: (id) => admin.removeMember(id),
     transferLeadership: (to) => admin.transferLeadership(to),
     takeSnapshot: () => admin.takeSnapshot(),
     snapshot: () => node.snapshot(),
+    counters: () => monitor.counters,
     stop,
     kill,
     [Symbol.asyncDispose]: stop,
     failed: failure.happened,
   };
-}
-
-/** What `recoverReplica` is given: the same as `startReplica`, as far as it needs it. */
-export type RecoverOptions<Result> = Pick<ReplicaOptions<Result>, 'id' | 'nodes' | 'folder' | 'machine'>;
-
-/** What the new cluster begins with. */
-export interface RecoveredReplica {
-  /** The last entry of the old log that is in the state. */
-  readonly index: number;
-  /** What is wrong with the old log, as a sentence: what came after that is lost. Null if the log is whole. */
-  readonly problem: string | null;
-  /** Where the old folder is now. */
-  readonly oldFolder: string;
-}
-
-/**
- * Begins a new cluster with what one node still has, after a majority has lost its data for good. Stop every node of the old cluster first: while most of them still
- * run, two clusters would go on with the same state. Call it on one node, with a machine of its own, then start that node as usual, and the others with empty folders.
- *
- * Changes nothing unless the folder can be read and replayed. The old folder is kept beside the new one, under another name.
- * Throws `ReplicaOptionsError`, `DiskError` (`locked` if a process uses the folder), `IdentityError`, `LogFormatError`, and what the state machine throws.
- */
-export async function recoverReplica<Result>(options: RecoverOptions<Result>): Promise<RecoveredReplica> {
-  const { id, nodes, folder, machine } = options;
-  assertNodes(id, nodes);
-  assertReplicaFolder(folder);
-  assertReplicaMachine(machine);
-  if (!existsSync(folder)) throw new ReplicaOptionsError(`There is no folder ${folder} to recover from.`);
-  lockFolder(folder).release();
-  const fresh = `${folder}.recovered`;
-  if (existsSync(fresh))
-    throw new ReplicaOptionsError(
-      `${fresh} is left over from an interrupted recovery. Remove that folder and try again.`,
-    );
-  const disk = new NodeDisk(folder);
-  let found: Pick<RecoveredReplica, 'index' | 'problem'>;
-  try {
-    const contents = readFolder(disk);
-    if (contents === null || endOf(contents).index === 0)
-      throw new ReplicaOptionsError(`${folder} holds no state to recover.`);
-    const applier = await replay(contents, wholeMachine(machine), PROGRAM);
-    const problem = contents.problem?.summary ?? null;
-    found = { index: applier.appliedIndex, problem };
-    await foundWithState(applier, {
-      path: fresh,
-      founder: nodeId(id),
-      nodes: nodes.map((node) => ({ id: nodeId(node), peer: '', client: '', http: '' })),
-      segmentBytes: SEGMENT_BYTES,
-    });
-  } finally {
-    await disk.close();
-  }
-  const oldFolder = freeName(folder);
-  renameSync(folder, oldFolder);
-  renameSync(fresh, folder);
-  syncFolder(dirname(folder));
-  return { ...found, oldFolder };
-}
-
-function freeName(folder: string): string {
-  for (let number = 1; ; number += 1) {
-    const name = `${folder}.old-${number}`;
-    if (!existsSync(name)) return name;
-  }
 }
 
 /** Below this pressure, callers that wait may go on. */

@@ -268,7 +268,7 @@ export interface SavedState {
 const NO_HURRY = { mayDoMore: true } as const;
 
 /** For commands that are applied without a caller. */
-const IGNORE_RESULTS: ApplyVisitor<unknown> = {
+export const IGNORE_RESULTS: ApplyVisitor<unknown> = {
   command: () => undefined,
   incarnationChanged: () => undefined,
   versionRaised: () => undefined,

@@ -251,7 +251,9 @@ class IncomingConnection {
     const frames = this.#state.kind === 'stranger' ? this.#readOpening(parsed.frames) : parsed.frames;
     if (this.#state.kind !== 'peer') return;
     this.#oweReceipt();
-    if (frames.length > 0) this.#options.listener.received(this.#state.id, frames);
+    const { id } = this.#state;
+    if (frames.length > 0) this.#options.listener.received(id, frames);
+    if (this.#parser.isMidFrame) this.#options.listener.arriving?.(id);
   }
 
   /** This is another kind of connection. Hands it over, from its first byte. */

@@ -34,6 +34,11 @@ export class FrameParser {
     this.#frameBytes = limits.frameBytes;
   }
 
+  /** Some bytes of the next frame have arrived. */
+  get isMidFrame(): boolean {
+    return this.#missing > 0;
+  }
+
   /** All frames that this chunk completes, in order. They may be views into the chunk. */
   push(chunk: Uint8Array): Parsed {
     const frames: Uint8Array[] = [];
@@ -193,6 +198,7 @@ function greetingIn(said: Fields): Greeting | null {
     address,
     client: addressIn(said['client']),
     http: addressIn(said['http']),
+    timings: typeof said['timings'] === 'string' ? printable(said['timings']) : undefined,
   };
 }
 

@@ -8,7 +8,7 @@ import type { RaftSettings } from '../../../src/raft/driver/cluster-node.ts';
 import { openRaftFolder } from '../../../src/raft/runtime/raft-folder.ts';
 import { openFolder } from '../../../src/raft/storage/open-folder.ts';
 import { soundFile } from '../../config/config-files.ts';
-import { SimDisk } from '../../simulation/sim-disk.ts';
+import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import { LoneNode, Memory } from './support/lone-node.ts';
 
 /** The settings that bound the log on disk. While a node catches up, the first term of `logRoom` counts twice. */

@@ -5,7 +5,7 @@ import type { SnapshotProgress } from '../../../src/raft/driver/frames.ts';
 import { idOf, SnapshotReceiver } from '../../../src/raft/driver/snapshot-transfer.ts';
 import type { SnapshotFileId, StoredSnapshot } from '../../../src/raft/storage/stores.ts';
 import { SnapshotFolder } from '../../../src/raft/storage/snapshot-folder.ts';
-import { SimDisk } from '../../simulation/sim-disk.ts';
+import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import { MemorySnapshots } from './support/memory-snapshots.ts';
 
 const [n1, n2] = [nodeId('n1'), nodeId('n2')];

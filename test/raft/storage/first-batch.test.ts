@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { SimPowerCut } from '../../simulation/sim-disk.ts';
+import { SimPowerCut } from '../../../src/raft/testing/sim-disk.ts';
 import { CLUSTER_ID, expectNothingDeleted, FolderLab, lastOf, memberFolder } from './folder-lab.ts';
 import { batchOf, entryOf, votes } from './log-lab.ts';
 

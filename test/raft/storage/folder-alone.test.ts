@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { IdentityError, LogDamagedError, LogSuspectError } from '../../../src/raft/storage/stores.ts';
 import { expectNothingDeleted, FolderLab, lastOf, memberFolder } from './folder-lab.ts';
-import { SimPowerCut } from '../../simulation/sim-disk.ts';
+import { SimPowerCut } from '../../../src/raft/testing/sim-disk.ts';
 import { becomeAnother, cutLastBatch, flipInTheMiddle, loseTheLog, type Harm } from './harms.ts';
 import { batchOf, entryOf, votes } from './log-lab.ts';
 

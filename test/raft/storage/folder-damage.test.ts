@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { IdentityError } from '../../../src/raft/storage/stores.ts';
 import { RECORDS_START } from '../../../src/raft/storage/segments.ts';
-import { SimDisk } from '../../simulation/sim-disk.ts';
+import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import { expectNothingDeleted, FolderLab, lastOf, memberFolder } from './folder-lab.ts';
 import { at, batchOf, entryOf, votes } from './log-lab.ts';
 

@@ -3,7 +3,7 @@ import { DiskError } from '../../../src/files/disk.ts';
 import { LogFormatError } from '../../../src/raft/storage/stores.ts';
 import { readIdentity } from '../../../src/raft/storage/folder-identity.ts';
 import { endOf, readFolder } from '../../../src/raft/storage/open-folder.ts';
-import { SimDisk, SimPowerCut } from '../../simulation/sim-disk.ts';
+import { SimDisk, SimPowerCut } from '../../../src/raft/testing/sim-disk.ts';
 import { expectNothingDeleted, FolderLab, lastOf, memberFolder } from './folder-lab.ts';
 import {
   becomeAnother,

@@ -3,7 +3,7 @@ import { seededRandom } from '../../../src/raft/core/random.ts';
 import type { SnapshotMeta } from '../../../src/raft/core/snapshot-meta.ts';
 import type { LogBatch, SnapshotReader, StoredSnapshot } from '../../../src/raft/storage/stores.ts';
 import { openFolder, type OpenedFolder } from '../../../src/raft/storage/open-folder.ts';
-import { SimDisk } from '../../simulation/sim-disk.ts';
+import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import { at, batchOf, entryOf, votes } from './log-lab.ts';
 
 export const CLUSTER_ID = 'c'.repeat(32);

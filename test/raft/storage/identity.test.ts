@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { IdentityError, LogFormatError } from '../../../src/raft/storage/stores.ts';
 import { readIdentity, writeIdentity, type Identity } from '../../../src/raft/storage/folder-identity.ts';
-import { SimDisk } from '../../simulation/sim-disk.ts';
+import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 
 const CLUSTER_ID = 'c'.repeat(32);
 const FOLDER_ID = 'f'.repeat(32);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { LogDamagedError, LogForeignError, LogSuspectError } from '../../../src/raft/storage/stores.ts';
 import { recoverLog } from '../../../src/raft/storage/recover-log.ts';
-import { SimDisk } from '../../simulation/sim-disk.ts';
+import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import { batchOf, contentsOf, entryOf, FOLDER_ID, LogLab, votes } from './log-lab.ts';
 
 /*

@@ -5,7 +5,7 @@ import type { LogPosition } from '../../../src/raft/core/snapshot-meta.ts';
 import { LogDamagedError } from '../../../src/raft/storage/stores.ts';
 import { logIndex } from '../../../src/raft/core/ids.ts';
 import { at, batchOf, contentsOf, entryOf, LogLab, votes } from './log-lab.ts';
-import type { PendingOperation } from '../../simulation/sim-disk.ts';
+import type { PendingOperation } from '../../../src/raft/testing/sim-disk.ts';
 import { randomRuns } from '../../support/random-runs.ts';
 
 const SECOND = 'log-0000000002.seg';

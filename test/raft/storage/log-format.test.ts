@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { LogPosition } from '../../../src/raft/core/snapshot-meta.ts';
 import { recoverLog, type FoundLog } from '../../../src/raft/storage/recover-log.ts';
-import { SimDisk } from '../../simulation/sim-disk.ts';
+import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import { at, batchOf, contentsOf, entryOf, FOLDER_ID, LogLab, votes } from './log-lab.ts';
 
 const SEGMENT = 'log-0000000001.seg';

@@ -8,7 +8,7 @@ import { nodeId } from '../../../src/ordered-log/index.ts';
 import { sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
 import type { DiskLogStore, LogBatch, RecoveredLog } from '../../../src/raft/storage/stores.ts';
 import { openLog } from '../../../src/raft/storage/log-writer.ts';
-import { SimDisk } from '../../simulation/sim-disk.ts';
+import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 
 export const FOLDER_ID = '000102030405060708090a0b0c0d0e0f';
 

@@ -5,7 +5,7 @@ import {
   type SnapshotFileId,
   type StoredSnapshot,
 } from '../../../src/raft/storage/stores.ts';
-import { SimDisk } from '../../simulation/sim-disk.ts';
+import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import { FolderLab, lastOf, memberFolder, metaOf, piecesOf } from './folder-lab.ts';
 import { snapshotOfVersion } from './later-version.ts';
 import { at, batchOf, entryOf } from './log-lab.ts';

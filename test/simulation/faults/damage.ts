@@ -9,7 +9,7 @@ import {
   sequenceOf,
 } from '../../../src/raft/storage/segments.ts';
 import { isSnapshotFileName } from '../../../src/raft/storage/snapshot-file.ts';
-import type { SimDisk } from '../sim-disk.ts';
+import type { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import type { Stream } from '../world/dice.ts';
 import type { NodeHost } from '../world/node-host.ts';
 import type { World } from '../world/world.ts';

@@ -4,7 +4,7 @@ import type { Entry } from '../../../src/raft/core/entry.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import { openFolder } from '../../../src/raft/storage/open-folder.ts';
 import type { NodeId } from '../../../src/ordered-log/index.ts';
-import { SimDisk } from '../sim-disk.ts';
+import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import { addressesOf } from '../world/addresses.ts';
 import type { Stream } from '../world/dice.ts';
 

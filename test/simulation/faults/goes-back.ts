@@ -3,7 +3,7 @@ import type { Entry } from '../../../src/raft/core/entry.ts';
 import { IDENTITY_FILE } from '../../../src/files/disk.ts';
 import { readIdentity } from '../../../src/raft/storage/folder-identity.ts';
 import { RECORDS_START, endOfData, sequenceOf } from '../../../src/raft/storage/segments.ts';
-import type { SimDisk } from '../sim-disk.ts';
+import type { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import type { NodeHost } from '../world/node-host.ts';
 import { MS } from '../world/settings.ts';
 import type { World } from '../world/world.ts';

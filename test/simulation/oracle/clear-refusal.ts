@@ -7,7 +7,7 @@ import {
   readHeader,
   sequenceOf,
 } from '../../../src/raft/storage/segments.ts';
-import type { SimDisk } from '../sim-disk.ts';
+import type { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 
 /** What a disk holds, by file: without the zeros at the end of what was reserved. */
 export type Contents = ReadonlyMap<string, Uint8Array>;

@@ -12,7 +12,7 @@ import {
   contentsOf,
   type Contents,
 } from '../oracle/clear-refusal.ts';
-import type { SimDisk } from '../sim-disk.ts';
+import type { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import type { NodeProcess } from './node-process.ts';
 import type { World } from './world.ts';
 

@@ -8,7 +8,7 @@ import {
 } from '../../../src/raft/storage/segments.ts';
 import { batchesOf } from '../faults/batches.ts';
 import type { Loss } from '../faults/plan.ts';
-import type { SimDisk } from '../sim-disk.ts';
+import type { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 
 /** Takes from the disk of a process that has just ended what the loss says. `survives` is asked for each sector that is in doubt. */
 export function lose(sim: SimDisk, loss: Loss, survives: () => boolean): void {

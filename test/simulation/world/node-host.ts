@@ -5,7 +5,7 @@ import type { RaftEvent } from '../../../src/raft/driver/node-status.ts';
 import type { PasswordAnswer, PasswordJobId } from '../../../src/transport/pipe/pipe-context.ts';
 import type { Loss, Moment } from '../faults/plan.ts';
 import { BrokenInvariant } from '../invariants/invariant.ts';
-import { SimDisk, SimPowerCut, type KeepSector } from '../sim-disk.ts';
+import { SimDisk, SimPowerCut, type KeepSector } from '../../../src/raft/testing/sim-disk.ts';
 import { ArmedCrashes, type ArmedCrash } from './armed-crashes.ts';
 import { addressesOf } from './addresses.ts';
 import { FolderHealth } from './folder-health.ts';

@@ -1,6 +1,6 @@
 import { IDENTITY_FILE } from '../../../src/files/disk.ts';
 import type { NodeId } from '../../../src/ordered-log/index.ts';
-import type { SimDisk } from '../sim-disk.ts';
+import type { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import type { World } from './world.ts';
 
 /** How a node is started by whoever runs the cluster: whom its configuration names, and whether it is to join a cluster that lives. */

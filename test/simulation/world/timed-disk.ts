@@ -6,8 +6,8 @@ import {
   type FilePart,
 } from '../../../src/files/disk.ts';
 import type { DiskCondition } from '../invariants/node-record.ts';
-import type { SimDisk } from '../sim-disk.ts';
-import { writeStepByStep } from '../step-by-step.ts';
+import type { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
+import { writeStepByStep } from '../../../src/raft/testing/sim-disk.ts';
 import type { Stream } from './dice.ts';
 
 export interface DiskTiming {

@@ -22,8 +22,15 @@ export class Endpoint implements PeerNetworkListener {
   links: PeerLinks | null = null;
   #waiters: (() => void)[] = [];
 
+  /** Of whom unfinished frames have arrived. */
+  readonly unfinished = new Set<NodeId>();
+
   constructor(id: string) {
     this.id = nodeId(id);
+  }
+
+  arriving(from: NodeId): void {
+    this.unfinished.add(from);
   }
 
   async open(

@@ -211,6 +211,17 @@ describe('a stranger on the peer port', () => {
     await n2.until(() => n2.texts.length > 0);
   });
 
+  it('that sends a long frame is reported as arriving before the frame is whole', async () => {
+    const { n1, n2 } = await oneWay();
+    await n1.untilTold('connected n2 ab');
+    n1.send('n2', 'short');
+    await n2.until(() => n2.texts.length === 1);
+    expect([...n2.unfinished]).toEqual([]);
+    n1.send('n2', 'x'.repeat(1_000_000));
+    await n2.until(() => n2.texts.length === 2);
+    expect([...n2.unfinished]).toEqual(['n1']);
+  });
+
   it('that says nothing is closed when its time is over', async () => {
     const timeouts = { openingMs: 20, unreadMs: 5_000, receiptMs: 500 };
     const n2 = endpoint('n2');

@@ -5,9 +5,8 @@ import {
   type DiskErrorCode,
   type DiskReadDone,
   type FilePart,
-} from '../../src/files/disk.ts';
+} from '../../files/disk.ts';
 import { SimFile, type KeepSector } from './sim-file.ts';
-import { writeStepByStep } from './step-by-step.ts';
 
 export type { KeepSector } from './sim-file.ts';
 export type PendingKind = 'write' | 'sync' | 'reserve' | 'read' | 'create' | 'publish' | 'remove';
@@ -364,4 +363,22 @@ export class SimDisk implements Disk {
     const path = this.pathOf(name);
     return new DiskError(code, path, `${path}: ${what} (${code})`);
   }
+}
+
+/** `Disk.writeInOrder` made of calls that each wait for the one before: so a process may die, or the power fail, between any two of them. */
+export function writeStepByStep(
+  disk: Pick<Disk, 'write' | 'sync'>,
+  name: string,
+  parts: readonly FilePart[],
+  done: DiskDone,
+): void {
+  const [part, ...rest] = parts;
+  if (part === undefined)
+    return disk.sync(name, (error) =>
+      done(error === null ? null : new DiskError('io', error.file, error.message)),
+    );
+  disk.write(name, part.offset, part.chunks, (error) => {
+    if (error === null) writeStepByStep(disk, name, rest, done);
+    else done(error);
+  });
 }

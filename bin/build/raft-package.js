@@ -1,0 +1,77 @@
+/* `npm run pack:raft [FOLDER]`: packs the Raft library without the chat, as `conclave-raft`. Its README is docs/embedding.md. */
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join, posix, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { bundle } from './bundle.js';
+import { declare } from './declare.js';
+
+const root = fileURLToPath(new URL('../..', import.meta.url));
+const read = (name) => readFileSync(join(root, name), 'utf8');
+const { version, license, engines, exports: all } = JSON.parse(read('package.json'));
+
+const exports = Object.fromEntries(
+  Object.entries(all)
+    .filter(([name]) => name.startsWith('./raft'))
+    .map(([name, file]) => [name.replace('/raft', ''), file]),
+);
+const entries = Object.values(exports).map((file) => file.replace('./dist/', 'src/').replace(/\.js$/, '.ts'));
+const manifest = {
+  name: 'conclave-raft',
+  version,
+  description: 'Raft for Node.js: a replicated state machine with its log on disk.',
+  license,
+  type: 'module',
+  engines,
+  exports,
+};
+
+const page = read('docs/embedding.md');
+const examples = Array.from(page.matchAll(/\]\(\.\.\/(examples\/.+?)\)/g), ([, name]) => [name, read(name)]);
+const readme = page
+  .replaceAll(/ ?<!-- chat -->.*?<!-- \/chat -->/g, '')
+  .replaceAll('](../examples/', '](examples/')
+  // The other pages are not in this package.
+  .replaceAll(/\[([^\]]+)\]\(\w+\.md[^)]*\)/g, '$1');
+
+/** The declarations that the entries refer to, directly or not. */
+function reachable(types) {
+  const found = new Map(entries.map((entry) => [entry.replace('src/', 'dist/').replace(/\.ts$/, '.d.ts')]));
+  for (const name of found.keys()) {
+    const text = types.get(name).toString();
+    found.set(name, text);
+    for (const [, path] of text.matchAll(/(?:from |import\()['"](\.[^'"]+)\.ts['"]/g)) {
+      const next = posix.join(posix.dirname(name), `${path}.d.ts`);
+      if (!found.has(next)) found.set(next, '');
+    }
+  }
+  return found;
+}
+
+const { outputs } = await bundle(root, entries, []);
+// The library contains no other package.
+outputs.delete('dist/LICENSES.txt');
+const files = new Map([
+  ...reachable(declare(root, entries)),
+  ...outputs,
+  ...examples,
+  ['README.md', readme],
+  ['LICENSE', read('LICENSE')],
+  ['package.json', JSON.stringify(manifest, null, 2)],
+]);
+
+const folder = mkdtempSync(join(tmpdir(), 'conclave-raft-'));
+try {
+  for (const [name, content] of files) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true });
+    writeFileSync(join(folder, name), content.toString().replaceAll('conclave/raft', 'conclave-raft'));
+  }
+  const destination = resolve(process.argv[2] ?? '.');
+  execFileSync('npm', ['pack', '--loglevel=warn', '--pack-destination', destination], {
+    cwd: folder,
+    stdio: 'inherit',
+  });
+} finally {
+  rmSync(folder, { recursive: true });
+}

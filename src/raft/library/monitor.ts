@@ -1,0 +1,113 @@
+import type { RaftEvent } from '../driver/node-status.ts';
+import type { ReplicaOptions, ReplicaWarning } from './replica-options.ts';
+
+/** What a replica has done since it started. Each number only grows. */
+export interface ReplicaCounters {
+  /** Terms in which it has known a leader. */
+  readonly leaderChanges: number;
+  /** Elections in which it was a candidate. */
+  readonly elections: number;
+  /** Raft messages. */
+  readonly messagesSent: number;
+  readonly messagesReceived: number;
+  /** An entry holds one or more commands. */
+  readonly entriesApplied: number;
+  /** Synced writes to the log, and the milliseconds that they took together. */
+  readonly diskWrites: number;
+  readonly diskWriteMs: number;
+  readonly snapshotsTaken: number;
+  readonly snapshotsSent: number;
+  readonly snapshotsInstalled: number;
+  readonly snapshotsFailed: number;
+}
+
+type Listeners = Pick<ReplicaOptions<unknown>, 'observer' | 'onLeaderChanged' | 'onWarning'>;
+
+/** Turns a replica's events into counters, changes of the leader, and warnings. */
+export class Monitor {
+  readonly #listeners: Listeners;
+  readonly #counters: { -readonly [Name in keyof ReplicaCounters]: number } = {
+    leaderChanges: 0,
+    elections: 0,
+    messagesSent: 0,
+    messagesReceived: 0,
+    entriesApplied: 0,
+    diskWrites: 0,
+    diskWriteMs: 0,
+    snapshotsTaken: 0,
+    snapshotsSent: 0,
+    snapshotsInstalled: 0,
+    snapshotsFailed: 0,
+  };
+  /** The last warning of each code, which is not repeated. */
+  readonly #warned = new Map<ReplicaWarning['code'], string>();
+  #leader: string | null = null;
+  #ledTerm = 0;
+
+  constructor(listeners: Listeners) {
+    this.#listeners = listeners;
+  }
+
+  get counters(): ReplicaCounters {
+    return { ...this.#counters };
+  }
+
+  /** The listener is called after the turn, so that neither its calls nor its errors happen inside the replica. */
+  warn(code: ReplicaWarning['code'], message: string): void {
+    if (this.#warned.get(code) === message) return;
+    this.#warned.set(code, message);
+    const { onWarning } = this.#listeners;
+    if (onWarning === undefined) process.emitWarning(message, { type: 'ConclaveWarning', code });
+    else queueMicrotask(() => onWarning({ code, message }));
+  }
+
+  readonly observe = (event: RaftEvent): void => {
+    const counters = this.#counters;
+    switch (event.kind) {
+      case 'sent':
+        counters.messagesSent += 1;
+        break;
+      case 'received':
+        counters.messagesReceived += 1;
+        break;
+      case 'applied':
+        counters.entriesApplied += event.to - event.from + 1;
+        break;
+      case 'persisted':
+        counters.diskWrites += 1;
+        counters.diskWriteMs += event.tookMs;
+        break;
+      case 'role-changed':
+        this.#roleChanged(event);
+        break;
+      case 'snapshot-taken':
+        counters.snapshotsTaken += 1;
+        this.#warned.delete('snapshot-failed');
+        break;
+      case 'snapshot-sent':
+        counters.snapshotsSent += 1;
+        break;
+      case 'snapshot-installed':
+        counters.snapshotsInstalled += 1;
+        break;
+      case 'snapshot-failed':
+        counters.snapshotsFailed += 1;
+        this.warn(event.kind, `A snapshot failed, and will be retried: ${event.why}.`);
+        break;
+      default:
+    }
+    this.#listeners.observer?.(event);
+  };
+
+  #roleChanged({ role, leader, term }: Extract<RaftEvent, { kind: 'role-changed' }>): void {
+    const isNewTerm = leader !== null && term > this.#ledTerm;
+    if (role === 'candidate') this.#counters.elections += 1;
+    if (isNewTerm) {
+      this.#counters.leaderChanges += 1;
+      this.#ledTerm = term;
+    }
+    if (leader === this.#leader && !isNewTerm) return;
+    this.#leader = leader;
+    queueMicrotask(() => this.#listeners.onLeaderChanged?.(leader, term));
+  }
+}

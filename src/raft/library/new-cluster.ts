@@ -1,0 +1,112 @@
+import { existsSync, mkdirSync, renameSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { syncFolder } from '../../files/durable-files.ts';
+import { lockFolder } from '../../files/folder-lock.ts';
+import { NodeDisk } from '../../files/node-disk.ts';
+import { nodeId } from '../../ordered-log/index.ts';
+import { sealEntry } from '../codec/entries-and-messages.ts';
+import { logIndex, term } from '../core/ids.ts';
+import { Applier } from '../driver/applier.ts';
+import { PROGRAM } from '../driver/payloads.ts';
+import { IGNORE_RESULTS, foundWithState, replay } from '../runtime/raft-folder.ts';
+import { endOf, readFolder } from '../storage/open-folder.ts';
+import {
+  ReplicaOptionsError,
+  SEGMENT_BYTES,
+  assertNodes,
+  assertReplicaFolder,
+  assertReplicaMachine,
+  wholeMachine,
+  type ReplicaOptions,
+} from './replica-options.ts';
+
+/** What `recoverReplica` and `foundCluster` are given: the same as `startReplica`, as far as it needs it. */
+export type RecoverOptions<Result> = Pick<ReplicaOptions<Result>, 'id' | 'nodes' | 'folder' | 'machine'>;
+
+/** What the new cluster begins with. */
+export interface RecoveredReplica {
+  /** The last entry of the old log that is in the state. */
+  readonly index: number;
+  /** What is wrong with the old log, as a sentence: what came after that is lost. Null if the log is whole. */
+  readonly problem: string | null;
+  /** Where the old folder is now. */
+  readonly oldFolder: string;
+}
+
+/**
+ * Begins a new cluster with what one node still has, after a majority has lost its data for good. Stop every node of the old cluster first: while most of them still
+ * run, two clusters would go on with the same state. Call it on one node, with a machine of its own, then start that node as usual, and the others with empty folders.
+ *
+ * Changes nothing unless the folder can be read and replayed. The old folder is kept beside the new one, under another name.
+ * Throws `ReplicaOptionsError`, `DiskError` (`locked` if a process uses the folder), `IdentityError`, `LogFormatError`, and what the state machine throws.
+ */
+export async function recoverReplica<Result>(options: RecoverOptions<Result>): Promise<RecoveredReplica> {
+  const { id, nodes, folder, machine } = options;
+  assertNodes(id, nodes);
+  assertReplicaFolder(folder);
+  assertReplicaMachine(machine);
+  if (!existsSync(folder)) throw new ReplicaOptionsError(`There is no folder ${folder} to recover from.`);
+  lockFolder(folder).release();
+  const fresh = `${folder}.recovered`;
+  if (existsSync(fresh))
+    throw new ReplicaOptionsError(
+      `${fresh} is left over from an interrupted recovery. Remove that folder and try again.`,
+    );
+  const disk = new NodeDisk(folder);
+  let found: Pick<RecoveredReplica, 'index' | 'problem'>;
+  try {
+    const contents = readFolder(disk);
+    if (contents === null || endOf(contents).index === 0)
+      throw new ReplicaOptionsError(`${folder} holds no state to recover.`);
+    const applier = await replay(contents, wholeMachine(machine), PROGRAM);
+    const problem = contents.problem?.summary ?? null;
+    found = { index: applier.appliedIndex, problem };
+    await foundWithState(applier, clusterAt(fresh, options));
+  } finally {
+    await disk.close();
+  }
+  const oldFolder = freeName(folder);
+  renameSync(folder, oldFolder);
+  renameSync(fresh, folder);
+  syncFolder(dirname(folder));
+  return { ...found, oldFolder };
+}
+
+function freeName(folder: string): string {
+  for (let number = 1; ; number += 1) {
+    const name = `${folder}.old-${number}`;
+    if (!existsSync(name)) return name;
+  }
+}
+
+/**
+ * Creates the folder of a new cluster's first node, with the current state of `machine`: for a migration, or to restore a backup. Then start
+ * that node as usual, with an empty machine, and the others with empty folders. They copy the state and become voters.
+ *
+ * Throws `ReplicaOptionsError` if the folder exists, `DiskError`, and what `takeSnapshot` throws.
+ */
+export async function foundCluster<Result>(options: RecoverOptions<Result>): Promise<void> {
+  const { id, nodes, folder, machine } = options;
+  assertNodes(id, nodes);
+  assertReplicaFolder(folder);
+  assertReplicaMachine(machine);
+  if (existsSync(folder))
+    throw new ReplicaOptionsError(`${folder} exists already. A new cluster needs a new folder.`);
+  mkdirSync(dirname(folder), { recursive: true });
+  // A snapshot ends with an entry.
+  const first = sealEntry(term(1), logIndex(1), {
+    kind: 'noop',
+    clusterTimeMs: 0,
+    payload: new Uint8Array(),
+  });
+  const applier = new Applier(wholeMachine(machine), PROGRAM);
+  applier.apply(first, IGNORE_RESULTS);
+  await foundWithState(applier, clusterAt(resolve(folder), options));
+}
+
+const clusterAt = (path: string, { id, nodes }: Pick<RecoverOptions<unknown>, 'id' | 'nodes'>) => ({
+  path,
+  founder: nodeId(id),
+  nodes: nodes.map((node) => ({ id: nodeId(node), peer: '', client: '', http: '' })),
+  segmentBytes: SEGMENT_BYTES,
+});

@@ -1,0 +1,245 @@
+import { setImmediate } from 'node:timers/promises';
+import { DiskError } from '../../files/disk.ts';
+import { seededRandom, type Random } from '../core/random.ts';
+import type { ReplicaMachine, ReplicaOptions } from '../library/replica-options.ts';
+import { startOn, type Platform, type RunningReplica } from '../library/start-replica.ts';
+import { openFolder } from '../storage/open-folder.ts';
+import { SimDisk } from './sim-disk.ts';
+import { TestClock } from './test-clock.ts';
+import { TestNetwork } from './test-network.ts';
+
+const SEGMENT_BYTES = 256 * 1024;
+const PATIENCE_MS = 60_000;
+
+/** The options of `startReplica` that a test can choose. */
+export type TestReplicaOptions = Omit<
+  ReplicaOptions<unknown>,
+  'id' | 'nodes' | 'folder' | 'machine' | 'network'
+>;
+
+export interface TestClusterOptions<Machine> extends TestReplicaOptions {
+  /** Makes an empty state machine, at each start of a node. */
+  readonly machine: (id: string) => Machine;
+  /** `n1`, `n2` and `n3` unless given. */
+  readonly nodes?: readonly string[];
+  /** The same seed and the same calls give the same run. 1 unless given. */
+  readonly seed?: number;
+}
+
+type ResultOf<Machine extends ReplicaMachine<unknown>> = ReturnType<Machine['apply']>;
+
+interface Process<Machine extends ReplicaMachine<unknown>> {
+  readonly replica: RunningReplica<ResultOf<Machine>>;
+  readonly machine: Machine;
+}
+
+/**
+ * Real replicas on a simulated network, disks and clock. Nothing happens except within `advance`, `until` and `settle`, so wrap each promise of
+ * a replica: `await cluster.until(replica.propose(command))`. These three throw if a replica fails for any reason but its disk.
+ */
+export class TestCluster<Machine extends ReplicaMachine<unknown>> {
+  readonly clock = new TestClock();
+  readonly network: TestNetwork;
+  /** The nodes whose disks complete nothing, as long as they are in this set. */
+  readonly stalledDisks = new Set<string>();
+  /** The seeded generator, for a test's own choices. */
+  readonly random: Random;
+  readonly #options: TestClusterOptions<Machine>;
+  readonly #founders: readonly string[];
+  readonly #disks = new Map<string, SimDisk>();
+  readonly #running = new Map<string, Process<Machine>>();
+  #failure: Error | null = null;
+
+  private constructor(options: TestClusterOptions<Machine>) {
+    this.#options = options;
+    this.#founders = options.nodes ?? ['n1', 'n2', 'n3'];
+    this.random = seededRandom(options.seed ?? 1);
+    this.network = new TestNetwork(this.clock, this.random);
+  }
+
+  /** Resolves when all nodes run and have elected a leader. It holds no files, sockets or timers, so there is nothing to close. */
+  static async start<Machine extends ReplicaMachine<unknown>>(
+    options: TestClusterOptions<Machine>,
+  ): Promise<TestCluster<Machine>> {
+    const cluster = new TestCluster(options);
+    for (const id of cluster.#founders) await cluster.restart(id);
+    await cluster.settle();
+    return cluster;
+  }
+
+  /** The names of the nodes that run. */
+  get running(): readonly string[] {
+    return [...this.#running.keys()].toSorted();
+  }
+
+  /** The running node that leads the latest term; null if none leads. */
+  get leader(): string | null {
+    const states = this.running.map((id) => this.replica(id).snapshot());
+    return (
+      states.filter(({ role }) => role === 'leader').toSorted((a, b) => b.term - a.term)[0]?.node ?? null
+    );
+  }
+
+  /** Throws if the node does not run. */
+  replica(id: string): RunningReplica<ResultOf<Machine>> {
+    return this.#process(id).replica;
+  }
+
+  /** Throws if the node does not run. */
+  machine(id: string): Machine {
+    return this.#process(id).machine;
+  }
+
+  /** Use `failNext('sync')` for an I/O error, which stops the node, and `freeBytes` for a full disk. */
+  disk(id: string): SimDisk {
+    const disk = this.#disks.get(id) ?? new SimDisk(`/${id}`);
+    this.#disks.set(id, disk);
+    return disk;
+  }
+
+  /** Cuts the node's power, if it runs. Each sector that was not synced is kept or lost at random. */
+  async crash(id: string): Promise<void> {
+    const process = this.#running.get(id);
+    this.#running.delete(id);
+    this.disk(id).crash(() => this.random.below(2) === 0);
+    await process?.replica.kill();
+  }
+
+  /** Crashes the node, and replaces its disk by an empty one. */
+  async wipe(id: string): Promise<void> {
+    await this.crash(id);
+    this.#disks.delete(id);
+  }
+
+  /** Starts a node from its disk with a new machine; one that runs is crashed first. A new name joins, once the leader has added it. */
+  async restart(id: string, options: TestReplicaOptions = {}): Promise<void> {
+    await this.crash(id);
+    const machine = this.#options.machine(id);
+    const joining = !this.#founders.includes(id);
+    const replica = await startOn(this.#platformOf(this.disk(id)), {
+      joining,
+      ...this.#options,
+      ...options,
+      id,
+      nodes: joining ? [id] : this.#founders,
+      folder: id,
+      machine: machine as ReplicaMachine<ResultOf<Machine>>,
+      network: (listener) => this.network.attach(id, listener),
+    });
+    this.#running.set(id, { replica, machine });
+    void replica.failed.then((error) => {
+      if (this.#running.get(id)?.replica !== replica) return;
+      this.#running.delete(id);
+      if (!(error instanceof DiskError)) this.#failure ??= error;
+    });
+  }
+
+  /** Lets so many simulated milliseconds pass. */
+  async advance(ms: number): Promise<void> {
+    const endMs = this.clock.nowMs + ms;
+    await this.until(() => this.clock.nowMs >= endMs, Infinity);
+  }
+
+  /** Lets time pass until the promise settles, or the condition holds. Throws after `withinMs` simulated milliseconds, a minute unless given. */
+  until<T>(promise: PromiseLike<T>, withinMs?: number): Promise<T>;
+  until(condition: () => boolean, withinMs?: number): Promise<void>;
+  async until<T>(what: PromiseLike<T> | (() => boolean), withinMs = PATIENCE_MS): Promise<T | void> {
+    let isSettled = false;
+    const settled = (): void => void (isSettled = true);
+    if (typeof what !== 'function') what.then(settled, settled);
+    const endMs = this.clock.nowMs + withinMs;
+    for (;;) {
+      // The continuations of promises run here.
+      await setImmediate();
+      const failure = this.#failure;
+      this.#failure = null;
+      if (failure !== null) throw failure;
+      if (typeof what === 'function' ? what() : isSettled)
+        return typeof what === 'function' ? undefined : what;
+      if (this.clock.nowMs >= endMs)
+        throw new Error(`Still waiting after ${withinMs} simulated ms. ${this.#describe()}`);
+      for (const id of this.running) if (!this.stalledDisks.has(id)) this.disk(id).completeAll();
+      this.clock.step();
+    }
+  }
+
+  /** Lets time pass until there is a leader, and all running members have applied its whole log. Throws if their `stateHash` then differs. */
+  async settle(withinMs?: number): Promise<void> {
+    let hashes: readonly string[] = [];
+    await this.until(() => {
+      const { leader } = this;
+      if (leader === null) return false;
+      const { members, lastIndex, term } = this.replica(leader).snapshot();
+      const running = members.filter(({ id }) => this.#running.has(id));
+      const states = running.map(({ id }) => this.replica(id).snapshot());
+      hashes = states.map(({ stateHash }) => stateHash);
+      return (
+        running.every(({ promote }) => !promote) &&
+        states.every((one) => one.term === term && one.appliedIndex === lastIndex && one.incarnation !== null)
+      );
+    }, withinMs);
+    if (new Set(hashes).size > 1)
+      throw new Error(`The replicas applied the same log, and their states differ: ${hashes.join(', ')}.`);
+  }
+
+  #process(id: string): Process<Machine> {
+    const process = this.#running.get(id);
+    if (process === undefined) throw new Error(`${id} does not run (running: ${this.running.join(', ')}).`);
+    return process;
+  }
+
+  #describe(): string {
+    const states = this.running.map((id) => this.replica(id).snapshot());
+    return states
+      .map(
+        ({ node, role, term, appliedIndex, lastIndex, waitingFor }) =>
+          `${node}: ${role} in term ${term}, applied ${appliedIndex} of ${lastIndex}${waitingFor === null ? '' : `, waits for ${waitingFor}`}.`,
+      )
+      .join(' ');
+  }
+
+  #platformOf(disk: SimDisk): Platform {
+    const { clock, random } = this;
+    const randomBytes = (count: number): Uint8Array =>
+      Uint8Array.from({ length: count }, () => random.below(256));
+    return {
+      nowMs: () => clock.nowMs,
+      after: clock.after,
+      seed: () => random.below(2 ** 31),
+      randomBytes,
+      openFolder: async (options) => {
+        const folder = openFolder({ ...options, disk, randomBytes, segmentBytes: SEGMENT_BYTES });
+        return { ...folder, tend: () => folder.store.retryReserve(), close: async () => undefined };
+      },
+      turns: (turn) => turnsOn(clock, turn),
+      ticker: (_tickMs, tick, nextMs) => {
+        const look = (): void => {
+          cancel = clock.after(1, look);
+          if (clock.nowMs >= (nextMs() ?? 0)) tick();
+        };
+        let cancel = clock.after(1, look);
+        return { look: () => undefined, stop: () => cancel() };
+      },
+    };
+  }
+}
+
+function turnsOn(clock: TestClock, turn: () => void): ReturnType<Platform['turns']> {
+  let state: 'idle' | 'asked' | 'stopped' = 'idle';
+  const runNow = (): void => {
+    if (state !== 'asked') return;
+    state = 'idle';
+    turn();
+  };
+  const schedule = (): void => {
+    if (state !== 'idle') return;
+    state = 'asked';
+    clock.after(0, runNow);
+  };
+  return {
+    schedule,
+    scheduleLater: () => void clock.after(1, schedule),
+    runNow,
+    stop: () => void (state = 'stopped'),
+  };
+}

@@ -1,0 +1,72 @@
+import { execFileSync } from 'node:child_process';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { findFreePorts } from '../../src/cli/preflight.ts';
+import { IS_DEEP } from '../support/random-runs.ts';
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+
+describe.runIf(IS_DEEP)('conclave-raft, installed in an empty folder', () => {
+  let folder: string;
+  let installed: string;
+  const run = (command: string, ...args: readonly string[]): string =>
+    execFileSync(command, args, { cwd: folder, encoding: 'utf8' });
+  const blocks = (language: string): readonly string[] =>
+    [...readFileSync(join(installed, 'README.md'), 'utf8').matchAll(/^```(\w+)\n(.*?)^```$/gms)].flatMap(
+      ([, of, text]) => (of === language ? [text!] : []),
+    );
+
+  beforeAll(() => {
+    folder = mkdtempSync(join(tmpdir(), 'conclave-raft-package-'));
+    installed = join(folder, 'node_modules/conclave-raft');
+    const packed = run(process.execPath, join(ROOT, 'bin/build/raft-package.js')).trim();
+    writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
+    run('npm', 'install', '--offline', '--no-audit', '--no-fund', `./${packed}`);
+  }, 300_000);
+
+  afterAll(() => rmSync(folder, { recursive: true }));
+
+  it('takes less than 1 MB, and holds nothing of the chat', () => {
+    const files = readdirSync(installed, { recursive: true, encoding: 'utf8' });
+    const sizes = files
+      .map((name) => statSync(join(installed, name)))
+      .map((stat) => (stat.isFile() ? stat.size : 0));
+    expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(1_000_000);
+    expect(files.filter((name) => /chat|web|cli\b/.test(name))).toEqual([]);
+  });
+
+  it('runs the first program of its README, here on a cluster of one', async () => {
+    const [port] = await findFreePorts(1);
+    const program = blocks('js')[0]!.replace(
+      /^const addresses = .*$/m,
+      `const addresses = { n1: '127.0.0.1:${port}' };`,
+    );
+    writeFileSync(join(folder, 'counter.js'), program);
+    expect(run(process.execPath, 'counter.js')).toBe('5\n');
+  });
+
+  it('runs its key-value store', () => {
+    expect(run(process.execPath, join(installed, 'examples/key-value-store.js'))).toContain('n2 has 20 keys');
+  });
+
+  it('has types with which the TypeScript of its README compiles', () => {
+    mkdirSync(join(folder, 'node_modules/@types'));
+    symlinkSync(join(ROOT, 'node_modules/@types/node'), join(folder, 'node_modules/@types/node'));
+    writeFileSync(join(folder, 'tsconfig.json'), blocks('json')[0]!);
+    for (const [at, program] of blocks('ts').entries())
+      writeFileSync(join(folder, `program-${at}.ts`), program);
+    expect(run(process.execPath, join(ROOT, 'node_modules/typescript/bin/tsc'), '--noEmit')).toBe('');
+  });
+});

@@ -1,0 +1,69 @@
+import { describe, expect, it } from 'vitest';
+import { decodeFrame } from '../../../src/raft/driver/frames.ts';
+import { LAB_SETTINGS, bornLab, type LabNode, type NodeLab } from './support/node-lab.ts';
+
+const TICKS = 5 * LAB_SETTINGS.electionTicks;
+
+/** Long frames fill these links for a while: only their bytes arrive. */
+function passLongFrames(lab: NodeLab, links: readonly (readonly [from: LabNode, to: LabNode])[]): void {
+  lab.carries = (frame) => !links.some(([from, to]) => from.id === frame.from && to.id === frame.to);
+  for (let tick = 0; tick < TICKS; tick += 1) {
+    for (const [from, to] of links) to.node.arriving(from.id);
+    lab.pass(1);
+  }
+}
+
+function threeNodes() {
+  const lab = bornLab(3);
+  const leader = lab.leader!;
+  const roles = () =>
+    lab.nodes.map(({ events }) => events.filter(({ kind }) => kind === 'role-changed').length);
+  return { lab, leader, followers: lab.nodes.filter((node) => node !== leader), roles };
+}
+
+describe('a frame that takes longer than an election timeout', () => {
+  it.each(['from the leader', 'to the leader'])('causes no election on its way %s', (way) => {
+    const { lab, leader, followers, roles } = threeNodes();
+    const before = roles();
+    passLongFrames(
+      lab,
+      followers.map((node) => (way === 'from the leader' ? [leader, node] : [node, leader])),
+    );
+    expect(roles()).toEqual(before);
+  });
+
+  it('confirms no read', () => {
+    const { lab, leader, followers } = threeNodes();
+    leader.node.read();
+    passLongFrames(
+      lab,
+      followers.map((node) => [leader, node]),
+    );
+    expect(leader.notes.safe).toEqual([]);
+  });
+
+  it('delays no election if it comes from another node than the leader', () => {
+    const { lab, leader, followers } = threeNodes();
+    lab.kill(leader);
+    for (let tick = 0; tick < TICKS; tick += 1) {
+      for (const to of followers) for (const from of followers) if (from !== to) to.node.arriving(from.id);
+      lab.pass(1);
+    }
+    expect(lab.leader).toBeDefined();
+  });
+
+  it('is not sent again at each election timeout, but in the end', () => {
+    const { lab, followers } = threeNodes();
+    let copies = 0;
+    lab.carries = ({ bytes }) => {
+      const isCommands = decodeFrame(bytes).kind === 'commands';
+      if (isCommands) copies += 1;
+      return !isCommands;
+    };
+    lab.submit(followers[0]!, new Uint8Array(2 << 20));
+    lab.pass(TICKS);
+    expect(copies).toBe(1);
+    lab.pass(TICKS);
+    expect(copies).toBe(2);
+  });
+});

@@ -1,0 +1,28 @@
+import {
+  bodyOf,
+  type CommittedCommand,
+  type ReplicaMachine,
+  type StateRestore,
+} from '../../../src/raft/index.ts';
+
+/** Keeps the first byte of each command. */
+export class List implements ReplicaMachine<number> {
+  items: number[] = [];
+
+  apply(command: CommittedCommand): number {
+    return this.items.push(bodyOf(command)[0] ?? 0);
+  }
+
+  takeSnapshot(): Iterable<Uint8Array> {
+    return [Uint8Array.from(this.items)];
+  }
+
+  beginRestore(): StateRestore {
+    let items: number[] = [];
+    return { add: (piece) => (items = [...piece]), finish: () => (this.items = items) };
+  }
+
+  stateHash(): string {
+    return this.items.join();
+  }
+}

@@ -1,0 +1,105 @@
+import { describe, expect, it } from 'vitest';
+import { DiskError } from '../../../src/raft/index.ts';
+import { TestCluster } from '../../../src/raft/testing/index.ts';
+import { randomRuns } from '../../support/random-runs.ts';
+import { List } from './list.ts';
+
+const machine = (): List => new List();
+
+/** Proposes under random faults. Returns the state in the end, and the commands that were acknowledged. */
+async function stormy(
+  seed: number,
+): Promise<{ items: readonly number[]; done: readonly number[]; endMs: number }> {
+  const cluster = await TestCluster.start({ machine, seed, snapshotEveryBytes: 500 });
+  Object.assign(cluster.network, { loss: 0.1, duplication: 0.1, jitterMs: 8 });
+  const done: number[] = [];
+  for (let command = 0; command < 60; command += 1) {
+    const id = `n${1 + cluster.random.below(3)}`;
+    const fault = cluster.random.below(12);
+    if (fault === 0) cluster.network.isolate(id);
+    if (fault === 1 || fault === 2) cluster.network.isolate();
+    if (fault === 3) cluster.disk(id).failNext('sync');
+    if (fault === 4 || !cluster.running.includes(id)) await cluster.restart(id);
+    cluster
+      .replica(id)
+      .propose(Uint8Array.of(command))
+      .then(
+        () => done.push(command),
+        () => undefined,
+      );
+    await cluster.advance(cluster.random.below(120));
+  }
+  cluster.network.heal();
+  // A failure that is still armed strikes first.
+  for (let round = 0; round < 8; round += 1) {
+    for (const id of ['n1', 'n2', 'n3']) if (!cluster.running.includes(id)) await cluster.restart(id);
+    await cluster.advance(100);
+  }
+  await cluster.settle();
+  return { items: cluster.machine(cluster.leader!).items, done, endMs: cluster.clock.nowMs };
+}
+
+describe('a test cluster', () => {
+  it.each(Array.from({ length: randomRuns(24) }, (_, seed) => seed))(
+    'applies each acknowledged command once under faults, seed %i',
+    async (seed) => {
+      const { items, done } = await stormy(seed);
+      expect(done.length).toBeGreaterThan(10);
+      expect(items).toEqual(expect.arrayContaining([...done]));
+      expect(new Set(items).size).toBe(items.length);
+    },
+  );
+
+  it('repeats a run for the same seed', async () => {
+    expect(await stormy(99)).toEqual(await stormy(99));
+  });
+
+  it('times out in simulated time, and says what the nodes are doing', async () => {
+    const cluster = await TestCluster.start({ machine });
+    cluster.network.isolate('n1');
+    const read = cluster.replica('n1').read({ signal: cluster.clock.timeout(500) });
+    await expect(cluster.until(read)).rejects.toMatchObject({ code: 'NOT_DONE' });
+    await expect(cluster.until(() => false, 100)).rejects.toThrow(/after 100 simulated ms. n1: /);
+  });
+
+  it('stalls, fills and fails disks', async () => {
+    const cluster = await TestCluster.start({ machine, nodes: ['n1'] });
+    const replica = cluster.replica('n1');
+    cluster.stalledDisks.add('n1');
+    const proposal = replica.propose(Uint8Array.of(1));
+    await expect(cluster.until(proposal, 200)).rejects.toThrow('Still waiting');
+    cluster.stalledDisks.clear();
+    expect(await cluster.until(proposal)).toBe(1);
+
+    const alarms: string[] = [];
+    await cluster.restart('n1', { onDiskAlarm: ({ state }) => alarms.push(state) });
+    cluster.disk('n1').freeBytes = 0;
+    for (let count = 0; count < 8; count += 1)
+      cluster
+        .replica('n1')
+        .propose(new Uint8Array(100_000))
+        .catch(() => undefined);
+    await cluster.until(() => alarms.includes('begun'));
+    cluster.disk('n1').freeBytes = Infinity;
+    await cluster.until(() => alarms.includes('over'));
+
+    cluster.disk('n1').failNext('sync');
+    cluster
+      .replica('n1')
+      .propose(Uint8Array.of(2))
+      .catch(() => undefined);
+    expect(await cluster.until(cluster.replica('n1').failed)).toBeInstanceOf(DiskError);
+  });
+
+  it('fails the test if a machine throws, or is not deterministic', async () => {
+    const odd = await TestCluster.start({
+      machine: (id) => Object.assign(new List(), id === 'n2' ? { apply: () => 0 } : {}),
+    });
+    await odd.until(odd.replica('n1').propose(Uint8Array.of(1)));
+    await expect(odd.settle()).rejects.toThrow('their states differ');
+    odd.machine('n1').apply = () => {
+      throw new Error('cannot apply');
+    };
+    await expect(odd.until(odd.replica('n1').propose(Uint8Array.of(1)))).rejects.toThrow('cannot apply');
+  });
+});
