@@ -7,7 +7,8 @@ import { NODE_ID_PATTERN } from '../config/cluster-schema.ts';
 import { THIS_RELEASE, type Release } from '../node/release.ts';
 import type { RunningNode } from '../node/start-node.ts';
 import { ConfigError, missingNodeError } from '../config/config-error.ts';
-import { abandonedFolder, lastValidConfig } from '../config/last-valid.ts';
+import { abandonedFolder, lastValidConfig, savedConfig } from '../config/last-valid.ts';
+import { movedKeyFileError } from '../node/start-check.ts';
 import { loadJoined } from '../config/load-config.ts';
 import { nodeId, type NodeId } from '../ordered-log/index.ts';
 import { CliError, EXIT, NotYetError, complain, explain } from './output.ts';
@@ -90,9 +91,18 @@ async function configFor(id: string, options: NodeOptions, release: Release): Pr
     return foundIn({ ...joined.config, dataDirBy }, id, [...notices, ...joined.sentences]);
   }
   if (configured !== undefined && config.origin === 'file')
-    return { config, node: configured, sentences: notices };
+    return foundIn(withUsableKeyFiles(config, id), id, notices);
   const own = NODE_ID_PATTERN.test(id) ? ownSettings(config, nodeId(id)) : null;
   return foundIn(own === null ? config : { ...own, dataDirBy }, id, notices);
+}
+
+/** The last valid settings, if the file has changed the path of the secret or the certificate to one that cannot be used. */
+function withUsableKeyFiles(config: ClusterConfig, node: string): ClusterConfig {
+  const saved = savedConfig(config, node);
+  const fault = saved?.origin === 'file' ? movedKeyFileError(saved, config) : null;
+  return saved === null || fault === null
+    ? config
+    : { ...saved, dataDirBy: config.dataDirBy, fault: fault.message };
 }
 
 /** For a node that the file does not list: it has joined, or its id is misspelled there. */

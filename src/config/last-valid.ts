@@ -61,6 +61,10 @@ export function lastValidConfig(fault: ConfigError, search: Search = {}): Cluste
   return { ...config, dataDirBy, ...(config.file === fault.file && { fault: fault.message }) };
 }
 
+/** What a node has saved in the folder that this valid configuration gives it. */
+export const savedConfig = ({ file, dataDir }: ClusterConfig, node: string): ClusterConfig | null =>
+  readSaved(file, dataDir, node)?.config ?? null;
+
 /** The folder that a node last used with this file, if it is about to start in another, empty one: `dataDir` may be misspelled. */
 export function abandonedFolder({ file, dataDir }: ClusterConfig, node: string): string | null {
   if (existsSync(join(dataDir, node))) return null;

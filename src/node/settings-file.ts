@@ -12,7 +12,7 @@ import type { NodeId } from '../ordered-log/index.ts';
 import type { WaitingSetting } from '../transport/http/node-status.ts';
 import type { Alarms } from './operator-log.ts';
 import { isOfNewClusters } from './settings.ts';
-import { ENDPOINTS, restartAlarm } from './start-check.ts';
+import { ENDPOINTS, movedKeyFileError, restartAlarm } from './start-check.ts';
 
 const USES_LAST_VALID = 'The last valid settings are in use.';
 const CHECK_EVERY_MS = 5_000;
@@ -38,6 +38,8 @@ export class SettingsFile {
   #isSaved = false;
   /** The last valid contents of the file, if a restart would apply more of them. */
   #next: ClusterConfig | null = null;
+  /** Contents that name a key file which may still be on its way. */
+  #readAgain: Uint8Array | null = null;
   #restartCheck: Promise<void> = Promise.resolve();
 
   constructor(config: ClusterConfig, self: NodeId, logger: Logger, alarms: Pick<Alarms, 'file' | 'restart'>) {
@@ -75,6 +77,7 @@ export class SettingsFile {
     const saved = savedSettingsFile(nodeDataDir(this.started, this.#self));
     this.#timer = setInterval(() => {
       if (!this.#isSaved || !existsSync(saved)) this.#save();
+      if (this.#readAgain !== null) this.read(this.#readAgain);
       this.#checkRestart();
     }, CHECK_EVERY_MS).unref();
     this.#save();
@@ -108,10 +111,16 @@ export class SettingsFile {
   read(bytes: Uint8Array): void {
     const { file } = this.inForce;
     this.#failures = 0;
+    this.#readAgain = null;
     let written: ClusterConfig;
     try {
       written = readAgain(this.inForce, bytes);
       if (!written.nodes.some(({ id }) => id === this.#self)) throw missingNodeError(file, this.#self);
+      const unusable = movedKeyFileError(this.inForce, written);
+      if (unusable !== null) {
+        this.#readAgain = bytes;
+        throw unusable;
+      }
     } catch (error) {
       return this.#alarms.file(file, `${(error as Error).message} ${USES_LAST_VALID}`);
     }
@@ -215,8 +224,10 @@ function changeWords(change: WaitingSetting, file: string): string {
   return inForce === null ? `${key} was set to ${inFile}` : `${key} changed from ${inForce} to ${inFile}`;
 }
 
-const whatFileSays = ({ key, inForce, inFile }: WaitingSetting, file: string): string =>
-  `${key} changed from ${inForce ?? 'not set'} to ${inFile ?? 'not set'} in ${file}`;
+function whatFileSays({ key, inForce, inFile }: WaitingSetting, file: string): string {
+  if (inFile === null) return `${key} was removed from ${file}`;
+  return `${key} ${inForce === null ? 'was set' : `changed from ${inForce}`} to ${inFile} in ${file}`;
+}
 
 /** Where `to` says something else than `from`. Pure. */
 function differences(from: ClusterConfig, to: ClusterConfig, self: NodeId): readonly WaitingSetting[] {

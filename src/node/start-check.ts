@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { formatAddress, type Address } from '../config/address.ts';
 import { nodeDataDir, type ClusterConfig } from '../config/cluster-config.ts';
+import { ConfigError } from '../config/config-error.ts';
 import { checkCertificate } from '../keys/certificate.ts';
 import { readSecretFile } from '../keys/secret-file.ts';
 import type { NodeId } from '../ordered-log/index.ts';
@@ -19,6 +20,28 @@ export function tryToListen(address: Address): Promise<void> {
       .once('error', (cause) => reject(new ListenError(formatAddress(address), cause)))
       .listen({ host: address.host, port: address.port }, () => server.close(() => resolve()));
   });
+}
+
+/** The error if `next` changes the path of the secret or the certificate to one that cannot be used, as a typo does. Otherwise null. */
+export function movedKeyFileError(before: ClusterConfig, next: ClusterConfig): ConfigError | null {
+  const errorOf = (key: string, check: () => unknown): ConfigError | null => {
+    try {
+      check();
+      return null;
+    } catch (cause) {
+      const what = `changed to a file that cannot be used (${(cause as ConfigError).file}). Check its path, permissions and contents.`;
+      return new ConfigError({ file: next.file, key, what }, { cause });
+    }
+  };
+  const { secretFile, tls } = next;
+  return (
+    (secretFile && before.secretFile && secretFile !== before.secretFile
+      ? errorOf('secretFile', () => readSecretFile(secretFile))
+      : null) ??
+    (tls && before.tls && (tls.certFile !== before.tls.certFile || tls.keyFile !== before.tls.keyFile)
+      ? errorOf('tls', () => checkCertificate(tls))
+      : null)
+  );
 }
 
 /** Tries what a running node would need to start with `next`, as its own user. Resolves with an alarm, or null if a restart would work. */

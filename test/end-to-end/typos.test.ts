@@ -1,10 +1,11 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
+import { newSecret } from '../../src/keys/cluster-keys.ts';
 import { Command } from '../support/command.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 
 it('node and up start with the last valid settings, and status and doctor name the typo once', async () => {
-  const cluster = await RealCluster.raise({ nodes: 1 });
+  const cluster = await RealCluster.raise({ nodes: 1, secret: newSecret() });
   onTestFinished(() => cluster.remove());
   const { file } = cluster.config;
   const valid = readFileSync(file, 'utf8').replace('{', '{"openAccounts":"nowhere",');
@@ -23,10 +24,11 @@ it('node and up start with the last valid settings, and status and doctor name t
   }
   await cluster.killAll();
 
+  writeFileSync(file, valid.replace('cluster.secret', 'cluster.secrt'));
   const up = new Command(['up'], cluster.folder);
   onTestFinished(async () => {
     up.signal('SIGTERM');
     await up.ended;
   });
-  await up.untilPrinted(/The last valid settings are in use[^]*Conclave is up/);
+  await up.untilPrinted(/secretFile in .* The last valid settings are in use[^]*Conclave is up/);
 });
