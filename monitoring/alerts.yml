@@ -9,8 +9,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'No node of {{ $labels.job }} leads: the chat takes no messages.'
-          description: 'Run "conclave status": it names the missing nodes. Start them, or mend the network between the nodes.'
+          summary: '{{ $labels.job }} has no leader, so the chat accepts no messages.'
+          description: 'Run "conclave status" to see which nodes are missing. Start them, or repair the network between the nodes.'
 
       - alert: ConclaveTooFewNodesStore
         expr: >-
@@ -20,8 +20,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'Only {{ $value }} nodes of {{ $labels.job }} are known to store messages, which is no majority.'
-          description: 'Run "conclave doctor": it names the nodes that are down, and those whose disk is full or whose data folder is missing. If the nodes are well, Prometheus does not reach them.'
+          summary: 'Only {{ $value }} nodes of {{ $labels.job }} can store messages, which is not a majority.'
+          description: 'Run "conclave doctor" to see which nodes are down, have a full disk, or lack their data folder. If all are healthy, Prometheus cannot reach them.'
 
       - alert: ConclaveTwoClusters
         expr: sum by (job) (conclave_raft_is_leader) > 1
@@ -29,8 +29,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: '{{ $value }} nodes of {{ $labels.job }} lead at the same time: each gets a part of the messages.'
-          description: 'There are several clusters, for example after "conclave recover" while the old cluster still ran. Run "conclave status", and stop the nodes of the one that should not be there.'
+          summary: '{{ $labels.job }} has {{ $value }} leaders, so users are split across clusters.'
+          description: 'This happens if "conclave recover" ran while the old cluster was still up. Run "conclave status" for the steps to take.'
 
       - alert: ConclaveNodeDown
         expr: up{job=~"conclave.*"} == 0
@@ -39,7 +39,7 @@ groups:
           severity: warning
         annotations:
           summary: 'The node {{ with $labels.node }}{{ . }} {{ end }}at {{ $labels.instance }} does not answer.'
-          description: 'Start it again on its machine, with "systemctl start conclave@{{ or $labels.node "ID" }}" or as you started it before. "conclave doctor" says what to type. The last lines of its log say why it ended.'
+          description: 'Start it on its machine, for example with "systemctl start conclave@{{ or $labels.node "ID" }}". The last lines of its log show why it stopped.'
 
       - alert: ConclaveCannotLoseAnotherNode
         # The second part: only one node has all pictures and files. The others still fetch them, because their disks are new.
@@ -53,7 +53,7 @@ groups:
           severity: critical
         annotations:
           summary: 'If one more node of {{ $labels.job }} fails, the chat stops, or pictures and files are lost.'
-          description: 'Run "conclave doctor": it names the nodes that are down, recovering, without room on their disks, or still without some files. Do not stop any other node before they are well.'
+          description: 'Run "conclave doctor" to see which nodes are down, recovering, out of disk space, or missing files. Do not stop another node until they are healthy.'
 
       - alert: ConclaveFilesLost
         expr: min by (job) (conclave_files_lost) > 0
@@ -61,8 +61,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'No node of {{ $labels.job }} has {{ $value }} of the files that people sent.'
-          description: 'If a backup has them, copy them from its folder, such as tuesday.backup.files, into the folder "files" in the data folder of a node. The others fetch them from there.'
+          summary: '{{ $value }} uploaded files are missing from all nodes of {{ $labels.job }}.'
+          description: 'If you have a backup, copy the contents of its .files folder into files/ in the data folder of any node. The other nodes fetch them from there.'
 
       - alert: ConclaveDiskFullSoon
         expr: >-
@@ -76,7 +76,7 @@ groups:
           severity: warning
         annotations:
           summary: 'The disk of {{ $labels.instance }} is full or will be soon.'
-          description: 'Make room on the disk of the data folder, or move the folder to a larger one. A node with a full disk takes no new messages, and continues by itself when there is room.'
+          description: 'Free up space, or move the data folder to a larger disk. A node with a full disk stores no new messages, and resumes automatically.'
 
       - alert: ConclaveNoBackup
         # The node that gave the last backup may be down: its word counts for two more days. A node that is new does not know of earlier backups.
@@ -87,8 +87,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'No backup of {{ $labels.job }} was made for two days.'
-          description: 'Look at the output of the nightly "conclave backup", or make one now and keep it on another machine. If you make backups less often, change the times in this rule.'
+          summary: '{{ $labels.job }} has had no backup for two days.'
+          description: 'Check the output of the nightly "conclave backup", or create a backup now and store it on another machine. If you back up less often, adjust this rule.'
 
       - alert: ConclaveChatMemoryNearLimit
         expr: max by (job) (conclave_chat_memory_used_bytes) / max by (job) (conclave_chat_memory_limit_bytes) > 0.85
@@ -96,8 +96,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'The chat of {{ $labels.job }} takes {{ $value | humanizePercentage }} of the memory that it may take.'
-          description: 'At the limit, new messages are refused. Keep less history ("conclave limits historyDays=30"), and see that people read their messages.'
+          summary: 'The chat of {{ $labels.job }} uses {{ $value | humanizePercentage }} of its memory limit.'
+          description: 'At the limit, new messages are rejected. Raise memoryMB or lower historyDays with "conclave limits", and check for large unread mailboxes.'
 
       - alert: ConclaveHistoryNearLimit
         expr: max by (job) (conclave_history_lines) > 9 * min by (job) (conclave_history_lines_left)
@@ -113,8 +113,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'The nodes of {{ $labels.job }} elect a leader again and again.'
-          description: 'The network loses packets, or a machine is overloaded: compare conclave_event_loop_longest_pause_seconds of the nodes. If neither can be helped, raise timings.electionTimeoutMs on all nodes.'
+          summary: '{{ $labels.job }} has frequent leader elections.'
+          description: 'The network is losing packets, or a machine is overloaded. Compare conclave_event_loop_longest_pause_seconds across the nodes. If you cannot fix either, raise timings.electionTimeoutMs on all nodes.'
 
       - alert: ConclaveFollowerBehind
         expr: conclave_raft_applied_index < on (job) group_left () max by (job) (conclave_raft_commit_index offset 2m)
@@ -123,7 +123,7 @@ groups:
           severity: warning
         annotations:
           summary: '{{ $labels.instance }} is more than two minutes behind the other nodes.'
-          description: 'Look at the processor, the disk and the network of its machine. Its clients see old messages until it has caught up.'
+          description: 'Check the processor, disk and network of its machine. Its clients see old messages until it has caught up.'
 
       - alert: ConclaveWrongClock
         expr: abs(conclave_clock_error_seconds) > 2
@@ -132,15 +132,15 @@ groups:
           severity: warning
         annotations:
           summary: 'The clock of {{ $labels.instance }} is wrong by {{ $value | humanizeDuration }}.'
-          description: 'Set it right, and see that a time service such as chrony runs on that machine.'
+          description: 'Correct the clock, and check that a time service such as chrony runs on that machine.'
 
       - alert: ConclaveCertificateEndsSoon
         expr: conclave_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels:
           severity: warning
         annotations:
-          summary: 'The certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}.'
-          description: 'Renew it, and write it to the files that "tls" in the configuration names. The node reads them again by itself.'
+          summary: 'The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.'
+          description: 'Renew it, and replace the files that "tls" in the configuration names. The node reloads them automatically.'
 
       - alert: ConclaveAlarms
         expr: conclave_alarms > 0
@@ -148,8 +148,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: '{{ $labels.instance }} has {{ $value }} alarms.'
-          description: 'Run "conclave doctor": it prints each alarm, and what to do.'
+          summary: '{{ $labels.instance }} has {{ $value }} warnings.'
+          description: 'Run "conclave doctor" to see each warning and its fix.'
 
       - alert: ConclaveSlowSyncs
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(conclave_disk_sync_duration_seconds_bucket[10m]))) > 0.25
@@ -157,5 +157,5 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'The disk of {{ $labels.instance }} is slow: one write in a hundred takes longer than {{ $value | humanizeDuration }}.'
-          description: 'Messages wait for these writes. Look what else uses that disk, or use a faster one.'
+          summary: 'The disk of {{ $labels.instance }} is slow: 1% of writes take longer than {{ $value | humanizeDuration }}.'
+          description: 'Slow writes delay messages. Check what else uses that disk, or use a faster one.'

@@ -101,7 +101,7 @@ describe.runIf(IS_DEEP)('nodes of which one knows later rules', () => {
     const room = (await cluster.status('n1'))?.room.limitBytes ?? 0;
     const megabytes = Math.floor(room / MEGABYTE) + 1;
     expect(await conclave('limits', `memoryMB=${megabytes}`, 'accounts=300000')).toBe(
-      `memoryMB is ${megabytes}, accounts is 300000 from now on.\n`,
+      `Set memoryMB to ${megabytes}, accounts to 300000.\n`,
     );
     expect(await conclave('limits')).toContain(`memoryMB=${megabytes}\n`);
     expect(await conclave('limits', 'memoryMB=900000')).toContain('a node holds the chat twice');

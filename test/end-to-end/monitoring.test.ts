@@ -60,7 +60,7 @@ describe('the metrics of a node', () => {
   it('count what people do, and tell neither who they are nor what they say', async () => {
     const client = await raised.connect('n2');
     client.send('1|wilhelmina|opensesame');
-    await client.nextLine();
+    expect(await client.nextLine()).toContain('Success');
     client.send('3|wilhelmina|xylophone');
     await client.nextLine();
     const other = await raised.connect('n2');

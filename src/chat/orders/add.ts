@@ -30,5 +30,5 @@ export const add = order('add', {
   secret: 'password',
   from: ({ name, days }, passwordHash) => ({ name, passwordHash, forMs: days * DAY_MS }),
   says: ({ subject, secret }, { days }) =>
-    `Created the account ${subject}. ${howToChoose(subject, secret, days)}`,
+    `Created the account ${subject}.\n${howToChoose(subject, secret, days)}`,
 });

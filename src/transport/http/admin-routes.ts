@@ -283,8 +283,8 @@ async function carryOut(source: AdminSource, changes: readonly Change[]): Promis
     if (outcome === 'refused') return CUT_OFF;
     if (result !== undefined && result.kind !== 'noted') return refusalOf(result);
   }
-  const words = changes.map(([name, value]) => `${name} is ${value}`).join(', ');
-  return { code: 'done', message: `${words} from now on.` };
+  const words = changes.map(([name, value]) => `${name} to ${value}`).join(', ');
+  return { code: 'done', message: `Set ${words}.` };
 }
 
 const chatChanges = (given: Readonly<Record<string, number>>): ChatLimitChanges =>

@@ -35,7 +35,7 @@ const ask = async (app: ReturnType<typeof server>, payload: object) => {
 
 it('limits of conversations are shown and changed, each by its name', async () => {
   const app = server(FIRST_CONVERSATION_LIMITS);
-  expect(await ask(app, { historyDays: 30 })).toEqual([200, 'historyDays is 30 from now on.']);
+  expect(await ask(app, { historyDays: 30 })).toEqual([200, 'Set historyDays to 30.']);
   const shown = await app.inject({ url: '/limits', headers: { host: 'localhost' } });
   expect(shown.json()).toEqual({
     ...FIRST_CONVERSATION_LIMITS,
@@ -59,7 +59,7 @@ it('limits of files are among them, in megabytes', async () => {
   const app = server(FIRST_CONVERSATION_LIMITS);
   expect(await ask(app, { fileMB: 50, historyDays: 30 })).toEqual([
     200,
-    'historyDays is 30, fileMB is 50 from now on.',
+    'Set historyDays to 30, fileMB to 50.',
   ]);
   const shown = await app.inject({ url: '/limits', headers: { host: 'localhost' } });
   expect(shown.json()).toMatchObject({ fileMB: 50, filesMB: 1_024, historyDays: 30 });
@@ -91,7 +91,7 @@ describe('limits of the whole chat', () => {
     ]);
     expect(await ask(app, { memoryMB: 800, accounts: 7 })).toEqual([
       200,
-      'memoryMB is 800, accounts is 7 from now on.',
+      'Set memoryMB to 800, accounts to 7.',
     ]);
     // Nobody needs to be asked about less.
     expect((await ask(app, { memoryMB: 600 }))[0]).toBe(200);
