@@ -146,7 +146,7 @@ describe('files', () => {
       ['restore', 'a.backup', '--data', 'restored', ...config],
       cluster.folder,
     );
-    expect(restored.stdout).toContain('With it: 2 files.');
+    expect(restored.stdout).toContain('It includes 2 files.');
     const file = readFileSync(join(cluster.folder, 'restored/n1/files', id));
     expect(file.equals(bytes)).toBe(true);
   });

@@ -84,7 +84,7 @@ describe('files', () => {
     const typed = /\S+conclave\.js (recover n2 --yes.*)/.exec(asked.stdout)?.[1]?.split(' ') ?? [];
     const recovered = await Command.run([...typed], cluster.folder);
     expect(recovered).toMatchObject({ code: 0, stderr: '' });
-    expect(recovered.stdout).toContain(`With it: ${SIZES.length} files.`);
+    expect(recovered.stdout).toContain(`It includes ${SIZES.length} files.`);
     cluster.startAll();
     for (const node of cluster.ids) {
       await cluster.untilHealed(node);

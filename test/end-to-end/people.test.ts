@@ -100,7 +100,7 @@ describe('conclave people', () => {
     await typed('1|reader|secret');
     for (let n = 0; n < 50; n += 1) await flood.ask(`3|reader|spam ${n}`);
     await friend.ask('3|reader|hello');
-    expect(await printed('clear', 'flood', 'sent')).toBe('50 unread messages of flood are removed.\n');
+    expect(await printed('clear', 'flood', 'sent')).toBe('Deleted 50 unread messages from flood.\n');
     const reader = await raised.connect('n3');
     await reader.ask('0|reader123|secret');
     expect(await reader.askAll('4|reader123')).toEqual([

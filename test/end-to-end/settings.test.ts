@@ -126,13 +126,10 @@ describe.runIf(IS_DEEP)('what status says of a file that has changed', () => {
       `restart n1: timings.tickMs changed from 10 to 20. On the machine of n1: stop it, then ${BIN} node n1\n`,
     );
     await change({ openAccounts: 'perhaps' }, 'The last valid settings are in use.');
-    const fault = /openAccounts in .*: must be one of .*, not "perhaps"\. The settings/;
+    const fault = /openAccounts in .*: must be one of .*, not "perhaps"\. The last valid settings/;
     const asked = await Command.run(['status'], raised.folder);
-    expect([asked.stdout, asked.stderr]).toEqual([
-      expect.stringMatching(fault),
-      expect.stringMatching(/^warning: openAccounts in /),
-    ]);
-    expect((await Command.run(['doctor'], raised.folder)).stdout).toMatch(/^openAccounts in /);
+    expect([asked.stdout, asked.stderr]).toEqual([expect.stringMatching(fault), '']);
+    expect((await Command.run(['doctor'], raised.folder)).stdout).toMatch(/^n1: openAccounts in /m);
     await change({}, 'is valid again');
     expect((await Command.run(['status'], raised.folder)).stdout).not.toMatch(/openAccounts|restart/);
   });

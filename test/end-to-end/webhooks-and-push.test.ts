@@ -216,7 +216,7 @@ describe('push notices', () => {
       const copy = await RealCluster.prepare({ nodes: 1 });
       try {
         expect(await conclave(copy, 'restore', file)).toContain(
-          'In case that is a rehearsal, push notices are off',
+          'In case this is a rehearsal, push notifications are off',
         );
         copy.startAll();
         await copy.untilHealed('n1');
@@ -231,7 +231,7 @@ describe('push notices', () => {
         };
         expect(await postThere()).toEqual([503, expect.stringContaining('restored from a backup')]);
 
-        expect(await conclave(copy, 'people', 'hooks', 'on')).toContain('banned-bot stays banned');
+        expect(await conclave(copy, 'people', 'hooks', 'on')).toContain('banned-bot is still banned');
         expect(await postThere()).toEqual([200, 'ok']);
         await conclave(copy, 'people', 'push', 'on');
         expect(await conclave(copy, 'status')).not.toContain('rehearsal');
