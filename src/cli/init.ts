@@ -156,7 +156,7 @@ async function askForHosts(): Promise<readonly string[]> {
 
 const PORTS = { peer: 7001, client: 6666, http: 8001, clientTls: 6696, https: 8443, ircTls: 6697 } as const;
 /** IRC clients look for this port, and for 6697 with TLS. */
-const IRC_ON_THIS_MACHINE = '127.0.0.1:6667';
+const IRC_PORT = 6667;
 const MAX_NODES = 7;
 
 /**
@@ -188,7 +188,8 @@ export function configFor(
     nodes: plain.map((host, place) => ({
       id: `n${place + 1}`,
       ...Object.fromEntries(endpoints.map((endpoint) => [endpoint, `${host}:${PORTS[endpoint]}`])),
-      irc: IRC_ON_THIS_MACHINE,
+      // Nodes on loopback addresses share one machine.
+      irc: /^127(\.\d+){3}$|^\[::1\]$/.test(host) ? `${host}:${IRC_PORT}` : `127.0.0.1:${IRC_PORT}`,
     })),
     secretFile: './cluster.secret.json',
     ...(cert === undefined ? {} : { tls: { certFile: cert, keyFile: key } }),

@@ -6,6 +6,12 @@ const load = (hosts: readonly string[], certificate = {}) =>
   resolveConfig(JSON.stringify(configFor(hosts, certificate)), '/x/cluster.config.json');
 
 describe('the configuration that conclave init writes', () => {
+  it('gives nodes on loopback addresses different IRC addresses, and keeps IRC local on other machines', () => {
+    const { nodes } = load(['127.0.0.1', '127.0.0.2', '127.0.0.3']);
+    expect(nodes.map(({ irc }) => irc?.host)).toEqual(['127.0.0.1', '127.0.0.2', '127.0.0.3']);
+    expect(load(['192.0.2.11']).nodes[0]?.irc?.host).toBe('127.0.0.1');
+  });
+
   it('has a node on each machine, and can be used as it is', () => {
     const { nodes, secretFile } = load(['192.0.2.11', 'Lima.example.com', 'fd00::3']);
     expect(nodes.map(({ id, peer }) => `${id} ${peer.host}`)).toEqual([
