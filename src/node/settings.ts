@@ -53,6 +53,10 @@ export function raftSettings({ timings, limits, storage }: ClusterConfig): RaftS
   };
 }
 
+/** Node's thread pool has four threads unless the operator sets its size. Two are left to the disk. */
+export const passwordsAtOnce = (poolSize = ''): number =>
+  Math.max(2, Math.min(1_024, Number.parseInt(poolSize, 10) || 4) - 2);
+
 /** The share of this process's heap for what waits for clients. */
 const HELD_SHARE = 1 / 8;
 
@@ -77,6 +81,7 @@ export function pipeOptions(
     strangers,
     // Each node counts on its own, and an attacker may try them all.
     freeGuesses: Math.ceil(strangers.wrongPasswords / Math.max(1, nodes.length)),
+    passwordsAtOnce: passwordsAtOnce(process.env['UV_THREADPOOL_SIZE']),
     commandsPerSecond: limits.commandsPerSecond,
     commandBurst: limits.commandsPerSecond * 2,
     openAccounts,

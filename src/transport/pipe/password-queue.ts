@@ -4,8 +4,6 @@ import type { Connection, PendingRequest } from './connection.ts';
 import { passwordJobId, type PasswordAnswer, type PasswordJobId } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
 
-/** The thread pool has four threads, and the disk needs some. */
-const AT_ONCE = 2;
 /** How often clients that wait are told their place: often enough that they do not take the node for dead. */
 const TELL_EVERY_MS = 2_000;
 /** What a password takes, until some were measured; and how much each one changes the average. */
@@ -75,7 +73,9 @@ export class PasswordJobs {
   #tellPlace(connection: Connection, place: number): void {
     if (!connection.wantsPlace || connection.phase.kind !== 'open' || connection.isMidReply) return;
     connection.toldPlace = Math.min(connection.toldPlace, place);
-    const seconds = Math.ceil((place * this.#takesMs) / AT_ONCE / 1_000);
+    const seconds = Math.ceil(
+      (place * this.#takesMs) / this.#service.context.options.passwordsAtOnce / 1_000,
+    );
     this.#service.writes.write(connection, placeNotice(connection.toldPlace, seconds));
   }
 
@@ -112,7 +112,7 @@ export class PasswordJobs {
   }
 
   #startNext(): void {
-    while (this.#running.size < AT_ONCE) {
+    while (this.#running.size < this.#service.context.options.passwordsAtOnce) {
       const job = this.#turns.next();
       const question = job === undefined ? undefined : this.#open.get(job);
       if (job === undefined || question === undefined) return;

@@ -92,7 +92,7 @@ export interface PipeOutput {
   destroy(socket: SocketId): void;
   pauseReading(socket: SocketId): void;
   resumeReading(socket: SocketId): void;
-  /** Hashes a new password. At most one other job runs at the same time. Answered by `passwordAnswered` with `hashed`, or `refused`. */
+  /** Hashes a new password. At most `passwordsAtOnce` jobs run at the same time. Answered by `passwordAnswered` with `hashed`, or `refused`. */
   hashPassword(job: PasswordJobId, password: string): void;
   /** Compares a password with a stored hash. Answered by `passwordAnswered` with `checked`, or `refused`. */
   checkPassword(job: PasswordJobId, password: string, passwordHash: string): void;
@@ -161,6 +161,8 @@ export interface PipeOptions {
   readonly strangers: ClusterConfig['strangers'];
   /** Their `wrongPasswords`, divided among the nodes: how many wrong passwords for one account from one address cause no wait. Each further one doubles the wait. */
   readonly freeGuesses: number;
+  /** Passwords that are hashed or checked at the same time. Each takes a thread of Node's pool and 32 MiB. */
+  readonly passwordsAtOnce: number;
   /** Patterns that are being matched at the same time; further ones wait. Each may hold some megabytes. */
   readonly maxActivePatterns: number;
   /** Where accounts without a password may be made: through listeners on loopback, through all, or through none. */
@@ -187,6 +189,7 @@ export const DEFAULT_PIPE_OPTIONS: PipeOptions = {
   ownMachine: 'as-others',
   strangers: StrangersSchema.parse({}),
   freeGuesses: 5,
+  passwordsAtOnce: 2,
   maxActivePatterns: 8,
   openAccounts: 'loopback',
   ircAddress: null,

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { passwordsAtOnce } from '../../../src/node/settings.ts';
 import { PipeHarness, type Person } from './pipe-harness.ts';
 
 const ID = 'a-client-id-of-22-to-64_chars';
@@ -250,6 +251,19 @@ describe('the queue', () => {
         if (person.read().includes(`#1|ok|${LOGGED_IN}`)) order.push(at);
     }
     expect(order).toEqual(people.map((_, at) => at));
+  });
+
+  it.each([
+    [undefined, 2],
+    ['1', 2],
+    ['many', 2],
+    ['8', 6],
+  ])('with UV_THREADPOOL_SIZE=%s checks %d passwords at a time', (poolSize, expected) => {
+    const chat = new PipeHarness({ freeGuesses: Infinity, passwordsAtOnce: passwordsAtOnce(poolSize) });
+    chat.connect().says('1|ann|secret', 'bye');
+    chat.n1.passwords = 'by-hand';
+    waiting(chat, 10);
+    expect(check(chat)).toBe(expected);
   });
 
   it('tells everybody their place and about how many seconds it takes, and never that they have fallen back', () => {
