@@ -2,7 +2,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { z } from 'zod';
 import { RECORDING_FORMAT, type Recording } from '../../raft/driver/flight-recorder.ts';
 import { askCluster, operatorWays, type ClusterOptions } from '../ask-cluster.ts';
-import { askHttp, reasonOf } from '../ask-node.ts';
+import { askHttp, reasonOf, type NodeAnswer } from '../ask-node.ts';
 import { CliError } from '../output.ts';
 
 const TIMEOUT_MS = 10_000;
@@ -43,21 +43,23 @@ function parsed(json: unknown): Recording | string {
 export async function fetchRecordings(options: ClusterOptions): Promise<Recordings> {
   const ways = operatorWays(options);
   const { answers, members } = await askCluster(options, ways);
-  const ask = async (node: string, isDown: boolean): Promise<Recording | string> => {
+  const ask = async ({ node, kind }: NodeAnswer): Promise<Recording | string> => {
     const at = members.find(({ id }) => id === node)?.http;
-    if (isDown) return 'it is down';
-    if (at === undefined) return 'it is not a member';
-    const reply = await askHttp(at, '/recording', { timeoutMs: TIMEOUT_MS, ways, mostBytes: MAX_BYTES });
-    if (reply.status === 404) return 'its release does not record';
-    if (reply.status === 200) return parsed(reply.exactJson());
-    const { message } = (reply.json() ?? {}) as { readonly message?: unknown };
-    return typeof message === 'string'
-      ? message.replace(/\.$/, '')
-      : `it answered with status ${reply.status}`;
+    if (at === undefined) return kind === 'down' ? 'it is down' : 'it is not a member';
+    try {
+      // Also of a node that did not give its status in time: after a failover it may only be busy.
+      const reply = await askHttp(at, '/recording', { timeoutMs: TIMEOUT_MS, ways, mostBytes: MAX_BYTES });
+      if (reply.status === 404) return 'its release does not record';
+      if (reply.status === 200) return parsed(reply.exactJson());
+      const { message } = (reply.json() ?? {}) as { readonly message?: unknown };
+      return typeof message === 'string'
+        ? message.replace(/\.$/, '')
+        : `it answered with status ${reply.status}`;
+    } catch (error) {
+      return kind === 'down' ? 'it is down' : reasonOf(error);
+    }
   };
-  const found = await Promise.all(
-    answers.map(({ node, kind }) => ask(node, kind === 'down').catch(reasonOf)),
-  );
+  const found = await Promise.all(answers.map(ask));
   return {
     recordings: found.filter((one) => typeof one !== 'string'),
     missing: found.flatMap((one, at) =>

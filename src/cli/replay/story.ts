@@ -146,14 +146,19 @@ function lastElection(recorded: readonly Stretch[], judgement: Judgement): Story
   const noop = firstIndexOf(all, term);
 
   const earlier = all.slice(0, campaign);
-  const lastSign = earlier.findLast((step) => leaderHeardIn(step) !== null);
-  const old = lastSign === undefined ? null : leaderHeardIn(lastSign);
+  const ledLast = earlier
+    .filter(({ after }) => after.leader !== null)
+    .toSorted((a, b) => a.after.term - b.after.term)
+    .at(-1);
+  const oldServer = ledLast?.after.leader ?? null;
+  const old = oldServer === null ? null : nodeOf(oldServer);
   // What each node last heard of the old leader.
   const signs = earlier.filter((step) => !isHandOver && old !== null && leaderHeardIn(step) === old);
   const lastSigns = [...new Map(signs.map((step) => [step.node, step])).values()].toSorted(
     (a, b) => msOf(a) - msOf(b),
   );
-  const first = isHandOver ? all[campaign] : (lastSign ?? all[0]);
+  const lastSign = lastSigns.at(-1);
+  const first = isHandOver ? all[campaign] : (lastSign ?? ledLast ?? all[0]);
   if (first === undefined) return null;
   // The winner may have lost the leader before the others did.
   const begin = all.indexOf(lastSigns.find(({ node }) => node === winner) ?? first);

@@ -69,6 +69,7 @@ describe('a replay', () => {
     old.node.transfer(null);
     lab.pass(5);
     expect(replayOf(lab.nodes).title).toMatch(`${old.id} handed over to ${lab.leader!.id}`);
+    expect(replayOf([old]).title).toMatch(`${old.id} handed over to ${lab.leader!.id}`);
     expect(replayOf(bornLab(1).nodes)).toMatchObject({ ...CLEAN, title: 'n1 was elected for term 2.' });
   });
 
