@@ -66,7 +66,7 @@ describe.runIf(IS_DEEP)('nodes of which one knows later rules', () => {
     }
     expect(await post('n3', '/limits', { memoryMB: 1 })).toEqual({
       status: 409,
-      message: expect.stringContaining(`version ${RULES.length} of the chat's rules`),
+      message: expect.stringContaining(`version ${RULES.length} of the chat rules`),
     });
     expect(await conclave('people', 'unsay', 'visitor-at-n1')).toMatch(/cannot do this/);
     expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
