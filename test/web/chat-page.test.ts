@@ -307,7 +307,7 @@ describe.skipIf(file === null)('the chat page, in Chromium (left out where none 
       await operator('/registration', { registration: 'closed' });
       const ida = await Person.come(cluster, 'n2', 'ida', browser);
       await ida.page.getByRole('button', { name: 'New account' }).click();
-      await ida.page.getByText('Only the operators of this server create accounts.').waitFor();
+      await ida.page.getByText('Only operators can create accounts on this server.').waitFor();
       await operator('/registration', { registration: 'open' });
     },
   );
@@ -328,7 +328,7 @@ describe.skipIf(file === null)('the chat page, in Chromium (left out where none 
       await jan.page.getByLabel('Current password').fill('my|own');
       await jan.page.getByLabel('New password').fill('newer');
       await jan.page.getByRole('button', { name: 'Change password' }).click();
-      await jan.page.getByText('Your password is changed.').waitFor();
+      await jan.page.getByText('Your password was changed.').waitFor();
       await operator('/people/jan/ban', { reason: 'Too many jokes' });
       await jan.page.getByText('An operator has signed you out.').waitFor();
       await jan.page.getByLabel('Password').fill('newer');
@@ -350,7 +350,7 @@ describe.skipIf(file === null)('the chat page, in Chromium (left out where none 
     await lea.page.getByRole('button', { name: 'Close' }).click();
     await lea.settings('Blocked');
     await lea.page.getByRole('button', { name: 'Unblock kai' }).click();
-    await lea.page.getByText('Nobody. To block somebody').waitFor();
+    await lea.page.getByText('No one. To block a person').waitFor();
     await kai.page.getByRole('button', { name: 'Try again' }).click();
     await untilHears(lea, 'Hello?');
   });

@@ -130,7 +130,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('people with a login at their com
   it('make a password for a program, which it uses, and have none to change themselves', async () => {
     await openAccount();
     expect(await page.getByText('Change your password').count()).toBe(0);
-    await page.getByText('Passwords for programs').click();
+    await page.getByText('App passwords').click();
     const codeFor = async (name: string): Promise<string> => {
       await page.getByLabel('Name of the program').fill(name);
       await button('Create').click();
@@ -183,20 +183,20 @@ describe.skipIf(chromium === null || !IS_DEEP)('people with a login at their com
     await bobs.getByLabel('Password').fill('forgotten');
     await button('Sign in', bobs).last().click();
     await openAccount(bobs);
-    await bobs.getByText('Mail address').first().click();
-    await bobs.getByLabel('Mail address').fill('bob@example.com');
+    await bobs.getByText('Email address').first().click();
+    await bobs.getByLabel('Email address').fill('bob@example.com');
     await button('Save', bobs).click();
     await bobs.getByText('Open the link that was sent to bob@example.com').waitFor();
     const confirm = await bobs.context().newPage();
     await confirm.goto(await linkIn('bob@example.com', /http\S+confirm\S+/));
-    await button('Yes', confirm).click();
-    await confirm.getByText('Mail for bob goes to bob@example.com.').waitFor();
+    await button('Confirm', confirm).click();
+    await confirm.getByText('Emails for bob now go to bob@example.com.').waitFor();
 
     const other = await newPage();
     await button('Sign in', other).first().click();
     await button('Forgot your password?', other).click();
     for (const address of ['nobody@example.com', 'bob@example.com']) {
-      await other.getByLabel('Mail address').fill(address);
+      await other.getByLabel('Email address').fill(address);
       await button('Send me a link', other).click();
       await other.getByText(`If an account with a password has the address ${address}`).waitFor();
     }

@@ -46,7 +46,7 @@ describe.skipIf(chromium === null)('files on the page (left out where no Chromiu
       { name: 'IMG_1.HEIC', mimeType: 'image/heic', buffer: Buffer.from('not for this browser') },
       { name: 'silence.wav', mimeType: 'audio/wav', buffer: silence() },
     ]);
-    await cleo.page.getByText('Many browsers cannot show it').waitFor();
+    await cleo.page.getByText('Many browsers can’t show this format').waitFor();
     await cleo.page.keyboard.press('Enter');
     const picture = cleo.page.locator('.picture img');
     await until('the photo is there', async () => (await picture.count()) === 1 && isLoaded(picture));
@@ -135,7 +135,7 @@ describe.skipIf(chromium === null)('files on the page (left out where no Chromiu
     writeFileSync(film, '');
     truncateSync(film, 30_000_000);
     await eva.page.locator('input[type=file]').setInputFiles(film);
-    await eva.page.getByText('It cannot be sent.').waitFor();
+    await eva.page.getByText('The file can’t be sent.').waitFor();
     for (const text of ['one', 'two', 'three']) await eva.say(text);
     await eva.page.getByRole('button', { name: 'Remove film.mkv' }).click();
     await until('all are there', async () => (await eva.messages()).length === 3);
@@ -196,7 +196,7 @@ describe.skipIf(chromium === null)('files on the page (left out where no Chromiu
       const newRoom = gil.page.getByRole('button', { name: 'New room' });
       const dialog = gil.page.getByRole('dialog');
       await newRoom.click();
-      await dialog.getByText('does not answer').waitFor();
+      await dialog.getByText('can’t be loaded').waitFor();
       answer = 'all';
       await dialog.getByRole('button', { name: 'Try again' }).click();
       await gil.page.getByRole('dialog', { name: 'New room' }).waitFor();
@@ -208,9 +208,9 @@ describe.skipIf(chromium === null)('files on the page (left out where no Chromiu
       await gil.page
         .locator('input[type=file]')
         .setInputFiles({ name: 'a.txt', mimeType: 'text/plain', buffer: Buffer.from('x') });
-      await gil.page.getByText('The servers have a newer page.').first().waitFor();
+      await gil.page.getByText('A new version is available.').first().waitFor();
       await newRoom.click();
-      const load = dialog.getByRole('button', { name: 'Load it' });
+      const load = dialog.getByRole('button', { name: 'Reload' });
       await load.waitFor();
       answer = 'all';
       await load.click();

@@ -55,12 +55,12 @@ describe.skipIf(file === null)(
       await page.getByRole('tab', { name: 'Webhooks' }).click();
       await page.getByLabel('Name of the program').fill('nightly build');
       await page.getByRole('button', { name: 'Create', exact: true }).click();
-      const address = await page.getByLabel(/^The address for nightly-build/).inputValue();
+      const address = await page.getByLabel(/^The URL for nightly-build/).inputValue();
       const reply = await fetch(address, { method: 'POST', body: 'the build is red' });
       expect(await reply.text()).toBe('ok');
       await page.getByRole('button', { name: 'End nightly-build' }).click();
-      await page.getByRole('button', { name: 'End webhook' }).click();
-      await page.getByText('There are none yet.').waitFor();
+      await page.getByRole('button', { name: 'Delete webhook' }).click();
+      await page.getByText('None yet.').waitFor();
       expect((await fetch(address, { method: 'POST', body: 'x' })).status).toBe(404);
       await page.keyboard.press('Escape');
       await until('the message is there', async () => (await ann.messages()).includes('the build is red'));
@@ -132,7 +132,7 @@ describe.skipIf(file === null)(
       await change('push service', 'gone');
       await change('subscribed', null);
       await bob.page.reload();
-      await bob.page.getByRole('button', { name: /^Your browser tells you nothing any more/ }).click();
+      await bob.page.getByRole('button', { name: /^Your browser has stopped push notifications/ }).click();
       await bob.page.getByRole('tab', { name: 'Notifications' }).click();
       const again = bob.page.getByRole('button', { name: 'Notify me while the page is closed' });
       await again.waitFor();

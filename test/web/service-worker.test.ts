@@ -156,5 +156,8 @@ it('has a page subscribe again when the browser has ended its subscription, or e
   await browser.tell('pushsubscriptionchange', {});
   browser.tabs = [];
   await browser.tell('pushsubscriptionchange', {});
-  expect(browser.happened).toEqual(['a renews', 'shows Open Conclave once {"address":"/"}']);
+  expect(browser.happened).toEqual([
+    'a renews',
+    'shows Open Conclave to renew notifications {"address":"/"}',
+  ]);
 });

@@ -40,8 +40,8 @@ self.addEventListener('message', (event) => {
 /** What is said without a page. A page leaves it here in the reader's language. */
 const ENGLISH = {
   aMessage: 'A new message',
-  openOnce: 'Open Conclave once',
-  openOnceWhy: 'Your browser has ended its notifications. They begin again when you open the page.',
+  openOnce: 'Open Conclave to renew notifications',
+  openOnceWhy: 'Your browser has stopped notifications. They resume when you open the page.',
   saidIn: '{name} in {room}',
 };
 

@@ -32,7 +32,7 @@ export function ActivityEntry({ state, isOpen }: ActivityEntryProps): JSX.Elemen
       <span class="sign">
         <Icon name="bell" />
       </span>
-      <span class="name">{say('Activity')}</span>
+      <span class="name">{say('activity')}</span>
       {length > 0 && (
         <span class="count calls">
           {length}
@@ -64,30 +64,24 @@ export function ActivityView({ state, session }: ActivityViewProps): JSX.Element
       void session.annotations.learn({ kind: 'text', about, conversation });
   }, [session, lines, state.features]);
   return (
-    <section class="talk" aria-label={say('Activity')}>
+    <section class="talk" aria-label={say('activity')}>
       <header>
         <a class="back" href="#" aria-label={say('allTalks')}>
           <Icon name="back" />
         </a>
         <div class="who">
-          <h2>{say('Activity')}</h2>
-          <p class="soft">{say('Mentions, and replies in your threads')}</p>
+          <h2>{say('activity')}</h2>
+          <p class="soft">{say('activityAbout')}</p>
         </div>
         {newActivity(state).length > 0 && (
           <button class="as-link" type="button" onClick={() => session.activity.finish()}>
-            {say('Mark all as read')}
+            {say('activityReadAll')}
           </button>
         )}
       </header>
       <div class="activity">
         {activity === null && <p class="soft hint">{say('loading')}</p>}
-        {activity?.lines.length === 0 && (
-          <p class="soft hint">
-            {say(
-              'Nothing yet. When somebody mentions you, or replies in a thread of yours, you find it here.',
-            )}
-          </p>
-        )}
+        {activity?.lines.length === 0 && <p class="soft hint">{say('activityEmpty')}</p>}
         <ol>
           {lines.map((line, at) => (
             <Fragment key={line.id}>
@@ -99,7 +93,7 @@ export function ActivityView({ state, session }: ActivityViewProps): JSX.Element
           ))}
         </ol>
         {downTo > 0 && (
-          <Button onClick={() => void session.activity.loadOlder()}>{say('Show earlier ones')}</Button>
+          <Button onClick={() => void session.activity.loadOlder()}>{say('activityOlder')}</Button>
         )}
       </div>
     </section>
@@ -107,8 +101,8 @@ export function ActivityView({ state, session }: ActivityViewProps): JSX.Element
 }
 
 const whatIsIn = (text: string, me: string) => {
-  if (mentions(text, me, { all: false })) return '{name} mentioned you in {room}';
-  return mentions(text, me) ? '{name} mentioned everybody in {room}' : '{name} replied in {room}';
+  if (mentions(text, me, { all: false })) return 'mentionedYou';
+  return mentions(text, me) ? 'mentionedAll' : 'repliedIn';
 };
 
 interface ActivityRowProps {
@@ -137,12 +131,11 @@ function ActivityRow({ line, state, onOpen }: ActivityRowProps): JSX.Element {
         </span>
         {about > 0 && (
           <span class="quote" dir="auto">
-            {answered && (
-              <>
-                {keyOf(answered.from) === keyOf(me) ? say('You') : shown(answered.from)}:{' '}
-                {spokenText(answered.text, shown)}
-              </>
-            )}
+            {answered &&
+              say(keyOf(answered.from) === keyOf(me) ? 'youSaid' : 'someoneSaid', {
+                name: shown(answered.from),
+                text: spokenText(answered.text, shown),
+              })}
           </span>
         )}
         <span class="preview" dir="auto">
