@@ -15,7 +15,7 @@ import {
   slownessOf,
   type Replay,
 } from './model/failovers.ts';
-import { guideText, type Verdict } from './model/verdict.ts';
+import { guideText, withoutDuration, type Verdict } from './model/verdict.ts';
 import { liveScene, wordsOfMs, type PageMessage } from './model/cluster-view.ts';
 import { Charts, LogEnds, Timeline } from './parts/charts.tsx';
 import { Failovers, OutageCard } from './parts/failovers.tsx';
@@ -40,8 +40,8 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
       <VerdictLine verdict={verdict} />
       {buttons === 'link-was-used' && (
         <p class="note" role="status">
-          This link has been used already, so this page can only watch. For the buttons, open the link that
-          conclave up printed last.
+          This link was already used, so the page is read-only. To get the buttons, open the latest link from
+          conclave up.
         </p>
       )}
       {advice !== null && <p class="guide">{advice}</p>}
@@ -69,7 +69,7 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
             onReplay={(failover) => setReplay(failover === null ? null : { failover, startedAtMs: nowMs })}
           />
           <section class="card">
-            <h2>Who led</h2>
+            <h2>Leaders over time</h2>
             <Timeline view={view} endedAtMs={verdict.kind === 'led' ? null : ledAtMs} nowMs={nowMs} />
           </section>
         </div>
@@ -91,7 +91,9 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
       </section>
       <section class="card">
         <h2>The end of each log</h2>
-        <p class="soft">A column is an index, a colour a term. A dashed entry is not committed yet.</p>
+        <p class="soft">
+          Each column is an index, and each colour a term. Dashed entries are not committed yet.
+        </p>
         <LogEnds view={view} />
       </section>
       <section class="card" aria-label="Charts">
@@ -153,7 +155,7 @@ function VerdictLine({ verdict }: { readonly verdict: Verdict }): JSX.Element {
       </svg>
       <h1>{text}</h1>
       <p class="for-readers" role="status">
-        {text.replace(/,?( for)? [\d.]+ (ms|s|min|h)( so far)?(?=$|:)/, '')}
+        {withoutDuration(verdict)}
       </p>
     </header>
   );

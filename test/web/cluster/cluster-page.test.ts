@@ -84,7 +84,7 @@ describe.skipIf(chromium === null)('the cluster page, in a browser', () => {
     const card = page.getByRole('region', { name: 'Failovers' }).getByRole('article');
     await card.getByText(`${old} died, ${next} leads`).waitFor();
     await card.getByText(`${next} has the votes of a majority`).waitFor();
-    await card.getByText('clients are answered again').waitFor();
+    await card.getByText('clients get responses again').waitFor();
 
     const opening = page.waitForEvent('popup');
     await card.getByRole('link', { name: 'Show every step' }).click();
@@ -104,7 +104,7 @@ describe.skipIf(chromium === null)('the cluster page, in a browser', () => {
     await badge(old, 'paused');
     await leader(page, old);
     expect(await cluster.status(old)).toBeUndefined();
-    await press('Let it go on', old);
+    await press('Resume', old);
     await badge(old, 'follower');
   });
 
@@ -125,7 +125,7 @@ describe.skipIf(chromium === null)('the cluster page, in a browser', () => {
       // Time enough for an answer: the other nodes give theirs.
       await (await cluster.connect(next)).ask('2');
       expect(answer).toBeUndefined();
-      await press('Connect again', old);
+      await press('Reconnect', old);
       await asked;
       await badge(old, 'follower');
     },
@@ -152,7 +152,7 @@ describe.skipIf(chromium === null)('the cluster page, in a browser', () => {
       const links = [...up.stdout.matchAll(/http:\/\/localhost:\d+\/cluster#\S+/g)].map(([link]) => link);
       expect(links).toHaveLength(2);
       const late = await open(links[0] ?? '');
-      await late.getByText('This link has been used already').waitFor();
+      await late.getByText('This link was already used').waitFor();
       expect(await late.getByRole('button', { name: /Kill/ }).count()).toBe(0);
       const again = await open(links[1] ?? '');
       await again.getByRole('button', { name: 'Kill: n1' }).waitFor();
@@ -166,7 +166,7 @@ describe.skipIf(chromium === null)('the cluster page, in a browser', () => {
     'has nothing serious for axe to find in the %s',
     async (colorScheme) => {
       await page.emulateMedia({ colorScheme });
-      await page.getByText('The same as a table').click();
+      await page.getByText('Show as a table').click();
       await page.evaluate(readFileSync(createRequire(import.meta.url).resolve('axe-core'), 'utf8'));
       const { violations } = (await page.evaluate('axe.run()')) as {
         violations: { id: string; impact: string; nodes: { html: string; failureSummary: string }[] }[];

@@ -39,22 +39,22 @@ async function takeStates(page: Page, shoot: Shoot): Promise<void> {
   const first = await leader();
   await press('Kill', first);
   await shoot(page, 'cluster-electing');
-  await says('cannot lose another');
+  await says("can't lose another node");
   await shoot(page, 'cluster-one-down');
   const second = await leader();
   await press('Kill', second);
-  await says('1 of 3 up, need 2');
+  await says('1 of 3 nodes up, need 2');
   await shoot(page, 'cluster-no-quorum');
   await press('Bring back', first);
   await press('Bring back', second);
   for (const [word, back, name] of [
-    ['Pause', 'Let it go on', 'cluster-paused'],
-    ['Cut off', 'Connect again', 'cluster-cut-off'],
+    ['Pause', 'Resume', 'cluster-paused'],
+    ['Cut off', 'Reconnect', 'cluster-cut-off'],
   ] as const) {
     await says('can lose 1');
     const node = await leader();
     await press(word, node);
-    await says('cannot lose another');
+    await says("can't lose another node");
     await shoot(page, name);
     await press(back, node);
   }

@@ -212,7 +212,7 @@ export function stateWord({ presence, role }: Pick<Actor, 'presence' | 'role'>):
     case 'silent':
       return 'silent';
     case 'opening':
-      return 'not heard yet';
+      return 'no response yet';
     case 'cut-off':
       return 'cut off';
     case 'up':

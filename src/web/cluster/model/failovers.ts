@@ -103,7 +103,7 @@ function doubtIn(roles: readonly RoleChange[], old: string): number | undefined 
     : Math.min(...given.filter((atMs) => atMs > lastMs - BEFORE_DOUBT_MS));
 }
 
-/** Who led when. Pure. */
+/** Leaders over time when. Pure. */
 export function reignsIn(events: readonly ClusterEvent[]): readonly Reign[] {
   const failovers = failoversIn(events);
   return electionsIn(events).map(({ node, what, atMs }, place) => ({
@@ -132,7 +132,7 @@ export function stepsOf(failover: Failover): readonly Step[] {
     node: old.leader,
     text:
       startsWith === 'last-message'
-        ? `${old.leader}, the leader of term ${old.term}, is heard for the last time`
+        ? `${old.leader}, the leader of term ${old.term}, sends its last message`
         : startsWith === 'broken-connection'
           ? `the connections to ${old.leader}, the leader of term ${old.term}, break`
           : `${old.leader} leads term ${old.term}`,
@@ -156,12 +156,12 @@ function wordsFor(
     case 'role':
       if (what.role === 'pre-candidate')
         return {
-          text: `${node} hears no leader, and asks if it could win (pre-vote)`,
+          text: `${node} has lost the leader, and checks whether it could win (pre-vote)`,
           source: 'dissertation §9.6',
         };
       if (what.role === 'candidate')
         return {
-          text: `${node} becomes a candidate in term ${what.term}, votes for itself and requests the votes of the others`,
+          text: `${node} becomes a candidate in term ${what.term}, votes for itself, and requests votes`,
           source: '§5.2',
         };
       if (what.role === 'leader')
@@ -173,7 +173,7 @@ function wordsFor(
       if (what.what === 'refused') return { text: `${node} refuses ${leader} its vote`, source: '§5.4.1' };
       if (what.what === 'timeout-now')
         return {
-          text: `${node} hands leadership over: ${leader} need not wait for its timer`,
+          text: `${node} transfers leadership, so ${leader} doesn’t wait for its election timeout`,
           source: 'dissertation §3.10',
         };
       return null;
@@ -184,7 +184,7 @@ function wordsFor(
         : null;
     case 'first-commit':
       return {
-        text: `${node} commits its first entry of term ${what.term}: clients are answered again`,
+        text: `${node} commits its first entry of term ${what.term}, and clients get responses again`,
         source: '§8',
       };
     default:

@@ -28,7 +28,7 @@ export function judge(view: ClusterView, ledAtMs: number | null, nowMs: number):
     spare: 0,
   });
   if (voters.every((node) => presenceOf(view, node, nowMs) === 'opening'))
-    return without('opening', 'looking for the nodes');
+    return without('opening', 'connecting to the nodes');
   const quorum = quorumOf(voters.length);
   const leader = leaderAmong(up);
   const followers = leader === null ? [] : up.filter((node) => follows(node, leader));
@@ -36,7 +36,8 @@ export function judge(view: ClusterView, ledAtMs: number | null, nowMs: number):
     const spareVotes = followers.length - quorum;
     const copies = copiesAmong(view, nowMs);
     const spare = Math.min(spareVotes, copies.spare ?? spareVotes);
-    const loss = spare === 0 ? 'cannot lose another' : `can lose ${spare}`;
+    const loss =
+      spare === 0 ? "can't lose another node" : `can lose ${spare} more ${spare === 1 ? 'node' : 'nodes'}`;
     const why = spare < spareVotes ? `: ${lackingText(copies)}` : '';
     const text = `leader ${leader.id}, term ${leader.sample.term}, ${loss}${why}`;
     return { kind: 'led', text, leader: leader.id, term: leader.sample.term, spare };
@@ -45,16 +46,20 @@ export function judge(view: ClusterView, ledAtMs: number | null, nowMs: number):
   if (up.length < quorum) {
     const unheard = whyUnheard(view, voters, { missing: quorum - up.length, nowMs });
     if (unheard !== null) return without('unheard', unheard);
-    const soFar = forMs === null ? '' : `, for ${wordsOfMs(forMs)} so far`;
+    const soFar = forMs === null ? '' : ` for ${wordsOfMs(forMs)}`;
     return without(
       'no-quorum',
-      `nothing can be saved${soFar}: ${up.length} of ${voters.length} up, need ${quorum}`,
+      `no majority${soFar}: ${up.length} of ${voters.length} nodes up, need ${quorum}`,
     );
   }
   if (up.some(({ sample }) => sample?.role === 'starting'))
     return without('starting', 'the cluster is starting');
   return without('electing', forMs === null ? 'electing' : `electing, ${wordsOfMs(forMs)}`);
 }
+
+/** The verdict for screen readers, which must not announce a running clock. */
+export const withoutDuration = ({ text }: Verdict): string =>
+  text.replace(/(,| for) [\d.]+ (ms|s|min|h)(?=$|[:.])/, '');
 
 /** Learners have files, too. */
 const copiesAmong = (view: ClusterView, nowMs: number): Copies =>
@@ -78,7 +83,7 @@ function whyUnheard(
   if (silent.length >= missing) {
     const sinceMs = nowMs - Math.max(...silent.map(({ heardAtMs }) => heardAtMs ?? 0));
     const who = silent.length === voters.length ? 'any node' : silent.map(({ id }) => id).join(' and ');
-    return `nothing heard from ${who} for ${wordsOfMs(sinceMs)}: is this machine busy?`;
+    return `no response from ${who} for ${wordsOfMs(sinceMs)}. Is this machine busy?`;
   }
   const isKnown = view.controls?.some(({ state }) => state !== 'running') === true;
   return are('down').length === voters.length && !isKnown ? 'no node can be reached from this browser' : null;
@@ -136,19 +141,19 @@ export function guideText(
   const voters = nodes.filter(({ member }) => member === 'voter').length;
   if (controls === null || voters < 3) return null;
   // The line keeps its place meanwhile.
-  if (leader === null && (stage === 'kill' || stage === 'cut-off')) return 'The nodes elect a leader…';
+  if (leader === null && (stage === 'kill' || stage === 'cut-off')) return 'The nodes are electing a leader…';
   const majority = `${Math.floor(voters / 2) + 1} of ${voters}`;
   switch (stage) {
     case 'kill':
-      return `First step: kill ${leader}, the leader. The others elect a new one by themselves.`;
+      return `First step: kill ${leader}, the leader. The others will elect a new one.`;
     case 'cut-off':
       return `Now cut off ${leader}, the new leader. Without a majority (${majority}), nothing can be saved.`;
     case 'bring-back':
-      return `Now bring one back. With ${majority} there is a leader again, and nothing that was saved is lost.`;
+      return `Now bring one back. With ${majority} nodes there is a leader again, and no saved message is lost.`;
     case 'bring-all-back':
-      return 'Bring the others back, too. Each copies from the leader what its log lacks.';
+      return 'Bring the others back, too. Each copies its missing entries from the leader.';
     case 'done':
-      return 'You have seen what Raft does. A harder test is to pause the leader: when it goes on, it still believes that it leads.';
+      return 'That is Raft. For a harder test, pause the leader. When it resumes, it still believes that it is the leader.';
     default:
       return stage satisfies never;
   }

@@ -18,13 +18,13 @@ export function Charts({ history }: { readonly history: History }): JSX.Element 
   return (
     <div class="charts">
       <Chart
-        title="Commands a second"
+        title="Commands per second"
         unit=""
         seconds={seconds}
-        lines={[{ name: 'taken by the leader', values: rate }]}
+        lines={[{ name: 'accepted by the leader', values: rate }]}
       />
       <Chart
-        title="From the leader's log to the commit"
+        title="Commit latency"
         unit=" ms"
         seconds={seconds}
         lines={[
@@ -223,7 +223,7 @@ export function Timeline({ view, endedAtMs, nowMs }: TimelineProps): JSX.Element
           .filter(({ fromMs, toMs }) => toMs > fromMs)
           .map((gap) => {
             const words = wordsOfMs(gap.toMs - gap.fromMs);
-            return { ...gap, words, title: `nobody led for ${words}` };
+            return { ...gap, words, title: `no leader for ${words}` };
           }),
       )}
       <div class="lane axis">

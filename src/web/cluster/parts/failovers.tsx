@@ -32,9 +32,9 @@ export function Failovers(props: FailoversProps): JSX.Element {
       {outage}
       {shown.length === 0 && outage === null && (
         <p class="card soft">
-          The leader has not changed so far.
+          No failover yet.
           {stepsUrl === null &&
-            ' To see how a new one is elected, run “conclave up” on your own machine: its page has buttons that break nodes.'}
+            ' To watch an election, run “conclave up” on your own machine. Its page has buttons that stop nodes.'}
         </p>
       )}
       {last !== undefined && (
@@ -82,8 +82,7 @@ function FailoverCard({ failover, playing, stepsUrl, onReplay }: FailoverCardPro
           <strong>{titleOf(failover)}</strong>
           <br />
           <span class="soft">
-            from the last acknowledgement that {failover.old.leader} could give to the first of{' '}
-            {failover.leader}
+            from {failover.old.leader}’s last acknowledgment to {failover.leader}’s first
           </span>
         </p>
       </header>
@@ -98,7 +97,7 @@ function FailoverCard({ failover, playing, stepsUrl, onReplay }: FailoverCardPro
         ))}
       </ol>
       <button type="button" class="button" onClick={onReplay}>
-        {playing ? 'Back to now' : 'Replay slowly'}
+        {playing ? 'Back to live' : 'Replay slowly'}
       </button>{' '}
       {stepsUrl === null ? (
         <span class="soft">
@@ -114,14 +113,14 @@ function FailoverCard({ failover, playing, stepsUrl, onReplay }: FailoverCardPro
 }
 
 function titleOf({ old, leader, term, cause }: Failover): string {
-  if (old.leader === leader) return `${leader} lost its majority, and leads again in term ${term}`;
+  if (old.leader === leader) return `${leader} lost its majority and was re-elected in term ${term}`;
   switch (cause) {
     case 'planned':
       return `${old.leader} handed over to ${leader}, term ${term}`;
     case 'died':
       return `${old.leader} died, ${leader} leads term ${term}`;
     case 'silent':
-      return `${old.leader} fell silent, ${leader} leads term ${term}`;
+      return `${old.leader} stopped responding, ${leader} leads term ${term}`;
     default:
       return cause satisfies never;
   }
@@ -143,8 +142,8 @@ export function OutageCard({ verdict, forMs }: OutageCardProps): JSX.Element {
           <br />
           <span class="soft">
             {verdict.kind === 'no-quorum'
-              ? 'Too few nodes are up to elect a leader. Clients keep what they send, and wait.'
-              : 'The nodes elect a leader. Clients keep what they send, and wait.'}
+              ? 'Too few nodes are up to elect a leader. Clients queue their messages.'
+              : 'The nodes are electing a leader. Clients queue their messages.'}
           </span>
         </p>
       </header>

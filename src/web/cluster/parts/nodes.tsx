@@ -49,24 +49,24 @@ interface Choice {
 }
 
 const HARM: readonly Choice[] = [
-  { action: 'kill', word: 'Kill', title: 'Ends its process at once, as kill -9 does' },
-  { action: 'pause', word: 'Pause', title: 'Stops its process, as kill -STOP does' },
+  { action: 'kill', word: 'Kill', title: 'Kills its process, like kill -9' },
+  { action: 'pause', word: 'Pause', title: 'Freezes its process, like kill -STOP' },
   {
     action: 'cut-off',
     word: 'Cut off',
-    title: 'Takes it off the network: the other nodes and clients do not reach it',
+    title: 'Disconnects it from the other nodes and from clients',
   },
 ];
 
 const CHOICES: Readonly<Record<ProcessState, readonly Choice[]>> = {
   running: HARM,
-  paused: [{ action: 'bring-back', word: 'Let it go on', title: 'As kill -CONT does' }],
-  'cut-off': [{ action: 'bring-back', word: 'Connect again', title: 'Puts it back on the network' }],
+  paused: [{ action: 'bring-back', word: 'Resume', title: 'Unfreezes its process, like kill -CONT' }],
+  'cut-off': [{ action: 'bring-back', word: 'Reconnect', title: 'Reconnects it to the network' }],
   ended: [
     {
       action: 'bring-back',
       word: 'Bring back',
-      title: 'Starts its process again, with the data that it had',
+      title: 'Restarts its process with its data',
     },
   ],
 };
@@ -82,10 +82,10 @@ function NodeButtons({ node, controlled, buttons }: NodeButtonsProps): JSX.Eleme
   const [trouble, setTrouble] = useState<string | null>(null);
   // `up` can neither block nor stop processes that it has not started.
   if (controlled.state === 'ended' && node.link === 'open')
-    return <p class="note">Started in another terminal: it has no buttons here.</p>;
+    return <p class="note">No buttons, because this node was started in another terminal.</p>;
   const press = (action: ControlAction): void => void buttons.press(node.id, action).then(setTrouble);
   return (
-    <div class="buttons" role="group" aria-label={`Break or mend ${node.id}`}>
+    <div class="buttons" role="group" aria-label={`Stop or restart ${node.id}`}>
       {CHOICES[controlled.state].map(({ action, word, title }) => (
         <button
           key={action}
@@ -146,7 +146,7 @@ async function post(
   try {
     return await fetch(path, { method: 'POST', headers: { ...headers, ...type }, body: body ?? null });
   } catch {
-    const message = 'conclave up does not answer: has it ended?';
+    const message = 'conclave up is not responding. Is it still running?';
     return new Response(JSON.stringify({ message }), { status: 503 });
   }
 }
@@ -162,7 +162,7 @@ export function FactsTable({ view, actors, nowMs }: FactsTableProps): JSX.Elemen
   const names = view.nodes[0] === undefined ? [] : factsOf(view.nodes[0], nowMs).map(({ name }) => name);
   return (
     <details class="card">
-      <summary>The same as a table</summary>
+      <summary>Show as a table</summary>
       <div class="scrolls" tabIndex={0} role="region" aria-label="All nodes as a table">
         <table>
           <thead>
@@ -237,7 +237,7 @@ function lastContact({ sample, heardAtMs }: NodeView, nowMs: number): string {
 export function TermsList(): JSX.Element {
   return (
     <details class="card">
-      <summary>What the words mean</summary>
+      <summary>Glossary</summary>
       <dl class="terms">
         {TERMS.map(([word, meaning]) => (
           <div key={word}>
@@ -252,24 +252,21 @@ export function TermsList(): JSX.Element {
 
 /** The words of the field that the page uses, in the order in which one meets them. */
 const TERMS: readonly (readonly [word: string, meaning: string])[] = [
-  ['Leader', 'The one node that takes new entries and sends them to the others.'],
-  ['Follower', 'A node that copies the log of the leader, and votes.'],
-  ['Majority', 'More than half of the nodes that vote. What a majority has on disk cannot be lost.'],
-  ['Term', 'A number that goes up with each election. It has one leader at most.'],
+  ['Leader', 'The node that accepts new entries and replicates them to the others.'],
+  ['Follower', 'A node that replicates the leader’s log and votes.'],
+  ['Majority', 'More than half of the voting nodes. An entry is committed once a majority has it on disk.'],
+  ['Term', 'A number that increases with each election. A term has at most one leader.'],
   [
     'Election timeout',
-    'How long a follower waits for the leader before it wants to lead itself: the ring around it.',
+    'How long a follower waits for the leader before it starts an election. The ring around the node shows it.',
   ],
-  ['Pre-candidate', 'A node that asks if it could win an election, before it disturbs the others with one.'],
+  ['Pre-candidate', 'A node that checks whether it could win an election before it starts one.'],
   ['Candidate', 'A node that asks the others for their votes.'],
-  [
-    'Log entry',
-    'Some commands of the chat, with a place in the log, its index, and the term in which it was written.',
-  ],
-  ['Commit index', 'Up to here a majority has the log on disk. It is decided, and can be acknowledged.'],
-  ['Applied', 'Up to here a node has carried out the log: what people read there.'],
-  ['Snapshot', 'The whole state at one index. What the log had before it can be deleted.'],
-  ['Learner', 'A new node that copies the log, and does not vote yet.'],
+  ['Log entry', 'A batch of chat commands, with its position in the log (the index) and its term.'],
+  ['Commit index', 'The last committed entry. Entries up to here are final, and can be acknowledged.'],
+  ['Applied', 'The last entry that a node has executed. Its clients see this state.'],
+  ['Snapshot', 'The whole state at one index. Earlier log entries can be deleted.'],
+  ['Learner', 'A new node that replicates the log but does not vote yet.'],
 ];
 
 /** What one of them means. */

@@ -22,13 +22,13 @@ it('a failover lasts from the last word of the old leader to the first commit of
 it('tells its steps in the words of the paper, in their order, each once', () => {
   const [failover] = failoversIn(events);
   expect(stepsOf(failover!).map(({ text }) => text)).toEqual([
-    'n1, the leader of term 4, is heard for the last time',
-    'n2 hears no leader, and asks if it could win (pre-vote)',
-    'n3 hears no leader, and asks if it could win (pre-vote)',
-    'n2 becomes a candidate in term 5, votes for itself and requests the votes of the others',
+    'n1, the leader of term 4, sends its last message',
+    'n2 has lost the leader, and checks whether it could win (pre-vote)',
+    'n3 has lost the leader, and checks whether it could win (pre-vote)',
+    'n2 becomes a candidate in term 5, votes for itself, and requests votes',
     'n3 grants n2 its vote',
     'n2 has the votes of a majority, and leads term 5',
-    'n2 commits its first entry of term 5: clients are answered again',
+    'n2 commits its first entry of term 5, and clients get responses again',
   ]);
 });
 

@@ -37,7 +37,7 @@ it('leads a learner from the first kill to a whole cluster', () => {
     'Now cut off n3, the new leader. ',
     'Now bring one back. With 2 of 3 ',
     'Bring the others back, too. Each',
-    'You have seen what Raft does. A ',
+    'That is Raft. For a harder test,',
   ]);
 });
 

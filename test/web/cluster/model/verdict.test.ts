@@ -12,16 +12,14 @@ const sentence = (messages: readonly PageMessage[], ledAtMs: number | null = OVE
   judge(viewOf([...ABOUT, ...messages]), ledAtMs, OVER_MS).text;
 
 it('says in one sentence how the cluster is', () => {
-  expect(sentence([n1, n2, n3])).toBe('leader n2, term 5, can lose 1');
-  expect(sentence([n1, n2, n3, down('n3')])).toBe('leader n2, term 5, cannot lose another');
+  expect(sentence([n1, n2, n3])).toBe('leader n2, term 5, can lose 1 more node');
+  expect(sentence([n1, n2, n3, down('n3')])).toBe("leader n2, term 5, can't lose another node");
   expect(sentence([n1, n2, n3, down('n2')])).toBe('electing, 40 ms');
   expect(sentence([n1, n2, n3, down('n1'), down('n3')])).toBe(
-    'nothing can be saved, for 40 ms so far: 1 of 3 up, need 2',
+    'no majority for 40 ms: 1 of 3 nodes up, need 2',
   );
-  expect(sentence([n1, n2, n3, down('n1'), down('n3')], null)).toBe(
-    'nothing can be saved: 1 of 3 up, need 2',
-  );
-  expect(sentence([])).toBe('looking for the nodes');
+  expect(sentence([n1, n2, n3, down('n1'), down('n3')], null)).toBe('no majority: 1 of 3 nodes up, need 2');
+  expect(sentence([])).toBe('connecting to the nodes');
 });
 
 it('counts nodes that have every file, too: a new disk has votes long before it has pictures', () => {
@@ -31,35 +29,33 @@ it('counts nodes that have every file, too: a new disk has votes long before it 
     sampleWith({ node: `n${place + 1}`, role: place === 1 ? 'leader' : 'follower', files: held }),
   );
   expect(sentence(files)).toBe(
-    'leader n2, term 5, cannot lose another: n1 still lacks 1,203 files, n3 still lacks 1,203 files',
+    "leader n2, term 5, can't lose another node: n1 still lacks 1,203 files, n3 still lacks 1,203 files",
   );
   expect(sentence([n1, ...files.slice(1)])).toBe(
-    'leader n2, term 5, cannot lose another: n3 still lacks 1,203 files',
+    "leader n2, term 5, can't lose another node: n3 still lacks 1,203 files",
   );
 });
 
 it('does not believe a leader whom nobody follows', () => {
   const deposed = sampleWith({ node: 'n1', role: 'leader', leader: 'n1', term: 4 });
-  expect(sentence([deposed, n2, n3])).toBe('leader n2, term 5, cannot lose another');
+  expect(sentence([deposed, n2, n3])).toBe("leader n2, term 5, can't lose another node");
   const lonely = sampleWith({ node: 'n3', leader: null });
   expect(sentence([deposed, sampleWith({ node: 'n2', leader: null }), lonely])).toBe('electing, 40 ms');
 });
 
 it('does not count a node that recovers, is silent, or was cut off', () => {
   expect(sentence([n1, n2, sampleWith({ node: 'n3', standing: 'recovering' })])).toBe(
-    'leader n2, term 5, cannot lose another',
+    "leader n2, term 5, can't lose another node",
   );
   const { pid } = ABOUT.find(({ node }) => node === 'n3') as { pid: number };
   expect(sentence([n1, n2, n3, { kind: 'controls', nodes: [{ id: 'n3', pid, state: 'cut-off' }] }])).toBe(
-    'leader n2, term 5, cannot lose another',
+    "leader n2, term 5, can't lose another node",
   );
 });
 
 it('accuses no node that it may only not have heard', () => {
   const heard = viewOf([...ABOUT, n1, n2, n3], () => OVER_MS - 5_000);
-  expect(judge(heard, null, OVER_MS).text).toBe(
-    'nothing heard from any node for 5.0 s: is this machine busy?',
-  );
+  expect(judge(heard, null, OVER_MS).text).toBe('no response from any node for 5.0 s. Is this machine busy?');
   // The browser had no time for the page until a moment ago.
   expect(judge({ ...heard, listensSinceMs: OVER_MS - 100 }, null, OVER_MS).kind).toBe('led');
   const away = viewOf([...ABOUT, n1, n2, n3, down('n1'), down('n2'), down('n3')]);
