@@ -18,8 +18,7 @@ const AT_ONCE = 20;
 const A_SECOND = 0.2;
 
 /** What people read who cannot log in through their company just now. */
-const OTHER_WAYS =
-  'Whoever is logged in stays so. Others get in with a code from another device of theirs, or with a password: an operator can give one.';
+const OTHER_WAYS = 'People who are signed in stay signed in. To sign in now, ask an operator for a password.';
 
 /**
  * `GET /login?for=HASH` sends a browser to the company's provider, and `GET /login/done`, to which it returns, sends it back to the page with a ticket. Any node does
@@ -43,7 +42,7 @@ export function addLoginRoutes(
       return sayInPage(
         reply.header('retry-after', '10'),
         429,
-        'Too many logins have been begun from this address.',
+        'Too many sign-in attempts from this address. Try again in a minute.',
       );
     tries.note(place, nowMs);
     try {
@@ -55,12 +54,8 @@ export function addLoginRoutes(
       if (!(error instanceof ProviderError)) throw error;
       const { name = 'your company' } = logins.provider ?? {};
       return error.code === 'unreachable'
-        ? sayInPage(reply, 503, `Nobody can sign in with ${name} just now: ${error.message}. ${OTHER_WAYS}`)
-        : sayInPage(
-            reply,
-            403,
-            `You are not signed in: ${error.message}. Go back to the chat and try again.`,
-          );
+        ? sayInPage(reply, 503, `Sign-in with ${name} is unavailable: ${error.message}. ${OTHER_WAYS}`)
+        : sayInPage(reply, 403, `Sign-in failed: ${error.message}. Go back to the chat and try again.`);
     }
   };
 
@@ -69,7 +64,7 @@ export function addLoginRoutes(
     admits('anyone'),
     (request, reply) => {
       const { for: hash = '', ask } = request.query;
-      if (!HASH.test(hash)) return sayInPage(reply, 400, 'Begin at the page of the chat.');
+      if (!HASH.test(hash)) return sayInPage(reply, 400, 'Start the sign-in from the chat page.');
       const prompt = ask === 'who' ? 'select_account' : null;
       return attempt(request, reply, async () => toProvider(reply, await logins.begin(hash, prompt)));
     },
@@ -145,7 +140,7 @@ export function addMailRoutes(app: FastifyInstance, source: MailSource): void {
         if (linked === null) return say.unknown(reply);
         const nowMs = performance.now();
         if (answers.isTooFast(ticket, nowMs))
-          return say.inPage(reply.header('retry-after', '60'), 429, say.words.saidBefore);
+          return say.inPage(reply.header('retry-after', '60'), 429, say.words.tooOften);
         answers.note(ticket, nowMs);
         const [outcome, result] = await answerWithin<Parameters<TaskDone>>(
           MAIL_WITHIN_MS,

@@ -108,10 +108,7 @@ export class CompanyLogins {
     const { nowMs, client } = this.#parts;
     const kept = unseal(key, COOKIE, cookie, nowMs()) as Kept | null;
     if (kept === null)
-      throw new ProviderError(
-        'refused',
-        'this login was begun in another browser, or more than ten minutes ago',
-      );
+      throw new ProviderError('refused', 'it was started in another browser, or more than ten minutes ago');
     if (kept.issuer !== provider.issuer) throw new ProviderError('refused', 'the provider has changed');
     const seen = await client.finish(provider, new URL(`${kept.back}?${query}`), kept);
     const ticket: Ticket = { ...seen, for: kept.for, untilMs: nowMs() + TICKET_MS };
@@ -135,9 +132,8 @@ export class CompanyLogins {
 
   #ready(): { readonly provider: Provider; readonly key: string; readonly site: string } {
     const [provider, key, site] = [this.#parts.provider(), this.#parts.key(), this.#parts.site()];
-    if (provider === null) throw new ProviderError('refused', 'nobody logs in through a company here');
-    if (key === null || site === null)
-      throw new ProviderError('unreachable', 'this node has just been started, try again in a moment');
+    if (provider === null) throw new ProviderError('refused', 'single sign-on is turned off');
+    if (key === null || site === null) throw new ProviderError('unreachable', 'this node is still starting');
     return { provider, key, site };
   }
 }

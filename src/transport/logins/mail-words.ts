@@ -1,36 +1,37 @@
 /**
- * What people read in mails, and on the pages to which links in mails lead, in the languages of the chat's page. Names in braces are filled in. A letter that nobody
- * has just asked for is English, because the chat does not know who reads what. Translated by a language model: whoever speaks one of them can make it better.
+ * The texts of emails, and of the pages that their links open, in the languages of the chat page. Names in braces are placeholders. An email that the user did not
+ * just request is in English, because the chat does not store a user's language. A language model wrote the translations.
  */
 
 const en = {
-  addressSubject: 'Your mail address in the chat',
+  addressSubject: 'Confirm your email address',
   addressText:
-    '{name} wants to get mail from the chat at this address. If that is you, open this within a day:\n\n{link}\n\nIf it is not, do nothing.',
+    '{name} wants to receive chat emails at this address. If that is you, open this link within a day:\n\n{link}\n\nOtherwise, ignore this email.',
   addressTaken:
-    '{name} wants to get mail from the chat at this address, which belongs to {owner} there. If both are yours, remove it from there first. If you have forgotten that password, ask for a new one at {site}\n',
-  companySubject: 'How you sign in to the chat',
+    '{name} wants to receive chat emails at this address, but the account {owner} already uses it. If both accounts are yours, remove the address from that account first. If you forgot that password, reset it at {site}\n',
+  companySubject: 'How to sign in to the chat',
   companyText:
-    'Somebody has asked for a new password for {name}. You need none: open {site} and press "Sign in with {company}".',
-  passwordSubject: 'A new password for the chat',
+    'A password reset was requested for {name}. You don’t need a password: open {site} and click "Sign in with {company}".',
+  passwordSubject: 'Reset your chat password',
   passwordText:
-    'Choose a new password for {name} within an hour:\n\n{link}\n\nIf you did not ask for this, do nothing: your password stays as it is.',
-  endAsk: 'Do you want no more mail about what you missed in the chat?',
-  endYes: 'No more mail',
-  endDone: 'You get no more mail about what you missed.',
-  confirmAsk: 'Are you {name}, and is mail for you to go to {mail}?',
-  confirmYes: 'Yes',
-  confirmDone: 'Mail for {name} goes to {mail}.',
-  linkUnknown: 'This link is not known, or too old. In the chat, you end mail where you gave your address.',
-  saidBefore: 'You have said so several times.',
-  noAnswer: 'The chat does not answer. Try again in a moment.',
-  toChat: 'To the chat',
+    'To choose a new password for {name}, open this link within an hour:\n\n{link}\n\nIf you did not request this, ignore this email. Your password stays the same.',
+  endAsk: 'Unsubscribe from emails about missed messages?',
+  endYes: 'Unsubscribe',
+  endDone: 'You will no longer get emails about missed messages.',
+  confirmAsk: 'Are you {name}, and do you want to receive emails at {mail}?',
+  confirmYes: 'Confirm',
+  confirmDone: 'Emails for {name} now go to {mail}.',
+  linkUnknown:
+    'This link is invalid or has expired. You can change your email address in the chat, under Account.',
+  tooOften: 'Too many attempts. Try again in a minute.',
+  noAnswer: 'The chat is not responding. Try again in a moment.',
+  toChat: 'Open the chat',
 };
 
 export type MailWords = Readonly<typeof en>;
 
 const de: MailWords = {
-  addressSubject: 'Deine Mailadresse im Chat',
+  addressSubject: 'Bestätige deine Mailadresse',
   addressText:
     '{name} möchte Mails des Chats an diese Adresse bekommen. Wenn du das bist, öffne dies innerhalb eines Tages:\n\n{link}\n\nWenn nicht, musst du nichts tun.',
   addressTaken:
@@ -38,24 +39,24 @@ const de: MailWords = {
   companySubject: 'So meldest du dich im Chat an',
   companyText:
     'Jemand hat ein neues Passwort für {name} angefordert. Du brauchst keines: Öffne {site} und drücke „Mit {company} anmelden“.',
-  passwordSubject: 'Ein neues Passwort für den Chat',
+  passwordSubject: 'Dein Chat-Passwort zurücksetzen',
   passwordText:
     'Wähle innerhalb einer Stunde ein neues Passwort für {name}:\n\n{link}\n\nWenn du das nicht angefordert hast, musst du nichts tun: Dein Passwort bleibt, wie es ist.',
-  endAsk: 'Möchtest du keine Mails mehr darüber, was du im Chat verpasst hast?',
-  endYes: 'Keine Mails mehr',
+  endAsk: 'Mails über verpasste Nachrichten abbestellen?',
+  endYes: 'Abbestellen',
   endDone: 'Du bekommst keine Mails mehr darüber, was du verpasst hast.',
   confirmAsk: 'Bist du {name}, und sollen Mails für dich an {mail} gehen?',
-  confirmYes: 'Ja',
+  confirmYes: 'Bestätigen',
   confirmDone: 'Mails für {name} gehen an {mail}.',
   linkUnknown:
-    'Dieser Link ist unbekannt oder zu alt. Im Chat beendest du Mails dort, wo du deine Adresse angegeben hast.',
-  saidBefore: 'Das hast du schon mehrmals gesagt.',
+    'Dieser Link ist ungültig oder abgelaufen. Deine Mailadresse kannst du im Chat unter „Konto“ ändern.',
+  tooOften: 'Zu viele Versuche. Versuche es in einer Minute wieder.',
   noAnswer: 'Der Chat antwortet nicht. Versuche es gleich noch einmal.',
   toChat: 'Zum Chat',
 };
 
 const fr: MailWords = {
-  addressSubject: 'Votre adresse e-mail dans la messagerie',
+  addressSubject: 'Confirmez votre adresse e-mail',
   addressText:
     '{name} souhaite recevoir les e-mails de la messagerie à cette adresse. Si c’est vous, ouvrez ce lien dans les 24 heures :\n\n{link}\n\nSinon, ne faites rien.',
   addressTaken:
@@ -63,24 +64,24 @@ const fr: MailWords = {
   companySubject: 'Comment vous connecter à la messagerie',
   companyText:
     'Quelqu’un a demandé un nouveau mot de passe pour {name}. Vous n’en avez pas besoin : ouvrez {site} et appuyez sur « Se connecter avec {company} ».',
-  passwordSubject: 'Un nouveau mot de passe pour la messagerie',
+  passwordSubject: 'Réinitialisez votre mot de passe',
   passwordText:
     'Choisissez un nouveau mot de passe pour {name} dans l’heure :\n\n{link}\n\nSi vous n’avez rien demandé, ne faites rien : votre mot de passe reste le même.',
-  endAsk: 'Ne voulez-vous plus d’e-mails sur ce que vous avez manqué dans la messagerie ?',
-  endYes: 'Plus d’e-mails',
+  endAsk: 'Se désabonner des e-mails sur les messages manqués ?',
+  endYes: 'Se désabonner',
   endDone: 'Vous ne recevez plus d’e-mails sur ce que vous avez manqué.',
   confirmAsk: 'Êtes-vous {name}, et vos e-mails doivent-ils aller à {mail} ?',
-  confirmYes: 'Oui',
+  confirmYes: 'Confirmer',
   confirmDone: 'Les e-mails pour {name} vont à {mail}.',
   linkUnknown:
-    'Ce lien est inconnu ou trop ancien. Dans la messagerie, vous arrêtez les e-mails là où vous avez donné votre adresse.',
-  saidBefore: 'Vous l’avez déjà dit plusieurs fois.',
+    'Ce lien est invalide ou a expiré. Vous pouvez modifier votre adresse e-mail dans la messagerie, sous Compte.',
+  tooOften: 'Trop de tentatives. Réessayez dans une minute.',
   noAnswer: 'La messagerie ne répond pas. Réessayez dans un instant.',
   toChat: 'Vers la messagerie',
 };
 
 const es: MailWords = {
-  addressSubject: 'Tu dirección de correo en el chat',
+  addressSubject: 'Confirma tu dirección de correo',
   addressText:
     '{name} quiere recibir los correos del chat en esta dirección. Si eres tú, abre esto antes de un día:\n\n{link}\n\nSi no, no hagas nada.',
   addressTaken:
@@ -88,18 +89,18 @@ const es: MailWords = {
   companySubject: 'Cómo inicias sesión en el chat',
   companyText:
     'Alguien ha pedido una contraseña nueva para {name}. No la necesitas: abre {site} y pulsa «Iniciar sesión con {company}».',
-  passwordSubject: 'Una contraseña nueva para el chat',
+  passwordSubject: 'Restablece tu contraseña del chat',
   passwordText:
     'Elige una contraseña nueva para {name} antes de una hora:\n\n{link}\n\nSi no la has pedido, no hagas nada: tu contraseña sigue igual.',
-  endAsk: '¿No quieres más correos sobre lo que te has perdido en el chat?',
-  endYes: 'No más correos',
+  endAsk: '¿Dejar de recibir correos sobre mensajes perdidos?',
+  endYes: 'Darse de baja',
   endDone: 'Ya no recibes correos sobre lo que te has perdido.',
   confirmAsk: '¿Eres {name}, y tus correos deben ir a {mail}?',
-  confirmYes: 'Sí',
+  confirmYes: 'Confirmar',
   confirmDone: 'Los correos para {name} van a {mail}.',
   linkUnknown:
-    'Este enlace no se conoce o es demasiado antiguo. En el chat, los correos se terminan donde diste tu dirección.',
-  saidBefore: 'Ya lo has dicho varias veces.',
+    'Este enlace no es válido o ha caducado. Puedes cambiar tu dirección de correo en el chat, en Cuenta.',
+  tooOften: 'Demasiados intentos. Inténtalo de nuevo en un minuto.',
   noAnswer: 'El chat no responde. Inténtalo de nuevo en un momento.',
   toChat: 'Ir al chat',
 };

@@ -93,7 +93,7 @@ export class Mailer {
     });
     let timer: NodeJS.Timeout | undefined;
     const tooLate = new Promise<never>((_, reject) => {
-      timer = setTimeout(() => reject(new Error(`nothing for ${IN_ALL_MS / 1_000} s`)), IN_ALL_MS);
+      timer = setTimeout(() => reject(new Error(`no response for ${IN_ALL_MS / 1_000} s`)), IN_ALL_MS);
     });
     try {
       await Promise.race([use(transport), tooLate]);
@@ -288,7 +288,7 @@ export class AccountMail {
   send(letter: Letter): 'sent' | 'off' {
     if (this.#parts.server() === null) return 'off';
     if (this.#open >= MAX_WAITING) {
-      this.#parts.warn(`a letter did not go out: ${MAX_WAITING} others wait for the mail server`, 'lost');
+      this.#parts.warn(`an email was dropped: ${MAX_WAITING} others are waiting for the mail server`, 'lost');
       return 'sent';
     }
     this.#open += 1;
@@ -338,16 +338,18 @@ export class AccountMail {
       if (told !== undefined) {
         const outcome = isAboutLetter(error as MailError) ? 'refused' : 'not-now';
         this.#parts.warn(
-          `a reminder ${outcome === 'refused' ? 'did not go out' : 'waits for another try'}: ${host} says ${message}`,
+          `a reminder ${outcome === 'refused' ? 'was not sent' : 'will be retried'}: ${host} reported: ${message}`,
           outcome === 'refused' ? 'lost' : 'waits',
         );
         told(outcome);
         return null;
       }
       const againAfterMs = isFinal(error as MailError) ? null : (RETRY_AFTER_MS[tries] ?? null);
-      const what =
-        againAfterMs === null ? 'did not go out' : `waits for another try in ${againAfterMs / 60_000} min`;
-      this.#parts.warn(`a letter ${what}: ${host} says ${message}`, againAfterMs === null ? 'lost' : 'waits');
+      const what = againAfterMs === null ? 'was not sent' : `will be retried in ${againAfterMs / 60_000} min`;
+      this.#parts.warn(
+        `an email ${what}: ${host} reported: ${message}`,
+        againAfterMs === null ? 'lost' : 'waits',
+      );
       return againAfterMs;
     }
   }

@@ -194,12 +194,13 @@ function missedBy(
     if (last > upTo) upTo = last;
     if (isRoom && !open.has(name)) elsewhere += missed;
     else if (lines.length >= MAX_NAMED) elsewhere += missed;
-    else if (isRoom) lines.push(`${linkless(name)} mentions you ${times(missed)}`);
+    else if (isRoom) lines.push(`You were mentioned ${times(missed)} in ${linkless(name)}`);
     else if (talk === null) lines.push(`${shown(name)} wrote to you ${times(missed)}`);
-    else lines.push(`${listed(talk.map(shown))} wrote to you and each other ${times(missed)}`);
+    else lines.push(`${listed(talk.map(shown))} wrote ${times(missed)} in your group conversation`);
   }
   if (upTo === 0) return null;
-  if (elsewhere > 0) lines.push(`${lines.length === 0 ? '' : 'and '}${elsewhere} more elsewhere`);
+  if (elsewhere > 0)
+    lines.push(`${lines.length === 0 ? '' : 'and '}${elsewhere} more in other conversations`);
   return { lines, count, upTo };
 }
 
@@ -216,12 +217,12 @@ function listed(names: readonly string[]): string {
 function times(count: number): string {
   if (count === 1) return 'once';
   if (count === 2) return 'twice';
-  return `${count >= 100 ? 'a hundred or more' : count} times`;
+  return `${count >= 100 ? '100 or more' : count} times`;
 }
 
 const letterTo = (person: PersonSummary, { lines, count }: Missed, page: string, ends: string): Letter => ({
   to: person.mail,
-  subject: count === 1 ? 'A message waits for you in the chat' : 'Messages wait for you in the chat',
-  text: `${calledIn(person, person.name)}, while you were away:\n\n${lines.map((line) => `- ${line}`).join('\n')}\n\nRead them: ${page}\n\nThere will be no other such mail until you were there. None at all: ${ends}`,
+  subject: count === 1 ? 'You have an unread message in the chat' : 'You have unread messages in the chat',
+  text: `${calledIn(person, person.name)}, while you were away:\n\n${lines.map((line) => `- ${line}`).join('\n')}\n\nRead them: ${page}\n\nYou won’t get another reminder until your next visit. Unsubscribe: ${ends}`,
   ends,
 });

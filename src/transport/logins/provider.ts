@@ -104,7 +104,7 @@ export class ProviderClient {
         idTokenExpected: true,
       });
       const known = tokens.claims();
-      if (known === undefined) throw new ProviderError('refused', 'it does not say who it is');
+      if (known === undefined) throw new ProviderError('refused', 'the provider sent no ID token');
       const claims = isEnough(known, provider)
         ? known
         : { ...(await moreOf(config, tokens.access_token, known.sub)), ...known };
@@ -127,10 +127,7 @@ export class ProviderClient {
     });
     // Others say so on a page that only people can read.
     if (status >= 400)
-      throw new ProviderError(
-        'refused',
-        `it does not know this chat, or may not send people back to ${back}`,
-      );
+      throw new ProviderError('refused', `the provider rejected the client ID or the redirect URI ${back}`);
     await this.#checkSecret(provider, back);
   }
 
@@ -143,7 +140,7 @@ export class ProviderClient {
     const error: unknown = await oidc.authorizationCodeGrant(config, came, checks).catch((why) => why);
     const { error: code = '', status = 0 } = Object(error) as { error?: string; status?: number };
     if (['invalid_client', 'unauthorized_client'].includes(code) || status === 401)
-      throw new ProviderError('refused', 'it does not take the password that you gave for this chat');
+      throw new ProviderError('refused', 'the provider rejected the client secret');
   }
 
   async #configOf(provider: Provider): Promise<Oidc.Configuration> {
@@ -213,7 +210,7 @@ const moreOf = async (config: Oidc.Configuration, token: string, subject: string
 
 function seen(provider: Provider, { iss, sub }: Oidc.IDToken, claims: Claims): SeenPerson {
   if (!isLetIn(provider.only, claims))
-    throw new ProviderError('refused', `it lets you in, but the chat only those with ${provider.only}`);
+    throw new ProviderError('refused', `this chat only admits users with ${provider.only}`);
   const [email, login, name] = [
     textIn(claims, 'email'),
     textIn(claims, 'preferred_username'),
@@ -257,7 +254,9 @@ interface Said {
 function asProviderError(error: unknown): ProviderError {
   for (let at = error; at instanceof Error; at = at.cause) if (at instanceof ProviderError) return at;
   const { message, error: code, error_description: said = code } = error as Error & Said;
-  return new ProviderError('refused', said === undefined ? message : `it says ${said}`, { cause: error });
+  return new ProviderError('refused', said === undefined ? message : `the provider reported: ${said}`, {
+    cause: error,
+  });
 }
 
 /** What a provider says of itself, or of a person, is a few kilobytes. */
@@ -280,7 +279,7 @@ const callProvider =
             bytes += piece.length;
             pieces.push(piece);
             if (bytes <= MAX_BYTES) return;
-            fail('says more than a provider has to say');
+            fail('sent a response that is too large');
             answer.destroy();
           });
           answer.on('error', (error) => fail(`cannot be read: ${error.message}`, error));
@@ -291,7 +290,7 @@ const callProvider =
               resolve(new Response(status === 204 ? null : Buffer.concat(pieces), { status, headers: told }));
             } catch (error) {
               // As of a status that no answer has which says something.
-              fail(`answers with the status ${status}`, error as Error);
+              fail(`responded with status ${status}`, error as Error);
             }
           });
         },

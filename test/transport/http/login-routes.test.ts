@@ -84,7 +84,7 @@ test('who was refused there is told why, as text', async () => {
   const back = await new LoginBrowser(company.ca).visit(String(begun.headers.location), SITE);
   const done = await get(back.slice(SITE.length), String(begun.headers['set-cookie']).split(';')[0]);
   expect(done.statusCode).toBe(403);
-  expect(done.body).toContain('only those with groups=&lt;b&gt;chat');
+  expect(done.body).toContain('only admits users with groups=&lt;b&gt;chat');
   expect(done.headers['content-security-policy']).toContain("default-src 'none'");
 });
 
@@ -94,7 +94,7 @@ test('while the company does not answer, people are told which ways are left', a
   const reply = await get(`/login?for=${hashOf(TAB)}`);
   expect(reply.statusCode).toBe(503);
   expect(reply.body).toMatch(
-    /Nobody can sign in with Example &amp; Sons just now.*a code from another device/,
+    /Sign-in with Example &amp; Sons is unavailable.*ask an operator for a password/,
   );
 });
 
@@ -156,5 +156,5 @@ test('a page to which a mail leads speaks the language of the browser', async ()
   const { app } = node();
   const headers = { 'accept-language': 'fr-CH, fr;q=0.9' };
   const { body } = await app.inject({ url: '/mail/end?ticket=bad', headers });
-  expect(body).toMatch(/<html lang="fr">.*Ce lien est inconnu/);
+  expect(body).toMatch(/<html lang="fr">.*Ce lien est invalide/);
 });

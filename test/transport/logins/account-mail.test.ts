@@ -135,7 +135,7 @@ test('who signs in with the company is told so, and gets no link to a password',
   });
   expect(other.wayBack('ann@example.com', 'here')).toBe('sent');
   expect(letters.map(({ text }) => text)).toEqual([
-    `Somebody has asked for a new password for ann. You need none: open ${SITE} and press "Sign in with Example Ltd".`,
+    `A password reset was requested for ann. You don’t need a password: open ${SITE} and click "Sign in with Example Ltd".`,
   ]);
 });
 
@@ -143,7 +143,7 @@ test('who asks in a browser gets a letter in its language', () => {
   annWithMail();
   expect(accountMail.wayBack('ann@example.com', 'here', 'de-AT,de;q=0.9,en;q=0.8')).toBe('sent');
   expect(letters[0]).toMatchObject({
-    subject: 'Ein neues Passwort für den Chat',
+    subject: 'Dein Chat-Passwort zurücksetzen',
     text: expect.stringMatching(/^Wähle innerhalb einer Stunde ein neues Passwort für ann:\n\nhttps:/),
   });
   expect(linkIn(letters[0], 'password')).toMatch(/^ann\|/);
@@ -161,7 +161,7 @@ test('somebody who wants the address of another is told so in a letter to that a
   annWithMail();
   const eve = chat.person('eve');
   expect(eve.says('mail|ann@example.com')).toEqual(['[open the link that was sent to ann@example.com]']);
-  expect(letters[0]?.text).toMatch(/eve wants .* belongs to ann/);
+  expect(letters[0]?.text).toMatch(/eve wants .* the account ann already uses it/);
   expect(letters[0]?.text).not.toContain('ticket=');
 });
 
@@ -222,9 +222,9 @@ test('a letter waits for a mail server that is gone, and no longer than it makes
     expect(tried).toHaveLength(3);
     expect(new Set(tried).size, 'known by its name, if it did arrive').toBe(1);
     expect(said).toEqual([
-      'waits: a letter waits for another try in 1 min: mail.example.com:587 says connect ECONNREFUSED',
-      'waits: a letter waits for another try in 10 min: mail.example.com:587 says connect ECONNREFUSED',
-      'lost: a letter did not go out: mail.example.com:587 says connect ECONNREFUSED',
+      'waits: an email will be retried in 1 min: mail.example.com:587 reported: connect ECONNREFUSED',
+      'waits: an email will be retried in 10 min: mail.example.com:587 reported: connect ECONNREFUSED',
+      'lost: an email was not sent: mail.example.com:587 reported: connect ECONNREFUSED',
     ]);
     error = Object.assign(new Error('no such mailbox'), { responseCode: 550 });
     outbox.send(letter);
@@ -353,7 +353,7 @@ test('who was away for an hour is mailed once what they missed: who, where and h
   expect(noted).toHaveLength(1);
   const linkless = 'https:/\u2060/\u2060evil.\u2060example/\u2060x';
   expect(letters[0]?.text).toContain(
-    `ann, while you were away:\n\n- ${linkless} and \u200eإيف\u200e wrote to you and each other once\n- #open mentions you once\n- ${linkless} wrote to you twice\n- and 1 more elsewhere\n`,
+    `ann, while you were away:\n\n- ${linkless} and \u200eإيف\u200e wrote once in your group conversation\n- You were mentioned once in #open\n- ${linkless} wrote to you twice\n- and 1 more in other conversations\n`,
   );
   expect(letters[0]?.text).not.toMatch(/thing|look|lunch|secret/);
   const ticket = new URL(letters[0]?.ends ?? '').searchParams.get('ticket') ?? '';

@@ -125,7 +125,7 @@ describe('a login at the company', () => {
     const provider = providerAt(company.issuer);
     expect(await whyNot(node(provider).check())).toBe('let in');
     expect(await whyNot(node(provider, 'a key', 'https://other.example').check())).toContain(
-      'may not send people back to https://other.example/login/done',
+      'the redirect URI https://other.example/login/done',
     );
     company.close();
     expect(await whyNot(node(provider).check())).toContain('cannot be reached');
@@ -134,11 +134,9 @@ describe('a login at the company', () => {
   it('is checked with the password that the provider gave for the chat', async () => {
     expect(await whyNot(node(providerAt(company.issuer)).check())).toBe('let in');
     const wrong = node(providerAt(company.issuer, { secret: 'wrong' }));
-    expect(await whyNot(wrong.check())).toBe(
-      'refused: it does not take the password that you gave for this chat',
-    );
+    expect(await whyNot(wrong.check())).toBe('refused: the provider rejected the client secret');
     const { query, cookie } = await go(wrong);
-    expect(await whyNot(wrong.finish(query, cookie))).toMatch(/^refused: it says .*client/);
+    expect(await whyNot(wrong.finish(query, cookie))).toMatch(/^refused: the provider reported: .*client/);
   });
 
   it('is not begun while there is no provider', async () => {
@@ -241,7 +239,9 @@ describe('a provider', () => {
   it('that does not answer, answers nonsense, or sends nodes elsewhere, lets nobody in', async () => {
     const at = node(providerAt(odd.issuer));
     odd.instead = (_request, reply) => void reply.end('x'.repeat(100_000));
-    expect(await whyNot(at.begin(hashOf(TAB)))).toMatch(/^unreachable: localhost:\d+ says more than/);
+    expect(await whyNot(at.begin(hashOf(TAB)))).toMatch(
+      /^unreachable: localhost:\d+ sent a response that is too large/,
+    );
     odd.instead = (_request, reply) => void reply.writeHead(302, { location: company.issuer }).end();
     expect(await whyNot(at.begin(hashOf(TAB)))).toMatch(/^refused: /);
     odd.instead = (_request, reply) => void reply.end('<p>hello');
