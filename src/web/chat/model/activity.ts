@@ -63,6 +63,8 @@ export function withChange(activity: Activity, line: ConversationLine): Activity
 /** Whether a new line may add or remove an entry, so that the cluster has to be asked. */
 export function mayConcern(state: ChatState, line: ConversationLine): boolean {
   const me = keyOf(state.account?.name ?? '');
+  // Entries name their room, which may have been renamed.
+  if (line.kind === 'room') return true;
   if (keyOf(line.from) === me) return line.kind === 'left';
   if (line.kind === 'edit')
     return (

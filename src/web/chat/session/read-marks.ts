@@ -60,13 +60,17 @@ export class ReadMarks {
     if (!this.recount(name) && (this.#talk(name)?.unread ?? 0) > 0) void this.#loadCounts();
   }
 
-  /** Counts unread messages and mentions among the loaded lines. @returns false if some of them are not loaded. */
-  recount(name: string): boolean {
+  /**
+   * Counts unread messages and mentions among the loaded lines.
+   * @param when Only a check of the screen raises the count: until then, the newest lines may be about to be seen.
+   * @returns false if some of them are not loaded.
+   */
+  recount(name: string, when: 'after-check' | 'other' = 'other'): boolean {
     const talk = this.#talk(name);
     const lines = talk === undefined || !this.#state.value.isLoaded ? null : unreadLines(talk, this.#me);
     if (talk === undefined || lines === null) return false;
-    const unread = lines.length;
-    const mentions = lines.filter((line) => callsMe(this.#state.value, line)).length;
+    const unread = when === 'after-check' ? lines.length : Math.min(lines.length, talk.unread);
+    const mentions = Math.min(unread, lines.filter((line) => callsMe(this.#state.value, line)).length);
     if (unread !== talk.unread || mentions !== talk.mentions)
       this.#state.change((state) => withTalk(state, name, () => ({ ...talk, unread, mentions })));
     return true;
