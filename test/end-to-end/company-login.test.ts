@@ -102,7 +102,7 @@ test.runIf(IS_DEEP)('somebody who has forgotten the password gets a link to a ne
   });
   const [letter] = mail.mails;
   expect(letter).toMatchObject({ to: ['bob@example.com'], from: 'chat@example.com', isSecure: true });
-  const [, ticket = ''] = /#password=bob\|(\S+)/.exec(letter?.text ?? '') ?? [];
+  const [, ticket = ''] = /#password=bob%7C(\S+)/.exec(letter?.text ?? '') ?? [];
   expect(await says('n3', `0|bob123|${ticket}|a new one`)).toBe('user : bob is now logged in');
   expect(await says('n1', '0|bob123|a new one')).toBe('user : bob is now logged in');
 

@@ -254,7 +254,7 @@ export class AccountMail {
       subject: words.passwordSubject,
       text: filled(words.passwordText, {
         name: linkless(owner.name),
-        link: `${site}/#password=${owner.name}|${ticket}`,
+        link: `${site}/#password=${owner.name}%7C${ticket}`,
       }),
     });
     return 'sent';

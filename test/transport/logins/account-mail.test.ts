@@ -93,7 +93,7 @@ test('who has forgotten a password chooses another with a link, once, and withou
   const sent = 'belongs to an account with a password, a link to a new one was sent there]';
   expect(ann.says('mail|ANN@example.com')).toEqual([`[if ANN@example.com ${sent}`]);
   expect(letters[0]?.to, 'as it was given').toBe('ann@example.com');
-  const [name, ticket = ''] = linkIn(letters[0], 'password').split('|');
+  const [name, ticket = ''] = linkIn(letters[0], 'password').split('%7C');
   expect(name).toBe('ann');
   expect(ann.says(`0|ann123|${ticket}`), 'a page asks for the new one then').toEqual([
     '[this password only lets you choose your own: 0|ann123|THIS PASSWORD|YOUR OWN]',
@@ -146,7 +146,7 @@ test('who asks in a browser gets a letter in its language', () => {
     subject: 'Dein Chat-Passwort zurücksetzen',
     text: expect.stringMatching(/^Wähle innerhalb einer Stunde ein neues Passwort für ann:\n\nhttps:/),
   });
-  expect(linkIn(letters[0], 'password')).toMatch(/^ann\|/);
+  expect(linkIn(letters[0], 'password')).toMatch(/^ann%7C/);
 });
 
 test('nobody learns by it who has an account', () => {
