@@ -91,7 +91,7 @@ function decoded(coded: string): string {
 
 /** What one looks for, as it was typed. */
 export interface SearchTerms {
-  /** Words in the form of `folded`. A line must have them all. */
+  /** Words and quoted phrases, in the form of `folded`. A line must have them all. */
   readonly words: readonly string[];
   /** Small names behind `from:`. A line of any of them will do. */
   readonly from: readonly string[];
@@ -101,6 +101,7 @@ export interface SearchTerms {
   readonly hasFile: boolean;
 }
 
+const PHRASE = /(?<!\S)["“„«]([^"“„«”»]+)["“”»](?!\S)/;
 const FROM = /^from:@?([\w.-]{1,32})$/i;
 const DAY = /^(\d{4})-(\d{1,2})-(\d{1,2})$/;
 const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d(?::\d\d(?:\.\d{1,3})?)?(Z|[+-]\d\d:\d\d)?$/i;
@@ -115,7 +116,14 @@ export function searchTerms(typed: string): SearchTerms {
   let sinceMs = 0;
   let untilMs = Infinity;
   let hasFile = false;
-  for (const term of typed.split(/\s+/)) {
+  // Every second part stood between quotation marks.
+  const parts = typed.split(PHRASE);
+  for (const phrase of parts.filter((_, at) => at % 2 === 1))
+    words.add(folded(phrase.trim().replaceAll(/\s+/g, ' ')));
+  for (const term of parts
+    .filter((_, at) => at % 2 === 0)
+    .join(' ')
+    .split(/\s+/)) {
     const small = term.toLowerCase();
     const [, name] = FROM.exec(term) ?? [];
     const after = small.startsWith('after:') ? timeOf(term.slice('after:'.length)) : null;

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { searchTerms } from '../../../src/chat/text/search-terms.ts';
+import { readPerson } from '../../../src/client/people.ts';
 import { emptyState, withTalk } from '../../../src/web/chat/model/chat-state.ts';
 import { asTyped, queryOf, readTyped } from '../../../src/web/chat/finding/search-dialog.tsx';
 
@@ -31,4 +32,25 @@ it('a search in one conversation names it behind a bar, if there is one', () => 
 it('days begin at midnight where the reader lives', () => {
   const [, time = ''] = /after:(\S+)/.exec(queryOf('after:2026-3-1', state)) ?? [];
   expect(searchTerms(`after:${time}`).sinceMs).toBe(new Date(2026, 2, 1).getTime());
+});
+
+it('people and rooms are found as people type them', () => {
+  const people = ['anna.muller', 'bob', 'bobby'].map((name) => [name, readPerson(`${name}||`)] as const);
+  const known = {
+    ...withTalk(state, 'bob', (talk) => talk),
+    account: { name: 'Cleo', id: 'Cleo123' },
+    people: new Map(people),
+  };
+  expect(queryOf('tea in:lobby from:me', known)).toBe('tea from:Cleo|#Lobby');
+  expect(queryOf('in:@bob from:anna from:bob from:bo', known)).toBe('from:anna.muller from:bob from:bo|bob');
+});
+
+it('words between quotation marks are one phrase', () => {
+  expect(searchTerms('"Green  Tea" cake „from:ann here“ 5" "open').words).toEqual([
+    'green tea',
+    'from:ann here',
+    'cake',
+    '5"',
+    '"open',
+  ]);
 });

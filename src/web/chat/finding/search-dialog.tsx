@@ -2,10 +2,11 @@ import type { JSX } from 'preact';
 import { useId, useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
 import type { ChatState } from '../model/chat-state.ts';
-import { displayName, personMeant, talkName } from '../model/names.ts';
+import { displayName, findNames, talkName } from '../model/names.ts';
 import { keyOf, listedTalks } from '../model/talk.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Dialog } from '../view/elements.tsx';
+import { whoIsNamed } from '../view/person-field.tsx';
 import { say } from '../words/all.ts';
 import { parseConversationLine } from '../../../client/server-line.ts';
 
@@ -34,11 +35,9 @@ export function SearchDialog({ state, session, sought, onSearch, onClose }: Sear
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     const typed = wanted.from.trim();
-    const meant = typed === '' ? null : personMeant(await session.peopleWith(typed), typed);
-    if (meant?.kind === 'nobody') return setProblem(say('nobodyIsCalled', { name: typed }));
-    if (meant?.kind === 'several')
-      return setProblem(say('severalCalled', { name: typed, names: meant.names.join(', ') }));
-    const search = asTyped({ ...wanted, from: meant === null ? '' : meant.name });
+    const meant = typed === '' ? null : await whoIsNamed(session, typed);
+    if (meant?.kind === 'unclear') return setProblem(meant.why);
+    const search = asTyped({ ...wanted, from: meant?.name ?? '' });
     if (search === '') return setProblem(say('fillInOne'));
     onSearch(search);
     onClose();
@@ -172,19 +171,35 @@ export function readTyped(typed: string): Wanted {
   return { words: words.join(' ').trim(), from, within, after, before, hasFile: has !== '' };
 }
 
+type Known = Pick<ChatState, 'talks' | 'people' | 'account'>;
+
+/** The account for `me`, `@ann`, or a part of a name that only one person has. Anything else stays as typed. */
+function accountMeant(typed: string, { people, account }: Known): string {
+  const name = typed.replace(/^@/, '');
+  if (keyOf(typed) === 'me' && account !== null) return account.name;
+  const [only, other] =
+    people.has(keyOf(name)) || name.startsWith('#') ? [] : findNames([...people.values()], name, 2);
+  return only !== undefined && other === undefined ? only.name : name;
+}
+
 /** As it stands behind `search|`. Days begin where the reader lives, and only conversations that there are can be searched. */
-export function queryOf(typed: string, { talks }: Pick<ChatState, 'talks'>): string {
+export function queryOf(typed: string, state: Known): string {
+  const { talks } = state;
   let within = '';
   const terms = typed
     .replaceAll('|', ' ')
     .split(/\s+/)
     .flatMap((term) => {
       const [, name = '', value = ''] = TERM.exec(term) ?? [];
-      const talk = name.toLowerCase() === 'in' ? talks.get(keyOf(value)) : undefined;
+      const talk =
+        name.toLowerCase() === 'in'
+          ? [value, `#${value}`, accountMeant(value, state)].map((it) => talks.get(keyOf(it))).find(Boolean)
+          : undefined;
       if (talk !== undefined && within === '') {
         within = talk.name;
         return [];
       }
+      if (name.toLowerCase() === 'from') return `from:${accountMeant(value, state)}`;
       const day = /^(after|before)$/i.test(name) ? DAY.exec(value) : null;
       return day === null
         ? term

@@ -136,9 +136,15 @@ export async function whoIsNamed(session: ChatSession, typed: string): Promise<N
   if (only !== undefined && other === undefined)
     return { kind: 'perhaps', name: only.name, shown: only.displayName || only.name };
   // The cluster may know somebody who was not among those that it named.
-  return (await session.exists(word))
-    ? { kind: 'one', name: word, shown: word }
-    : { kind: 'unclear', why: say('nobodyIsCalled', { name: word }) };
+  if (await session.exists(word)) return { kind: 'one', name: word, shown: word };
+  const names = people
+    .slice(0, MAX_SHOWN)
+    .map(({ name }) => name)
+    .join(', ');
+  return {
+    kind: 'unclear',
+    why: say(names === '' ? 'nobodyIsCalled' : 'severalCalled', { name: word, names }),
+  };
 }
 
 interface AskPersonProps extends Pick<PersonFieldProps, 'label' | 'session' | 'but'> {
