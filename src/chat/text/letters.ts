@@ -64,7 +64,7 @@ const MAX_TYPED = 24;
 
 /** A picture may be followed by the sign for letters or for pictures, a skin, and the region of a flag. Several are joined to one; others are a flag of two letters, or a key. Later versions of Unicode add pictures where there is room for them already. */
 const EMOJI =
-  /(?:\p{Extended_Pictographic}[\u{fe0e}\u{fe0f}]?\p{Emoji_Modifier}?(?:[\u{e0020}-\u{e007e}]{3,6}\u{e007f})?(?:\u{200d}\p{Extended_Pictographic}[\u{fe0e}\u{fe0f}]?\p{Emoji_Modifier}?(?:[\u{e0020}-\u{e007e}]{3,6}\u{e007f})?)*|\p{Regional_Indicator}{2}|[0-9#*]\u{fe0f}?\u{20e3})/uy;
+  /(?:\p{Extended_Pictographic}[\u{fe0e}\u{fe0f}]?(?:\p{Emoji_Modifier}\u{fe0f}?)?(?:[\u{e0020}-\u{e007e}]{3,6}\u{e007f})?(?:\u{200d}\p{Extended_Pictographic}[\u{fe0e}\u{fe0f}]?(?:\p{Emoji_Modifier}\u{fe0f}?)?(?:[\u{e0020}-\u{e007e}]{3,6}\u{e007f})?)*|(?:\p{Regional_Indicator}\u{fe0f}?){2}|[0-9#*]\u{fe0f}?\u{20e3}\u{fe0f}?)/uy;
 const SIGN_OF_PICTURE = '\u{fe0f}';
 const SIGNS = /[\u{fe0e}\u{fe0f}]/gu;
 /** What needs the sign if it has no skin, as it may be a letter, too. */

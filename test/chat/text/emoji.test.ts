@@ -43,3 +43,12 @@ it.each(['', 'a', '1', '#', '👍👍', '👍 ', 'ok👍', '👍|', ':+1:', '\u{
     expect(emojiOf(typed)).toBeUndefined();
   },
 );
+
+it.each([
+  ['\u261d\u{1f3fe}\ufe0f', '\u261d\u{1f3fe}'],
+  ['\u{1f9d1}\u{1f3fe}\ufe0f\u200d\u{1f680}\ufe0f', '\u{1f9d1}\u{1f3fe}\u200d\u{1f680}'],
+  ['\u{1f1e9}\u{1f1ea}\ufe0f', '\u{1f1e9}\u{1f1ea}'],
+  ['1\u20e3\ufe0f', '1\ufe0f\u20e3'],
+])('a variation selector at the end of %s makes no other emoji', (typed, emoji) => {
+  expect(emojiOf(typed)).toBe(emoji);
+});
