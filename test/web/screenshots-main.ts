@@ -6,19 +6,28 @@ import { until } from '../support/until.ts';
 import { findChromium, startChromium } from './browsers/installed.ts';
 import { takeClusterPage } from './cluster/screenshots.ts';
 import { Person } from './person.ts';
+import { takeForDocs } from './screenshots-docs.ts';
 import { takeWords } from './screenshots-words.ts';
 
 const DESKTOP = { width: 1180, height: 760 };
 const PHONE = { width: 390, height: 760 };
 const TOUCH: BrowserContextOptions = { viewport: PHONE, hasTouch: true, isMobile: true };
 
-/** `npm run screenshots FOLDER`: what the chat and the cluster page look like in every state, as pictures. */
+/** `npm run screenshots FOLDER`: what the chat and the cluster page look like in every state, as pictures. `--docs`: the two in docs/. */
 export async function main(argv: readonly string[]): Promise<void> {
-  const folder = resolve(argv[2] ?? 'screenshots');
+  const folder = resolve(argv[2] === '--docs' ? 'docs' : (argv[2] ?? 'screenshots'));
   const file = findChromium();
   if (file === null) throw new Error('There is no Chromium on the PATH.');
   mkdirSync(folder, { recursive: true });
   const browser = await startChromium(file);
+  if (argv[2] === '--docs') {
+    try {
+      await takeForDocs(browser, folder);
+    } finally {
+      await browser.close();
+    }
+    return;
+  }
   const cluster = await RealCluster.raise();
   const shoot = async (page: Page, name: string): Promise<void> => {
     await page.screenshot({ path: join(folder, `${name}.png`) });

@@ -8,7 +8,11 @@ const TIMEOUT_MS = 120_000;
 type Shoot = (page: Page, name: string) => Promise<void>;
 
 /** Takes the cluster page of `conclave up` through its states: healthy, a leader killed, no quorum, paused, cut off; narrow and dark. */
-export async function takeClusterPage(browser: Browser, shoot: Shoot): Promise<void> {
+export const takeClusterPage = (browser: Browser, shoot: Shoot): Promise<void> =>
+  onClusterPage(browser, (page) => takeStates(page, shoot));
+
+/** Starts `conclave up`, and opens its page with the buttons. */
+export async function onClusterPage(browser: Browser, use: (page: Page) => Promise<void>): Promise<void> {
   const cluster = await RealCluster.prepare();
   const up = new Command(['up'], cluster.folder);
   try {
@@ -16,7 +20,7 @@ export async function takeClusterPage(browser: Browser, shoot: Shoot): Promise<v
     const page = await browser.newPage({ viewport: { width: 1280, height: 1000 } });
     page.setDefaultTimeout(TIMEOUT_MS);
     await page.goto(link);
-    await takeStates(page, shoot);
+    await use(page);
     await page.close();
   } finally {
     up.signal('SIGINT');

@@ -1,0 +1,121 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Browser, Page } from 'playwright-core';
+import { RealCluster } from '../support/real-cluster.ts';
+import { until } from '../support/until.ts';
+import { onClusterPage } from './cluster/screenshots.ts';
+import { Person } from './person.ts';
+
+const WIDTH = 1_180;
+const FAILOVERS = 5;
+const CALM_MS = 2_000;
+
+/** Takes chat.png and cluster.png. */
+export async function takeForDocs(browser: Browser, folder: string): Promise<void> {
+  const cluster = await RealCluster.raise();
+  try {
+    await takeChat(cluster, browser, join(folder, 'chat.png'));
+  } finally {
+    await Promise.all(browser.contexts().map((context) => context.close()));
+    await cluster.remove();
+  }
+  await onClusterPage(browser, (page) => takeFailover(page, join(folder, 'cluster.png')));
+}
+
+/** A team's room, right after the node of the page was killed. */
+async function takeChat(cluster: RealCluster, browser: Browser, path: string): Promise<void> {
+  const [own = '', other = ''] = cluster.others(await cluster.leader());
+  const ann = await Person.come(cluster, own, 'Ann Miller', browser, {
+    viewport: { width: WIDTH, height: 700 },
+  });
+  // On a machine with only a loopback interface, the page would say that it is offline.
+  await ann.page.evaluate(() => void Object.defineProperty(navigator, 'onLine', { value: true }));
+  await ann.createAccount();
+  const colleague = async (account: string, name: string) => {
+    const client = await cluster.connect(other);
+    /** Resolves with the ID of the last message that the commands sent. */
+    const run = async (...commands: readonly string[]): Promise<string> => {
+      let id = '';
+      for (const command of commands) {
+        client.write(`#x|${command}\n`);
+        for (let line = ''; !line.startsWith('#x|ok|'); line = await client.nextLine()) {
+          if (/^#x\|[a-z]/.test(line)) throw new Error(`${command}: ${line}`);
+          id = /^#x\|\+\|id=(\d+)/.exec(line)?.[1] ?? id;
+        }
+      }
+      return id;
+    };
+    await run(`1|${account}`, `profile|name|${name}`);
+    return run;
+  };
+  const ben = await colleague('ben', 'Ben Yılmaz');
+  const carla = await colleague('carla', 'Carla Gómez');
+  const zoe = await colleague('zoe', 'Zoë Quinn');
+  const rooms = ['#design', '#support', '#release'];
+  await ben(...rooms.map((room) => `create|${room}|all`));
+  for (const run of [carla, zoe]) await run(...rooms.map((room) => `join|${room}`));
+  for (const room of rooms) {
+    await ann.turnTo(room);
+    await ann.page.getByRole('button', { name: `Join ${room}` }).click();
+    await ann.page.getByRole('textbox', { name: `Message to ${room}` }).waitFor();
+  }
+  await ben('topic|#release|Version 2.4 ships on Thursday');
+  const checklist = await carla(
+    '3|#release|The release candidate is on **staging**. Who can test the upgrade from `2.3`?',
+  );
+  await ben('3|#release|The changelog is ready: https://example.com/releases/2.4');
+  await zoe(`reply|${checklist}|I can, with a copy of last night’s backup.`);
+  const result = await zoe('3|#release|The upgrade took 40 seconds, and all checks passed.');
+  for (const run of [ben, carla]) await run(`react|${result}|🎉`);
+  await carla('3|#release|Great. @ann.miller, can you tag the release?');
+  await zoe('3|#support|A customer asks about the export.', '3|#support|I have sent them the guide.');
+  await carla('3|#design|@ann.miller the new icons are ready for review.');
+  await ben('3|ann.miller|Lunch at 12?');
+  await ann.page.getByText('Lunch at 12?').waitFor({ state: 'attached' });
+  await ann.page.getByRole('link', { name: /^Activity 1\b/ }).waitFor();
+  await ann.page.mouse.move(0, 0);
+  // Otherwise the page would be on another node before the picture is taken.
+  for (const id of cluster.others(own)) cluster.signal(id, 'SIGSTOP');
+  await cluster.kill(own);
+  await ann.say('Yes, tagging it now.');
+  await until('the banner is there', async () => (await ann.link()) !== 'connected');
+  await ann.page.screenshot({ path });
+  for (const id of cluster.others(own)) cluster.signal(id, 'SIGCONT');
+}
+
+/** Kills the leader several times, and keeps the picture of the failover with the median time. */
+async function takeFailover(page: Page, path: string): Promise<void> {
+  await page.setViewportSize({ width: WIDTH, height: 1_000 });
+  const verdict = (words: string) => page.locator('h1', { hasText: words });
+  const pictures: { readonly ms: number; readonly bytes: Buffer }[] = [];
+  while (pictures.length < FAILOVERS) {
+    const [, leader = ''] = /^leader (\S+),/.exec((await verdict('can lose 1').textContent()) ?? '') ?? [];
+    // The page is hidden meanwhile: drawing it without a GPU takes the processor from the nodes.
+    await page
+      .getByRole('button', { name: `Kill: ${leader}` })
+      .evaluate(async (button: HTMLElement, calmMs) => {
+        const pause = () =>
+          new Promise((resolve) => {
+            setTimeout(resolve, calmMs);
+          });
+        document.body.style.display = 'none';
+        await pause();
+        button.click();
+        await pause();
+        document.body.style.display = '';
+      }, CALM_MS);
+    const card = page.locator('.failover', { hasText: `${leader} died` });
+    const [time = '', unit] = ((await card.locator('.gap', { hasText: /\d/ }).textContent()) ?? '').split(
+      ' ',
+    );
+    await verdict('another node').waitFor();
+    await page.evaluate(() => scrollTo(0, 0));
+    const { y = 0, height = 0 } = (await card.boundingBox()) ?? {};
+    const clip = { x: 0, y: 0, width: WIDTH, height: y + height + 8 };
+    pictures.push({ ms: Number(time) * (unit === 'ms' ? 1 : 1_000), bytes: await page.screenshot({ clip }) });
+    await page.getByRole('button', { name: `Bring back: ${leader}` }).click();
+  }
+  pictures.sort((a, b) => a.ms - b.ms);
+  process.stdout.write(`failovers: ${pictures.map(({ ms }) => ms).join(', ')} ms\n`);
+  writeFileSync(path, pictures[FAILOVERS >> 1]?.bytes ?? '');
+}
