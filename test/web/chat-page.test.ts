@@ -333,7 +333,7 @@ describe.skipIf(file === null)('the chat page, in Chromium (left out where none 
       await jan.page.getByText('An operator has signed you out.').waitFor();
       await jan.page.getByLabel('Password').fill('newer');
       await jan.page.getByRole('button', { name: 'Sign in' }).last().click();
-      await jan.page.getByText('An operator has closed this account: Too many jokes.').waitFor();
+      await jan.page.getByText('An operator has closed this account. Too many jokes').waitFor();
       expect(jan.problems).toEqual([]);
     },
   );
@@ -443,7 +443,7 @@ describe.skipIf(file === null)('the chat page, in Chromium (left out where none 
       return socket.resume();
     });
     await late.page.getByRole('button', { name: 'Create account' }).click();
-    await late.page.getByText(/You are number \d+, about \d+ s\./).waitFor();
+    await late.page.getByText(/You are number \d+ in line\. About \d+ s left\./).waitFor();
     await late.page.getByRole('navigation').waitFor();
     expect(late.problems).toEqual([]);
     for (const socket of others) socket.destroy();

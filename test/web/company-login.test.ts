@@ -198,7 +198,7 @@ describe.skipIf(chromium === null || !IS_DEEP)('people with a login at their com
     for (const address of ['nobody@example.com', 'bob@example.com']) {
       await other.getByLabel('Email address').fill(address);
       await button('Send me a link', other).click();
-      await other.getByText(`If an account with a password has the address ${address}`).waitFor();
+      await other.getByText(`If an account with a password uses ${address}`).waitFor();
     }
     const link = await linkIn('bob@example.com', /http\S+#password\S+/);
     expect(mail.mails.some(({ to }) => to.includes('nobody@example.com'))).toBe(false);

@@ -112,7 +112,7 @@ describe.runIf(IS_DEEP)('a day in every browser', () => {
 
       it('one makes a room and invites somebody by the name that one reads', async () => {
         await ann.use('New room');
-        await ann.reads('Who may join?');
+        await ann.reads('Who can join?');
         await ann.hands.type(`Team ${name}`);
         await ann.hands.press('Enter');
         await ann.reads(`#Team-${name}`, '.talk header');

@@ -58,7 +58,7 @@ describe.skipIf(file === null)(
       const address = await page.getByLabel(/^The URL for nightly-build/).inputValue();
       const reply = await fetch(address, { method: 'POST', body: 'the build is red' });
       expect(await reply.text()).toBe('ok');
-      await page.getByRole('button', { name: 'End nightly-build' }).click();
+      await page.getByRole('button', { name: 'Delete nightly-build' }).click();
       await page.getByRole('button', { name: 'Delete webhook' }).click();
       await page.getByText('None yet.').waitFor();
       expect((await fetch(address, { method: 'POST', body: 'x' })).status).toBe(404);

@@ -28,3 +28,4 @@ export { SearchDialog } from './finding/search-dialog.tsx';
 export { CompanyReminder } from './account/account-settings.tsx';
 export { SettingsDialog } from './view/settings-dialog.tsx';
 export { ThreadView } from './view/thread-view.tsx';
+export { MentionedOutsiders, withAll } from './view/mentioned.tsx';

@@ -3,8 +3,10 @@ import { useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import { displayName } from '../model/names.ts';
-import { keyOf, sentence, talkAddress } from '../model/talk.ts';
+import { keyOf, sentence } from '../model/talk.ts';
 import type { ChatSession } from '../session/chat-session.ts';
+import type { Drafts } from '../session/device-storage.ts';
+import { useEarlyText } from '../view/early-text.tsx';
 import { Avatar, Dialog } from '../view/elements.tsx';
 import { PersonField, whoIsNamed } from '../view/person-field.tsx';
 import { say } from '../words/all.ts';
@@ -12,11 +14,12 @@ import { say } from '../words/all.ts';
 interface NewMessageDialogProps {
   readonly state: ChatState;
   readonly session: ChatSession;
+  readonly drafts: Drafts;
   readonly onClose: () => void;
 }
 
 /** Chooses to whom one writes: one person, or several, who then have a talk of their own. Enter adds whoever is typed, and begins when the field is empty. */
-export function NewMessageDialog({ state, session, onClose }: NewMessageDialogProps): JSX.Element {
+export function NewMessageDialog({ state, session, drafts, onClose }: NewMessageDialogProps): JSX.Element {
   const [typed, setTyped] = useState('');
   const [chosen, setChosen] = useState<readonly string[]>([]);
   const [problem, setProblem] = useState('');
@@ -37,25 +40,26 @@ export function NewMessageDialog({ state, session, onClose }: NewMessageDialogPr
     setProblem(named.kind === 'unclear' ? named.why : '');
     return named.kind === 'unclear' ? null : add(named.name);
   };
-  const begin = async (event: Event): Promise<void> => {
-    event.preventDefault();
+  const early = useEarlyText(session, drafts, onClose);
+  const prepare = async (): Promise<string | null> => {
     const all = await addTyped();
     const others = all?.filter((name) => keyOf(name) !== keyOf(me)) ?? [];
-    let talk = others[0] ?? all?.[0];
-    if (talk === undefined) return;
-    if (others.length > 1) {
-      const { code, lines, text } = await session.ask(`talk|${others.join(',')}`);
-      if (code !== 'ok') return setProblem(sentence(text));
-      talk = /^room=(.+)$/m.exec(lines.join('\n'))?.[1] ?? '';
-      await session.lists.load();
+    if (others.length <= 1) return others[0] ?? all?.[0] ?? null;
+    const { code, lines, text } = await session.ask(`talk|${others.join(',')}`);
+    if (code !== 'ok') {
+      setProblem(sentence(text));
+      return null;
     }
-    // First the dialog gives up the focus, then the conversation takes it.
-    onClose();
-    location.hash = talkAddress(talk);
+    await session.lists.load();
+    return /^room=(.+)$/m.exec(lines.join('\n'))?.[1] ?? null;
+  };
+  const begin = (event: Event): void => {
+    event.preventDefault();
+    if (chosen.length > 0 || typed.trim() !== '') void early.open(prepare);
   };
   return (
     <Dialog title={say('newMessage')} onClose={onClose}>
-      <form class="stack" onSubmit={(event) => void begin(event)}>
+      <form class="stack" onSubmit={begin}>
         <PersonField
           label={say('toWhom')}
           typed={typed}
@@ -84,6 +88,7 @@ export function NewMessageDialog({ state, session, onClose }: NewMessageDialogPr
             ))}
           </ul>
         )}
+        {early.field}
         <p class="problem" role="alert">
           {problem}
         </p>

@@ -46,6 +46,13 @@ export function webNodes(): readonly WebNode[] {
   });
 }
 
+/** The hash of a link to the chat page of any node of this cluster; null: it leads elsewhere. */
+export function hashOfOwn(link: string): string | null {
+  const [, origin = '', hash = null] = /^(https?:\/\/[^/?#]+)\/?(#.+)$/i.exec(link) ?? [];
+  const own = [location.origin, ...siteNodes().map(({ url }) => url)];
+  return own.some((url) => plain(url) === plain(origin.toLowerCase())) ? hash : null;
+}
+
 /** `localhost` and `127.0.0.1` are the same place under two names. */
 const plain = (url: string): string =>
   url.replace('://127.0.0.1', '://localhost').replace('://[::1]', '://localhost');

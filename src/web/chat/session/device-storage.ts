@@ -216,7 +216,7 @@ export interface Held {
 
 /** What was typed and not sent: kept with each key press, for each account and conversation. So are messages that the cluster refused. */
 export class Drafts {
-  /** Counts texts that came back to their fields. */
+  /** Counts changes that the fields did not make themselves. */
   readonly returned = new Store(0);
   readonly #storage: BrowserStorage;
   readonly #prefix: string;
@@ -259,6 +259,15 @@ export class Drafts {
   giveBack(talk: string, text: string): void {
     if (text.trim() === '') return;
     this.keep(talk, [text, this.of(talk)].filter(Boolean).join('\n'));
+    this.returned.change((times) => times + 1);
+  }
+
+  /** Another tab has changed this item of the storage. The field follows, unless the user has typed something else here. */
+  changedElsewhere(key: string, before: string): void {
+    const name = key.slice(this.#prefix.length);
+    if (!key.startsWith(this.#prefix) || name.includes('|') || this.#heldIn(name) !== '') return;
+    if ((this.#written.get(name) ?? before) !== before) return;
+    this.#written.delete(name);
     this.returned.change((times) => times + 1);
   }
 

@@ -115,6 +115,9 @@ export class Tab {
       if (persisted) location.reload();
     });
     document.addEventListener('visibilitychange', () => this.#look());
+    addEventListener('storage', ({ key, oldValue }) => {
+      for (const drafts of this.#drafts.values()) drafts.changedElsewhere(key ?? '', oldValue ?? '');
+    });
     addEventListener('focus', () => this.#look());
     this.session.start();
     void this.#adopt();
@@ -224,7 +227,7 @@ export class Tab {
       const now = state.value;
       if (this.#isSigningOut) return;
       // An entry of Activity may be loaded after its message has appeared.
-      if (now.activity?.lines !== activity?.lines) queueMicrotask(() => this.#look());
+      if (now.activity?.lines !== activity?.lines) queueMicrotask(() => this.#seeActivity());
       if (now.account !== null && now.link.kind === 'connected' && renewedFor !== now.account.name) {
         renewedFor = now.account.name;
         void this.#renewPush();
@@ -273,16 +276,20 @@ export class Tab {
   #look(): void {
     const open = this.#open;
     if (open === null) return;
-    const { marks, activity } = this.session;
-    const { first, last } = this.#seen;
-    if (isLookedAt()) {
-      marks.see(open, this.#seen);
-      activity.see(
-        ({ id, conversation }) => keyOf(conversation) === keyOf(open) && id >= first && id <= last,
-      );
-    }
+    const { marks } = this.session;
+    if (isLookedAt()) marks.see(open, this.#seen);
+    this.#seeActivity();
     // Lines that `#sees` expected on the screen may not have reached it.
-    marks.recount(open);
+    marks.recount(open, 'after-check');
+  }
+
+  #seeActivity(): void {
+    const open = keyOf(this.#open ?? '');
+    const { first, last } = this.#seen;
+    if (isLookedAt())
+      this.session.activity.see(
+        ({ id, conversation }) => keyOf(conversation) === open && id >= first && id <= last,
+      );
   }
 
   /** Whether a new line will appear on the screen. It is not counted as unread then, but only `#look` moves the read mark. */

@@ -254,7 +254,9 @@ function press(event: KeyboardEvent): void {
   if (document.querySelector('dialog[open]') !== null) return;
   if ((ctrlKey || metaKey) && key.toLowerCase() === 'k') {
     event.preventDefault();
-    document.querySelector<HTMLElement>('.search input')?.focus();
+    const field = document.querySelector<HTMLInputElement>('.search input');
+    field?.focus();
+    field?.select();
   } else if (altKey && (key === 'ArrowDown' || key === 'ArrowUp')) {
     event.preventDefault();
     nextEntry(key === 'ArrowDown' ? 1 : -1, shiftKey ? '.unread' : '')?.click();

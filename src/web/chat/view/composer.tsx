@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useCallback, useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import { defaultLimits } from '../../../client/client-types.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
@@ -10,6 +10,7 @@ import { knownPieces, later, laterInPlace } from '../later.tsx';
 import type { PressKey } from './completion.tsx';
 import { Icon, hasKeyboard, isOfInputMethod, isOfKeys } from './elements.tsx';
 import { useStore } from '../session/store.ts';
+import { NamesContext } from './text.tsx';
 import { Quote } from './message.tsx';
 import { linesOf, type Talk } from '../model/talk.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
@@ -17,6 +18,7 @@ import { say } from '../words/say.ts';
 
 const AskFirst = laterInPlace((all) => all.AskFirst, 'silently');
 const Completion = laterInPlace((all) => all.Completion, 'silently');
+const MentionedOutsiders = laterInPlace((all) => all.MentionedOutsiders, 'silently');
 const EmojiPicker = later((all) => all.EmojiPicker);
 
 /** What stands around a text in a command: its kind, the longest name, and the ID of a file. */
@@ -29,6 +31,9 @@ const SIGNS: Readonly<Record<string, string>> = { b: '**', i: '*', e: '`' };
 
 interface ComposerProps {
   readonly talk: string;
+  /** The room to which mentioned people can be invited; null: this is no such room. */
+  readonly room: string | null;
+  readonly session: ChatSession;
   /** What the field is for. */
   readonly label: string;
   readonly drafts: Drafts;
@@ -54,11 +59,14 @@ interface ComposerProps {
 
 /** The field for writing messages. Enter sends; with Shift, or on the glass of a phone, it begins a new line. Ctrl+Enter always sends. */
 export function Composer(props: ComposerProps): JSX.Element {
-  const { talk, label, drafts, recentEmoji, people, answering, editing, files } = props;
+  const { talk, room, session, label, drafts, recentEmoji, people, answering, editing, files } = props;
   const { onSend, onStopAnswering, onChange, onDelete, onStopEditing, onGoOn, onEarlier } = props;
   const field = useRef<HTMLTextAreaElement>(null);
   const [text, setText] = useState(() => drafts.of(talk));
   const [caret, setCaret] = useState(0);
+  /** The last message that may mention people. */
+  const [sent, setSent] = useState<{ readonly text: string } | null>(null);
+  const { isPerson } = useContext(NamesContext);
   const keys = useRef<PressKey | null>(null);
   const isWhole = editing === null || editing.text !== text;
   const left = MAX_BYTES - new TextEncoder().encode(escapeText(text)).length;
@@ -66,7 +74,7 @@ export function Composer(props: ComposerProps): JSX.Element {
   const isSendable = (text.trim() !== '' || hasFiles) && left >= 0 && isWhole;
 
   const returned = useStore(drafts.returned);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (editing === null) setText(drafts.of(talk));
   }, [talk, editing, returned]);
   // Before anything else is typed.
@@ -74,7 +82,7 @@ export function Composer(props: ComposerProps): JSX.Element {
     const begun = drafts.editIn(talk);
     if (editing !== null) setText(begun?.id === editing.id ? begun.text : editing.text);
   }, [talk, editing]);
-  useEffect(() => {
+  useLayoutEffect(() => {
     // A phone would cover half of the conversation with its keyboard.
     if (editing !== null || hasKeyboard()) field.current?.focus();
   }, [talk, editing]);
@@ -91,10 +99,12 @@ export function Composer(props: ComposerProps): JSX.Element {
   const look = ({ selectionEnd }: HTMLTextAreaElement): void => setCaret(selectionEnd);
   const submit = (): void => {
     if (!isSendable) return;
-    const written = knownPieces()?.withKnownEmoji(text) ?? text;
+    const pieces = knownPieces();
+    const written = pieces?.withAll(pieces.withKnownEmoji(text), isPerson) ?? text;
     if (editing !== null) return onChange(editing, written);
     // Send it first, then clear the field.
     onSend(written);
+    if (written.includes('@')) setSent({ text: written });
     type('');
     field.current?.focus();
   };
@@ -126,6 +136,7 @@ export function Composer(props: ComposerProps): JSX.Element {
         submit();
       }}
     >
+      {room !== null && sent !== null && <MentionedOutsiders room={room} sent={sent} session={session} />}
       {answering !== null && editing === null && (
         <div class="editing">
           <span class="for-readers">{say('replyingTo')}</span>
@@ -202,7 +213,19 @@ export function Composer(props: ComposerProps): JSX.Element {
       </div>
       {left < COUNTED_BYTES && (
         <p class={left < 0 ? 'room problem' : 'room'} role="status">
-          {left < 0 ? say('tooLong', { n: -left }) : say('bytesLeft', { n: left })}
+          {left < 0 ? say('tooLong', { n: -left }) : say('bytesLeft', { n: left })}{' '}
+          {left < 0 && editing === null && files !== null && knownPieces() !== null && (
+            <button
+              class="as-link"
+              type="button"
+              onClick={() => {
+                files.onFiles([new File([text], 'message.txt', { type: 'text/plain' })]);
+                type('');
+              }}
+            >
+              {say('attachAsFile')}
+            </button>
+          )}
         </p>
       )}
     </form>

@@ -187,8 +187,12 @@ export function Sidebar(props: SidebarProps): JSX.Element {
       {dialog === 'search' && (
         <SearchDialog state={state} session={session} sought={sought} onSearch={setSought} onClose={close} />
       )}
-      {dialog === 'new-message' && <NewMessageDialog state={state} session={session} onClose={close} />}
-      {dialog === 'new-room' && <NewRoomDialog state={state} session={session} onClose={close} />}
+      {dialog === 'new-message' && (
+        <NewMessageDialog drafts={drafts} state={state} session={session} onClose={close} />
+      )}
+      {dialog === 'new-room' && (
+        <NewRoomDialog drafts={drafts} state={state} session={session} onClose={close} />
+      )}
       {(dialog === 'rooms' || dialog === 'people') && (
         <Directory of={dialog} state={state} session={session} onClose={close} />
       )}

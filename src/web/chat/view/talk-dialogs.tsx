@@ -5,6 +5,8 @@ import { readHook, type Hook, type NotifyLevel, type Room } from '../../../clien
 import type { ChatState } from '../model/chat-state.ts';
 import { isOfPeople, isRoom, keyOf, talkAddress, type Talk } from '../model/talk.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
+import type { Drafts } from '../session/device-storage.ts';
+import { useEarlyText } from './early-text.tsx';
 import { Dialog } from './elements.tsx';
 import { RoomPeople } from './room-people.tsx';
 import { Ask, AskFirst, Options, Sections, type Section } from './dialog-parts.tsx';
@@ -337,21 +339,20 @@ function NewAddress({ name, address }: { readonly name: string; readonly address
 }
 
 interface NewRoomDialogProps {
+  readonly drafts: Drafts;
   readonly state: ChatState;
   readonly session: ChatSession;
   readonly onClose: () => void;
 }
 
 /** Makes a room, and opens it. In open rooms, newcomers may read what was said before. */
-export function NewRoomDialog({ session, onClose }: NewRoomDialogProps): JSX.Element {
+export function NewRoomDialog({ session, drafts, onClose }: NewRoomDialogProps): JSX.Element {
   const [entry, setEntry] = useState<'open' | 'invited'>('open');
+  const early = useEarlyText(session, drafts, onClose);
   const create = async (typed: string): Promise<Outcome> => {
     const name = roomName(typed);
-    const outcome = await session.command(`create|${name}|${entry === 'open' ? 'all' : 'invited'}`);
-    if (outcome.kind === 'refused') return outcome;
-    // First the dialog gives up the focus, then the room takes it.
-    onClose();
-    location.hash = talkAddress(name);
+    const outcome = session.command(`create|${name}|${entry === 'open' ? 'all' : 'invited'}`);
+    await early.open(async () => ((await outcome).kind === 'done' ? name : null));
     return outcome;
   };
   return (
@@ -367,6 +368,7 @@ export function NewRoomDialog({ session, onClose }: NewRoomDialogProps): JSX.Ele
           onChoose={setEntry}
         />
       </Ask>
+      {early.field}
     </Dialog>
   );
 }

@@ -190,6 +190,8 @@ export function TalkView(props: TalkViewProps): JSX.Element {
           ) : (
             <Composer
               talk={talk.name}
+              room={isOfPeople(state, name) ? null : talk.name}
+              session={session}
               label={say('messageTo', { name: talkName(state, talk.name) })}
               drafts={drafts}
               recentEmoji={recentEmoji}

@@ -2,7 +2,8 @@ import { Component, createContext, type ComponentChildren, type JSX } from 'prea
 import { useContext, useMemo } from 'preact/hooks';
 import { markup, plainText } from '../../../chat/text/markup.ts';
 import { listed, locale, say } from '../words/say.ts';
-import { isText, keyOf, talkAddress, type Talk } from '../model/talk.ts';
+import { isText, keyOf, readPlace, talkAddress, type Talk } from '../model/talk.ts';
+import { hashOfOwn } from '../session/connection.ts';
 import { countOnlyEmoji } from '../../../chat/text/letters.ts';
 import { fileIn } from '../../../chat/text/file-address.ts';
 import { FileView, isPicture } from '../files/files.tsx';
@@ -73,7 +74,13 @@ function Marked({ text: whole }: { readonly text: string }): JSX.Element {
       </>
     );
   return (
-    <div class={`text ${countOnlyEmoji(text.trim(), MAX_LARGE_EMOJI) > 0 ? 'only-emoji' : ''}`} dir="auto">
+    // A browser's translator replaces the text nodes, so an edit needs a new element. The rest of the page opts out of translation.
+    <div
+      key={text}
+      translate
+      class={`text ${countOnlyEmoji(text.trim(), MAX_LARGE_EMOJI) > 0 ? 'only-emoji' : ''}`}
+      dir="auto"
+    >
       <Parts parts={parts} />
     </div>
   );
@@ -145,7 +152,7 @@ function Part({ part }: { readonly part: Markup }): JSX.Element {
       );
     case 'link':
       return (
-        <a href={part.url} title={part.url} target="_blank" rel="noopener noreferrer nofollow">
+        <a title={part.url} {...targetOf(part.url)}>
           <Parts parts={part.content} />
         </a>
       );
@@ -157,15 +164,29 @@ function Part({ part }: { readonly part: Markup }): JSX.Element {
   }
 }
 
+/** A link to a conversation or a message opens in this page, whichever node it names: the user may have no login at that node. */
+function targetOf(url: string): { readonly href: string; readonly target?: string; readonly rel?: string } {
+  const hash = hashOfOwn(url) ?? '';
+  const { talk, line } = readPlace(hash);
+  return talk === null && line === null
+    ? { href: url, target: '_blank', rel: 'noopener noreferrer nofollow' }
+    : { href: hash };
+}
+
 /** `@ann` or `#lobby`, if there is one. */
 function Name({ name }: { readonly name: string }): JSX.Element {
   const { me, shown, isPerson, isRoom } = useContext(NamesContext);
   if (name.startsWith('#')) return isRoom(name) ? <a href={talkAddress(name)}>{name}</a> : <>{name}</>;
   const person = name.slice(1);
-  if (['all', keyOf(me)].includes(keyOf(person))) return <mark class="mention">@{shown(person)}</mark>;
+  if (['all', keyOf(me)].includes(keyOf(person)))
+    return (
+      <mark class="mention" translate={false}>
+        @{shown(person)}
+      </mark>
+    );
   if (!isPerson(person)) return <>{name}</>;
   return (
-    <a class="mention" href={talkAddress(person)} title={person}>
+    <a class="mention" translate={false} href={talkAddress(person)} title={person}>
       @{shown(person)}
     </a>
   );

@@ -4,7 +4,7 @@ import { parseConversationLine, type ConversationLine } from '../../../client/se
 import { useFiles } from '../files/file-field.tsx';
 import { changesIn, waitingFor, type ChatState } from '../model/chat-state.ts';
 import { threadNow, type Page } from '../model/history.ts';
-import { keyOf, linesOf, type Talk } from '../model/talk.ts';
+import { isOfPeople, keyOf, linesOf, type Talk } from '../model/talk.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, RecentEmoji } from '../session/device-storage.ts';
 import { isLookedAt } from '../session/tab.ts';
@@ -90,8 +90,8 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   }, [lines, state.activity?.lines]);
   const card = useRef<HTMLElement>(null);
   // Before the field takes the focus, which returns to where it was.
+  const [before] = useState(() => document.activeElement);
   useLayoutEffect(() => {
-    const before = document.activeElement;
     if (!hasKeyboard()) card.current?.focus();
     return () => {
       if (before instanceof HTMLElement) before.focus();
@@ -187,6 +187,8 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
         ) : (
           <Composer
             talk={place}
+            room={isOfPeople(state, talk.name) ? null : talk.name}
+            session={session}
             label={say('yourAnswer')}
             drafts={drafts}
             recentEmoji={recentEmoji}

@@ -189,6 +189,7 @@ export const de: Language = {
     send: 'Senden',
     staysAsItWas: 'Deine Nachricht bleibt, wie sie war.',
     tooLong: { one: '1 Byte zu lang.', other: '{n} Bytes zu lang.' },
+    attachAsFile: 'Als Textdatei anhängen',
     wordsReply: 'Deine Worte sind die Antwort. Was du angehängt hast, folgt als eigene Nachricht.',
     // Files
     cannotBeShown: 'kann hier nicht gezeigt werden',
@@ -272,6 +273,7 @@ export const de: Language = {
     withWords: 'Mit diesen Wörtern',
     writeToThem: 'Schreiben',
     toWhom: 'An eine Person oder mehrere',
+    firstMessage: 'Deine erste Nachricht',
     writtenBy: 'Geschrieben von',
     // People and rooms in lists
     isBot: 'Bot',
@@ -348,6 +350,7 @@ export const de: Language = {
     invite: 'Einladen',
     invited: 'eingeladen',
     invitePerson: 'Jemanden einladen, nach Namen',
+    notInThisRoom: { one: '{names} ist nicht in diesem Raum und wurde nicht benachrichtigt.', other: '{names} sind nicht in diesem Raum und wurden nicht benachrichtigt.' },
     isRemoved: 'entfernt',
     letBack: 'Verbannung aufheben',
     makeMember: 'Leitung entziehen',

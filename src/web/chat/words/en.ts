@@ -193,6 +193,7 @@ export const first = {
   send: 'Send',
   staysAsItWas: 'Your message was not edited.',
   tooLong: { one: 'Too long by 1 byte.', other: 'Too long by {n} bytes.' },
+  attachAsFile: 'Attach it as a text file',
   wordsReply: 'Your text is sent as the reply. The files follow as a separate message.',
   // Files
   cannotBeShown: 'cannot be shown here',
@@ -279,6 +280,7 @@ export const rest = {
   withWords: 'With these words',
   writeToThem: 'Write',
   toWhom: 'To one person, or several',
+  firstMessage: 'Your first message',
   writtenBy: 'Written by',
   // People and rooms in lists
   isBot: 'Bot',
@@ -355,6 +357,7 @@ export const rest = {
   invite: 'Invite',
   invited: 'invited',
   invitePerson: 'Invite a person, by name',
+  notInThisRoom: { one: '{names} is not in this room, and was not notified.', other: '{names} are not in this room, and were not notified.' },
   isRemoved: 'removed',
   letBack: 'Lift ban',
   makeMember: 'Remove as operator',

@@ -189,6 +189,7 @@ export const es: Language = {
     send: 'Enviar',
     staysAsItWas: 'Tu mensaje se queda como estaba.',
     tooLong: { one: 'Sobra {n} byte.', other: 'Sobran {n} bytes.' },
+    attachAsFile: 'Adjuntar como archivo de texto',
     wordsReply: 'Tus palabras son la respuesta. Lo que has adjuntado sigue como un mensaje aparte.',
     // Files
     cannotBeShown: 'no se puede mostrar aquí',
@@ -272,6 +273,7 @@ export const es: Language = {
     withWords: 'Con estas palabras',
     writeToThem: 'Escribir',
     toWhom: 'A una persona o a varias',
+    firstMessage: 'Tu primer mensaje',
     writtenBy: 'Escrito por',
     // People and rooms in lists
     isBot: 'Bot',
@@ -348,6 +350,7 @@ export const es: Language = {
     invite: 'Invitar',
     invited: 'con invitación',
     invitePerson: 'Invitar a una persona, por su nombre',
+    notInThisRoom: { one: '{names} no está en esta sala y no ha recibido ningún aviso.', other: '{names} no están en esta sala y no han recibido ningún aviso.' },
     isRemoved: 'sacado de la sala',
     letBack: 'Levantar la prohibición',
     makeMember: 'Quitar el rol de operador',

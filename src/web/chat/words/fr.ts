@@ -189,6 +189,7 @@ export const fr: Language = {
     send: 'Envoyer',
     staysAsItWas: 'Votre message reste comme il était.',
     tooLong: { one: 'Trop long de {n} octet.', other: 'Trop long de {n} octets.' },
+    attachAsFile: 'Joindre comme fichier texte',
     wordsReply: 'Vos mots sont la réponse. Ce que vous avez joint suit comme message à part.',
     // Files
     cannotBeShown: 'ne peut pas être affiché ici',
@@ -272,6 +273,7 @@ export const fr: Language = {
     withWords: 'Avec ces mots',
     writeToThem: 'Écrire',
     toWhom: 'À une personne, ou à plusieurs',
+    firstMessage: 'Votre premier message',
     writtenBy: 'Écrit par',
     // People and rooms in lists
     isBot: 'Robot',
@@ -348,6 +350,7 @@ export const fr: Language = {
     invite: 'Inviter',
     invited: 'invité',
     invitePerson: 'Inviter une personne, par son nom',
+    notInThisRoom: { one: '{names} n’est pas dans ce salon et n’a pas reçu de notification.', other: '{names} ne sont pas dans ce salon et n’ont pas reçu de notification.' },
     isRemoved: 'retiré',
     letBack: 'Lever le bannissement',
     makeMember: 'Retirer le rôle d’opérateur',

@@ -103,7 +103,7 @@ function doubtIn(roles: readonly RoleChange[], old: string): number | undefined 
     : Math.min(...given.filter((atMs) => atMs > lastMs - BEFORE_DOUBT_MS));
 }
 
-/** Leaders over time when. Pure. */
+/** Who led when. Pure. */
 export function reignsIn(events: readonly ClusterEvent[]): readonly Reign[] {
   const failovers = failoversIn(events);
   return electionsIn(events).map(({ node, what, atMs }, place) => ({
