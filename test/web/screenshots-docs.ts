@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import type { Browser, Page } from 'playwright-core';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';
@@ -91,19 +92,12 @@ async function takeFailover(page: Page, path: string): Promise<void> {
   while (pictures.length < FAILOVERS) {
     const [, leader = ''] = /^leader (\S+),/.exec((await verdict('can lose 1').textContent()) ?? '') ?? [];
     // The page is hidden meanwhile: drawing it without a GPU takes the processor from the nodes.
-    await page
-      .getByRole('button', { name: `Kill: ${leader}` })
-      .evaluate(async (button: HTMLElement, calmMs) => {
-        const pause = () =>
-          new Promise((resolve) => {
-            setTimeout(resolve, calmMs);
-          });
-        document.body.style.display = 'none';
-        await pause();
-        button.click();
-        await pause();
-        document.body.style.display = '';
-      }, CALM_MS);
+    await page.getByRole('button', { name: `Kill: ${leader}` }).evaluate((button: HTMLElement, calmMs) => {
+      document.body.style.display = 'none';
+      setTimeout(() => button.click(), calmMs);
+      setTimeout(() => document.body.style.removeProperty('display'), 2 * calmMs);
+    }, CALM_MS);
+    await pause(2 * CALM_MS);
     const card = page.locator('.failover', { hasText: `${leader} died` });
     const [time = '', unit] = ((await card.locator('.gap', { hasText: /\d/ }).textContent()) ?? '').split(
       ' ',
