@@ -5,7 +5,7 @@ import { raftSettings } from '../../src/node/settings.ts';
 import { openFolder } from '../../src/raft/storage/open-folder.ts';
 import { soundFile } from '../config/config-files.ts';
 import { LoneNode, Memory } from '../raft/driver/support/lone-node.ts';
-import { SimDisk } from '../simulation/sim-disk.ts';
+import { SimDisk } from '../../src/raft/testing/sim-disk.ts';
 
 const MINUTE_MS = 60_000;
 const SETTINGS = raftSettings(resolveConfig(JSON.stringify(soundFile()), '/x/c.json'));
