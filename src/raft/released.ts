@@ -90,5 +90,6 @@ export async function openRaftFolder(options: RaftFolderOptions): Promise<RaftFo
     settledMembersIndex: 0,
     rememberSettledMembers: () => undefined,
   };
-  return { ...(await open(options)), ...former };
+  // A program may take the commands from `recovered`, or use a store that cannot read them back.
+  return { ...(await open(options, 'all')), ...former };
 }

@@ -69,8 +69,12 @@ export interface RaftFolderOptions extends Omit<FolderOptions, 'disk' | 'randomB
 /**
  * Opens a folder, making it if it is missing. Throws `DiskError` if another process uses it, and what `openFolder` throws, each with
  * a sentence for an operator.
+ * @param keptCommands with `of-last-segment`, the caller must read older commands from the store.
  */
-export async function openRaftFolder(options: RaftFolderOptions): Promise<RaftFolder> {
+export async function openRaftFolder(
+  options: RaftFolderOptions,
+  keptCommands: FolderOptions['keptCommands'] = 'of-last-segment',
+): Promise<RaftFolder> {
   const lock = lockFolder(options.path, () => {
     const unlocked = new NodeDisk(options.path);
     dropCoveredLog(unlocked, options.nodeId);
@@ -83,13 +87,7 @@ export async function openRaftFolder(options: RaftFolderOptions): Promise<RaftFo
     if (error.code !== 'closed') options.onFailure(error);
   };
   try {
-    const folder = openFolder({
-      ...options,
-      onFailure,
-      disk,
-      randomBytes,
-      keptCommands: 'of-last-segment',
-    });
+    const folder = openFolder({ ...options, onFailure, disk, randomBytes, keptCommands });
     const members = membersOf(folder);
     // The process died between the log's first entry and this note.
     if (members !== null && folder.clusterId === null) folder.rememberCluster(members.clusterId);

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { openRaftFolder } from '../../../src/raft/index.ts';
 import type { DiskError } from '../../../src/files/disk.ts';
 import { sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
+import type { Entry } from '../../../src/raft/core/entry.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import { letGoOfLog } from '../../../src/raft/runtime/raft-folder.ts';
 import { batchOf, entryOf, votes } from '../storage/log-lab.ts';
@@ -59,5 +60,27 @@ describe('the folder of a replica', () => {
     letGoOfLog(folder);
     expect(folder.recovered.entries).toEqual([]);
     await folder.close();
+  });
+
+  it('gives a program the bytes of all commands, also of older segments', async () => {
+    const options = {
+      path: temporaryFolder(),
+      nodeId: 'n1',
+      segmentBytes: 64 * 1024,
+      configured: ['n1'],
+      onAlarm: () => undefined,
+      onFailure: () => undefined,
+    };
+    const entries = [1, 2, 3, 4].map((index) => entryOf(index, 1, 'x'.repeat(40_000)));
+    const first = await openRaftFolder(options);
+    for (const entry of entries)
+      await new Promise<void>((resolve) =>
+        first.store.append(batchOf({ hardState: votes(1, 'n1'), entries: [entry] }), resolve),
+      );
+    await first.close();
+    const folder = await openRaftFolder(options);
+    await folder.close();
+    const lengths = (of: readonly Entry[]): number[] => of.map(({ payload }) => payload.length);
+    expect(lengths(folder.recovered.entries)).toEqual(lengths(entries));
   });
 });
