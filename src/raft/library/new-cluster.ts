@@ -41,10 +41,12 @@ export interface RecoveredReplica {
  * Throws `ReplicaOptionsError`, `DiskError` (`locked` if a process uses the folder), `IdentityError`, `LogFormatError`, and what the state machine throws.
  */
 export async function recoverReplica<Result>(options: RecoverOptions<Result>): Promise<RecoveredReplica> {
-  const { id, nodes, folder, machine } = options;
+  const { id, nodes, machine } = options;
   assertNodes(id, nodes);
-  assertReplicaFolder(folder);
+  assertReplicaFolder(options.folder);
   assertReplicaMachine(machine);
+  // Without a trailing slash, which would put the new folder inside the old one.
+  const folder = resolve(options.folder);
   if (!existsSync(folder)) throw new ReplicaOptionsError(`There is no folder ${folder} to recover from.`);
   lockFolder(folder).release();
   const fresh = `${folder}.recovered`;

@@ -119,7 +119,8 @@ describe('a majority that is lost', () => {
       ['n2', 5],
     ] as const) {
       const store = new Store();
-      const options = { id, nodes: ['n1', 'n2', 'n3'], folder: join(folder, id), machine: store };
+      // A shell completes the name of a folder with a slash.
+      const options = { id, nodes: ['n1', 'n2', 'n3'], folder: join(folder, id, '/'), machine: store };
       expect(await recoverReplica(options)).toMatchObject({ problem: null });
       expect(store.texts).toHaveLength(count);
     }
