@@ -141,7 +141,7 @@ function causeOf(node: string, input: Input): TraceEvent {
     case 'guests':
       return { name: 'Guests', ids: input.ids };
     case 'leader-suspected':
-      return { name: 'LeaderSuspected', leader: input.leader };
+      return { name: 'LeaderSuspected', suspected: input.leader };
     default:
       return input satisfies never;
   }

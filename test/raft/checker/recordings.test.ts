@@ -35,6 +35,6 @@ it('replays and judges the recordings of random schedules, with snapshots and me
       if (some === recordings && storyOf(replays, judgement) !== null) seen.add('story');
     }
   };
-  fc.assert(fc.property(choices, check), { numRuns: Math.max(randomRuns(120), 10), endOnFailure: true });
+  fc.assert(fc.property(choices, check), { numRuns: Math.max(randomRuns(120), 15), endOnFailure: true });
   expect([...seen]).toEqual(expect.arrayContaining(['snapshot-taken', 'story']));
 });

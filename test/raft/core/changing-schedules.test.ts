@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CHOICES, ChangingSchedule } from './support/changing-schedule.ts';
+import { voters } from './support/memberships.ts';
 import { FIVE, n1, n2, n3, n4, n5 } from './support/server.ts';
 import { randomRuns } from '../../support/random-runs.ts';
 
@@ -45,6 +46,17 @@ describe('random schedules in which logs are compacted, members come and go, and
     };
     fc.assert(fc.property(choices, check), { numRuns: RUNS, endOnFailure: true });
     expect(Math.min(seen.regrown, seen.readded)).toBeGreaterThan(0);
+  });
+
+  it('a last voter that suspects its old leader is elected alone, which the checker allows', () => {
+    const { cluster } = new ChangingSchedule([n1, n2], [], 'none');
+    cluster.disksAnswer = true;
+    cluster.elect(n1);
+    cluster.changeMembers(n1, voters(n2));
+    cluster.carries = ({ from }) => from === n1;
+    cluster.deliverAll();
+    cluster.step(n2, { kind: 'leader-suspected', leader: n1 });
+    expect(cluster.core(n2).role).toBe('leader');
   });
 
   it('though more disks forget than a cluster can bear, no promise is broken: at worst it waits', () => {

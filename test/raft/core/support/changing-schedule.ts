@@ -59,8 +59,8 @@ export class ChangingSchedule {
   heal(): void {
     const { cluster, promises } = this;
     for (const id of cluster.ids) if (!cluster.isUp(id)) cluster.restart(id);
-    for (const id of cluster.ids) cluster.save(id);
     cluster.disksAnswer = true;
+    for (const id of cluster.ids) cluster.save(id);
     const settled = this.#pass(
       400,
       (leader) =>
