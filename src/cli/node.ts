@@ -48,19 +48,27 @@ export async function nodeCommand(
   writeWithoutWaiting();
   try {
     const { config, node, sentences } = await configFor(id, options, release);
+    if (options.join === undefined) refuseMisspelledDataDir(config, node.id);
     await preflight(config, [node]);
     const lines = options.pretty === true || (process.stdout.isTTY && parent === null);
     const logger = openNodeLog(config, node.id, lines ? 'lines' : 'json');
     for (const sentence of sentences) logger.info(sentence);
-    const abandoned = config.dataDirBy === 'file' ? abandonedFolder(config, node.id) : null;
-    if (abandoned !== null)
-      logger.warn(
-        `starting with the empty data folder ${nodeDataDir(config, node.id)}, but this node last used ${abandoned}. If that is a mistake, stop the node and correct dataDir in ${config.file}`,
-      );
     return await runNode({ config, node, logger, release }, parent);
   } catch (error) {
     return report(error, parent);
   }
+}
+
+/**
+ * Nodes that all start in empty folders would found a new chat, without the bans and sign-up rules of the old one. The old folder is not used instead,
+ * because it may be an outdated copy.
+ */
+function refuseMisspelledDataDir(config: ClusterConfig, node: NodeId): void {
+  const abandoned = config.dataDirBy === 'file' ? abandonedFolder(config, node) : null;
+  if (abandoned === null) return;
+  throw new CliError(
+    `${nodeDataDir(config, node)} does not exist, and ${node} has data in ${abandoned}. Correct dataDir in ${config.file}, or move the data. To start without that data, create the new folder first.`,
+  );
 }
 
 interface Found {

@@ -55,7 +55,7 @@ export async function restartAlarm(
   const ownPorts = new Set(addressesIn(started).map(({ port }) => port));
   const [folder, nextFolder] = [nodeDataDir(started, self), nodeDataDir(next, self)];
   if (nextFolder !== folder && !existsSync(nextFolder))
-    return `${DO_NOT_RESTART}: dataDir changed, so it would start with no data. Correct dataDir, or stop the node and move ${folder} to ${nextFolder}`;
+    return `${DO_NOT_RESTART}: dataDir changed, so it would not find its data. Correct dataDir, or stop the node and move ${folder} to ${nextFolder}`;
   try {
     if (next.secretFile) readSecretFile(next.secretFile);
     const { clientTls, https, ircTls } = next.nodes.find(({ id }) => id === self) ?? {};

@@ -24,6 +24,12 @@ it('node and up start with the last valid settings, and status and doctor name t
   }
   await cluster.killAll();
 
+  writeFileSync(file, JSON.stringify({ ...(JSON.parse(valid) as object), dataDir: './dtaa' }));
+  expect(await Command.run(['node', 'n1'], cluster.folder)).toMatchObject({
+    code: 2,
+    stderr: expect.stringMatching(/dtaa\/n1 does not exist, and n1 has data in .* Correct dataDir/) as string,
+  });
+
   writeFileSync(file, valid.replace('cluster.secret', 'cluster.secrt'));
   const up = new Command(['up'], cluster.folder);
   onTestFinished(async () => {
