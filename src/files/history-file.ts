@@ -62,8 +62,11 @@ class Extent {
   checksums: readonly number[] = [];
   idleSweeps = 0;
   isReleased = false;
+  /** Undefined once a reader has got `bytes`, because it may keep them. */
+  onFree: (() => void) | undefined;
 
-  constructor(bytes: Uint8Array) {
+  constructor(bytes: Uint8Array, onFree?: () => void) {
+    this.onFree = onFree;
     this.bytes = bytes;
     this.length = bytes.length;
   }
@@ -124,8 +127,8 @@ export class HistoryFile implements ColdStore {
     return { ...this.#status };
   }
 
-  put(bytes: Uint8Array): ColdBytes {
-    const extent = new Extent(bytes);
+  put(bytes: Uint8Array, onFree?: () => void): ColdBytes {
+    const extent = new Extent(bytes, onFree);
     this.#extents.add(extent);
     this.#status.unwrittenBytes += extent.length;
     if (this.#writes.size >= MAX_QUEUED && this.#status.writeError === null) this.#writeSync(extent);
@@ -160,8 +163,12 @@ export class HistoryFile implements ColdStore {
     const handle: ColdBytes = {
       window: (at, bytes) => this.#window(extent, at, bytes),
       prefetch: (at, bytes, pending) => this.#prefetch(extent, at, bytes, pending),
-      readAllSync: () => extent.bytes ?? this.#readSync(extent, 0, this.#pagesOf(extent.length)),
+      readAllSync: () => {
+        extent.onFree = undefined;
+        return extent.bytes ?? this.#readSync(extent, 0, this.#pagesOf(extent.length));
+      },
       readAll: (done) => {
+        extent.onFree = undefined;
         if (extent.bytes !== null) return done(extent.bytes);
         // The callback keeps the handle from being collected during the read.
         const waiting = [done, () => handle.retain()];
@@ -198,6 +205,7 @@ export class HistoryFile implements ColdStore {
   #dropBytes(extent: Extent): void {
     if (extent.bytes !== null) this.#status.unwrittenBytes -= extent.length;
     extent.bytes = null;
+    extent.onFree = undefined;
   }
 
   #writeNext(when: 'unless-failing' | 'also-after-error' = 'unless-failing'): void {
@@ -246,6 +254,7 @@ export class HistoryFile implements ColdStore {
     }
     const first = extent.first ?? 0;
     this.#status.fileBytes = Math.max(this.#status.fileBytes, first * this.#pageBytes + extent.length);
+    extent.onFree?.();
     this.#dropBytes(extent);
     if (what === 'bytes') return;
     const pages = extent.checksums.length;

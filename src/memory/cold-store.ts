@@ -4,8 +4,11 @@ export interface ColdStore {
   readonly slabBytes: number;
   /** How many bytes of the newest slabs callers keep in memory. */
   readonly warmBytes: number;
-  /** Takes over bytes that never change again. They stay in memory until the store has written them. */
-  put(bytes: Uint8Array): ColdBytes;
+  /**
+   * Takes over bytes that must not change. They stay in memory until the store has written them.
+   * @param onFree is called if the caller may then reuse their memory.
+   */
+  put(bytes: Uint8Array, onFree?: () => void): ColdBytes;
 }
 
 /**
@@ -25,7 +28,7 @@ export interface ColdBytes {
   retain(): void;
 }
 
-/** The requested bytes begin at `start` of the view, and never change. */
+/** The requested bytes begin at `start` of the view. To be used at once. */
 export interface ColdWindow {
   readonly view: DataView;
   readonly start: number;

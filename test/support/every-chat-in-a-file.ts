@@ -14,8 +14,8 @@ vi.mock('../../src/chat/chat-machine.ts', async (importOriginal) => {
   const eager = ({ file, raw }: History): ColdStore => ({
     slabBytes: file.slabBytes,
     warmBytes: file.warmBytes,
-    put(bytes) {
-      const cold = file.put(bytes);
+    put(bytes, onFree) {
+      const cold = file.put(bytes, onFree);
       raw.settle();
       return {
         ...cold,

@@ -6,6 +6,8 @@ import { MessageSlab, recordBytes } from './message-slab.ts';
 /** Slabs are compacted when there is more waste than data, and more than this. */
 const WASTE_BYTES = 8 * 1_024 * 1_024;
 
+const MAX_SPARE = 16;
+
 /** The slabs at one moment. What they held then stays in them. */
 export type FrozenSlabs = readonly (MessageSlab | undefined)[];
 
@@ -24,6 +26,11 @@ export class MessageHeap {
   readonly #warm = new Set<number>();
   #warmBytes = 0;
   #coldSlabs = 0;
+  /** The memory of slabs that are on disk now. To reuse it saves about as much as the write has cost. */
+  readonly #spare: Uint8Array[] = [];
+  readonly #keepSpare = (memory: Uint8Array): void => {
+    if (memory.length === this.#cold?.slabBytes && this.#spare.length < MAX_SPARE) this.#spare.push(memory);
+  };
 
   constructor(index: MessageIndex, cold: ColdStore | null) {
     this.#index = index;
@@ -99,7 +106,7 @@ export class MessageHeap {
   store(number: number, loaded: MessageSlab): void {
     if (this.#cold === null) return;
     const slab = loaded.hasWaste ? loaded.erased((id, at) => this.#index.liesAt(id, number, at)) : loaded;
-    slab.moveTo(this.#cold);
+    slab.moveTo(this.#cold, this.#keepSpare);
     this.#slabs[number] = slab;
   }
 
@@ -108,7 +115,7 @@ export class MessageHeap {
     this.#sealedBytes += before.usedBytes;
     this.#sealedLiveBytes += before.liveBytes;
     this.#newest = this.#freeNumbers.pop() ?? this.#slabs.length;
-    this.#slab = MessageSlab.empty(bytes);
+    this.#slab = MessageSlab.empty(bytes, bytes === this.#cold?.slabBytes ? this.#spare.pop() : undefined);
     this.#slabs[this.#newest] = this.#slab;
     if (number === 0) return;
     this.#warm.add(number);

@@ -73,6 +73,8 @@ export class MessageSlab {
   #liveBytes: number;
   /** The bytes of removed messages whose contents are overwritten with zeros. */
   #erasedBytes = 0;
+  /** Whether a reader may keep a view of `#bytes`, so that they must never be reused. */
+  #isLent = false;
   /** The search texts of a cold slab (`search-texts.ts`). Undefined: not prepared yet. Null: preparing them failed. */
   searchTexts: ColdBytes | null | undefined;
 
@@ -83,8 +85,11 @@ export class MessageSlab {
     this.#liveBytes = liveBytes;
   }
 
-  static empty(size: number): MessageSlab {
-    return new MessageSlab(uncountedBytes(size), 0, 0);
+  /** @param used memory of this size that `moveTo` has freed. */
+  static empty(size: number, used?: Uint8Array): MessageSlab {
+    // Records are padded with zeros. Shared memory is filled element by element, so wide ones are quicker.
+    if (used !== undefined) new Uint32Array(used.buffer, 0, size >> 2).fill(0);
+    return new MessageSlab(used ?? uncountedBytes(size), 0, 0);
   }
 
   /** Where its bytes are; null: in memory. */
@@ -148,7 +153,7 @@ export class MessageSlab {
     return factAt(view, start);
   }
 
-  /** The bytes of the message that lies here, not copied. */
+  /** The bytes of the message that lies here, to be used at once. */
   bytesAt(at: number): BytesInPlace {
     const length = this.#lengthAt(at);
     if (this.#cold === null)
@@ -163,15 +168,26 @@ export class MessageSlab {
       this.#cold.prefetch(at + HEAD_BYTES, this.#lengthAt(at), pending);
   }
 
-  /** Moves the bytes of a full slab out of memory. */
-  moveTo(store: ColdStore): void {
-    this.#cold = store.put(this.#bytes.subarray(0, this.#end));
+  /** Like `bytesAt`, for callers that keep the bytes. Cold ones are copied, because they would keep a whole page in memory. */
+  bytesToKeep(at: number): BytesInPlace {
+    const bytes = this.bytesAt(at);
+    this.#isLent = true;
+    if (this.#cold === null) return bytes;
+    const copy = viewed(bytes).slice();
+    return { view: new DataView(copy.buffer), start: 0, end: copy.length };
+  }
+
+  /** Moves the bytes of a full slab out of memory. `onFree` gets that memory if nothing else refers to it. */
+  moveTo(store: ColdStore, onFree: (memory: Uint8Array) => void): void {
+    const bytes = this.#bytes;
+    this.#cold = store.put(bytes.subarray(0, this.#end), this.#isLent ? undefined : () => onFree(bytes));
     this.#bytes = NOTHING;
     this.#view = NO_BYTES;
   }
 
   /** A view of the slab that stays in memory. Blocks on the disk if the slab is cold. */
   loadSync(): MessageSlab {
+    this.#isLent = true;
     return this.#copyWith(this.#cold?.readAllSync() ?? this.#bytes);
   }
 

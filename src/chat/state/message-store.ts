@@ -1,5 +1,5 @@
 import type { Message } from './result.ts';
-import { viewed, type BytesInPlace, type TextInPlace } from '../bytes/byte-writer.ts';
+import type { BytesInPlace, TextInPlace } from '../bytes/byte-writer.ts';
 import {
   decodeLine,
   decodeLineHead,
@@ -69,18 +69,16 @@ export class MessageStore {
     return bytes === undefined ? undefined : decodeMessage(id, bytes);
   }
 
-  /** The bytes of a stored message, as `encodeMessage` gives them, where they lie. They stay there, whatever becomes of the message. */
+  /** The bytes of a stored message, as `encodeMessage` gives them, where they lie. To be used at once. */
   bytesOf(id: MessageId): BytesInPlace | undefined {
     const spot = this.#index.find(id);
     return this.#heap.at(slabOf(spot))?.bytesAt(placeOf(spot));
   }
 
-  /** Like `bytesOf`, for callers that keep the bytes. Cold ones are copied, because they would keep a whole page in memory. */
+  /** Like `bytesOf`, but the bytes stay as they are, whatever becomes of the message. */
   bytesToKeep(id: MessageId): BytesInPlace | undefined {
-    const bytes = this.bytesOf(id);
-    if (bytes === undefined || this.#heap.at(slabOf(this.#index.find(id)))?.cold === null) return bytes;
-    const copy = viewed(bytes).slice();
-    return { view: new DataView(copy.buffer), start: 0, end: copy.length };
+    const spot = this.#index.find(id);
+    return this.#heap.at(slabOf(spot))?.bytesToKeep(placeOf(spot));
   }
 
   has(id: MessageId): boolean {

@@ -11,7 +11,7 @@ import { SmallHistory } from '../../support/history-in-file.ts';
 import { NEXT, NEXT_RULES } from '../../support/next-rules.ts';
 import { randomRuns } from '../../support/random-runs.ts';
 import { AllCommands } from '../all-commands.ts';
-import { Chat } from '../harness.ts';
+import { Chat, collect, textsOf } from '../harness.ts';
 import { take } from '../random-log.ts';
 import { piecesOf, restore } from '../snapshot/carry.ts';
 
@@ -192,6 +192,16 @@ describe('messages in the history file', () => {
     room.fill(200);
     expect(room.history.raw.bytes.includes('filler 0')).toBe(true);
     expect(room.history.raw.bytes.includes('secret')).toBe(false);
+  });
+
+  it('stay as they are in a result that holds them, although the memory of slabs is reused', () => {
+    const room = new Room();
+    const ben = room.chat.person('ben');
+    room.chat.do(ben, { kind: 'logout' });
+    room.chat.do(room.ann, { kind: 'send', to: 'ben', text: 'for ben', wallTimeMs: 0 });
+    const result = room.chat.do(ben, collect('ben123'));
+    room.fill(500);
+    expect(textsOf(result)).toEqual(['for ben']);
   });
 
   it('interrupt a command if they cannot be read, and a poisoned machine shows nothing any more', () => {

@@ -64,6 +64,15 @@ export const historyBugs: readonly Mutant[] = [
     heldBy: COLD_TEST,
   },
   {
+    name: 'history-reuses-lent-memory',
+    origin: plantedByUs,
+    breaks: 'A reply or a snapshot reads a slab whose memory now holds other messages.',
+    file: 'src/chat/state/message-slab.ts',
+    find: 'this.#isLent ? undefined : () => onFree(bytes)',
+    replace: '() => onFree(bytes)',
+    heldBy: COLD_TEST,
+  },
+  {
     name: 'history-keeps-deleted-text',
     origin: plantedByUs,
     breaks: 'Deleted text stays in the history file.',
