@@ -89,7 +89,7 @@ export const electionBugs: readonly Mutant[] = [
     file: 'src/raft/core/state.ts',
     find: '    this.gate.clear();\n    this.#stageHardState();\n',
     replace:
-      '    this.gate.clear();\n    this.durability.stageHardState({ term, votedFor: null, standing: 'voting' });\n',
+      "    this.gate.clear();\n    this.durability.stageHardState({ term, votedFor: null, standing: 'voting' });\n",
   },
   {
     name: 'vote-cleared-by-leader',
