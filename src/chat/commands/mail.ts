@@ -4,7 +4,7 @@ import { onlyPosts } from '../decide/rooms.ts';
 import { account as accountField, messageOrNone, text, whole } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';
 import { mailKey } from '../state/people.ts';
-import { isMailAddress, providerOf } from '../state/login-and-mail.ts';
+import { asciiAddress, isMailAddress, providerOf } from '../state/login-and-mail.ts';
 import { shownNow } from '../state/conversation-tables.ts';
 import { refusalText } from '../text/refusals.ts';
 
@@ -26,7 +26,7 @@ export const mail = command('mail', {
 
   line: 'mail|address',
   read(rest) {
-    const typed = rest?.trim() ?? null;
+    const typed = rest === null ? null : asciiAddress(rest.trim());
     return typed !== null && (typed === '' || isMailAddress(typed))
       ? { typed }
       : fault(refusalText('bad-mail-address'));

@@ -34,7 +34,10 @@ export const invite = order('invite', {
     days: number(3_650, 14, 'how many days it is valid'),
     note: note('a note for the list of invitations'),
     ...(NEWEST >= VERSION_WITH_LOGINS && {
-      to: note('email addresses to send it to; each can create one account'),
+      to: {
+        ...note('email addresses to send it to; each can create one account'),
+        type: 'addresses' as const,
+      },
     }),
   },
   secret: 'code',

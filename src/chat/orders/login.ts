@@ -1,7 +1,7 @@
 import { refuse } from '../decide/command.ts';
 import { onlyPosts } from '../decide/rooms.ts';
 import { text, whole, word } from '../declare/field.ts';
-import { turned, isMailAddress } from '../state/login-and-mail.ts';
+import { asciiAddress, turned, isMailAddress } from '../state/login-and-mail.ts';
 import { aboutAccount, type Given, note, number, oneOfWords, order, secretInFile } from './order.ts';
 import { mailKey } from '../state/people.ts';
 
@@ -115,6 +115,7 @@ export const mail = order('mail', {
   },
   from: ({ server, ...given }) => ({
     ...given,
+    from: asciiAddress(given.from),
     mail: server === 'off' ? ('off' as const) : ('on' as const),
     server: server === 'off' || server === 'on' ? '' : server.replace(/(?<!\/)\/+$/, ''),
   }),
@@ -152,7 +153,7 @@ export const address = order('address', {
   given: {
     mail: note('the address (omit it to remove it); single sign-on with this address opens the account'),
   },
-  from: ({ name, mail }) => ({ name, mail }),
+  from: ({ name, mail }) => ({ name, mail: asciiAddress(mail) }),
   says: ({ subject }, { mail }) =>
     mail === '' ? `Removed the email address of ${subject}.` : `Email for ${subject} now goes to ${mail}.`,
 });

@@ -18,7 +18,7 @@ export interface Deed {
 
 /** A value that an operator gives with an order: over HTTP in the body, and to `conclave people` as an argument or option. */
 export interface Given<Value> {
-  readonly type: 'new-name' | 'note' | 'number' | 'word' | 'time' | 'secret';
+  readonly type: 'new-name' | 'note' | 'addresses' | 'number' | 'word' | 'time' | 'secret';
   /** Taken if none is given. */
   readonly usual?: Value;
   /** The highest value of a number. */

@@ -98,5 +98,28 @@ const ADDRESS = /^[\w.!#$%&'*+/=?^`{}~-]{1,64}@[A-Za-z0-9-]{1,63}(?:\.[A-Za-z0-9
 
 export const isMailAddress = (text: string): boolean => text.length <= 254 && ADDRESS.test(text);
 
-/** The mail addresses in a text with spaces or commas between them. */
-export const addressesIn = (text: string): readonly string[] => text.split(/[ ,;]+/).filter(isMailAddress);
+/** Converts an international domain to Punycode, the form that is stored and that every mail server accepts. */
+export function asciiAddress(text: string): string {
+  const [, user, domain = ''] = /^([^@]{1,64})@([\p{L}\p{M}\p{N}.-]{1,253})$/u.exec(text) ?? [];
+  const url = `http://${domain}`;
+  return user === undefined || isMailAddress(text) || !URL.canParse(url)
+    ? text
+    : `${user}@${new URL(url).hostname}`;
+}
+
+/** The words with an `@` in a list that was typed or pasted, such as `"Lee, Ann" <ann@example.com>; bob@example.com`. */
+export const addressCandidatesIn = (text: string): readonly string[] =>
+  text
+    .replaceAll(/"[^"]{0,200}" ?</g, ' ')
+    .split(/[\s,;:<>"()[\]]+/)
+    .filter((it) => it.includes('@'))
+    .map((it) => asciiAddress(it.replace(/^'(.*)'$|^(.*)\.$/, '$1$2')));
+
+/** The valid addresses among them, each once. */
+export const addressesIn = (text: string): readonly string[] => [
+  ...new Map(
+    addressCandidatesIn(text)
+      .filter(isMailAddress)
+      .map((it) => [it.toLowerCase(), it]),
+  ).values(),
+];

@@ -26,6 +26,7 @@ import { timeOf as timeIn } from '../../chat/text/search-terms.ts';
 import { nameFault } from '../../chat/text/visible-text.ts';
 import { hookKeyOf, invitationKeyOf } from '../pipe/client-identity.ts';
 import { addressesIn } from '../../chat/state/login-and-mail.ts';
+import { ADDRESS_LIST } from './address-list.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';
 import type { Deed } from '../../chat/state/people.ts';
@@ -203,6 +204,8 @@ function valueOf({ type, most = 0, usual, words = [] }: Given<unknown>): z.ZodTy
       });
     case 'note':
       return typeof usual === 'string' ? NOTE.default(usual) : NOTE;
+    case 'addresses':
+      return ADDRESS_LIST.default('');
     case 'secret':
       return SECRET.default('');
     case 'number': {

@@ -1,0 +1,29 @@
+import { expect, test } from 'vitest';
+import { addressesIn } from '../../../src/chat/state/login-and-mail.ts';
+import { ADDRESS_LIST } from '../../../src/transport/http/address-list.ts';
+
+test.each([
+  'ann@example.com bob@example.com',
+  'ann@example.com\r\nbob@example.com\n',
+  'Ann\tann@example.com\nBob\tbob@example.com',
+  'Ann Lee <ann@example.com>; Bob <bob@example.com>',
+  '"Lee, Ann (ann@old.example)" <ann@example.com>, bob@example.com (Bob)',
+  '"ann@example.com","bob@example.com"',
+  "'ann@example.com' <ann@example.com>; mailto:bob@example.com.",
+])('the pasted list %j has two addresses', (text) => {
+  expect(addressesIn(text)).toEqual(['ann@example.com', 'bob@example.com']);
+});
+
+test.each([
+  ['Ann Lee', 'Ann Lee'],
+  ['ann@example.com, bob@@example.com', 'bob@@example.com'],
+])('the list %j is rejected', (text, invalid) => {
+  expect(ADDRESS_LIST.safeParse(text).error?.issues[0]?.message).toContain(`"${invalid}" is not one`);
+});
+
+test('an apostrophe stays, and an international domain becomes Punycode', () => {
+  expect(addressesIn("o'neil@example.com, info@müller.de")).toEqual([
+    "o'neil@example.com",
+    'info@xn--mller-kva.de',
+  ]);
+});
