@@ -28,7 +28,7 @@ import { LogPurge } from './log-purge.ts';
 import { NodeHistory } from './node-history.ts';
 import type { Release } from './release.ts';
 import { LoginsAndMail } from './logins-and-mail.ts';
-import { PushSender, PushNotices } from '../transport/push-notices.ts';
+import { PushSender, PushNotices, mayPushTo } from '../transport/push-notices.ts';
 import type { FilesStatus } from '../transport/http/stream-message.ts';
 import type { SettingsFile } from './settings-file.ts';
 import { chatLimits, conversationLimits, pipeOptions, raftSettings } from './settings.ts';
@@ -194,6 +194,7 @@ export class Replication {
           files: parts.files,
           companyLogins: this.loginsAndMail.logins,
           accountMail: this.loginsAndMail.accountMail,
+          mayPushTo,
           report: reportTo(logger),
           onSaid: (id) => this.#pushNotices.said(id),
         });

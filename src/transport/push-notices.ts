@@ -254,6 +254,7 @@ const topicOf = ({ account, conversation }: PushNotice): string =>
 /** The push services of Chrome, Firefox, Safari and Edge. */
 const SERVICES = [
   /^fcm\.googleapis\.com$/,
+  /^jmt\d{1,3}\.google\.com$/,
   /^([a-z0-9-]+\.)*push\.services\.mozilla\.com$/,
   /^([a-z0-9-]+\.)*push\.apple\.com$/,
   /^([a-z0-9-]+\.)*notify\.windows\.com$/,
@@ -276,6 +277,9 @@ export function pushTarget(address: string, added: readonly string[]): PushTarge
     ? { url, reach: 'public' }
     : null;
 }
+
+export const mayPushTo = (address: string, added: readonly string[]): boolean =>
+  pushTarget(address, added) !== null;
 
 const TIMEOUT_MS = 10_000;
 /** Reads the answer to its end, so that the connection can be reused. */

@@ -119,6 +119,7 @@ describe('a notice', () => {
 
 describe('nodes call', () => {
   it.each([
+    'https://jmt17.google.com/fcm/send/x',
     'https://fcm.googleapis.com/fcm/send/abc',
     'https://updates.push.services.mozilla.com/wpush/v2/abc',
     'https://web.push.apple.com/abc',

@@ -55,6 +55,8 @@ export interface PipeContext {
   readonly companyLogins?: CompanyLoginService;
   /** Undefined: this node sends no mail. */
   readonly accountMail?: AccountMailService;
+  /** Whether nodes would call this push address. `added`: the services that operators added. */
+  readonly mayPushTo?: (address: string, added: readonly string[]) => boolean;
   /** Called for each message that this node has accepted. */
   readonly onSaid?: (id: MessageId) => void;
   /** Called with reports about attackers, for the log. */

@@ -24,6 +24,7 @@ import {
   hookKeyOf,
   passKeyOf,
 } from './client-identity.ts';
+import { subscribe } from './push-subscription.ts';
 import { wait, type Connection, type PendingRequest, type Role, type Steps } from './connection.ts';
 import { readable, sendFile } from './files.ts';
 import { mail, vouch } from './passwords.ts';
@@ -160,6 +161,9 @@ export class RequestRunner {
         return;
       case 'mail':
         this.#carryOut(item, mail(this.#service, item, request));
+        return;
+      case 'push':
+        this.#carryOut(item, subscribe(this.#service, item, request));
         return;
       case 'enter':
         this.submit(connection, item, { kind: 'enter', id: request.id, key: passKeyOf(request.code) });

@@ -1,12 +1,13 @@
 import { describe, expect, it } from 'vitest';
+import type { Order } from '../../../src/chat/orders/index.ts';
 import { RULES } from '../../../src/chat/rules.ts';
-import { newPushKey, publicKeyOf } from '../../../src/transport/push-notices.ts';
+import { mayPushTo, newPushKey, publicKeyOf } from '../../../src/transport/push-notices.ts';
 import { PipeHarness } from './pipe-harness.ts';
 
 const CODE = 'nobody-guesses-this';
 
 function harness(): PipeHarness {
-  const chat = new PipeHarness({}, {}, RULES);
+  const chat = new PipeHarness({}, {}, RULES, undefined, undefined, { mayPushTo });
   chat.pass(10);
   return chat;
 }
@@ -48,6 +49,22 @@ describe('push notices', () => {
     const [key, auth] = [publicKeyOf(newPushKey()), 'a'.repeat(22)];
     expect(ann.says(`push|https://push.example/1|${key}|${auth}`)).toEqual(refusal);
     expect(ann.says('push|http://push.example/1|x|y').join()).toContain('push takes what the browser gives');
+  });
+
+  it('are refused for a push service that nodes would not call', () => {
+    const chat = harness();
+    const ann = chat.person('ann');
+    const order = (it: Order): void => {
+      chat.n1.service.nodeCommands.operate('root', it, () => undefined);
+      chat.settle();
+    };
+    const subscribe = (host: string): string =>
+      ann.says(`push|https://${host}/1|${publicKeyOf(newPushKey())}|${'a'.repeat(22)}`).join();
+    order({ kind: 'push', push: 'on', contact: '' });
+    expect(subscribe('jmt17.google.com')).toContain('this browser is told');
+    expect(subscribe('push.example')).toContain('people push-services');
+    order({ kind: 'push-services', services: 'push.example:443' });
+    expect(subscribe('push.example')).toContain('this browser is told');
   });
 
   it('are signed with a key whose public half browsers take', () => {

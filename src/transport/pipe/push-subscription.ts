@@ -1,0 +1,25 @@
+import type { TypedCommand } from '../../chat/commands/index.ts';
+import { invalidReply } from '../../chat/pipe/replies.ts';
+import type { PendingRequest, Steps } from './connection.ts';
+import type { PipeService } from './pipe-service.ts';
+
+type Push = Extract<TypedCommand, { readonly kind: 'push' }>;
+
+/** Submits a subscription, unless nodes would refuse to call its push service. The browser would otherwise wait for notifications that never come. */
+export function* subscribe(
+  { context, reads, runner }: PipeService,
+  item: PendingRequest,
+  request: Push,
+): Steps {
+  const isUnknown = (): boolean => {
+    const push = context.views.outside();
+    return push?.isOn === true && context.mayPushTo?.(request.address, push.services) === false;
+  };
+  // An operator may just have added the service on another node.
+  if (isUnknown()) yield* reads.safe(item);
+  if (isUnknown() && runner.recalled(item.connection, item) === undefined)
+    return invalidReply(
+      "this browser's push service is not allowed. An operator can add it with conclave people push-services",
+    );
+  return yield* runner.submitted(item, request);
+}
