@@ -285,7 +285,7 @@ export class Reactions {
     const isOwn = isSameName(name, session.nick);
     if (isOwn && !session.capabilities.has('echo-message')) return;
     session.write({
-      tags: { [tag]: given.slice(0, space), '+draft/reply': `${id}` },
+      tags: { [tag]: given.slice(0, space), '+draft/reply': `${id}`, '+reply': `${id}` },
       source: session.maskOf(name),
       command: 'TAGMSG',
       params: [conversation.startsWith('#') || isOwn ? conversation : session.nick],

@@ -104,7 +104,9 @@ test('replies, reactions and deletions name their message', async () => {
   await ann.until(
     new RegExp(`^@msgid=\\d+;\\+draft/reply=${id};\\+reply=${id} :bob5\\S+ PRIVMSG #tags answer$`),
   );
-  await ann.until(new RegExp(`^@\\+draft/react=👍;\\+draft/reply=${id} :bob5\\S+ TAGMSG #tags$`));
+  await ann.until(
+    new RegExp(`^@\\+draft/react=👍;\\+draft/reply=${id};\\+reply=${id} :bob5\\S+ TAGMSG #tags$`),
+  );
   bob.say(`@+draft/unreact=👍;+draft/reply=${id} TAGMSG #tags`, `REDACT #tags ${id}`);
   await ann.until(/^@\+draft\/unreact=👍;/);
   await bob.until(/^:\S+ FAIL REDACT REDACT_FORBIDDEN #tags /);

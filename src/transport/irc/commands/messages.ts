@@ -269,7 +269,7 @@ function* history(session: IrcSession, params: readonly string[]): Steps {
   if (!(limit >= 0)) {
     session.fail(
       'CHATHISTORY',
-      rest.length === 0 ? 'NEED_MORE_PARAMS' : 'INVALID_PARAMS',
+      'INVALID_PARAMS',
       word === '' ? '*' : word,
       'Expected a conversation, a message ID or timestamp, and a limit',
     );
@@ -317,7 +317,7 @@ function* history(session: IrcSession, params: readonly string[]): Steps {
     default:
       session.fail(
         'CHATHISTORY',
-        'UNKNOWN_COMMAND',
+        'INVALID_PARAMS',
         word,
         'Use LATEST, BEFORE, AFTER, AROUND, BETWEEN or TARGETS',
       );
