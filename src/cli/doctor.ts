@@ -44,7 +44,7 @@ export async function doctorCommand(options: DoctorOptions): Promise<number> {
     config === null || faults.length > 0 ? [] : [{ of: config.file, settings: comparedSettings(config) }];
   const settings = [...here, ...(await settingsOfNodes(cluster, config))];
   const webhooks = await webhooksOf(quietly);
-  const outside = await outsideOf(cluster, options.mailTo ?? '');
+  const { wrong: outside, notes } = await outsideOf(cluster, options.mailTo ?? '');
   const found = examine({
     ...cluster,
     config: faults.length > 0 ? null : config,
@@ -56,7 +56,7 @@ export async function doctorCommand(options: DoctorOptions): Promise<number> {
   const findings = {
     ...found,
     toDo: [...unreported(faults, cluster.answers), ...found.toDo],
-    known: [...(found.known ?? []), ...(outside.length === 0 ? lettersTo(options.mailTo) : [])],
+    known: [...(found.known ?? []), ...notes, ...(outside.length === 0 ? lettersTo(options.mailTo) : [])],
   };
   say(report(findings, cluster.answers, coloursFor(process.stdout)));
   return findings.toDo.length === 0 ? EXIT.ok : EXIT.failed;
@@ -72,24 +72,25 @@ export interface DoctorOptions extends ClusterOptions {
 }
 
 /** What each node finds wrong with logins at a company and with mail. Earlier releases know neither. */
-async function outsideOf(
-  { answers, members, ways }: ClusterAnswers,
-  mailTo: string,
-): Promise<readonly string[]> {
+async function outsideOf({ answers, members, ways }: ClusterAnswers, mailTo: string): Promise<Checks> {
   const asked = answers.map(async ({ kind, node }) => {
     const http = members.find(({ id }) => id === node)?.http ?? '';
     if (kind === 'down' || http === '') return [];
     try {
       const path = `/checks?mailTo=${encodeURIComponent(mailTo)}`;
       const reply = await askHttp(http, path, { timeoutMs: OUTSIDE_TIMEOUT_MS, ways });
-      const { wrong = [] } = reply.json() as { readonly wrong?: readonly string[] };
-      return wrong.map((what) => `${node}: ${what}`);
+      const { wrong = [], notes = [] } = reply.json() as Partial<Checks>;
+      const ofNode = (what: string): string => `${node}: ${what}`;
+      return [{ wrong: wrong.map(ofNode), notes: notes.map(ofNode) }];
     } catch {
       return [];
     }
   });
-  return (await Promise.all(asked)).flat();
+  const all = (await Promise.all(asked)).flat();
+  return { wrong: all.flatMap((it) => it.wrong), notes: all.flatMap((it) => it.notes) };
 }
+
+type Checks = Readonly<Record<'wrong' | 'notes', readonly string[]>>;
 
 /** The file by which the cluster is found; null if it is found by an address or by an operator's key. */
 function configHere(

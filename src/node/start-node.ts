@@ -396,6 +396,7 @@ function adminSource(parts: NodeParts, openBackup: NonNullable<AdminSource['open
       }),
     settings: () => comparedSettings(config),
     checkOutside: (mailTo) => replication.loginsAndMail.check(mailTo),
+    signInProblems: () => replication.loginsAndMail.logins.recentProblems(),
     openBackup,
     people: {
       page: site,

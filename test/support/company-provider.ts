@@ -150,6 +150,20 @@ export class OddProvider extends SecureServer {
   readonly claims: Record<string, unknown> = {};
   /** How it answers all requests, if it is not as usual. */
   instead: Answer | null = null;
+  /** Follows the host in its issuer. */
+  path = '';
+  /** Added to its discovery document. */
+  readonly metadata: Record<string, unknown> = {};
+  /** The only method by which it authenticates the client; null: any. */
+  clientAuth: 'client_secret_basic' | 'client_secret_post' | 'unencoded_basic' | null = null;
+  /** The method of each token request. */
+  readonly tokenRequests: string[] = [];
+  /** The scope of each authorization request. */
+  readonly scopes: string[] = [];
+  /** It answers `invalid_scope` to this one. */
+  forbiddenScope: string | null = null;
+  /** Null: it has no UserInfo endpoint. A number is a status. */
+  userInfo: Record<string, unknown> | number | null = null;
   readonly #asked = new Map<string, URLSearchParams>();
 
   static async open(): Promise<OddProvider> {
@@ -164,26 +178,42 @@ export class OddProvider extends SecureServer {
     const url = new URL(request.url ?? '/', issuer);
     const json = (value: object, status = 200): void =>
       void reply.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(value));
-    if (url.pathname === '/.well-known/openid-configuration')
+    if (url.pathname.endsWith('/.well-known/openid-configuration'))
       return json({
-        issuer,
+        issuer: issuer + this.path,
+        ...(this.userInfo !== null && { userinfo_endpoint: `${issuer}/userinfo` }),
         authorization_endpoint: `${issuer}/auth`,
         token_endpoint: `${issuer}/token`,
         jwks_uri: `${issuer}/keys`,
         code_challenge_methods_supported: ['S256'],
         token_endpoint_auth_methods_supported: ['client_secret_basic'],
+        ...this.metadata,
       });
+    if (url.pathname === '/userinfo')
+      return typeof this.userInfo === 'number'
+        ? json({}, this.userInfo)
+        : json({ sub: '42', ...this.userInfo });
     if (url.pathname === '/auth') {
       const code = randomBytes(9).toString('hex');
       this.#asked.set(code, url.searchParams);
       const back = new URL(url.searchParams.get('redirect_uri') ?? '');
-      back.searchParams.set('code', code);
+      const scope = url.searchParams.get('scope') ?? '';
+      this.scopes.push(scope);
+      if (scope.split(' ').some((it) => it === this.forbiddenScope))
+        back.searchParams.set('error', 'invalid_scope');
+      else back.searchParams.set('code', code);
       back.searchParams.set('state', url.searchParams.get('state') ?? '');
       return void reply.writeHead(302, { location: back.href }).end();
     }
     const pieces: Buffer[] = [];
     for await (const piece of request) pieces.push(piece as Buffer);
     const form = new URLSearchParams(Buffer.concat(pieces).toString());
+    const isUnencoded =
+      request.headers.authorization === `Basic ${btoa(`${CLIENT.client}:${CLIENT.secret}`)}`;
+    const basic = isUnencoded ? 'unencoded_basic' : 'client_secret_basic';
+    const method = form.has('client_secret') ? 'client_secret_post' : basic;
+    this.tokenRequests.push(method);
+    if (method !== (this.clientAuth ?? method)) return json({ error: 'invalid_client' }, 401);
     const code = form.get('code') ?? '';
     const asked = this.#asked.get(code);
     this.#asked.delete(code);
@@ -193,7 +223,13 @@ export class OddProvider extends SecureServer {
     if (asked === undefined || challenge !== asked.get('code_challenge'))
       return json({ error: 'invalid_grant' }, 400);
     const nowS = Math.floor(Date.now() / 1_000) + this.skewS;
-    const claims = { nonce: asked.get('nonce'), sub: '42', iss: issuer, aud: CLIENT.client, ...this.claims };
+    const claims = {
+      nonce: asked.get('nonce'),
+      sub: '42',
+      iss: issuer + this.path,
+      aud: CLIENT.client,
+      ...this.claims,
+    };
     const id_token = await new SignJWT({ ...claims, iat: nowS, exp: nowS + 60 })
       .setProtectedHeader({ alg: 'RS256' })
       .sign(privateKey);

@@ -43,6 +43,8 @@ export interface AdminSource {
   openBackup(): Promise<SnapshotFile | string>;
   /** What is wrong with logins at a company and with mail, a sentence each. Sends a letter to this address; empty: to nobody. */
   checkOutside(mailTo: string): Promise<readonly string[]>;
+  /** Recent sign-ins that failed on this node, with what the provider sent. */
+  signInProblems?(): readonly string[];
   /** Accounts and registration. */
   readonly people: PeopleSource;
   readonly imports: ImportSource;

@@ -70,6 +70,7 @@ export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void 
     async ({ query: { mailTo = '' } }, reply) => ({
       // A provider or a mail server may be silent for longer than a connection may be.
       wrong: await withSignsOfLife(reply, () => source.checkOutside(String(mailTo))),
+      notes: source.signInProblems?.() ?? [],
     }),
   );
   addLimitsRoutes(app, source);

@@ -66,32 +66,38 @@ export function addLoginRoutes(
       const { for: hash = '', ask } = request.query;
       if (!HASH.test(hash)) return sayInPage(reply, 400, 'Start the sign-in from the chat page.');
       const prompt = ask === 'who' ? 'select_account' : null;
-      return attempt(request, reply, async () => toProvider(reply, await logins.begin(hash, prompt)));
+      return attempt(request, reply, async () =>
+        toProvider(reply, await logins.begin(hash, prompt, cookieIn(request))),
+      );
     },
   );
   app.get('/login/done', admits('anyone'), (request, reply) =>
     attempt(request, reply, async () => {
       const [, query = ''] = /\?(.*)$/s.exec(request.url) ?? [];
-      const [, cookie = ''] =
-        new RegExp(`(?:^|; )${COOKIE}=([^;]+)`).exec(request.headers.cookie ?? '') ?? [];
+      const cookie = cookieIn(request);
       const again = await logins.retry(query, cookie);
       if (again !== null) return toProvider(reply, again);
       const ticket = await logins.finish(query, cookie);
-      reply.header('set-cookie', cookieOf('', 0));
+      setCookie(reply, logins.without(query, cookie));
       return `/#entry=${ticket}`;
     }),
   );
 }
 
 /** Sets the cookie of a login, and returns the provider's address. */
-function toProvider(reply: FastifyReply, { url, cookie, ageMs, by }: Begun): string {
-  reply.header('set-cookie', `${cookieOf(cookie, ageMs)}${by === 'https' ? '; Secure' : ''}`);
-  return url;
+function toProvider(reply: FastifyReply, begun: Begun): string {
+  setCookie(reply, begun);
+  return begun.url;
 }
 
-/** Sent along only when the provider sends the browser back by a link, and to no other page. */
-const cookieOf = (value: string, ageMs: number): string =>
-  `${COOKIE}=${value}; Path=/login; Max-Age=${ageMs / 1_000}; HttpOnly; SameSite=Lax`;
+const cookieIn = ({ headers }: FastifyRequest): string =>
+  new RegExp(`(?:^|; )${COOKIE}=([^;]+)`).exec(headers.cookie ?? '')?.[1] ?? '';
+
+/** `SameSite=Lax` lets the browser send it when the provider redirects back. */
+function setCookie(reply: FastifyReply, { cookie, ageMs, by }: Omit<Begun, 'url'>): void {
+  const attributes = `Path=/login; Max-Age=${ageMs / 1_000}; HttpOnly; SameSite=Lax`;
+  reply.header('set-cookie', `${COOKIE}=${cookie}; ${attributes}${by === 'https' ? '; Secure' : ''}`);
+}
 
 /** What a link in a mail is about, and what to do when somebody says yes. */
 interface Linked {

@@ -10,7 +10,15 @@ import {
   timingSafeEqual,
 } from 'node:crypto';
 import type { Provider } from '../../chat/state/login-and-mail.ts';
-import { ProviderError, type Errand, type Prompt, type ProviderClient, type SeenPerson } from './provider.ts';
+import { visibleText } from '../../chat/text/visible-text.ts';
+import {
+  ProviderError,
+  type Errand,
+  type Prompt,
+  type ProviderClient,
+  type Scopes,
+  type SeenPerson,
+} from './provider.ts';
 
 export interface LoginParts {
   /** Null: nobody logs in so. */
@@ -22,12 +30,22 @@ export interface LoginParts {
   readonly client: Pick<ProviderClient, 'begin' | 'finish' | 'check'>;
   /** Milliseconds since 1970, on which the nodes agree. */
   readonly nowMs: () => number;
+  /** Logs a sign-in that failed or lost its address. */
+  readonly warn?: (text: string) => void;
 }
 
 /** For who types a password and a code in between. */
 const AT_THE_PROVIDER_MS = 600_000;
 /** The page takes its ticket at once. */
 const TICKET_MS = 60_000;
+
+/** One cookie holds the sign-ins of several tabs. It must fit into the 4 KB that nginx allows for all headers of a response. */
+const MAX_COOKIE_CHARACTERS = 2_400;
+const MAX_TABS = 4;
+/** `doctor` shows this many recent problems, for this long. */
+const MAX_PROBLEMS = 3;
+const PROBLEM_MS = 86_400_000;
+const MAX_PROBLEM_CHARACTERS = 700;
 
 /** The path to which the provider sends the browser back. */
 const DONE = '/login/done';
@@ -49,6 +67,7 @@ interface Kept extends Errand {
   readonly back: string;
   readonly issuer: string;
   readonly prompt?: Prompt | null;
+  readonly scopes?: Scopes;
   readonly untilMs: number;
 }
 
@@ -63,6 +82,7 @@ interface Ticket extends SeenPerson {
  */
 export class CompanyLogins {
   readonly #parts: LoginParts;
+  #problems: readonly { readonly atMs: number; readonly text: string }[] = [];
 
   constructor(parts: LoginParts) {
     this.#parts = parts;
@@ -72,47 +92,109 @@ export class CompanyLogins {
     return this.#parts.provider();
   }
 
-  /** @param hash of the page's code. @returns where the browser goes, and what it brings back in a cookie. Throws a `ProviderError`. */
-  async begin(hash: string, prompt: Prompt | null = null): Promise<Begun> {
+  /**
+   * Throws a `ProviderError`.
+   * @param hash of the page's code.
+   * @param cookie the browser's cookie, with the sign-ins of its other tabs.
+   */
+  async begin(
+    hash: string,
+    prompt: Prompt | null = null,
+    cookie = '',
+    scopes: Scopes = 'all',
+  ): Promise<Begun> {
     const { provider, key, site } = this.#ready();
     const back = `${site}${DONE}`;
-    const { url, errand } = await this.#parts.client.begin(provider, back, prompt);
+    const { url, errand } = await this.#parts.client.begin(provider, back, prompt, scopes);
     const kept: Kept = {
       ...errand,
       for: hash,
       back,
       issuer: provider.issuer,
       prompt,
+      scopes,
       untilMs: this.#parts.nowMs() + AT_THE_PROVIDER_MS,
     };
-    return {
-      url,
-      cookie: seal(key, COOKIE, kept),
-      ageMs: AT_THE_PROVIDER_MS,
-      by: site.startsWith('https:') ? 'https' : 'http',
-    };
+    const others = this.#pending(cookie).map((it) => it.sealed);
+    return { url, ...this.#cookieWith([seal(key, COOKIE, kept), ...others]) };
   }
 
-  /** Begins again with `login`, which every provider supports, if this one has rejected `select_account`. Null: it has not. */
+  /** Starts again without the optional scope, or with the prompt `login`, if the provider rejected the request. Null if neither can help. */
   async retry(query: string, cookie: string): Promise<Begun | null> {
-    const kept = unseal(this.#ready().key, COOKIE, cookie, this.#parts.nowMs()) as Kept | null;
     const answer = new URLSearchParams(query);
-    const isRejected = answer.has('error') && answer.get('error') !== 'access_denied';
-    if (kept?.prompt !== 'select_account' || !isRejected || answer.get('state') !== kept.state) return null;
-    return this.begin(kept.for, 'login');
+    const error = answer.get('error');
+    const kept = this.#pending(cookie).find((it) => it.kept.state === answer.get('state'))?.kept;
+    if (kept === undefined || error === null || error === 'access_denied') return null;
+    const others = this.without(query, cookie).cookie;
+    if (error === 'invalid_scope' && kept.scopes === 'all')
+      return this.begin(kept.for, kept.prompt, others, 'basic');
+    return kept.prompt === 'select_account' ? this.begin(kept.for, 'login', others, kept.scopes) : null;
   }
 
-  /** The browser is back. @param query of the address at which it came. @returns a ticket for the page. Throws a `ProviderError`. */
+  /** Completes a sign-in, and returns a ticket for the page. Throws a `ProviderError`. @param query of the URL to which the browser returned. */
   async finish(query: string, cookie: string): Promise<string> {
     const { provider, key } = this.#ready();
     const { nowMs, client } = this.#parts;
-    const kept = unseal(key, COOKIE, cookie, nowMs()) as Kept | null;
-    if (kept === null)
+    const state = new URLSearchParams(query).get('state');
+    // An error may come without a state.
+    const kept = this.#pending(cookie).find((it) => state === null || it.kept.state === state)?.kept;
+    if (kept === undefined)
       throw new ProviderError('refused', 'it was started in another browser, or more than ten minutes ago');
     if (kept.issuer !== provider.issuer) throw new ProviderError('refused', 'the provider has changed');
-    const seen = await client.finish(provider, new URL(`${kept.back}?${query}`), kept);
-    const ticket: Ticket = { ...seen, for: kept.for, untilMs: nowMs() + TICKET_MS };
-    return sign(key, TICKET, ticket);
+    try {
+      const seen = await client.finish(provider, new URL(`${kept.back}?${query}`), kept, (it) =>
+        this.#record(it),
+      );
+      const ticket: Ticket = { ...seen, for: kept.for, untilMs: nowMs() + TICKET_MS };
+      return sign(key, TICKET, ticket);
+    } catch (error) {
+      if (error instanceof ProviderError) this.#record(`a sign-in failed: ${error.message}`);
+      throw error;
+    }
+  }
+
+  /** The cookie without the sign-in that `query` answers. */
+  without(query: string, cookie: string): Omit<Begun, 'url'> {
+    const state = new URLSearchParams(query).get('state');
+    return this.#cookieWith(
+      this.#pending(cookie).flatMap((it) => (it.kept.state === state ? [] : [it.sealed])),
+    );
+  }
+
+  /** The latest sign-ins on this node that failed or lost their address, for `doctor`. */
+  recentProblems(): readonly string[] {
+    const nowMs = this.#parts.nowMs();
+    return this.#problems
+      .filter(({ atMs }) => nowMs - atMs < PROBLEM_MS)
+      .map(({ atMs, text }) => `${Math.max(0, Math.round((nowMs - atMs) / 60_000))} min ago, ${text}`);
+  }
+
+  #record(problem: string): void {
+    const text = visibleText(problem.slice(0, MAX_PROBLEM_CHARACTERS));
+    const others = this.#problems.filter((it) => it.text !== text);
+    this.#problems = [{ atMs: this.#parts.nowMs(), text }, ...others].slice(0, MAX_PROBLEMS);
+    this.#parts.warn?.(text);
+  }
+
+  /** The unexpired sign-ins in a cookie, newest first. */
+  #pending(cookie: string): readonly { readonly sealed: string; readonly kept: Kept }[] {
+    const { key } = this.#ready();
+    return cookie.split('.', MAX_TABS).flatMap((sealed) => {
+      const kept = unseal(key, COOKIE, sealed, this.#parts.nowMs()) as Kept | null;
+      return kept === null ? [] : [{ sealed, kept }];
+    });
+  }
+
+  #cookieWith(sealed: readonly string[]): Omit<Begun, 'url'> {
+    const cookie = sealed
+      .slice(0, MAX_TABS)
+      .reduce(
+        (all, it) =>
+          all === '' ? it : all.length + it.length < MAX_COOKIE_CHARACTERS ? `${all}.${it}` : all,
+        '',
+      );
+    const by = this.#ready().site.startsWith('https:') ? 'https' : 'http';
+    return { cookie, ageMs: cookie === '' ? 0 : AT_THE_PROVIDER_MS, by };
   }
 
   /** Whom a ticket is about; null: it is no ticket for the page with this code, or too late. */

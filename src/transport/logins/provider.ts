@@ -1,9 +1,22 @@
-import { createHash } from 'node:crypto';
-import { isMailAddress, type Provider } from '../../chat/state/login-and-mail.ts';
-import { accountName, normalText, profileFault } from '../../chat/text/visible-text.ts';
-import { looksOfficial } from '../../chat/pipe/names-and-passwords.ts';
 import { request } from 'node:https';
 import type * as Oidc from 'openid-client';
+import type { Provider } from '../../chat/state/login-and-mail.ts';
+import {
+  addressWarning,
+  describeClaim,
+  isLetIn,
+  isSufficient,
+  mergeClaims,
+  personFrom,
+  requiredClaim,
+  userLabel,
+  verifiedClaim,
+  type Claims,
+  type SeenPerson,
+} from './claims.ts';
+import { DIFFERENCES } from './provider-differences.ts';
+
+export type { SeenPerson };
 
 /** `unreachable`: the provider does not answer. `refused`: it does, but says nothing that lets anybody in. */
 export class ProviderError extends Error {
@@ -26,7 +39,7 @@ const TOLERANCE_S = 60;
 const KNOWN_FOR_MS = 3_600_000;
 /** And after this time, if it did not answer then. */
 const RETRY_AFTER_MS = 60_000;
-const MAX_NAMES = 64;
+const SCOPES = 'openid email profile';
 
 /** What a node must remember while somebody is at the provider. */
 export interface Errand {
@@ -35,16 +48,13 @@ export interface Errand {
   readonly verifier: string;
 }
 
-/** What the provider says of a person who has logged in there. */
-export interface SeenPerson {
-  /** What is stored of who it is there. */
-  readonly company: string;
-  /** Empty if there is none that counts. */
-  readonly mail: string;
-  /** For a new account. */
-  readonly name: string;
-  readonly displayName: string;
-}
+/** How the provider is to ask who signs in, although the browser has a session there (OpenID Connect Core §3.1.2.1). */
+export type Prompt = 'select_account' | 'login';
+
+/** `all` adds the scope of the claim that `--only` requires. */
+export type Scopes = 'all' | 'basic';
+
+type ClientAuth = (typeof DIFFERENCES.clientAuth.variants)[number];
 
 /** The company's provider of logins, which speaks OpenID Connect. */
 export class ProviderClient {
@@ -53,6 +63,8 @@ export class ProviderClient {
   readonly #wallTimeMs: () => number;
   #known: { readonly by: string; readonly sinceMs: number; readonly server: Oidc.ServerMetadata } | null =
     null;
+  /** The method that the provider accepted last. */
+  #clientAuth: ClientAuth | null = null;
 
   /**
    * @param ca the authority of its certificate, in tests.
@@ -73,6 +85,7 @@ export class ProviderClient {
     provider: Provider,
     back: string,
     prompt: Prompt | null = null,
+    scopes: Scopes = 'all',
   ): Promise<{ readonly url: string; readonly errand: Errand }> {
     const [oidc, config] = await Promise.all([library(), this.#configOf(provider)]);
     const errand = {
@@ -82,7 +95,7 @@ export class ProviderClient {
     };
     const url = oidc.buildAuthorizationUrl(config, {
       redirect_uri: back,
-      scope: 'openid email profile',
+      scope: scopes === 'all' ? scopesFor(provider, config.serverMetadata()) : SCOPES,
       code_challenge: await oidc.calculatePKCECodeChallenge(errand.verifier),
       code_challenge_method: 'S256',
       state: errand.state,
@@ -93,65 +106,132 @@ export class ProviderClient {
     return { url: url.href, errand };
   }
 
-  /** Asks who it is that came back to this address. Throws a `ProviderError`. */
-  async finish(provider: Provider, came: URL, { state, nonce, verifier }: Errand): Promise<SeenPerson> {
-    const [oidc, config] = await Promise.all([library(), this.#configOf(provider)]);
-    try {
-      const tokens = await oidc.authorizationCodeGrant(config, came, {
-        expectedState: state,
-        expectedNonce: nonce,
-        pkceCodeVerifier: verifier,
-        idTokenExpected: true,
-      });
-      const known = tokens.claims();
-      if (known === undefined) throw new ProviderError('refused', 'the provider sent no ID token');
-      const claims = isEnough(known, provider)
-        ? known
-        : { ...(await moreOf(config, tokens.access_token, known.sub)), ...known };
-      return seen(provider, known, claims);
-    } catch (error) {
+  /** Exchanges the code in `came` for the user. Throws a `ProviderError`. @param warn gets what an operator should know of a sign-in that succeeded. */
+  async finish(
+    provider: Provider,
+    came: URL,
+    errand: Errand,
+    warn: (text: string) => void = () => undefined,
+  ): Promise<SeenPerson> {
+    const claims = await this.#claimsFor(provider, came, errand).catch((error: unknown) => {
       throw asProviderError(error);
+    });
+    if (!isLetIn(provider.only, claims))
+      throw new ProviderError(
+        'refused',
+        `this chat only admits users with ${provider.only}, and for ${userLabel(claims)} the provider sent ${describeClaim(requiredClaim(provider), claims)}`,
+      );
+    const warning = addressWarning(provider, claims);
+    if (warning !== null) warn(warning);
+    return personFrom(provider, claims);
+  }
+
+  async #claimsFor(provider: Provider, came: URL, errand: Errand): Promise<Claims> {
+    const tokens = await this.#redeem(provider, came, errand);
+    const idToken = tokens.claims();
+    if (idToken === undefined) throw new ProviderError('refused', 'the provider sent no ID token');
+    const [oidc, config] = await Promise.all([library(), this.#configOf(provider)]);
+    const canDoWithout = isSufficient(idToken, provider);
+    const isComplete = canDoWithout && (provider.mail === 'trusted' || verifiedClaim(idToken) !== undefined);
+    if (isComplete || config.serverMetadata().userinfo_endpoint === undefined) return idToken;
+    try {
+      return mergeClaims(idToken, await oidc.fetchUserInfo(config, tokens.access_token, idToken.sub));
+    } catch (error) {
+      if (canDoWithout) return idToken;
+      throw error;
     }
   }
 
-  /** Resolves if it can be reached, is a provider, and sends people back to this address. Throws a `ProviderError`. */
+  /** Calls the token endpoint. Discovery does not say which method a client was registered with, so this tries each until one is accepted. */
+  async #redeem(
+    provider: Provider,
+    came: URL,
+    { state, nonce, verifier }: Errand,
+  ): ReturnType<typeof Oidc.authorizationCodeGrant> {
+    const [oidc, server] = await Promise.all([library(), this.#serverOf(provider)]);
+    const { token_endpoint_auth_methods_supported: offered = ['client_secret_basic'] } = server;
+    const rank = (it: ClientAuth): number => (it === this.#clientAuth ? 0 : offered.includes(it) ? 1 : 2);
+    const methods = DIFFERENCES.clientAuth.variants.toSorted((a, b) => rank(a) - rank(b));
+    const checks = { expectedState: state, expectedNonce: nonce, pkceCodeVerifier: verifier };
+    let rejection: unknown;
+    for (const method of provider.secret === '' ? methods.slice(0, 1) : methods) {
+      try {
+        const tokens = await oidc.authorizationCodeGrant(
+          await this.#configOf(provider, method),
+          came,
+          checks,
+        );
+        this.#clientAuth = method;
+        return tokens;
+      } catch (error) {
+        if (!isClientRejected(error)) throw error;
+        rejection ??= error;
+      }
+    }
+    throw rejection;
+  }
+
+  /** Runs every step of a sign-in that needs no user. Throws a `ProviderError`. @param back the redirect URI. */
   async check(provider: Provider, back: string): Promise<void> {
     this.#known = null;
-    const { url } = await this.begin(provider, back);
-    const { status } = await callProvider(this.#ca)(url, {
+    const server = await this.#serverOf(provider);
+    if (server.issuer.includes('{tenantid}'))
+      throw new ProviderError('refused', 'the issuer URL needs the ID of your tenant');
+    if (server.response_types_supported?.includes('code') === false)
+      throw new ProviderError('refused', 'the provider does not offer the authorization code flow');
+    const errand = await this.#checkAuthorization(provider, back, 'all');
+    // The provider authenticates the client before it rejects this made-up code.
+    const query = new URLSearchParams({ code: 'none', state: errand.state, iss: server.issuer });
+    const error = await this.#redeem(provider, new URL(`${back}?${query}`), errand).catch(
+      (it: unknown) => it,
+    );
+    if (isClientRejected(error))
+      throw new ProviderError('refused', 'the provider rejected the client secret');
+    const failure = asProviderError(error);
+    if (failure.code === 'unreachable') throw failure;
+    const status = statusOf(error);
+    if (status === 404 || status >= 500)
+      throw new ProviderError('unreachable', `its token endpoint responded with status ${status}`);
+  }
+
+  /** Opens the provider's sign-in page as a browser does. */
+  async #checkAuthorization(provider: Provider, back: string, scopes: Scopes): Promise<Errand> {
+    const { url, errand } = await this.begin(provider, back, null, scopes);
+    const { status, headers } = await callProvider(this.#ca, 'headers')(url, {
       method: 'GET',
       headers: { accept: 'text/html' },
       body: undefined,
       redirect: 'manual',
       signal: AbortSignal.timeout(TIMEOUT_S * 1_000),
     });
-    // Others say so on a page that only people can read.
+    if (status >= 500)
+      throw new ProviderError('unreachable', `its sign-in page responded with status ${status}`);
+    // Some providers report these two only in the text of a page.
     if (status >= 400)
       throw new ProviderError('refused', `the provider rejected the client ID or the redirect URI ${back}`);
-    await this.#checkSecret(provider, back);
+    const answer = new URLSearchParams(/\?([^#]*)/.exec(headers.get('location') ?? '')?.[1]);
+    const error = answer.get('error');
+    if (error === 'invalid_scope' && scopes === 'all')
+      return this.#checkAuthorization(provider, back, 'basic');
+    if (error !== null)
+      throw new ProviderError(
+        'refused',
+        `the provider reported: ${answer.get('error_description') ?? error}`,
+      );
+    const skewS = Math.round(Math.abs(Date.parse(headers.get('date') ?? '') - this.#wallTimeMs()) / 1_000);
+    if (skewS > TOLERANCE_S + TIMEOUT_S)
+      throw new ProviderError('refused', `the provider's clock differs from the cluster's by ${skewS} s`);
+    return errand;
   }
 
-  /** Asks with a code that nobody has: the provider looks at the chat's password first. */
-  async #checkSecret(provider: Provider, back: string): Promise<void> {
-    const [oidc, config] = await Promise.all([library(), this.#configOf(provider)]);
-    const { issuer } = config.serverMetadata();
-    const came = new URL(`${back}?${new URLSearchParams({ code: 'none', state: 'none', iss: issuer })}`);
-    const checks = { expectedState: 'none', pkceCodeVerifier: oidc.randomPKCECodeVerifier() };
-    const error: unknown = await oidc.authorizationCodeGrant(config, came, checks).catch((why) => why);
-    const { error: code = '', status = 0 } = Object(error) as { error?: string; status?: number };
-    if (['invalid_client', 'unauthorized_client'].includes(code) || status === 401)
-      throw new ProviderError('refused', 'the provider rejected the client secret');
-  }
-
-  async #configOf(provider: Provider): Promise<Oidc.Configuration> {
+  async #configOf(provider: Provider, method?: ClientAuth): Promise<Oidc.Configuration> {
     const [oidc, server] = await Promise.all([library(), this.#serverOf(provider)]);
-    const { client, secret } = provider;
+    const { client } = provider;
     const clocks = {
       [oidc.clockTolerance]: TOLERANCE_S,
       [oidc.clockSkew]: Math.round((this.#wallTimeMs() - Date.now()) / 1_000),
     };
-    const way = secret === '' ? oidc.None() : inTheWayOf(oidc, secret);
-    const config = new oidc.Configuration(server, client, clocks, way);
+    const config = new oidc.Configuration(server, client, clocks, authBy(oidc, method, provider));
     config.timeout = TIMEOUT_S;
     config[oidc.customFetch] = callProvider(this.#ca);
     return config;
@@ -162,10 +242,7 @@ export class ProviderClient {
     const before = this.#known?.by === issuer ? this.#known : null;
     if (before !== null && this.#nowMs() - before.sinceMs < KNOWN_FOR_MS) return before.server;
     try {
-      const oidc = await library();
-      const options = { timeout: TIMEOUT_S, [oidc.customFetch]: callProvider(this.#ca) };
-      const found = await oidc.discovery(new URL(issuer), client, undefined, undefined, options);
-      const server = found.serverMetadata();
+      const server = await this.#discover(issuer, client);
       this.#known = { by: issuer, sinceMs: this.#nowMs(), server };
       return server;
     } catch (error) {
@@ -176,85 +253,82 @@ export class ProviderClient {
       throw asProviderError(error);
     }
   }
+
+  async #discover(issuer: string, client: string): Promise<Oidc.ServerMetadata> {
+    const oidc = await library();
+    const options = { timeout: TIMEOUT_S, [oidc.customFetch]: callProvider(this.#ca) };
+    try {
+      return (await oidc.discovery(new URL(issuer), client, undefined, undefined, options)).serverMetadata();
+    } catch (error) {
+      // The library attaches the document if only its issuer differs.
+      const { attribute, body } = Object((error as Error).cause) as Mismatch;
+      if (attribute === 'issuer' && body !== undefined) {
+        if (DIFFERENCES.issuerSuffix.variants.some((it) => body.issuer === issuer + it)) return body;
+        throw new ProviderError('refused', `the provider's issuer is ${body.issuer}, not ${issuer}`);
+      }
+      const status = statusOf(error);
+      if (status === 0) throw error;
+      const why = `${issuer} has no OpenID Connect discovery document (status ${status})`;
+      throw new ProviderError(status >= 500 ? 'unreachable' : 'refused', why, { cause: error });
+    }
+  }
 }
 
-/** How the provider is to ask who signs in, although the browser has a session there (OpenID Connect Core §3.1.2.1). */
-export type Prompt = 'select_account' | 'login';
-
-/** Providers want the password in one of two places. */
-const inTheWayOf =
-  (oidc: typeof Oidc, secret: string): Oidc.ClientAuth =>
-  (server, ...others) => {
-    const { token_endpoint_auth_methods_supported: ways = ['client_secret_basic'] } = server;
-    const put = ways.includes('client_secret_post') ? oidc.ClientSecretPost : oidc.ClientSecretBasic;
-    return put(secret)(server, ...others);
-  };
-
-type Claims = Readonly<Record<string, unknown>>;
-
-const textIn = (claims: Claims, name: string): string => {
-  const value = claims[name];
-  return typeof value === 'string' ? value.slice(0, 1_000) : '';
-};
-
-const WANTED = ['email', 'name', 'preferred_username'];
-
-/** Some providers put only a number into the token, and tell the rest when they are asked. */
-const isEnough = (claims: Claims, { only }: Provider): boolean =>
-  [...WANTED, ...(only === '' ? [] : [only.split('=', 1)[0] ?? ''])].every((name) => name in claims);
-
-const moreOf = async (config: Oidc.Configuration, token: string, subject: string): Promise<Claims> =>
-  config.serverMetadata().userinfo_endpoint === undefined
-    ? {}
-    : (await library()).fetchUserInfo(config, token, subject);
-
-function seen(provider: Provider, { iss, sub }: Oidc.IDToken, claims: Claims): SeenPerson {
-  if (!isLetIn(provider.only, claims))
-    throw new ProviderError('refused', `this chat only admits users with ${provider.only}`);
-  const [email, login, name] = [
-    textIn(claims, 'email'),
-    textIn(claims, 'preferred_username'),
-    textIn(claims, 'name'),
-  ];
-  const counts = claims['email_verified'] === true || provider.mail === 'trusted';
-  const displayName = Array.from(normalText(name.replaceAll('|', ' ')))
-    .slice(0, MAX_NAMES)
-    .join('');
-  return {
-    company: createHash('sha256').update(`${iss} ${sub}`).digest('hex').slice(0, 32),
-    mail: counts && isMailAddress(email) ? email : '',
-    name: nameFor([login, email, name]),
-    displayName: profileFault('name', displayName) === null ? displayName : '',
-  };
+function authBy(
+  oidc: typeof Oidc,
+  method: ClientAuth | undefined,
+  { client, secret }: Provider,
+): Oidc.ClientAuth {
+  if (secret === '' || method === undefined) return oidc.None();
+  if (method === 'client_secret_post') return oidc.ClientSecretPost(secret);
+  if (method === 'client_secret_basic') return oidc.ClientSecretBasic(secret);
+  const credentials = Buffer.from(`${client}:${secret}`).toString('base64');
+  return (_server, _client, _body, headers) => headers.set('authorization', `Basic ${credentials}`);
 }
 
-/** `only`: such as `groups=chat`. What the provider says may be one text or several. */
-function isLetIn(only: string, claims: Claims): boolean {
-  if (only === '') return true;
-  const [name = '', ...rest] = only.split('=');
-  const said = claims[name];
-  return (Array.isArray(said) ? said : [said]).some((it) => String(it) === rest.join('='));
+interface Mismatch {
+  readonly attribute?: string;
+  readonly body?: Oidc.ServerMetadata;
 }
 
-const NOBODY = 'member';
-
-/** The first that can be a name, and does not sound like that of an operator. */
-function nameFor(wanted: readonly string[]): string {
-  const names = wanted.map((it) => accountName([it.split('@', 1)[0] ?? '', NOBODY], () => false));
-  return names.find((it) => it !== NOBODY && !looksOfficial(it)) ?? NOBODY;
+/** Some providers reject scopes that they do not list. */
+function scopesFor(provider: Provider, { scopes_supported: offered = [] }: Oidc.ServerMetadata): string {
+  const needed = DIFFERENCES.claimScope.variants.filter(
+    ({ claim, scope }) => claim === requiredClaim(provider) && offered.includes(scope),
+  );
+  return [SCOPES, ...needed.map(({ scope }) => scope)].join(' ');
 }
 
-/** What a provider answers that refuses. */
-interface Said {
+/** An error of the library, with the provider's OAuth error if it sent one. */
+interface OAuthError extends Error {
   readonly error?: string;
   readonly error_description?: string;
+  readonly status?: number;
 }
 
-/** What a library throws says little to those who read it, and its cause more. */
+/** The HTTP status that caused the error; 0 if none did. */
+function statusOf(error: unknown): number {
+  const { status = 0, cause } = error as OAuthError;
+  return cause instanceof Response ? cause.status : status;
+}
+
+function isClientRejected(error: unknown): boolean {
+  const { error: code = '' } = error as OAuthError;
+  const status = statusOf(error);
+  return status === 401 || (status !== 0 && ['invalid_client', 'unauthorized_client'].includes(code));
+}
+
+/** The library's messages are generic, and their causes name the claim or parameter. */
 function asProviderError(error: unknown): ProviderError {
-  for (let at = error; at instanceof Error; at = at.cause) if (at instanceof ProviderError) return at;
-  const { message, error: code, error_description: said = code } = error as Error & Said;
-  return new ProviderError('refused', said === undefined ? message : `the provider reported: ${said}`, {
+  let detail = '';
+  for (let at = error; at instanceof Error; at = at.cause) {
+    if (at instanceof ProviderError) return at;
+    detail = at.message;
+  }
+  const { error: code, error_description: said = code } = error as OAuthError;
+  const status = statusOf(error);
+  const why = status === 0 ? detail : `the provider responded with status ${status} (${detail})`;
+  return new ProviderError('refused', said === undefined ? why : `the provider reported: ${said}`, {
     cause: error,
   });
 }
@@ -264,7 +338,7 @@ const MAX_BYTES = 64 * 1_024;
 
 /** Calls a provider: only by HTTPS, without following it elsewhere, and without reading more than it can have to say. */
 const callProvider =
-  (ca: string | undefined): Oidc.CustomFetch =>
+  (ca: string | undefined, reads: 'headers' | 'body' = 'body'): Oidc.CustomFetch =>
   (url, { method, headers, body, signal }) =>
     new Promise((resolve, reject) => {
       const fail = (why: string, cause?: Error): void =>
@@ -274,6 +348,16 @@ const callProvider =
         { method, headers, ...(signal !== undefined && { signal }), ...(ca !== undefined && { ca }) },
         (answer) => {
           const pieces: Buffer[] = [];
+          const respond = (): void => {
+            const { statusCode: status = 0, headers: said } = answer;
+            const told = Object.entries(said).map(([name, value]): [string, string] => [name, String(value)]);
+            try {
+              resolve(new Response(status === 204 ? null : Buffer.concat(pieces), { status, headers: told }));
+            } catch (error) {
+              // The status is invalid, or allows no body.
+              fail(`responded with status ${status}`, error as Error);
+            }
+          };
           let bytes = 0;
           answer.on('data', (piece: Buffer) => {
             bytes += piece.length;
@@ -283,16 +367,10 @@ const callProvider =
             answer.destroy();
           });
           answer.on('error', (error) => fail(`cannot be read: ${error.message}`, error));
-          answer.on('end', () => {
-            const { statusCode: status = 0, headers: said } = answer;
-            const told = Object.entries(said).map(([name, value]): [string, string] => [name, String(value)]);
-            try {
-              resolve(new Response(status === 204 ? null : Buffer.concat(pieces), { status, headers: told }));
-            } catch (error) {
-              // As of a status that no answer has which says something.
-              fail(`responded with status ${status}`, error as Error);
-            }
-          });
+          answer.on('end', respond);
+          if (reads === 'body') return;
+          respond();
+          answer.destroy();
         },
       );
       call.on('error', (error) => fail(`cannot be reached: ${error.message}`, error));

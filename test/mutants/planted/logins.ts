@@ -131,8 +131,8 @@ export const loginBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'Somebody writes any address into the own profile at the provider, and gets the account that has it.',
-    file: 'src/transport/logins/provider.ts',
-    find: "claims['email_verified'] === true || provider.mail === 'trusted'",
+    file: 'src/transport/logins/claims.ts',
+    find: "mail === 'trusted' || DIFFERENCES.verifiedValue.variants.some((it) => it === flag)",
     replace: 'true',
     heldBy: TICKETS,
   },

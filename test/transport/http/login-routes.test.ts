@@ -78,6 +78,21 @@ test('a browser goes to the company, and comes back to the page through another 
   expect([again.statusCode, again.headers.location]).toEqual([403, undefined]);
 });
 
+test('two tabs that began a sign-in both finish it', async () => {
+  const { get } = node();
+  let cookie = '';
+  const open = async (url: string): Promise<string> => {
+    const { headers } = await get(url, cookie);
+    [cookie = ''] = String(headers['set-cookie']).split(';');
+    return String(headers.location);
+  };
+  for (const url of [await open(`/login?for=${hashOf('one')}`), await open(`/login?for=${hashOf('two')}`)]) {
+    const back = await new LoginBrowser(company.ca).visit(url, SITE);
+    expect(await open(back.slice(SITE.length))).toMatch(/^\/#entry=/);
+  }
+  expect(cookie).toBe('conclave-login=');
+});
+
 test('who was refused there is told why, as text', async () => {
   const { get } = node({ only: 'groups=<b>chat' });
   const begun = await get(`/login?for=${hashOf(TAB)}`);
