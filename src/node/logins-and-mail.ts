@@ -3,7 +3,8 @@ import type { Logger } from 'pino';
 import type { ChatViews } from '../chat/views/chat-views.ts';
 import { CompanyLogins } from '../transport/logins/company-logins.ts';
 import { ProviderClient } from '../transport/logins/provider.ts';
-import { AccountMail, Mailer, linkless, type Letter } from '../transport/logins/mail.ts';
+import { AccountMail, linkless } from '../transport/logins/mail.ts';
+import { CHECK_MS, Mailer, type Letter } from '../transport/logins/mailer.ts';
 import { filled, type MailWords } from '../transport/logins/mail-words.ts';
 import { MissedMail } from '../transport/logins/missed-mail.ts';
 import type { OutsideCommand, TaskDone } from '../transport/pipe/submissions.ts';
@@ -23,31 +24,34 @@ interface LoginsAndMailParts {
 const REST_EVERY_MS = 3_600_000;
 /** After a command that has logged out as many as one may. */
 const MORE_AFTER_MS = 5_000;
-const WARN_AGAIN_MS = 600_000;
+/** The shortest time between two warnings of a kind. Each kind has its own, so that retries never hide a lost email. */
+const WARN_AGAIN_MS = { waits: 600_000, lost: 600_000, 'sign-in': 1_000 } as const;
+type Warning = keyof typeof WARN_AGAIN_MS;
 
 /** What this node has to do with logins at a company, and with mail. */
 export class LoginsAndMail {
   readonly logins: CompanyLogins;
   readonly accountMail: AccountMail;
-  readonly #mailer = new Mailer();
+  readonly #mailer: Mailer;
   readonly #missed: MissedMail;
   readonly #parts: LoginsAndMailParts;
   #restsAtMs = 0;
   #keyAgainMs = 0;
-  /** That letters wait must not keep it from the log that one is lost. */
-  readonly #warnedAtMs = { waits: Number.NEGATIVE_INFINITY, lost: Number.NEGATIVE_INFINITY };
+  readonly #warnedAtMs = new Map<Warning, number>();
 
   constructor(parts: LoginsAndMailParts) {
     this.#parts = parts;
     const { views, site, wallTimeMs, submit } = parts;
     const key = (): string | null => views.files()?.uploadKey ?? null;
     const nowMs = wallTimeMs;
+    this.#mailer = new Mailer(undefined, site);
     this.logins = new CompanyLogins({
       provider: () => views.people()?.provider ?? null,
       key,
       site,
       client: new ProviderClient(undefined, undefined, wallTimeMs),
       nowMs,
+      warn: (text) => this.#warn(text, 'sign-in'),
     });
     this.accountMail = new AccountMail({
       views,
@@ -60,11 +64,8 @@ export class LoginsAndMail {
     });
     this.#missed = new MissedMail({
       views,
-      note: (account, upTo, noted) =>
-        submit({ kind: 'mailed', account, upTo }, (outcome) => {
-          if (outcome === 'done') noted();
-        }),
-      send: (letter) => this.accountMail.sendOnce(letter),
+      note: (account, upTo, done) => submit({ kind: 'mailed', account, upTo }, done),
+      send: (letter, claim) => this.accountMail.sendOnce(letter, claim),
       endOf: (account) => this.accountMail.endOf(account),
       site,
       nowMs: () => performance.now(),
@@ -153,7 +154,9 @@ export class LoginsAndMail {
         whyNot(
           mailTo === ''
             ? this.#mailer.check(mailServer)
-            : this.#mailer.send(mailServer, testLetter(mailTo, this.#parts.node, site)),
+            : this.#mailer.send(mailServer, testLetter(mailTo, this.#parts.node, site), {
+                withinMs: CHECK_MS,
+              }),
           (why) => `cannot send email through ${mailServer.server}: ${why}`,
         ),
       );
@@ -164,10 +167,10 @@ export class LoginsAndMail {
     return (await Promise.all(checks)).filter((it) => it !== null);
   }
 
-  #warn(why: string, letter: 'waits' | 'lost'): void {
+  #warn(why: string, kind: Warning): void {
     const nowMs = performance.now();
-    if (nowMs - this.#warnedAtMs[letter] < WARN_AGAIN_MS) return;
-    this.#warnedAtMs[letter] = nowMs;
+    if (nowMs - (this.#warnedAtMs.get(kind) ?? Number.NEGATIVE_INFINITY) < WARN_AGAIN_MS[kind]) return;
+    this.#warnedAtMs.set(kind, nowMs);
     this.#parts.logger.warn(why);
   }
 }

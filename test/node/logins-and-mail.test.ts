@@ -1,7 +1,8 @@
 import { pino } from 'pino';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { LoginsAndMail } from '../../src/node/logins-and-mail.ts';
 import type { Letter } from '../../src/transport/logins/mail.ts';
+import { TestMailServer } from '../support/mail-server.ts';
 import { NEXT_RULES } from '../support/next-rules.ts';
 import { PipeHarness } from '../transport/pipe/pipe-harness.ts';
 
@@ -34,4 +35,39 @@ test('who gets mail at an address hears there that it goes to another one', () =
   expect(letters).toMatchObject([
     { to: 'Ann@example.com', text: expect.stringMatching(/^Email for ann now goes to a different/) },
   ]);
+});
+
+test('a reminder is in the log before the mail server confirms it', async () => {
+  const server = await TestMailServer.open();
+  server.confirms = false;
+  const chat = new PipeHarness({}, {}, NEXT_RULES);
+  const parts = { node: 'n1', logger: pino({ enabled: false }), wallTimeMs: () => 0 };
+  const submit: LoginsAndMail['tell'] = (body, done) => {
+    chat.n1.service.nodeCommands.submit(body, done);
+    chat.settle();
+  };
+  const views = chat.cluster.machine;
+  const node = new LoginsAndMail({ ...parts, views, site: () => 'https://chat.example.org', submit });
+  const settings = { server: server.address, from: 'chat@example.com', user: '', password: '' };
+  chat.n1.service.nodeCommands.operate('root', { kind: 'mail', mail: 'on', ...settings }, () => undefined);
+  chat.settle();
+  chat.person('ann').says('bye');
+  const { account } = views.people()!.called('ann')!;
+  submit({ kind: 'set-mail', account, mail: 'ann@example.com' }, () => undefined);
+  chat.person('bob').says('3|ann|hello');
+  const clock = vi.spyOn(performance, 'now');
+  try {
+    for (let minute = 0; minute <= 61; minute += 1) {
+      clock.mockReturnValue(minute * 60_000);
+      node.look('leader');
+    }
+    clock.mockRestore();
+    await expect
+      .poll(() => server.mails, { timeout: 30_000 })
+      .toMatchObject([{ greeting: 'chat.example.org' }]);
+    expect(views.people()?.awayWithMail(0)).toEqual([]);
+  } finally {
+    clock.mockRestore();
+    server.close();
+  }
 });

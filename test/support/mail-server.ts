@@ -13,6 +13,8 @@ export interface Received {
   /** By whom it was handed over; null: it asked for no password. */
   readonly user: string | null;
   readonly isSecure: boolean;
+  /** The client's name in EHLO. */
+  readonly greeting: string;
   /** Headers by their names in lower case. */
   readonly headers: ReadonlyMap<string, string>;
   readonly text: string;
@@ -24,16 +26,20 @@ export class TestMailServer {
   readonly mails: Received[] = [];
   /** Why it takes nothing; null: it does. */
   refuses: string | null = null;
+  /** False: it keeps an email, and never replies. */
+  confirms = true;
   readonly #server: SMTPServer;
 
   private constructor(password: string | null) {
     this.#server = new SMTPServer({
       cert: file('first.pem'),
       key: file('first.key.pem'),
+      // A reverse lookup may take longer than a test.
+      disableReverseLookup: true,
       authOptional: password === null,
       onAuth: ({ username, password: given }, _session, done) =>
         given === password ? done(null, { user: username }) : done(new Error('wrong password')),
-      onData: (stream, session, done) => void this.#receive(stream, session, done),
+      onData: (stream, session, done) => void this.#receive(stream, session, done).catch(done),
     });
     this.#server.on('error', () => undefined);
   }
@@ -60,7 +66,7 @@ export class TestMailServer {
 
   async #receive(
     stream: AsyncIterable<Buffer>,
-    { envelope, user, secure }: SMTPServerSession,
+    { envelope, user, secure, hostNameAppearsAs }: SMTPServerSession,
     done: (error?: Error) => void,
   ): Promise<void> {
     const pieces: Buffer[] = [];
@@ -79,10 +85,11 @@ export class TestMailServer {
       to: envelope.rcptTo.map(({ address }) => address),
       user: typeof user === 'string' ? user : null,
       isSecure: secure,
+      greeting: hostNameAppearsAs,
       headers: new Map(headers),
       text: plain(body.join('\r\n\r\n'), new Map(headers).get('content-transfer-encoding') ?? ''),
     });
-    done();
+    if (this.confirms) done();
   }
 }
 

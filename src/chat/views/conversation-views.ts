@@ -33,6 +33,7 @@ import {
   loadPage,
   pageOf,
   summaryOf,
+  unseenSummaryOf,
   threadOf,
   type Thread,
   type ThreadQuery,
@@ -282,8 +283,11 @@ export class ConversationViews {
   *fullChat(
     account: AccountIndex,
     conversation: ConversationIndex,
+    counts: 'unread' | 'unseen' = 'unread',
   ): Generator<undefined, ChatSummary | null> {
-    const chat = this.chat(account, conversation);
+    const it = this.#state.conversations.table.get(conversation);
+    const summarize = counts === 'unread' ? summaryOf : unseenSummaryOf;
+    const chat = it === undefined ? null : summarize(this.#state, this.#remembered, account, it);
     return chat && (yield* withOlderMentions(this.#state, this.#remembered, account, conversation, chat));
   }
 

@@ -82,8 +82,8 @@ export function summaryOf(
   { edits, unread: counts }: Remembered,
   account: AccountIndex,
   conversation: Readonly<Conversation>,
+  marks = marksIn(conversation, account),
 ): ChatSummary | null {
-  const marks = marksIn(conversation, account);
   const viewer = viewerOf(state, edits, account, conversation);
   if (marks === null || viewer === null) return null;
   const { texts, mentions, last } = counts.count(viewer, marks);
@@ -104,6 +104,21 @@ export function summaryOf(
     talk: conversation.kind === 'room' ? talkersIn(state, conversation, account) : null,
     receivedUpTo: conversation.kind === 'pair' ? receivedUpTo(state, account, conversation) : last,
   };
+}
+
+/** The summary without the messages that the account has seen and marked as unread. */
+export function unseenSummaryOf(
+  state: ChatState,
+  remembered: Remembered,
+  account: AccountIndex,
+  conversation: Readonly<Conversation>,
+): ChatSummary | null {
+  const marks = marksIn(conversation, account);
+  if (marks === null || marks.unreadFrom === 0) return summaryOf(state, remembered, account, conversation);
+  const readUpTo = messageId(Math.max(marks.readUpTo, marks.unreadFrom));
+  // The shared counts assume the account's real marks.
+  const uncached = { edits: remembered.edits, activity: remembered.activity, unread: new UnreadTexts() };
+  return summaryOf(state, uncached, account, conversation, { ...marks, readUpTo, unreadFrom: 0 });
 }
 
 /** Up to which message everything has been received that the account wrote in a conversation of two. */

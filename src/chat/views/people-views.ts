@@ -131,14 +131,18 @@ export class PeopleViews {
   }
 
   /** Accounts that may be mailed what they missed: nobody is there, and none was since the last such mail. */
-  awayWithMail(wallTimeMs: number): readonly AccountIndex[] {
+  awayWithMail(
+    wallTimeMs: number,
+    /** What the caller has recorded as emailed, but could not send yet. */
+    unsent: (account: AccountIndex) => number | null = () => null,
+  ): readonly AccountIndex[] {
     const { people, presence } = this.#state;
     return Array.from(people.persons.values())
       .filter(
         (it) =>
           it.mail !== '' &&
           !it.isMailEnded &&
-          it.mailedUpTo === 0 &&
+          (it.mailedUpTo === 0 || it.mailedUpTo === unsent(it.account)) &&
           it.ban === null &&
           it.quietUntilMs <= wallTimeMs &&
           !presence.online.has(it.account) &&

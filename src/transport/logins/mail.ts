@@ -1,108 +1,14 @@
 import { randomUUID } from 'node:crypto';
-import { lookup } from 'node:dns/promises';
-import { isIP } from 'node:net';
-import type { Transporter } from 'nodemailer';
 import type { MailServer } from '../../chat/state/login-and-mail.ts';
-import { isLoopback } from '../http/admin-guard.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { PersonSummary } from '../../chat/views/people-views.ts';
 import { Paces } from '../http/http-limits.ts';
 import { sign, verified } from './company-logins.ts';
 import { filled, wordsFor } from './mail-words.ts';
+import { failureOf, type Letter, type Mailer, type SendOptions } from './mailer.ts';
 
-/** What people read, as plain text. */
-export interface Letter {
-  readonly to: string;
-  readonly subject: string;
-  readonly text: string;
-  /** The same for each try, so that nobody reads it twice. */
-  readonly id?: string;
-  /** Where mail programs stop further mail of this kind (RFC 8058). */
-  readonly ends?: string;
-}
-
-/** For the server's next word. */
-const TIMEOUT_MS = 10_000;
-/** For all that is said. */
-const IN_ALL_MS = 25_000;
-
-/** Hands mail over to the operator's mail server. */
-export class Mailer {
-  readonly #ca: string | undefined;
-
-  /** @param ca the authority of the server's certificate, in tests. */
-  constructor(ca?: string) {
-    this.#ca = ca;
-  }
-
-  /** Resolves when the server has taken it. Rejects with what the server says, for the log. */
-  send(server: MailServer, { to, subject, text, id, ends }: Letter): Promise<void> {
-    return this.#connected(server, async (transport) => {
-      await transport.sendMail({
-        from: { name: 'Conclave', address: server.from },
-        ...(id !== undefined && { messageId: `<${id}@${server.from.replace(/^.*@/, '')}>` }),
-        to: { name: '', address: to },
-        subject,
-        text,
-        headers: {
-          // Holiday notices and the like need not answer.
-          'Auto-Submitted': 'auto-generated',
-          ...(ends !== undefined && {
-            'List-Unsubscribe': `<${ends}>`,
-            'List-Unsubscribe-Post': 'List-Unsubscribe=One-Click',
-          }),
-        },
-      });
-    });
-  }
-
-  /** Resolves if the server would take a letter. */
-  check(server: MailServer): Promise<void> {
-    return this.#connected(server, async (transport) => {
-      await transport.verify();
-    });
-  }
-
-  async #connected(
-    { server, user, password }: MailServer,
-    use: (transport: Transporter) => Promise<void>,
-  ): Promise<void> {
-    const { protocol, hostname, port } = new URL(server);
-    const name = hostname.replace(/^\[|\]$/g, '');
-    // As all other programs of the machine find it: the library would ask name servers alone.
-    const { address: host } = await lookup(name);
-    // Most nodes never need it.
-    const { createTransport } = await import('nodemailer');
-    const transport = createTransport({
-      host,
-      port: Number(port) || (protocol === 'smtps:' ? 465 : 587),
-      secure: protocol === 'smtps:',
-      // No password, and no letter, goes through a network where others could read it.
-      requireTLS: !isLoopback(host),
-      connectionTimeout: TIMEOUT_MS,
-      greetingTimeout: TIMEOUT_MS,
-      socketTimeout: TIMEOUT_MS,
-      disableFileAccess: true,
-      disableUrlAccess: true,
-      tls: {
-        ...(isIP(name) === 0 && { servername: name }),
-        ...(this.#ca !== undefined && { ca: this.#ca }),
-      },
-      ...(user !== '' && { auth: { user, pass: password } }),
-    });
-    let timer: NodeJS.Timeout | undefined;
-    const tooLate = new Promise<never>((_, reject) => {
-      timer = setTimeout(() => reject(new Error(`no response for ${IN_ALL_MS / 1_000} s`)), IN_ALL_MS);
-    });
-    try {
-      await Promise.race([use(transport), tooLate]);
-    } finally {
-      clearTimeout(timer);
-      transport.close();
-    }
-  }
-}
+export { Mailer, type Letter } from './mailer.ts';
 
 export interface MailParts {
   readonly views: Pick<ChatViews, 'people' | 'credentialById'>;
@@ -158,32 +64,19 @@ interface EndTicket {
 /** Many servers take only a few connections at once. */
 const AT_A_TIME = 3;
 const MAX_WAITING = 1_000;
-/** After a server that was not there, or has asked for patience. */
+/** The pauses before each retry. */
 const RETRY_AFTER_MS = [60_000, 600_000];
+/** A password link is retried for as long as it leaves the user time to open it. */
+const PASSWORD_RETRY_AFTER_MS = [60_000, 120_000, 300_000, 600_000, 600_000, 600_000, 600_000];
 
-/** What the library adds to what went wrong. */
-interface MailError extends Error {
-  readonly responseCode?: number;
-  /** What the server was told last; `API`: nothing, as the letter is none. */
-  readonly command?: string;
-}
-
-/** Whether the server will never take the letter. */
-const isFinal = ({ responseCode = 0 }: MailError): boolean => responseCode >= 500;
-
-/** Whether that is for the sake of the letter, so that the server may take others. */
-const isAboutLetter = (error: MailError): boolean =>
-  error.command === 'API' || (isFinal(error) && /^(RCPT TO|DATA)$/.test(error.command ?? ''));
-
-/** What became of a letter. `refused`: it will never be taken, and others may be. */
+/** What became of a reminder. `taken`: the server has it, or may have it. `refused`: it will never be accepted. */
 export type Outcome = 'taken' | 'refused' | 'not-now';
 
-/** A letter that waits to be sent. */
+/** An email that is sent at least once: it is retried even if the server may already have it. */
 interface Waiting {
   readonly letter: Letter;
-  readonly tries: number;
-  /** Whoever is told tries again. */
-  readonly told?: (outcome: Outcome) => void;
+  /** The pauses before the remaining retries. */
+  readonly retryAfterMs: readonly number[];
 }
 
 /** `sent`: also if there is nobody to send it to, as others must not learn that. */
@@ -249,14 +142,10 @@ export class AccountMail {
     const untilMs = this.#parts.nowMs() + PASSWORD_MS;
     const said: PasswordTicket = { account, credentialVersion, untilMs };
     const ticket = sign(key, PASSWORD, said);
-    this.send({
-      to: owner.mail,
-      subject: words.passwordSubject,
-      text: filled(words.passwordText, {
-        name: linkless(owner.name),
-        link: `${site}/#password=${owner.name}%7C${ticket}`,
-      }),
-    });
+    // Mail programs on Android end a link at an unescaped bar.
+    const link = `${site}/#password=${owner.name}%7C${ticket}`;
+    const text = filled(words.passwordText, { name: linkless(owner.name), link });
+    this.send({ to: owner.mail, subject: words.passwordSubject, text }, PASSWORD_RETRY_AFTER_MS);
     return 'sent';
   }
 
@@ -284,24 +173,33 @@ export class AccountMail {
     return (this.#read(END, ticket) as EndTicket | null)?.account ?? null;
   }
 
-  /** Hands it over to the mail server, and nobody waits for that. */
-  send(letter: Letter): 'sent' | 'off' {
+  /** Queues an email, and retries it after temporary failures. */
+  send(letter: Letter, retryAfterMs: readonly number[] = RETRY_AFTER_MS): 'sent' | 'off' {
     if (this.#parts.server() === null) return 'off';
     if (this.#open >= MAX_WAITING) {
       this.#parts.warn(`an email was dropped: ${MAX_WAITING} others are waiting for the mail server`, 'lost');
       return 'sent';
     }
     this.#open += 1;
-    this.#take({ letter: { id: randomUUID(), ...letter }, tries: 0 });
+    this.#take({ letter: { id: randomUUID(), ...letter }, retryAfterMs });
     return 'sent';
   }
 
-  /** Hands it over to the mail server once. Who sends it knows better whether it is still needed later. */
-  sendOnce(letter: Letter): Promise<Outcome> {
-    return new Promise((told) => {
-      this.#open += 1;
-      this.#take({ letter: { id: randomUUID(), ...letter }, tries: 0, told });
-    });
+  /** Makes one attempt to send a reminder. It bypasses the queue, so that a slow server never delays a link behind it. */
+  async sendOnce(letter: Letter, claim?: SendOptions['claim']): Promise<Outcome> {
+    const server = this.#parts.server();
+    if (server === null) return 'not-now';
+    try {
+      await this.#parts.mailer.send(server, { id: randomUUID(), ...letter }, { ...(claim && { claim }) });
+      return 'taken';
+    } catch (error) {
+      const { outcome, what } = REMINDER_FAILURES[failureOf(error as Error)];
+      this.#parts.warn(
+        `a reminder ${what}: ${reported(server, error)}`,
+        outcome === 'not-now' ? 'waits' : 'lost',
+      );
+      return outcome;
+    }
   }
 
   #take(it: Waiting): void {
@@ -316,38 +214,27 @@ export class AccountMail {
     void this.#try(next).then((againAfterMs) => {
       this.#underWay -= 1;
       if (againAfterMs === null) this.#open -= 1;
-      else setTimeout(() => this.#take({ ...next, tries: next.tries + 1 }), againAfterMs).unref();
+      else
+        setTimeout(
+          () => this.#take({ ...next, retryAfterMs: next.retryAfterMs.slice(1) }),
+          againAfterMs,
+        ).unref();
       this.#sendNext();
     });
   }
 
   /** @returns after which time to try again; null: that is not needed, or in vain. */
-  async #try({ letter, tries, told }: Waiting): Promise<number | null> {
+  async #try({ letter, retryAfterMs }: Waiting): Promise<number | null> {
     const server = this.#parts.server();
-    if (server === null) {
-      told?.('not-now');
-      return null;
-    }
+    if (server === null) return null;
     try {
       await this.#parts.mailer.send(server, letter);
-      told?.('taken');
       return null;
     } catch (error) {
-      const { host } = new URL(server.server);
-      const { message } = error as Error;
-      if (told !== undefined) {
-        const outcome = isAboutLetter(error as MailError) ? 'refused' : 'not-now';
-        this.#parts.warn(
-          `a reminder ${outcome === 'refused' ? 'was not sent' : 'will be retried'}: ${host} reported: ${message}`,
-          outcome === 'refused' ? 'lost' : 'waits',
-        );
-        told(outcome);
-        return null;
-      }
-      const againAfterMs = isFinal(error as MailError) ? null : (RETRY_AFTER_MS[tries] ?? null);
+      const againAfterMs = failureOf(error as Error) === 'final' ? null : (retryAfterMs[0] ?? null);
       const what = againAfterMs === null ? 'was not sent' : `will be retried in ${againAfterMs / 60_000} min`;
       this.#parts.warn(
-        `an email ${what}: ${host} reported: ${message}`,
+        `an email ${what}: ${reported(server, error)}`,
         againAfterMs === null ? 'lost' : 'waits',
       );
       return againAfterMs;
@@ -382,6 +269,15 @@ export class AccountMail {
     return key === null ? null : verified(key, use, ticket, this.#parts.nowMs());
   }
 }
+
+const REMINDER_FAILURES = {
+  final: { outcome: 'refused', what: 'was not sent' },
+  temporary: { outcome: 'not-now', what: 'will be retried' },
+  'in-doubt': { outcome: 'taken', what: 'may not have been sent' },
+} as const;
+
+const reported = ({ server }: MailServer, error: unknown): string =>
+  `${new URL(server).host} reported: ${(error as Error).message}`;
 
 /** Mail programs make links of whatever looks like an address. What people are called is text, and stays so by a sign (U+2060) that nobody sees. */
 export const linkless = (called: string): string => called.replaceAll(/[./@]/g, '$&\u2060');

@@ -7,13 +7,15 @@ import {
   type ConversationViews,
 } from '../../chat/views/conversation-views.ts';
 import type { PeopleViews, PersonSummary } from '../../chat/views/people-views.ts';
+import type { TaskDone } from '../pipe/submissions.ts';
 import { linkless, type Letter, type Outcome } from './mail.ts';
 
 export interface MissedParts {
   readonly views: Pick<ChatViews, 'people' | 'conversations'>;
-  /** Notes in the chat that somebody was mailed, so that no node does it again. Calls back once the chat knows. */
-  readonly note: (account: AccountIndex, upTo: MessageId, noted: () => void) => void;
-  readonly send: (letter: Letter) => Promise<Outcome>;
+  /** Records in the log that the account was emailed, so that no node does it again. */
+  readonly note: (account: AccountIndex, upTo: MessageId, done: TaskDone) => void;
+  /** Calls `claim` just before the text leaves this node, and cancels the email if it returns false. */
+  readonly send: (letter: Letter, claim: () => Promise<boolean>) => Promise<Outcome>;
   /** The address at which somebody ends such mail; null: no link can be made just now. */
   readonly endOf: (account: AccountIndex) => string | null;
   readonly site: () => string | null;
@@ -24,10 +26,13 @@ export interface MissedParts {
 
 /** Who comes back within this time needs no mail. */
 const WAITS_MS = 3_600_000;
-/** After a mail server that was not there. */
+/** After a temporary failure. The pause grows to an hour after this many. */
 const RETRY_AFTER_MS = 600_000;
-/** Others write letters, too, and somebody waits for those. */
-const MAX_UNDER_WAY = 10;
+const QUICK_RETRIES = 12;
+/** Many servers allow only a few connections from one client, and links need some, too. */
+const MAX_UNDER_WAY = 2;
+/** Reminders that are being sent or wait for a connection. */
+const MAX_QUEUED = 10;
 /** Steps in a turn. Most accounts take one step. */
 const A_TURN = 50;
 /** Between one round and the next. */
@@ -42,17 +47,22 @@ interface Absent {
   readonly id: string;
   /** What the mail tells of, once the server has it, and until the chat knows. */
   mailedUpTo: MessageId | null;
+  /** What this node has recorded in the log for an email that the server has not accepted yet. */
+  claimedUpTo: MessageId | null;
+  failures: number;
 }
 
 /**
- * Mails people who were away for an hour what they have missed: who, where and how much, and no text of it. The leader's node does this. What is not mailed yet
- * stands in the state of the chat, so no node that ends and no mail server that is away lets anybody miss it. Only since when it waits is remembered here: after
- * a change of leaders, the hour begins anew.
+ * Emails users who were away for an hour who wrote to them, where, and how often. Only the leader does this, and a new leader starts the hour again.
+ *
+ * A reminder is sent at most once: it is recorded in the log after the server has accepted the recipient, and before the text is sent. An earlier failure
+ * leaves it due for any leader. If the server rejects the text temporarily, only this leader retries.
  */
 export class MissedMail {
   readonly #parts: MissedParts;
   #absent = new Map<AccountIndex, Absent>();
-  #underWay = 0;
+  /** Each connection sends its reminders one after another. */
+  readonly #lanes = Array.from({ length: MAX_UNDER_WAY }, (): (() => Promise<void>)[] => []);
   #round: readonly AccountIndex[] = [];
   /** The account that is being looked at, if that takes more than one step. */
   #steps: Generator<undefined, void> | null = null;
@@ -81,7 +91,7 @@ export class MissedMail {
     if (this.#round.length === 0 && this.#steps === null) {
       if (nowMs() < this.#nextRoundMs) return;
       this.#nextRoundMs = nowMs() + ROUND_MS;
-      this.#round = people.awayWithMail(wallTimeMs());
+      this.#round = people.awayWithMail(wallTimeMs(), (it) => this.#absent.get(it)?.claimedUpTo ?? null);
       const away = new Set(this.#round);
       for (const account of this.#absent.keys()) if (!away.has(account)) this.#absent.delete(account);
     }
@@ -107,7 +117,7 @@ export class MissedMail {
     if (people.at(account)?.isOnline !== false) return;
     const chats: ChatSummary[] = [];
     for (const conversation of conversations.conversationsOf(account)) {
-      const chat = yield* conversations.fullChat(account, conversation);
+      const chat = yield* conversations.fullChat(account, conversation, 'unseen');
       if (chat !== null) chats.push(chat);
     }
     // The user may have returned meanwhile.
@@ -122,6 +132,8 @@ export class MissedMail {
       mailAtMs: nowMs() + WAITS_MS,
       id: randomUUID(),
       mailedUpTo: null,
+      claimedUpTo: null,
+      failures: 0,
     };
     this.#absent.set(account, absent);
     if (absent.mailedUpTo !== null) {
@@ -129,31 +141,48 @@ export class MissedMail {
       return;
     }
     const [page, ends] = [site(), endOf(account)];
-    if (nowMs() < absent.mailAtMs || this.#underWay >= MAX_UNDER_WAY || page === null || ends === null)
-      return;
+    const lane = this.#lanes.reduce((a, b) => (b.length < a.length ? b : a));
+    const isFull = lane.length * MAX_UNDER_WAY >= MAX_QUEUED;
+    if (nowMs() < absent.mailAtMs || isFull || page === null || ends === null) return;
     absent.mailAtMs = Number.POSITIVE_INFINITY;
-    void this.#mail(absent, account, missed.upTo, { ...letterTo(person, missed, page, ends), id: absent.id });
+    const letter = { ...letterTo(person, missed, page, ends), id: absent.id };
+    if (lane.push(() => this.#mail(absent, account, missed.upTo, letter)) === 1) void drain(lane);
   }
 
   async #mail(absent: Absent, account: AccountIndex, upTo: MessageId, letter: Letter): Promise<void> {
     const { send, nowMs } = this.#parts;
-    this.#underWay += 1;
-    const outcome = await send(letter);
-    this.#underWay -= 1;
+    if (this.#absent.get(account) !== absent) return;
+    const outcome = await send(letter, () => this.#claim(absent, account, upTo));
     if (outcome === 'not-now') {
-      absent.mailAtMs = nowMs() + RETRY_AFTER_MS;
-      return;
-    }
-    absent.mailedUpTo = upTo;
-    this.#note(absent, account, upTo);
+      absent.failures += 1;
+      absent.mailAtMs = nowMs() + (absent.failures > QUICK_RETRIES ? WAITS_MS : RETRY_AFTER_MS);
+    } else if (absent.claimedUpTo === null) {
+      absent.mailedUpTo = upTo;
+      this.#note(absent, account, upTo);
+    } else if (this.#absent.get(account) === absent) this.#absent.delete(account);
+  }
+
+  /** Whether this node may send the reminder. The log accepts only one claim until the user's next visit. */
+  #claim(absent: Absent, account: AccountIndex, upTo: MessageId): Promise<boolean> {
+    return new Promise((resolve) => {
+      this.#parts.note(account, upTo, (outcome, result) => {
+        if (result?.kind === 'ordered') absent.claimedUpTo = upTo;
+        resolve(outcome === 'done' && absent.claimedUpTo !== null && this.#absent.get(account) === absent);
+      });
+    });
   }
 
   /** What they miss after their next visit, perhaps within this minute, is for another mail. */
   #note(absent: Absent, account: AccountIndex, upTo: MessageId): void {
-    this.#parts.note(account, upTo, () => {
-      if (this.#absent.get(account) === absent) this.#absent.delete(account);
+    this.#parts.note(account, upTo, (outcome) => {
+      if (outcome === 'done' && this.#absent.get(account) === absent) this.#absent.delete(account);
     });
   }
+}
+
+/** Runs the jobs in order, including those added meanwhile. A job stays in the list while it runs. */
+async function drain(jobs: (() => Promise<void>)[]): Promise<void> {
+  for (let job = jobs[0]; job !== undefined; jobs.shift(), job = jobs[0]) await job();
 }
 
 /** What an account has missed, in words for a mail. */
@@ -183,9 +212,7 @@ function missedBy(
   );
   const lines: string[] = [];
   let [count, elsewhere, upTo] = [0, 0, 0 as MessageId | 0];
-  for (const { name, unread, rings, last, talk, readUpTo } of chats) {
-    // The user has read these messages, and marked them as unread again.
-    if (last <= readUpTo) continue;
+  for (const { name, unread, rings, last, talk } of chats) {
     if (rings === null || rings.notify === 'none' || unread === 0) continue;
     const isRoom = name.startsWith('#') && talk === null;
     const missed = isRoom || rings.notify === 'mentions' ? rings.mentions : unread;

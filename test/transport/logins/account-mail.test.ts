@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { beforeEach, expect, test, vi } from 'vitest';
 import type { AccountIndex } from '../../../src/chat/ids.ts';
 import { AccountMail, type Letter, type Outcome } from '../../../src/transport/logins/mail.ts';
@@ -146,7 +147,7 @@ test('who asks in a browser gets a letter in its language', () => {
     subject: 'Dein Chat-Passwort zurücksetzen',
     text: expect.stringMatching(/^Wähle innerhalb einer Stunde ein neues Passwort für ann:\n\nhttps:/),
   });
-  expect(linkIn(letters[0], 'password')).toMatch(/^ann%7C/);
+  expect(linkIn(letters[0], 'password')).toMatch(/^ann%7C[\w.-]+$/);
 });
 
 test('nobody learns by it who has an account', () => {
@@ -241,6 +242,8 @@ test('a letter waits for a mail server that is gone, and no longer than it makes
       [new Error('connect ECONNREFUSED'), 'not-now'],
       [refused('MAIL FROM'), 'not-now'],
       [refused('RCPT TO'), 'refused'],
+      [Object.assign(refused('RCPT TO'), { response: '550 5.7.1 Relay access denied' }), 'not-now'],
+      [Object.assign(new Error('no response'), { isTransmitted: true }), 'taken'],
     ] as const) {
       error = why;
       expect(await outbox.sendOnce(letter)).toBe(outcome);
@@ -250,8 +253,42 @@ test('a letter waits for a mail server that is gone, and no longer than it makes
   }
 });
 
+test.each([
+  ['got no confirmation', { isTransmitted: true }],
+  ['was refused by policy', { responseCode: 550, command: 'DATA', response: '550 5.4.5 Daily limit' }],
+])('a password link that %s is retried while it is valid', async (_, details) => {
+  annWithMail();
+  vi.useFakeTimers();
+  try {
+    const startMs = Date.now();
+    const minutes: number[] = [];
+    const send = async (): Promise<void> => {
+      minutes.push((Date.now() - startMs) / 60_000);
+      throw Object.assign(new Error('failed'), details);
+    };
+    const parts = { server: () => SERVER, key: () => 'a key', site: () => SITE, nowMs: () => nowMs };
+    const views = chat.cluster.machine;
+    new AccountMail({ ...parts, views, mailer: { send }, warn: () => undefined }).wayBack(
+      'ann@example.com',
+      'here',
+    );
+    await vi.advanceTimersByTimeAsync(2 * HOUR_MS);
+    expect(minutes).toEqual([0, 1, 3, 8, 18, 28, 38, 48]);
+  } finally {
+    vi.useRealTimers();
+  }
+});
+
+test('an address with an international domain is used in Punycode', () => {
+  chat.person('ann').says('mail|info@Müller.de');
+  expect(letters).toMatchObject([{ to: 'info@xn--mller-kva.de' }]);
+});
+
 /** What the leader's node does each minute. `outcome` of each letter; `noted`: accounts whose mail the chat knows of. */
-function reminders(outcome: () => Outcome, noted: AccountIndex[] = []) {
+function reminders(
+  outcome: (claim: () => Promise<boolean>) => Outcome | Promise<Outcome>,
+  noted: AccountIndex[] = [],
+) {
   const missed = new MissedMail({
     views: chat.cluster.machine,
     note: (account, upTo, done) => {
@@ -259,9 +296,9 @@ function reminders(outcome: () => Outcome, noted: AccountIndex[] = []) {
       chat.n2.service.nodeCommands.submit({ kind: 'mailed', account, upTo }, done);
       chat.settle();
     },
-    send: async (letter) => {
+    send: async (letter, claim) => {
       letters.push(letter);
-      return outcome();
+      return outcome(claim);
     },
     endOf: (account) => accountMail.endOf(account),
     site: () => SITE,
@@ -273,8 +310,7 @@ function reminders(outcome: () => Outcome, noted: AccountIndex[] = []) {
       nowMs += 60_000;
       missed.look();
       missed.look();
-      await Promise.resolve();
-      await Promise.resolve();
+      await setImmediate();
     }
   };
 }
@@ -294,6 +330,49 @@ test('a reminder waits for the mail server, also if the node ends meanwhile, and
   expect(letters).toHaveLength(1);
   await first(2 * HOUR_MS);
   expect(letters, 'another node knows of it').toHaveLength(1);
+});
+
+test('a reminder is not repeated if its leader stops before the server confirms it', async () => {
+  annWithMail();
+  chat.person('bob').says('3|ann|hello');
+  await reminders((claim) => claim().then(() => new Promise<never>(() => undefined)))(2 * HOUR_MS);
+  await reminders(() => 'taken')(3 * HOUR_MS);
+  expect(letters).toHaveLength(1);
+});
+
+test('of two nodes that both believe they lead, one may send a reminder', async () => {
+  annWithMail();
+  chat.person('bob').says('3|ann|hello');
+  const claims: (() => Promise<boolean>)[] = [];
+  const connects = (claim: () => Promise<boolean>) => new Promise<never>(() => void claims.push(claim));
+  await reminders(connects)(2 * HOUR_MS);
+  await reminders(connects)(2 * HOUR_MS);
+  expect(await Promise.all(claims.map((claim) => claim()))).toEqual([true, false]);
+});
+
+test('a reminder whose text was rejected temporarily is retried until the server accepts it', async () => {
+  annWithMail();
+  chat.person('bob').says('3|ann|hello');
+  const claimed: boolean[] = [];
+  await reminders(async (claim) => (claimed.push(await claim()) < 3 ? 'not-now' : 'taken'))(4 * HOUR_MS);
+  expect(claimed).toEqual([true, true, true]);
+});
+
+test('a reminder leaves out messages that the user marked as unread', async () => {
+  annWithMail();
+  const bob = chat.person('bob');
+  bob.says('3|ann|hello', '3|ann|again');
+  const { account } = chat.cluster.machine.people()!.called('ann')!;
+  const bobs = () => chat.cluster.machine.conversations()!.chats(account)[0]!;
+  const { last } = bobs();
+  chat.connect().says('0|ann123|secret', `read|bob|${last}`, `unread|${last - 1}`, 'bye');
+  const pass = reminders(() => 'taken');
+  await pass(2 * HOUR_MS);
+  expect(letters).toEqual([]);
+  bob.says('3|ann|news');
+  await pass(2 * HOUR_MS);
+  expect(letters).toMatchObject([{ text: expect.stringContaining('bob wrote to you once') }]);
+  expect(bobs().unread).toBe(3);
 });
 
 test('who reads within the minute in which the mail comes, and goes again, is mailed what comes then', async () => {
