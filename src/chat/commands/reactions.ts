@@ -5,7 +5,7 @@ import { fault } from '../declare/line.ts';
 
 const WHOLE = /^[1-9][0-9]{0,15}$/;
 /** Lines that are looked at before others have their turn, and in all. */
-const LOOKS = 50;
+const LOOKS = 10;
 const MAX_LOOKS = 1_000;
 
 /** The reactions to the messages of a conversation from one number to another; without numbers, to the newest ones. */

@@ -247,15 +247,19 @@ export function reactionsIn(
   const lines = state.conversations.lines.of(conversation.index);
   const ids =
     between === null
-      ? lines.before(Infinity, NEWEST).toReversed()
+      ? lines
+          .before(Infinity, NEWEST)
+          .filter((id) => id >= from)
+          .toReversed()
+          .slice(0, looks)
       : lines.after(Math.max(between.first, from) - 1, looks).filter((id) => id <= between.last);
   const mostNames = between?.first === between?.last ? Infinity : MAX_NAMES;
   const messages = ids.flatMap((id) => {
     const found = state.margins.has(id) ? reactionsFor(viewer, id, mostNames) : null;
     return found === null || found.reactions.length === 0 ? [] : [found];
   });
-  const next = between !== null && ids.length === looks ? (ids.at(-1) ?? 0) + 1 : 0;
-  return { messages, next: between !== null && next <= between.last ? next : 0 };
+  const next = ids.length === looks ? (ids.at(-1) ?? 0) + 1 : 0;
+  return { messages, next: next <= (between?.last ?? lines.last ?? 0) ? next : 0 };
 }
 
 function reactionsFor(viewer: Viewer, id: MessageId, mostNames: number): MessageReactions | null {

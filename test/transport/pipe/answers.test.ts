@@ -74,7 +74,13 @@ describe('answers', () => {
     const lines = ann.says(`#1|reactions|#hall|${first}|${first + 5_000}`);
     expect(lines).toHaveLength(1_001);
     expect(lines.at(-1)).toBe(`#1|ok|more|${first + 1_000}`);
-    expect(looks).toHaveBeenCalledTimes(20);
+    expect(looks).toHaveBeenCalledTimes(100);
+    const newest = ann.says('#3|reactions|#hall');
+    expect(newest.map((line) => line.split('|')[2])).toEqual([
+      ...Array.from({ length: 100 }, (_, at) => `${first + 1_100 + at}`),
+      'end',
+    ]);
+    expect(looks).toHaveBeenCalledTimes(110);
     looks.mockRestore();
     expect(ann.says(`#2|reactions|#hall|${first + 1_000}|${first + 5_000}`)).toHaveLength(201);
   });
