@@ -16,12 +16,16 @@ export interface RawFile {
 /** A file that is created by the first write and unlinked at once, so the system reclaims it when the process ends. It is never synced. */
 export class UnnamedFile implements RawFile {
   readonly #path: string;
+  readonly #beforeGrowing: (toBytes: number) => void;
+  #size = 0;
   #descriptor: number | null = null;
   #running = 0;
   #isClosed = false;
 
-  constructor(path: string) {
+  /** @param beforeGrowing is called before a write past the end. If it throws, the write fails with that error. */
+  constructor(path: string, beforeGrowing: (toBytes: number) => void = () => undefined) {
     this.#path = path;
+    this.#beforeGrowing = beforeGrowing;
   }
 
   readSync(into: Uint8Array, position: number): void {
@@ -30,6 +34,7 @@ export class UnnamedFile implements RawFile {
   }
 
   writeSync(bytes: Uint8Array, position: number): void {
+    this.#growTo(position + bytes.length);
     const error = shortfall(writeSync(this.#open(), bytes, 0, bytes.length, position), bytes);
     if (error !== null) throw error;
   }
@@ -39,7 +44,10 @@ export class UnnamedFile implements RawFile {
   }
 
   write(bytes: Uint8Array, position: number, done: Done): void {
-    this.#start(bytes, done, (file, finish) => write(file, bytes, 0, bytes.length, position, finish));
+    this.#start(bytes, done, (file, finish) => {
+      this.#growTo(position + bytes.length);
+      write(file, bytes, 0, bytes.length, position, finish);
+    });
   }
 
   /** The descriptor stays open until running calls have finished, because its number could be reused for the log. */
@@ -48,6 +56,12 @@ export class UnnamedFile implements RawFile {
     if (this.#running > 0 || this.#descriptor === null) return;
     closeSync(this.#descriptor);
     this.#descriptor = null;
+  }
+
+  #growTo(bytes: number): void {
+    if (bytes <= this.#size) return;
+    this.#beforeGrowing(bytes);
+    this.#size = bytes;
   }
 
   #start(

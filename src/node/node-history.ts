@@ -1,3 +1,4 @@
+import { statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Worker } from 'node:worker_threads';
 import type { ChatMachine } from '../chat/chat-machine.ts';
@@ -16,10 +17,28 @@ const LARGE_MESSAGES = 100_000;
 /** A node that stores more messages than this between two looks is busy. */
 const BUSY_MESSAGES = 2_000;
 const THREAD_IDLE_MS = 10_000;
+const LOG_RESERVE_BYTES = 128 * 2 ** 20;
 
 /** Opens a history file on the disk of this folder. It has a name only for a moment. */
 export const openHistoryFile = (folder: string, onFailure: (error: HistoryReadError) => void): HistoryFile =>
-  new HistoryFile(new UnnamedFile(join(folder, `history-${process.pid}.tmp`)), onFailure);
+  new HistoryFile(
+    new UnnamedFile(join(folder, `history-${process.pid}.tmp`), (toBytes) =>
+      checkReserve(toBytes, statfsSync(folder)),
+    ),
+    onFailure,
+  );
+
+/**
+ * Throws unless the disk keeps space for the log, and for a snapshot as large as the history file. A node works without the history file, but stores nothing
+ * without its log, and the disks of all nodes fill at the same pace.
+ */
+export function checkReserve(
+  fileBytes: number,
+  disk: { readonly bavail: number; readonly bsize: number },
+): void {
+  if (disk.bavail * disk.bsize < fileBytes + LOG_RESERVE_BYTES)
+    throw new Error('the remaining disk space is reserved for the log and snapshots');
+}
 
 interface NodeHistoryParts {
   readonly folderPath: string;
