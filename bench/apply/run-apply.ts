@@ -16,7 +16,7 @@ import {
   encodeVersions,
   nonceOf,
 } from '../../src/raft/driver/payloads.ts';
-import { nodeId, submissionId } from '../../src/ordered-log/index.ts';
+import { nodeId, submissionId } from '../../src/base/ordered-log.ts';
 import { CollectorWatch } from './collector-watch.ts';
 import { ApplyScript, type ApplyKind } from './apply-script.ts';
 

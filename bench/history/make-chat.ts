@@ -6,7 +6,7 @@ import { connectionNumber, messageId } from '../../src/chat/ids.ts';
 import { foundWithChat } from '../../src/node/backups.ts';
 import { openHistoryFile } from '../../src/node/node-history.ts';
 import { chatLimits, conversationLimits } from '../../src/node/settings.ts';
-import { nodeId } from '../../src/ordered-log/index.ts';
+import { nodeId } from '../../src/base/ordered-log.ts';
 import { seededRandom } from '../../src/raft/core/random.ts';
 import { Replica } from '../apply/run-apply.ts';
 import type { BenchFolder } from '../system/bench-folder.ts';

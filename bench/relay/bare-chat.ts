@@ -1,4 +1,4 @@
-import { SLAB_BYTES, uncountedBytes } from '../../src/memory/memory.ts';
+import { SLAB_BYTES, uncountedBytes } from '../../src/base/memory.ts';
 
 const NEWLINE = 10;
 const BAR = 124;

@@ -5,7 +5,7 @@ import { ArchiveError, type Archive, type ArchiveLine, type LineTaker, type Name
 import { CONVERT_OTHERS, openFiles, slackdumpArchive } from './archive-files.ts';
 import { mattermostFile, openMattermost } from './mattermost-export.ts';
 import { openSlack, slackFolder } from './slack-export.ts';
-import { grown } from '../memory/memory.ts';
+import { grown } from '../base/memory.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 
 /**

@@ -1,9 +1,4 @@
-import type {
-  CommittedCommand,
-  IncarnationChange,
-  StateMachine,
-  StateRestore,
-} from '../ordered-log/index.ts';
+import type { CommittedCommand, IncarnationChange, StateMachine, StateRestore } from '../base/ordered-log.ts';
 import { decodeCommand, decodeGenesis } from './command-codec.ts';
 import type { ClientRequest } from './decide/command.ts';
 import {
@@ -33,7 +28,7 @@ import { leaveToOperator } from './state/settings-and-hooks.ts';
 import { setClock } from './state/conversation-tables.ts';
 import { snapshotPieces } from './snapshot/encode-snapshot.ts';
 import { SnapshotRestore } from './snapshot/snapshot-restore.ts';
-import type { ColdStore } from '../memory/cold-store.ts';
+import type { ColdStore } from '../base/cold-store.ts';
 import type { ColdMessages } from './state/cold-messages.ts';
 import { carryOut } from './state/change.ts';
 import { ChatState, recomputeHash, type FrozenState } from './state/chat-state.ts';

@@ -1,6 +1,6 @@
 /** Brands of the chat state machine. Each is made in one place, here. */
 
-export type { NodeId } from '../ordered-log/index.ts';
+export type { NodeId } from '../base/ordered-log.ts';
 
 declare const accountIndexBrand: unique symbol;
 declare const messageIdBrand: unique symbol;

@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { addressRule, formatAddress, parseAddress, type Address } from '../config/address.ts';
 import { loadToAsk } from '../config/last-valid.ts';
 import { configFilePath } from '../config/load-config.ts';
-import { nodeId, type NodeId } from '../ordered-log/index.ts';
+import { nodeId, type NodeId } from '../base/ordered-log.ts';
 import type { MemberStatus } from '../transport/http/node-status.ts';
 import { CliError, EXIT, complain, say } from './output.ts';
 import {

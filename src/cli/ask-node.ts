@@ -2,7 +2,7 @@ import { Agent, request, type RequestOptions } from 'node:http';
 import { connect } from 'node:net';
 import { pipeline, type Writable } from 'node:stream';
 import { dialAddress, formatAddress, type Address } from '../config/address.ts';
-import type { NodeId } from '../ordered-log/index.ts';
+import type { NodeId } from '../base/ordered-log.ts';
 import type { MemberStatus, NodeStatus } from '../transport/http/node-status.ts';
 import { PLAIN, giveProof, nameOfWay, waysTo, type SharedKey, type Way } from '../keys/cluster-keys.ts';
 import { visibleText } from '../chat/text/visible-text.ts';

@@ -5,7 +5,7 @@ import { ConfigError } from '../config/config-error.ts';
 import { SettingsSchema, keepJoined, loadJoined, type NodeSettings } from '../config/load-config.ts';
 import { PLAIN, type Way } from '../keys/cluster-keys.ts';
 import { heapAdvice, mostChatBytes } from '../node/settings.ts';
-import { nodeId, type NodeId } from '../ordered-log/index.ts';
+import { nodeId, type NodeId } from '../base/ordered-log.ts';
 import type { VersionRange } from '../raft/driver/peers.ts';
 import { rangeWords } from '../raft/driver/payloads.ts';
 import type { MemberStatus, NodeStatus } from '../transport/http/node-status.ts';

@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
-import type { NodeId } from '../ordered-log/index.ts';
+import type { NodeId } from '../base/ordered-log.ts';
 import type { NodeAddresses, NodeMessage, ParentMessage } from './node.ts';
 import { askFrom, type ClusterAnswers } from './ask-cluster.ts';
 import { askReady } from './ask-node.ts';

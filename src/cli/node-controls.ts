@@ -1,6 +1,6 @@
 import { timingSafeEqual } from 'node:crypto';
 import type { NodeConfig } from '../config/cluster-config.ts';
-import type { NodeId } from '../ordered-log/index.ts';
+import type { NodeId } from '../base/ordered-log.ts';
 import type { ControlAction, ControlledNode, ProcessState } from '../transport/http/stream-message.ts';
 import type { LocalCluster, NodeProcess } from './local-cluster.ts';
 

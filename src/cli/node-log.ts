@@ -2,7 +2,7 @@ import type { Writable } from 'node:stream';
 import type { Logger } from 'pino';
 import pino from 'pino';
 import type { ClusterConfig } from '../config/cluster-config.ts';
-import type { NodeId } from '../ordered-log/index.ts';
+import type { NodeId } from '../base/ordered-log.ts';
 import { asTypedHere, coloursFor, visibleJson, type Colours, type Style } from './output.ts';
 import { journalPrefix } from './systemd.ts';
 

@@ -10,7 +10,7 @@ import { ConfigError, missingNodeError } from '../config/config-error.ts';
 import { abandonedFolder, lastValidConfig, savedConfig } from '../config/last-valid.ts';
 import { movedKeyFileError } from '../node/start-check.ts';
 import { loadJoined } from '../config/load-config.ts';
-import { nodeId, type NodeId } from '../ordered-log/index.ts';
+import { nodeId, type NodeId } from '../base/ordered-log.ts';
 import { CliError, EXIT, NotYetError, complain, explain } from './output.ts';
 import { STOP_WITHIN_MS, onStopSignals, stopInTime, writeWithoutWaiting } from './process-end.ts';
 import { operatorWays } from './ask-cluster.ts';

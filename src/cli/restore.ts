@@ -31,7 +31,7 @@ import { filesFolder } from '../node/node-files.ts';
 import { parseAddress, type Address } from '../config/address.ts';
 import type { ClusterMember } from '../raft/driver/payloads.ts';
 import type { NodeAnswer } from './ask-node.ts';
-import type { NodeId } from '../ordered-log/index.ts';
+import type { NodeId } from '../base/ordered-log.ts';
 import { DiskError } from '../files/disk.ts';
 import { lockFolder } from '../files/folder-lock.ts';
 import { inWords } from '../node/in-words.ts';

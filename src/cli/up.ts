@@ -14,7 +14,7 @@ import { onStopSignals, writeWithoutWaiting } from './process-end.ts';
 import { formatLogLine, writeIfRoom } from './node-log.ts';
 import { configToRun, howToStop, preflight, stillRunning, type StartOptions } from './preflight.ts';
 import { quorumOf, type ClusterConfig, type NodeConfig } from '../config/cluster-config.ts';
-import type { NodeId } from '../ordered-log/index.ts';
+import type { NodeId } from '../base/ordered-log.ts';
 import {
   LocalCluster,
   unlistedAdvice,

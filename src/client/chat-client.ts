@@ -1,5 +1,5 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-import type { AbortSignalLike } from '../arguments/arguments.ts';
+import type { AbortSignalLike } from '../base/arguments.ts';
 import type { ClientEvent, ClientReply, ClientStatus } from './client-types.ts';
 import { ClientShell, type ClientPlatform, type CloseOutcome, type ShellOptions } from './client-shell.ts';
 import {

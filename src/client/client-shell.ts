@@ -10,7 +10,7 @@ import {
   type ClientStatus,
   type RefusalReason,
 } from './client-types.ts';
-import { whenAborted, type AbortSignalLike } from '../arguments/arguments.ts';
+import { whenAborted, type AbortSignalLike } from '../base/arguments.ts';
 import { ClientError, type ClientErrorCode } from './requests.ts';
 import { newSecretCode, type SavedState } from './saved-state.ts';
 import { ClientMachine } from './client-machine.ts';

@@ -1,4 +1,4 @@
-import { whenAborted, type AbortSignalLike } from '../arguments/arguments.ts';
+import { whenAborted, type AbortSignalLike } from '../base/arguments.ts';
 import type { PushedMessage } from './server-line.ts';
 
 interface Reader {

@@ -45,4 +45,4 @@ export type {
   RefusalReason,
 } from './client-types.ts';
 export type { CloseOutcome } from './client-shell.ts';
-export type { AbortSignalLike } from '../arguments/arguments.ts';
+export type { AbortSignalLike } from '../base/arguments.ts';

@@ -1,4 +1,4 @@
-import { isAbortSignal, nameValue, type AbortSignalLike } from '../arguments/arguments.ts';
+import { isAbortSignal, nameValue, type AbortSignalLike } from '../base/arguments.ts';
 import {
   messageInMailboxLine,
   nameInLogin,

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { NodeId } from '../ordered-log/index.ts';
+import type { NodeId } from '../base/ordered-log.ts';
 import type { Address } from './address.ts';
 import type { ClusterFile } from './cluster-schema.ts';
 

@@ -6,7 +6,7 @@ import { parse, stripComments } from 'jsonc-parser';
 import { z } from 'zod';
 import { IDENTITY_FILE, NOTES_FOLDER } from '../files/disk.ts';
 import { adoptPath, replaceFile } from '../files/durable-files.ts';
-import { nodeId } from '../ordered-log/index.ts';
+import { nodeId } from '../base/ordered-log.ts';
 import { nearestKey } from './check-cluster.ts';
 import type { ClusterConfig } from './cluster-config.ts';
 import { ClusterFileSchema, NodeSchema } from './cluster-schema.ts';

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { z } from 'zod';
-import { nodeId, type NodeId } from '../ordered-log/index.ts';
+import { nodeId, type NodeId } from '../base/ordered-log.ts';
 import { formatAddress, parseAddress, type Address } from './address.ts';
 import { explainIssues, findContradiction } from './check-cluster.ts';
 import type { ClusterConfig, NodeConfig } from './cluster-config.ts';

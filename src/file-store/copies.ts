@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs';
 import type { Readable } from 'node:stream';
-import type { NodeId } from '../ordered-log/index.ts';
+import type { NodeId } from '../base/ordered-log.ts';
 import type { FileFolder } from './file-folder.ts';
 import type { FileKeeper, FileMember } from './file-keeper.ts';
 import {

@@ -1,4 +1,4 @@
-import type { NodeId } from '../ordered-log/index.ts';
+import type { NodeId } from '../base/ordered-log.ts';
 
 /** What is to be done with the bytes of a file. The shell answers each `copy` and `fetch` once. */
 export type FileTask =

@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream';
-import type { NodeId } from '../ordered-log/index.ts';
+import type { NodeId } from '../base/ordered-log.ts';
 
 /** What can be told from the beginning of a file, whatever its name says. */
 export interface FileLook {

@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
-import type { ColdBytes, ColdStore, ColdWindow, PendingReads } from '../memory/cold-store.ts';
-import { RecentMap, SLAB_BYTES } from '../memory/memory.ts';
+import type { ColdBytes, ColdStore, ColdWindow, PendingReads } from '../base/cold-store.ts';
+import { RecentMap, SLAB_BYTES } from '../base/memory.ts';
 import type { RawFile } from './unnamed-file.ts';
 
 export interface HistoryFileSizes {

@@ -1,7 +1,7 @@
 import * as fs from 'node:fs';
 import { dirname, resolve, sep } from 'node:path';
 import { ASIDE, adoptFile, makeFolder, replaceFile, syncFolder, writeWhole } from './durable-files.ts';
-import { uncountedBytes } from '../memory/memory.ts';
+import { uncountedBytes } from '../base/memory.ts';
 import {
   DiskError,
   SYNC_EVERY_BYTES,

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { ChatMachine } from '../chat/chat-machine.ts';
 import { nodeDataDir, type ClusterConfig } from '../config/cluster-config.ts';
-import type { NodeId } from '../ordered-log/index.ts';
+import type { NodeId } from '../base/ordered-log.ts';
 import type { Applier } from '../raft/driver/applier.ts';
 import { decodeMembers, type ClusterMember } from '../raft/driver/payloads.ts';
 import { foundWithState, replay, type RaftFolder, type SavedState } from '../raft/runtime/raft-folder.ts';

@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import type { NodeId } from '../ordered-log/index.ts';
+import type { NodeId } from '../base/ordered-log.ts';
 
 /** A node's wall clock, and a clock that is never set. Both in milliseconds. */
 interface OwnClocks {

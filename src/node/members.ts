@@ -4,7 +4,7 @@ import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
 import type { ClusterMember, MemberAddresses } from '../raft/driver/payloads.ts';
 import type { ReachableNode } from '../transport/pipe/redirect.ts';
 import type { ChatLimits } from '../chat/state/records.ts';
-import type { NodeId } from '../ordered-log/index.ts';
+import type { NodeId } from '../base/ordered-log.ts';
 import type { RaftEvent } from '../raft/driver/node-status.ts';
 import { limitsNotTaken } from './settings.ts';
 import type { StreamMember } from '../transport/http/stream-message.ts';

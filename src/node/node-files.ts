@@ -11,7 +11,7 @@ import { SENT_WITHIN_MS } from '../file-store/file-keeper.ts';
 import { FileStore } from '../file-store/file-store.ts';
 import type { Upload } from '../file-store/upload.ts';
 import type { Way } from '../keys/cluster-keys.ts';
-import type { NodeId } from '../ordered-log/index.ts';
+import type { NodeId } from '../base/ordered-log.ts';
 import type { NodeSnapshot } from '../raft/driver/node-status.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
 import { HttpPeers, PeerFilesServer } from '../transport/http/peer-files.ts';

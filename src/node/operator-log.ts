@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import type { NodeId } from '../ordered-log/index.ts';
+import type { NodeId } from '../base/ordered-log.ts';
 import type { DiskAlarm } from '../raft/runtime/raft-folder.ts';
 import type { Problem, Reporter } from '../transport/pipe/rate-limits.ts';
 import type { PeerLinkEvent } from '../transport/peers/peer-links.ts';

@@ -8,7 +8,7 @@ import { missingNodeError } from '../config/config-error.ts';
 import { saveSettings, savedSettingsFile } from '../config/last-valid.ts';
 import { readAgain, settingsOf } from '../config/load-config.ts';
 import { WatchedFiles } from '../files/durable-files.ts';
-import type { NodeId } from '../ordered-log/index.ts';
+import type { NodeId } from '../base/ordered-log.ts';
 import type { WaitingSetting } from '../transport/http/node-status.ts';
 import type { Alarms } from './operator-log.ts';
 import { isOfNewClusters } from './settings.ts';

@@ -1,7 +1,7 @@
 import type { ChatLimits } from '../chat/state/records.ts';
 import { FIRST_CONVERSATION_LIMITS, type ConversationLimits } from '../chat/state/conversation.ts';
 import type { ClusterConfig } from '../config/cluster-config.ts';
-import type { NodeId } from '../ordered-log/index.ts';
+import type { NodeId } from '../base/ordered-log.ts';
 import { CONNECTIONS_PER_ADDRESS, KEEP_HISTORY, LimitsSchema } from '../config/limits-schema.ts';
 import type { RaftSettings } from '../raft/driver/cluster-node.ts';
 import { MAX_CHUNK_BYTES } from '../raft/driver/frames.ts';

@@ -5,7 +5,7 @@ import { nodeDataDir, type ClusterConfig } from '../config/cluster-config.ts';
 import { ConfigError } from '../config/config-error.ts';
 import { checkCertificate } from '../keys/certificate.ts';
 import { readSecretFile } from '../keys/secret-file.ts';
-import type { NodeId } from '../ordered-log/index.ts';
+import type { NodeId } from '../base/ordered-log.ts';
 import { ListenError } from '../transport/listen-error.ts';
 
 export const ENDPOINTS = ['peer', 'client', 'http', 'clientTls', 'https', 'irc', 'ircTls'] as const;

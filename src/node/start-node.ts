@@ -7,7 +7,7 @@ import { formatAddress, type Address } from '../config/address.ts';
 import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../config/cluster-config.ts';
 import { Certificate } from '../keys/certificate.ts';
 import { comparedSettings } from '../config/load-config.ts';
-import type { NodeId } from '../ordered-log/index.ts';
+import type { NodeId } from '../base/ordered-log.ts';
 import { seededRandom } from '../raft/core/random.ts';
 import { PEER_PROTOCOL } from '../raft/driver/cluster-node.ts';
 import type { MemberAddresses } from '../raft/driver/payloads.ts';

@@ -24,7 +24,7 @@ export type {
   ReplicaWarning,
 } from './library/replica-options.ts';
 export type { DiskAlarm, RaftFolderOptions } from './runtime/raft-folder.ts';
-export type { AbortSignalLike } from '../arguments/arguments.ts';
+export type { AbortSignalLike } from '../base/arguments.ts';
 export { ClusterNode, openRaftFolder, Raft } from './released.ts';
 export type { ClusterNodeParts, Effect, RaftFolder, RaftOptions } from './released.ts';
 export { Ticker, Turns } from './runtime/ticks-and-turns.ts';
@@ -58,7 +58,7 @@ export {
   LogFormatError,
   LogSuspectError,
 } from './storage/stores.ts';
-export { bodyOf, nodeId, readId } from '../ordered-log/index.ts';
+export { bodyOf, nodeId, readId } from '../base/ordered-log.ts';
 export type {
   CommittedCommand,
   Incarnation,
@@ -71,7 +71,7 @@ export type {
   StateRestore,
   SubmissionId,
   SubmitAnswer,
-} from '../ordered-log/index.ts';
+} from '../base/ordered-log.ts';
 
 /* Types that appear in the signatures of what stands above, here so that a program can name them. */
 export type { ChangeRefusal, ProposalRefusal, ReadFailure } from './core/effect.ts';

@@ -1,7 +1,7 @@
 /*
  * What earlier releases had in their types and is of no use any more. Programs that name it still compile, and run as they did; nothing in this project does.
  */
-import type { LogListener, OrderedLog } from '../ordered-log/index.ts';
+import type { LogListener, OrderedLog } from '../base/ordered-log.ts';
 import type { Effect as CoreEffect } from './core/effect.ts';
 import type { LogIndex } from './core/ids.ts';
 import type { Input } from './core/input.ts';

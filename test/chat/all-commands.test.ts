@@ -8,7 +8,7 @@ import { recomputeBytes } from '../../src/chat/state/chat-state.ts';
 import { Deed, Invitation } from '../../src/chat/state/people.ts';
 import { Setting } from '../../src/chat/state/settings-and-hooks.ts';
 import { connectionNumber } from '../../src/chat/ids.ts';
-import type { CommittedCommand } from '../../src/ordered-log/index.ts';
+import type { CommittedCommand } from '../../src/base/ordered-log.ts';
 import { seededRandom } from '../../src/raft/core/random.ts';
 import { NEXT, NEXT_RULES } from '../support/next-rules.ts';
 import { randomRuns } from '../support/random-runs.ts';

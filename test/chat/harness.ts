@@ -6,7 +6,7 @@ import type { ChatResult, Message } from '../../src/chat/state/result.ts';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { clientKey, connectionNumber, messageId, type NodeId } from '../../src/chat/ids.ts';
 import type { ConnectionView, InFlight } from '../../src/chat/views/chat-views.ts';
-import { nodeId } from '../../src/ordered-log/index.ts';
+import { nodeId } from '../../src/base/ordered-log.ts';
 import { NEXT, NEXT_RULES } from '../support/next-rules.ts';
 
 export const n1 = nodeId('n1');

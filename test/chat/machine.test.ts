@@ -5,7 +5,7 @@ import type { CommandBody } from '../../src/chat/commands/index.ts';
 import { connectionNumber } from '../../src/chat/ids.ts';
 import { RULES } from '../../src/chat/rules.ts';
 import { recomputeHash } from '../../src/chat/state/chat-state.ts';
-import { nodeId } from '../../src/ordered-log/index.ts';
+import { nodeId } from '../../src/base/ordered-log.ts';
 import { Chat, create, delivered, hello, login, logout, lyingIn, n1, n2, remove, send } from './harness.ts';
 
 describe('the chat machine', () => {

@@ -9,7 +9,7 @@ import {
   loadJoined,
   settingsOf,
 } from '../../src/config/load-config.ts';
-import { nodeId } from '../../src/ordered-log/index.ts';
+import { nodeId } from '../../src/base/ordered-log.ts';
 
 let dataDir: string;
 const n4 = nodeId('n4');

@@ -134,9 +134,12 @@ it('a misspelled key in joined.json is an error, not a default', () => {
   expect(() => resolveJoined(text, file, folder)).toThrow('did you mean "openAccounts"');
 });
 
-it.each(TYPOS)('commands find the nodes and the secret without saved settings despite %s', (_, right, wrong) => {
-  writeFileSync(file, VALID.replace(right, wrong));
-  const faults: unknown[] = [];
-  const { nodes, secretFile } = loadToAsk(file, (fault) => faults.push(fault));
-  expect([nodes.length, secretFile, faults.length]).toEqual([3, join(folder, 's.json'), 1]);
-});
+it.each(TYPOS)(
+  'commands find the nodes and the secret without saved settings despite %s',
+  (_, right, wrong) => {
+    writeFileSync(file, VALID.replace(right, wrong));
+    const faults: unknown[] = [];
+    const { nodes, secretFile } = loadToAsk(file, (fault) => faults.push(fault));
+    expect([nodes.length, secretFile, faults.length]).toEqual([3, join(folder, 's.json'), 1]);
+  },
+);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { nodeDataDir } from '../../src/config/cluster-config.ts';
 import { configFilePath, loadConfig, resolveConfig } from '../../src/config/load-config.ts';
-import { nodeId } from '../../src/ordered-log/index.ts';
+import { nodeId } from '../../src/base/ordered-log.ts';
 import { soundFile } from './config-files.ts';
 
 let folder: string;

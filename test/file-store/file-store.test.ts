@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { FileFolderError } from '../../src/file-store/upload.ts';
 import { FileFolder } from '../../src/file-store/file-folder.ts';
 import { FileKeeper, type FileTask } from '../../src/file-store/file-keeper.ts';
-import { nodeId } from '../../src/ordered-log/index.ts';
+import { nodeId } from '../../src/base/ordered-log.ts';
 import { until } from '../support/until.ts';
 import { Stores } from './stores.ts';
 

@@ -5,7 +5,7 @@ import { FileFolder } from '../../src/file-store/file-folder.ts';
 import type { FilePeers, NamedFile, Upload } from '../../src/file-store/upload.ts';
 import { lookAtBytes } from '../../src/file-store/file-look.ts';
 import { FileStore } from '../../src/file-store/file-store.ts';
-import { nodeId, type NodeId } from '../../src/ordered-log/index.ts';
+import { nodeId, type NodeId } from '../../src/base/ordered-log.ts';
 
 const MAX_BYTES = 25 * 2 ** 20;
 

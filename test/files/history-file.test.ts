@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { HistoryFile, HistoryReadError } from '../../src/files/history-file.ts';
 import { UnnamedFile } from '../../src/files/unnamed-file.ts';
-import { PendingReads, type ColdBytes } from '../../src/memory/cold-store.ts';
+import { PendingReads, type ColdBytes } from '../../src/base/cold-store.ts';
 import { SmallHistory } from '../support/history-in-file.ts';
 
 const bytesOf = (length: number, seed = 1): Uint8Array =>

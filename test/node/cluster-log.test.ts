@@ -4,7 +4,7 @@ import type { ClusterConfig } from '../../src/config/cluster-config.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import { ClusterLog, type ClusterLogParts } from '../../src/node/members.ts';
 import { chatLimits } from '../../src/node/settings.ts';
-import { nodeId } from '../../src/ordered-log/index.ts';
+import { nodeId } from '../../src/base/ordered-log.ts';
 
 interface Told {
   readonly news: ClusterLog;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { disagreementWith, memberAddresses } from '../../src/node/members.ts';
-import { nodeId } from '../../src/ordered-log/index.ts';
+import { nodeId } from '../../src/base/ordered-log.ts';
 import type { MemberAddresses } from '../../src/raft/driver/payloads.ts';
 
 const node = (number: number, host = '127.0.0.1') => ({

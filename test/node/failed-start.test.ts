@@ -10,7 +10,7 @@ import { ASIDE } from '../../src/files/durable-files.ts';
 import { NodeDisk } from '../../src/files/node-disk.ts';
 import { THIS_RELEASE } from '../../src/node/release.ts';
 import { startNode } from '../../src/node/start-node.ts';
-import { nodeId } from '../../src/ordered-log/index.ts';
+import { nodeId } from '../../src/base/ordered-log.ts';
 import { writeIdentity } from '../../src/raft/storage/folder-identity.ts';
 import { until } from '../support/until.ts';
 

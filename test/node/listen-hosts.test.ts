@@ -1,7 +1,7 @@
 import { lookup } from 'node:dns/promises';
 import { connect } from 'node:net';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
-import { nodeId } from '../../src/ordered-log/index.ts';
+import { nodeId } from '../../src/base/ordered-log.ts';
 import { hostsToListenOn } from '../../src/node/listeners.ts';
 import { Endpoint } from '../transport/peers/link-harness.ts';
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Undecided } from '../../src/chat/state/settings-and-hooks.ts';
 import type { OutsideViews } from '../../src/chat/views/outside-views.ts';
 import { statusSource, type StatusParts } from '../../src/node/node-status-source.ts';
-import { nodeId } from '../../src/ordered-log/index.ts';
+import { nodeId } from '../../src/base/ordered-log.ts';
 import { emptySnapshot, type NodeSnapshot } from '../../src/raft/driver/node-status.ts';
 import { foundingMember } from '../../src/raft/driver/payloads.ts';
 

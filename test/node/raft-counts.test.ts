@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { RaftCounts } from '../../src/node/counts.ts';
-import { nodeId } from '../../src/ordered-log/index.ts';
+import { nodeId } from '../../src/base/ordered-log.ts';
 import { term } from '../../src/raft/core/ids.ts';
 
 it('an election counts once for each term, and so does a leader', () => {

@@ -1,7 +1,7 @@
 import { pino } from 'pino';
 import { describe, expect, it } from 'vitest';
 import { RaftLogLines } from '../../src/node/operator-log.ts';
-import { nodeId } from '../../src/ordered-log/index.ts';
+import { nodeId } from '../../src/base/ordered-log.ts';
 
 function newsWithLines(): { readonly news: RaftLogLines; readonly lines: readonly string[] } {
   const lines: string[] = [];

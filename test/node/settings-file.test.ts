@@ -2,7 +2,7 @@ import { pino } from 'pino';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import { SettingsFile } from '../../src/node/settings-file.ts';
-import { nodeId } from '../../src/ordered-log/index.ts';
+import { nodeId } from '../../src/base/ordered-log.ts';
 
 const FILE = '/x/cluster.config.json';
 const node = (n: number, more: object = {}) => ({

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import { chatLimits, memoryObjection } from '../../src/node/settings.ts';
-import { nodeId } from '../../src/ordered-log/index.ts';
+import { nodeId } from '../../src/base/ordered-log.ts';
 import { soundFile } from '../config/config-files.ts';
 
 describe('the limits of a new cluster', () => {

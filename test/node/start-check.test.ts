@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import { limitsToType } from '../../src/node/settings.ts';
 import { restartAlarm } from '../../src/node/start-check.ts';
-import { nodeId } from '../../src/ordered-log/index.ts';
+import { nodeId } from '../../src/base/ordered-log.ts';
 
 const NODE = { id: 'n1', peer: '127.0.0.1:7001', client: '127.0.0.1:6666', http: '127.0.0.1:8001' };
 const configWith = (changes: object) =>

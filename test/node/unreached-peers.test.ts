@@ -1,7 +1,7 @@
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { UnreachedPeers } from '../../src/node/operator-log.ts';
-import { nodeId } from '../../src/ordered-log/index.ts';
+import { nodeId } from '../../src/base/ordered-log.ts';
 
 const c = nodeId('c');
 const nowhere = 'cannot reach c at 127.0.0.1:27013 (nothing is listening there)';

@@ -5,7 +5,7 @@ import { writeIfRoom } from '../../src/cli/node-log.ts';
 import { alignTable } from '../../src/cli/output.ts';
 import { Alarms, PeerLog, reportTo } from '../../src/node/operator-log.ts';
 import { Past } from '../../src/node/cluster-events.ts';
-import { nodeId } from '../../src/ordered-log/index.ts';
+import { nodeId } from '../../src/base/ordered-log.ts';
 import { Reports } from '../../src/transport/pipe/rate-limits.ts';
 
 interface Line {

@@ -8,7 +8,9 @@ const STEP = /^\d+\. `([\w/.-]+\.tsx?)` `(#?\w+)`:/gm;
 
 /** Whether the name is declared there, and not only used. */
 const declares = (source: string, name: string): boolean =>
-  new RegExp(`(?:^ +(?:async |readonly )?|(?:function\\*?|class|const) )${name}(?:\\(|<| |:)`, 'm').test(source);
+  new RegExp(`(?:^ +(?:async |readonly )?|(?:function\\*?|class|const) )${name}(?:\\(|<| |:)`, 'm').test(
+    source,
+  );
 
 it('the files and functions that docs/design.md tells a reader to open are there', () => {
   const steps = [...readFileSync(join(ROOT, 'docs/design.md'), 'utf8').matchAll(STEP)];

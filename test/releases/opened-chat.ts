@@ -1,5 +1,5 @@
 import type { ChatMachine } from '../../src/chat/chat-machine.ts';
-import { nodeId } from '../../src/ordered-log/index.ts';
+import { nodeId } from '../../src/base/ordered-log.ts';
 import { PasswordHasher } from '../../src/transport/pipe/password-hasher.ts';
 import type { PasswordAnswer } from '../../src/transport/pipe/pipe-context.ts';
 import { piecesOf, restore } from '../chat/snapshot/carry.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseSavedState } from '../../src/client/saved-state.ts';
 import { loadJoined } from '../../src/config/load-config.ts';
-import { nodeId } from '../../src/ordered-log/index.ts';
+import { nodeId } from '../../src/base/ordered-log.ts';
 import { expectWhole } from './expect-whole.ts';
 import { OpenedChat } from './opened-chat.ts';
 import { openState, type OpenedState } from './opened-state.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { nodeId } from '../../src/ordered-log/index.ts';
+import { nodeId } from '../../src/base/ordered-log.ts';
 import { drawPlan } from './faults/draw-plan.ts';
 import type { Plan } from './faults/plan.ts';
 import { failureReport } from './report/failure-report.ts';

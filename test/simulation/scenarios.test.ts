@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { nodeId } from '../../src/ordered-log/index.ts';
+import { nodeId } from '../../src/base/ordered-log.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 import { calmBut, live } from './calm.ts';
 import type { Fault } from './faults/plan.ts';

@@ -5,8 +5,7 @@ import { fileURLToPath } from 'node:url';
 
 const BUILD = fileURLToPath(new URL('../../bin/build.js', import.meta.url));
 /** Tests of these folders start no node. */
-const WITHOUT_NODES =
-  /^(\.\/)?test\/(arguments|chat|client|file-store|keys|memory|node|raft|simulation|transport)\b/;
+const WITHOUT_NODES = /^(\.\/)?test\/(base|chat|client|file-store|keys|node|raft|simulation|transport)\b/;
 
 /** Runs once before all tests: processes that tests start load a bundle much faster than the sources one by one. */
 export function setup(): void {

@@ -2,8 +2,8 @@
 
 import { vi } from 'vitest';
 import type * as Original from '../../src/chat/chat-machine.ts';
-import type { ColdStore } from '../../src/memory/cold-store.ts';
-import type { CommittedCommand } from '../../src/ordered-log/index.ts';
+import type { ColdStore } from '../../src/base/cold-store.ts';
+import type { CommittedCommand } from '../../src/base/ordered-log.ts';
 
 vi.mock('../../src/chat/chat-machine.ts', async (importOriginal) => {
   const original = await importOriginal<typeof Original>();

@@ -9,7 +9,7 @@ import {
   type ReadId,
   type SubmissionId,
   type SubmitAnswer,
-} from '../../src/ordered-log/index.ts';
+} from '../../src/base/ordered-log.ts';
 
 interface Waiting {
   readonly id: SubmissionId;

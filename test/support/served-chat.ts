@@ -1,6 +1,6 @@
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { encodeGenesis } from '../../src/chat/command-codec.ts';
-import { nodeId } from '../../src/ordered-log/index.ts';
+import { nodeId } from '../../src/base/ordered-log.ts';
 import { DEFAULT_PIPE_OPTIONS } from '../../src/transport/pipe/pipe-context.ts';
 import { PipeServer } from '../../src/transport/pipe/pipe-server.ts';
 import { PipeService } from '../../src/transport/pipe/pipe-service.ts';

@@ -1,4 +1,4 @@
-import { copyFromUncounted } from '../../memory/memory.ts';
+import { copyFromUncounted } from '../../base/memory.ts';
 
 const hex32 = /^[0-9a-f]{32}$/;
 /** Up to here, ASCII is written faster by hand than by the encoder. */

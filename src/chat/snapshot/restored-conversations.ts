@@ -16,7 +16,7 @@ import { setBlocks } from '../state/change-conversations.ts';
 import { ConversationScalars, Hour, clockFact } from '../state/conversation-tables.ts';
 import { deviceFact, type Account, type Client } from '../state/records.ts';
 import { accountIndex, messageId, type ConversationIndex, type MessageId } from '../ids.ts';
-import { nodeId } from '../../ordered-log/index.ts';
+import { nodeId } from '../../base/ordered-log.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { checkMessage, type CheckedLine } from '../state/message-codec.ts';
 import { SnapshotError } from './snapshot-format.ts';

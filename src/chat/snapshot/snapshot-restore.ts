@@ -1,6 +1,6 @@
 import { ByteReader, UnreadableBytesError } from '../bytes/byte-reader.ts';
 import { UnknownRulesError } from '../rules.ts';
-import { nodeId, type StateRestore } from '../../ordered-log/index.ts';
+import { nodeId, type StateRestore } from '../../base/ordered-log.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { FORMAT, ITEM, ItemSplitter, SnapshotError, WITH_APPS } from './snapshot-format.ts';
 import { limits, newNodeRecord, nodeFact } from '../state/records.ts';

@@ -25,7 +25,7 @@ import {
 import type { ChatState } from './chat-state.ts';
 import { currentClient, loginOf, unreceivedBy } from './presence.ts';
 import { appKey, nameKey, type AppPassword } from './people.ts';
-import { nodeId } from '../../ordered-log/index.ts';
+import { nodeId } from '../../base/ordered-log.ts';
 
 export function createAccount(state: ChatState, name: string, passwordHash: string | null): void {
   const account = Account.create({ index: state.nextAccount, name, passwordHash });

@@ -51,7 +51,7 @@ import { Hook, Setting, Subscription } from './settings-and-hooks.ts';
 import { Level, blockFact, conversationFact, levelKey, placeFact } from './conversation.ts';
 import { MessageStore, type FrozenMessages } from './message-store.ts';
 import { StateHash } from '../declare/state-hash.ts';
-import type { ColdStore } from '../../memory/cold-store.ts';
+import type { ColdStore } from '../../base/cold-store.ts';
 import { VERSION_WITH_HISTORY_ON_DISK } from '../newest-rules.ts';
 import { viewed } from '../bytes/byte-writer.ts';
 

@@ -1,4 +1,4 @@
-import { PendingReads, type ColdStore, type Pause } from '../../memory/cold-store.ts';
+import { PendingReads, type ColdStore, type Pause } from '../../base/cold-store.ts';
 import type { MessageId } from '../ids.ts';
 import type { MessageHeap } from './message-heap.ts';
 import { placeOf, slabOf, type MessageIndex } from './message-index.ts';

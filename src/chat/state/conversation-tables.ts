@@ -23,7 +23,7 @@ import {
 } from './conversation.ts';
 import { LineIndex } from './containers/message-lists.ts';
 import type { ChatState } from './chat-state.ts';
-import { grown } from '../../memory/memory.ts';
+import { grown } from '../../base/memory.ts';
 
 /** The first message of an hour of cluster time in which there was one. */
 export type Hour = ValueOf<typeof Hour>;

@@ -1,5 +1,5 @@
-import type { ColdStore } from '../../memory/cold-store.ts';
-import { SLAB_BYTES } from '../../memory/memory.ts';
+import type { ColdStore } from '../../base/cold-store.ts';
+import { SLAB_BYTES } from '../../base/memory.ts';
 import type { MessageIndex } from './message-index.ts';
 import { MessageSlab, recordBytes } from './message-slab.ts';
 

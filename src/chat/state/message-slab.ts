@@ -1,6 +1,6 @@
 import { messageId, type MessageId } from '../ids.ts';
-import type { ColdBytes, ColdStore, PendingReads } from '../../memory/cold-store.ts';
-import { copyFromUncounted, copyToUncounted, uncountedBytes } from '../../memory/memory.ts';
+import type { ColdBytes, ColdStore, PendingReads } from '../../base/cold-store.ts';
+import { copyFromUncounted, copyToUncounted, uncountedBytes } from '../../base/memory.ts';
 import { UnreadableBytesError } from '../bytes/byte-reader.ts';
 import {
   SHORT_BYTES,

@@ -8,7 +8,7 @@ import {
   type StoredLine,
 } from './message-codec.ts';
 import { messageId, type MessageId } from '../ids.ts';
-import type { ColdStore } from '../../memory/cold-store.ts';
+import type { ColdStore } from '../../base/cold-store.ts';
 import { ColdMessages } from './cold-messages.ts';
 import { MessageHeap, type FrozenSlabs } from './message-heap.ts';
 import { MessageIndex, isWaiting, placeOf, slabOf, type FrozenIndex } from './message-index.ts';

@@ -14,7 +14,7 @@ import { FIRST_LATER, group, later } from '../declare/group.ts';
 import { initially, record } from '../declare/record.ts';
 import type { AccountIndex, ConversationIndex } from '../ids.ts';
 import type { StoredTables } from './containers/stored-tables.ts';
-import { grown } from '../../memory/memory.ts';
+import { grown } from '../../base/memory.ts';
 import type { ChatState } from './chat-state.ts';
 import type { Account } from './records.ts';
 

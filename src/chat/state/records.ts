@@ -37,7 +37,7 @@ import {
   writtenApart,
   type Of,
 } from '../declare/record.ts';
-import { nodeId } from '../../ordered-log/index.ts';
+import { nodeId } from '../../base/ordered-log.ts';
 import {
   accountIndex,
   type AccountIndex,

@@ -39,7 +39,7 @@ import {
   type ThreadQuery,
 } from './history-views.ts';
 import { queryFor, searchStep, shortlistFor, type SearchQuery, type SearchStep } from './search-views.ts';
-import type { Pause } from '../../memory/cold-store.ts';
+import type { Pause } from '../../base/cold-store.ts';
 import type { Shortlist } from '../state/cold-messages.ts';
 import {
   hooksIn,

@@ -2,7 +2,7 @@ import { firstLineSince } from '../state/change-brought.ts';
 import { isStarred, levelOf, marksIn, type Conversation } from '../state/conversation.ts';
 import { nameFor } from '../state/conversation-tables.ts';
 import type { Refusal } from '../state/result.ts';
-import type { Pause } from '../../memory/cold-store.ts';
+import type { Pause } from '../../base/cold-store.ts';
 import type { ChatSummary, Line, Page, PageQuery } from './conversation-views.ts';
 import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';

@@ -1,4 +1,4 @@
-import type { Pause } from '../../memory/cold-store.ts';
+import type { Pause } from '../../base/cold-store.ts';
 import { logOut } from '../decide/logins.ts';
 import {
   accountIndex,

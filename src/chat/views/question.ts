@@ -1,4 +1,4 @@
-import type { Pause } from '../../memory/cold-store.ts';
+import type { Pause } from '../../base/cold-store.ts';
 import type { Help, Terminal } from '../decide/command.ts';
 import { lineReader, type LineReader } from '../declare/line.ts';
 import type { AccountIndex } from '../ids.ts';

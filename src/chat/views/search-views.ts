@@ -1,4 +1,4 @@
-import type { Pause } from '../../memory/cold-store.ts';
+import type { Pause } from '../../base/cold-store.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import { firstLineSince } from '../state/change-brought.ts';
 import type { ChatState } from '../state/chat-state.ts';

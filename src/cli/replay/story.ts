@@ -1,4 +1,4 @@
-import type { NodeId } from '../../ordered-log/index.ts';
+import type { NodeId } from '../../base/ordered-log.ts';
 import type { RoleName } from '../../raft/core/effect.ts';
 import type { Message } from '../../raft/core/messages.ts';
 import { nodeOf } from '../../raft/driver/node-core.ts';

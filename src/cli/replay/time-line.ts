@@ -1,6 +1,6 @@
 import type { Message } from '../../raft/core/messages.ts';
 import { nodeOf } from '../../raft/driver/node-core.ts';
-import type { NodeId } from '../../ordered-log/index.ts';
+import type { NodeId } from '../../base/ordered-log.ts';
 import type { Step, Stretch } from './run-again.ts';
 
 /** A message whose arrival is recorded. `sent` is null if its sending is not. */

@@ -5,7 +5,7 @@ import { revived } from '../core/copy.ts';
 import type { StateCopy } from '../core/state.ts';
 import type { Resumed } from './trace-file.ts';
 import type { Raft } from '../core/raft.ts';
-import type { NodeId } from '../../ordered-log/index.ts';
+import type { NodeId } from '../../base/ordered-log.ts';
 
 /** What can be known of a core between two steps. */
 export interface CoreFacts {

@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import { SlabCutter, type Cutter } from '../../memory/memory.ts';
+import { SlabCutter, type Cutter } from '../../base/memory.ts';
 import { logIndex, term, type LogIndex, type Term } from '../core/ids.ts';
 import type { Entry, EntryKind, Proposal, SealEntry } from '../core/entry.ts';
 import { ByteReader, ByteWriter, CodecError, getU64, putU64, viewOf } from './bytes.ts';

@@ -1,4 +1,4 @@
-import type { ReadId } from '../../ordered-log/index.ts';
+import type { ReadId } from '../../base/ordered-log.ts';
 import type { Entry } from './entry.ts';
 import type { LogIndex, NodeId, Term, Ticket } from './ids.ts';
 import type { Membership, Standing } from './membership.ts';

@@ -1,6 +1,6 @@
 import { RaftInvariantError } from './errors.ts';
 
-export type { NodeId } from '../../ordered-log/index.ts';
+export type { NodeId } from '../../base/ordered-log.ts';
 
 declare const termBrand: unique symbol;
 declare const logIndexBrand: unique symbol;

@@ -1,4 +1,4 @@
-import type { ReadId } from '../../ordered-log/index.ts';
+import type { ReadId } from '../../base/ordered-log.ts';
 import type { Proposal } from './entry.ts';
 import type { LogIndex, NodeId, Term, Ticket } from './ids.ts';
 import type { Message } from './messages.ts';

@@ -1,4 +1,4 @@
-import type { ReadId } from '../../ordered-log/index.ts';
+import type { ReadId } from '../../base/ordered-log.ts';
 import type { ReadFailure } from './effect.ts';
 import { broadcastHeartbeats } from './heartbeat.ts';
 import type { LogIndex, NodeId } from './ids.ts';

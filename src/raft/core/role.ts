@@ -1,4 +1,4 @@
-import type { ReadId } from '../../ordered-log/index.ts';
+import type { ReadId } from '../../base/ordered-log.ts';
 import type { ElectionTimer } from './election-timer.ts';
 import { NO_INDEX, type LogIndex, type NodeId, type Term } from './ids.ts';
 import type { Peer } from './progress.ts';

@@ -1,4 +1,4 @@
-import type { Incarnation, NodeId, ReadId, StateMachine } from '../../ordered-log/index.ts';
+import type { Incarnation, NodeId, ReadId, StateMachine } from '../../base/ordered-log.ts';
 import type { Entry } from '../core/entry.ts';
 import { NO_INDEX, NO_TERM, logIndex, type LogIndex } from '../core/ids.ts';
 import type { SnapshotMeta } from '../core/snapshot-meta.ts';

@@ -8,7 +8,7 @@ import {
   type ReadId,
   type SubmissionId,
   type SubmitAnswer,
-} from '../../ordered-log/index.ts';
+} from '../../base/ordered-log.ts';
 import { CodecError } from '../codec/bytes.ts';
 import type { HardState } from '../core/effect.ts';
 import type { Entry } from '../core/entry.ts';

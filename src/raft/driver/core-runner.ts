@@ -1,4 +1,4 @@
-import type { NodeId } from '../../ordered-log/index.ts';
+import type { NodeId } from '../../base/ordered-log.ts';
 import type { Effect, HardState } from '../core/effect.ts';
 import type { Input } from '../core/input.ts';
 import type { LogIndex, Ticket } from '../core/ids.ts';

@@ -1,5 +1,5 @@
-import type { Cutter } from '../../memory/memory.ts';
-import type { NodeId } from '../../ordered-log/index.ts';
+import type { Cutter } from '../../base/memory.ts';
+import type { NodeId } from '../../base/ordered-log.ts';
 import { ByteReader, ByteWriter, CodecError } from '../codec/bytes.ts';
 import { decodeMessage, roomFor, writeMessage } from '../codec/entries-and-messages.ts';
 import type { Message } from '../core/messages.ts';

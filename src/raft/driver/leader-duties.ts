@@ -1,4 +1,4 @@
-import type { NodeId } from '../../ordered-log/index.ts';
+import type { NodeId } from '../../base/ordered-log.ts';
 import type { ChangeRefusal, ProposalRefusal, RoleChangeReason } from '../core/effect.ts';
 import { votersOf } from '../core/membership.ts';
 import { majorityOf } from '../core/quorum.ts';

@@ -1,5 +1,5 @@
-import { ReusedSlabs } from '../../memory/memory.ts';
-import type { LogListener, NodeId, StateMachine } from '../../ordered-log/index.ts';
+import { ReusedSlabs } from '../../base/memory.ts';
+import type { LogListener, NodeId, StateMachine } from '../../base/ordered-log.ts';
 import { sealEntry, sealEntryIn } from '../codec/entries-and-messages.ts';
 import type { HardState } from '../core/effect.ts';
 import type { Entry } from '../core/entry.ts';

@@ -1,4 +1,4 @@
-import type { NodeId } from '../../ordered-log/index.ts';
+import type { NodeId } from '../../base/ordered-log.ts';
 import type { ClusterMember, MemberAddresses, MembersPayload } from './payloads.ts';
 import type { ChangeRefusal } from '../core/effect.ts';
 import { movedMembers } from './peers.ts';

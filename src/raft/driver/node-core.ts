@@ -1,4 +1,4 @@
-import { nodeId, type NodeId } from '../../ordered-log/index.ts';
+import { nodeId, type NodeId } from '../../base/ordered-log.ts';
 import type { Effect } from '../core/effect.ts';
 import type { Input } from '../core/input.ts';
 import type { Member, Membership, Standing } from '../core/membership.ts';

@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import type { Incarnation, NodeId } from '../../ordered-log/index.ts';
+import type { Incarnation, NodeId } from '../../base/ordered-log.ts';
 import type { Effect, RoleName } from '../core/effect.ts';
 import type { Standing } from '../core/membership.ts';
 import type { Message } from '../core/messages.ts';

@@ -1,4 +1,4 @@
-import { nodeId, type Incarnation, type NodeId } from '../../ordered-log/index.ts';
+import { nodeId, type Incarnation, type NodeId } from '../../base/ordered-log.ts';
 import { CodecError } from '../codec/bytes.ts';
 import type { Member, Membership } from '../core/membership.ts';
 import type { Greeting, VersionRange } from './peers.ts';

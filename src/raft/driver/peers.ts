@@ -1,4 +1,4 @@
-import type { NodeId } from '../../ordered-log/index.ts';
+import type { NodeId } from '../../base/ordered-log.ts';
 import type { ClusterLog, Room } from './frames.ts';
 import type { PeerFolders } from './node-core.ts';
 import { decodeMembers, type ClusterMember, type MemberAddresses, type MembersPayload } from './payloads.ts';

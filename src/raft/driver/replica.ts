@@ -1,4 +1,4 @@
-import type { Incarnation, NodeId } from '../../ordered-log/index.ts';
+import type { Incarnation, NodeId } from '../../base/ordered-log.ts';
 import { CodecError } from '../codec/bytes.ts';
 import type { Ticket } from '../core/ids.ts';
 import { votersOf, type Membership, type Standing } from '../core/membership.ts';

@@ -1,4 +1,4 @@
-import type { Incarnation, LogListener, NodeId } from '../../ordered-log/index.ts';
+import type { Incarnation, LogListener, NodeId } from '../../base/ordered-log.ts';
 import { ENDED, type CommandBatch, type IncarnationPayload, type Nonce, type Versions } from './payloads.ts';
 import type { LogIndex } from '../core/ids.ts';
 import type { ApplyVisitor } from './applier.ts';

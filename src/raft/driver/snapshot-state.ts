@@ -2,12 +2,12 @@ import { isUint8Array } from 'node:util/types';
 import type { SnapshotMeta } from '../core/snapshot-meta.ts';
 import type { SnapshotReader, SnapshotStore, SnapshotWriter, StoredSnapshot } from '../storage/stores.ts';
 import type { TurnTime } from './core-runner.ts';
-import type { NodeId, StateMachine, StateRestore } from '../../ordered-log/index.ts';
+import type { NodeId, StateMachine, StateRestore } from '../../base/ordered-log.ts';
 import { CodecError, getU64, putU64, viewOf } from '../codec/bytes.ts';
 import { assertReadable, type Nonce, type Program, type Versions } from './payloads.ts';
 import { MAX_PIECE_BYTES } from '../storage/snapshot-file.ts';
 import { Sessions, type Session } from './sessions.ts';
-import { nameValue } from '../../arguments/arguments.ts';
+import { nameValue } from '../../base/arguments.ts';
 
 /** Made for the disk in one turn, as far as there is time. A turn for each piece would cost more than the pieces: it does little of everything else. */
 const WRITE_BYTES = 256 * 1024;

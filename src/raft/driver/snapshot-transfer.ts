@@ -1,4 +1,4 @@
-import type { NodeId } from '../../ordered-log/index.ts';
+import type { NodeId } from '../../base/ordered-log.ts';
 import type { LogIndex, Term } from '../core/ids.ts';
 import type { Raft } from '../core/raft.ts';
 import type { SnapshotMeta } from '../core/snapshot-meta.ts';

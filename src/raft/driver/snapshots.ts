@@ -1,4 +1,4 @@
-import type { NodeId } from '../../ordered-log/index.ts';
+import type { NodeId } from '../../base/ordered-log.ts';
 import { logIndex, type LogIndex, type Term } from '../core/ids.ts';
 import type { LogView } from '../core/log-view.ts';
 import type { SnapshotMeta } from '../core/snapshot-meta.ts';

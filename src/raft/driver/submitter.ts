@@ -4,9 +4,9 @@ import {
   type NodeId,
   type SubmissionId,
   type SubmitAnswer,
-} from '../../ordered-log/index.ts';
+} from '../../base/ordered-log.ts';
 import { FIRST_BATCH_FORMAT, type BatchFormat, type CommandBatch } from './payloads.ts';
-import { uncountedBytes } from '../../memory/memory.ts';
+import { uncountedBytes } from '../../base/memory.ts';
 
 export interface SubmitterLimits extends BatchLimits {
   /** Commands that wait for a number. */

@@ -3,7 +3,7 @@ import { dirname, resolve } from 'node:path';
 import { syncFolder } from '../../files/durable-files.ts';
 import { lockFolder } from '../../files/folder-lock.ts';
 import { NodeDisk } from '../../files/node-disk.ts';
-import { nodeId } from '../../ordered-log/index.ts';
+import { nodeId } from '../../base/ordered-log.ts';
 import { sealEntry } from '../codec/entries-and-messages.ts';
 import { logIndex, term } from '../core/ids.ts';
 import { Applier } from '../driver/applier.ts';

@@ -1,5 +1,5 @@
 import { isUint8Array } from 'node:util/types';
-import { isAbortSignal, nameValue, whenAborted, type AbortSignalLike } from '../../arguments/arguments.ts';
+import { isAbortSignal, nameValue, whenAborted, type AbortSignalLike } from '../../base/arguments.ts';
 import {
   nodeId,
   type LogListener,
@@ -7,7 +7,7 @@ import {
   type OrderedLog,
   type ReadId,
   type SubmissionId,
-} from '../../ordered-log/index.ts';
+} from '../../base/ordered-log.ts';
 import type { AdminAnswer, AdminDone, AdminWish, NewMember } from '../driver/membership-policy.ts';
 
 /**

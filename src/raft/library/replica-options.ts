@@ -1,12 +1,12 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import { isPromise, isUint8Array } from 'node:util/types';
-import { nameValue } from '../../arguments/arguments.ts';
+import { nameValue } from '../../base/arguments.ts';
 import type { Observer } from '../driver/node-status.ts';
 import type { PeerAddress, PeerNetwork, PeerNetworkListener } from '../driver/peers.ts';
 import type { DiskAlarm } from '../runtime/raft-folder.ts';
 import type { RaftSettings } from '../driver/cluster-node.ts';
 import { MAX_CHUNK_BYTES } from '../driver/frames.ts';
-import type { NodeId, StateMachine } from '../../ordered-log/index.ts';
+import type { NodeId, StateMachine } from '../../base/ordered-log.ts';
 
 /** Options with which no replica can run. Nothing was opened or changed. */
 export class ReplicaOptionsError extends Error {

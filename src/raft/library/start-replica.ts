@@ -1,6 +1,6 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import { randomBytes, randomInt } from 'node:crypto';
-import { nodeId } from '../../ordered-log/index.ts';
+import { nodeId } from '../../base/ordered-log.ts';
 import { seededRandom } from '../core/random.ts';
 import { ClusterNode, type ClusterNodeParts } from '../driver/cluster-node.ts';
 import type { NodeSnapshot } from '../driver/node-status.ts';

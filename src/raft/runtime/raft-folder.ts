@@ -27,7 +27,7 @@ import { GuardedDisk, type FolderState } from '../../files/guarded-disk.ts';
 import { NodeDisk } from '../../files/node-disk.ts';
 import { dropCoveredLog, openFolder, type FolderOptions, type OpenedFolder } from '../storage/open-folder.ts';
 import type { LogStoreAlarm, StoredSnapshot } from '../storage/stores.ts';
-import type { NodeId, StateMachine } from '../../ordered-log/index.ts';
+import type { NodeId, StateMachine } from '../../base/ordered-log.ts';
 import type { Entry } from '../core/entry.ts';
 import { Applier, type ApplyVisitor } from '../driver/applier.ts';
 import {

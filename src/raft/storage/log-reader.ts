@@ -1,4 +1,4 @@
-import { RecentMap } from '../../memory/memory.ts';
+import { RecentMap } from '../../base/memory.ts';
 import { NO_INDEX, NO_TERM, logIndex, type LogIndex, type Term } from '../core/ids.ts';
 import { RaftInvariantError } from '../core/errors.ts';
 import type { LogPosition } from '../core/snapshot-meta.ts';

@@ -5,7 +5,7 @@ import type { HardState } from '../core/effect.ts';
 import type { Entry } from '../core/entry.ts';
 import type { Standing } from '../core/membership.ts';
 import type { LogPosition } from '../core/snapshot-meta.ts';
-import { nodeId } from '../../ordered-log/index.ts';
+import { nodeId } from '../../base/ordered-log.ts';
 import { decodeEntryIn, entryChecksum } from '../codec/entries-and-messages.ts';
 import type { LogBatch } from './stores.ts';
 

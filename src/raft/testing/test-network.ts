@@ -1,5 +1,5 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-import { nodeId } from '../../ordered-log/index.ts';
+import { nodeId } from '../../base/ordered-log.ts';
 import type { Random } from '../core/random.ts';
 import type { PeerNetworkListener } from '../driver/peers.ts';
 import type { ReplicaNetwork } from '../library/replica-options.ts';

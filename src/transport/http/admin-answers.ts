@@ -15,7 +15,7 @@ import type { PeopleViews } from '../../chat/views/people-views.ts';
 import type { ImportSource } from './import-routes.ts';
 import { ADDRESS_PATTERN, addressRule, isWildcardHost, parseAddress } from '../../config/address.ts';
 import { NODE_ID_PATTERN } from '../../config/cluster-schema.ts';
-import { nodeId } from '../../ordered-log/index.ts';
+import { nodeId } from '../../base/ordered-log.ts';
 
 /** Carries out operators' requests, and gives joining nodes what they must know. */
 export interface AdminSource {

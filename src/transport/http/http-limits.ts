@@ -1,4 +1,4 @@
-import { RecentMap } from '../../memory/memory.ts';
+import { RecentMap } from '../../base/memory.ts';
 import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
 import type { FastifyInstance } from 'fastify';

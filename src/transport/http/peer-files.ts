@@ -22,7 +22,7 @@ import {
 import type { FileStore } from '../../file-store/file-store.ts';
 import { parseAddress } from '../../config/address.ts';
 import { giveProof, type Way } from '../../keys/cluster-keys.ts';
-import type { NodeId } from '../../ordered-log/index.ts';
+import type { NodeId } from '../../base/ordered-log.ts';
 
 /** The ID of the cluster, which nodes check. Web pages cannot send this header, as browsers ask for permission first. */
 const CLUSTER_HEADER = 'conclave-cluster';

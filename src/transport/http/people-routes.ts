@@ -1,4 +1,4 @@
-import { RecentMap } from '../../memory/memory.ts';
+import { RecentMap } from '../../base/memory.ts';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { randomBytes, randomInt } from 'node:crypto';

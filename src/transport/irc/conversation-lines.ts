@@ -1,4 +1,4 @@
-import { RecentMap } from '../../memory/memory.ts';
+import { RecentMap } from '../../base/memory.ts';
 import { completeFileText, plainFileText } from '../../chat/text/file-address.ts';
 import { roomEventIn, type RoomEvent } from '../../chat/text/room-events.ts';
 import type { Line } from '../../chat/views/conversation-views.ts';

@@ -1,10 +1,10 @@
 import { z } from 'zod';
-import { RecentMap } from '../../memory/memory.ts';
+import { RecentMap } from '../../base/memory.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { PipeClock } from '../pipe/pipe-context.ts';
 import type { Line } from '../../chat/views/conversation-views.ts';
 import type { MessageId } from '../../chat/ids.ts';
-import type { NodeId } from '../../ordered-log/index.ts';
+import type { NodeId } from '../../base/ordered-log.ts';
 import type { IrcSession } from './session.ts';
 
 /** What the IRC connections of one node share. */

@@ -1,6 +1,6 @@
 import { createServer, type Server, type Socket } from 'node:net';
 import { formatAddress, type Address } from '../../config/address.ts';
-import type { NodeId } from '../../ordered-log/index.ts';
+import type { NodeId } from '../../base/ordered-log.ts';
 import type { Greeting } from '../../raft/driver/peers.ts';
 import { ListenError } from '../listen-error.ts';
 import type { PeerLinksOptions } from './peer-links.ts';

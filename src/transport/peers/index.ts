@@ -1,8 +1,8 @@
 /** The network between replicas of `conclave/raft`, over TCP. Imports nothing beyond Node. See docs/embedding.md. */
-import { nameValue } from '../../arguments/arguments.ts';
+import { nameValue } from '../../base/arguments.ts';
 import { parseAddress } from '../../config/address.ts';
 import { MIN_SECRET_CHARACTERS, PLAIN, peerKey, waysBy, type Way } from '../../keys/cluster-keys.ts';
-import { nodeId } from '../../ordered-log/index.ts';
+import { nodeId } from '../../base/ordered-log.ts';
 import type { PeerNetworkListener } from '../../raft/driver/peers.ts';
 import { ReplicaOptionsError, type ReplicaNetwork } from '../../raft/library/replica-options.ts';
 import { isPeerName } from './protocol.ts';
@@ -19,7 +19,7 @@ export type {
   VersionRange,
 } from '../../raft/driver/peers.ts';
 export type { ReplicaNetwork } from '../../raft/library/replica-options.ts';
-export type { NodeId } from '../../ordered-log/index.ts';
+export type { NodeId } from '../../base/ordered-log.ts';
 
 const MIB = 1024 * 1024;
 const MAX_FRAME_BYTES = 128 * MIB;

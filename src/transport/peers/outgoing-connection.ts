@@ -2,7 +2,7 @@ import { connect, type LookupFunction, type Socket } from 'node:net';
 import { lookup } from 'node:dns/promises';
 import { parseAddress } from '../../config/address.ts';
 import { PLAIN, giveProof, nameOfWay, type Way } from '../../keys/cluster-keys.ts';
-import type { NodeId } from '../../ordered-log/index.ts';
+import type { NodeId } from '../../base/ordered-log.ts';
 import type { Greeting } from '../../raft/driver/peers.ts';
 import {
   FrameParser,

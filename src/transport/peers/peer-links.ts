@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { parseAddress, type Address } from '../../config/address.ts';
-import type { NodeId } from '../../ordered-log/index.ts';
+import type { NodeId } from '../../base/ordered-log.ts';
 import type {
   Greeting,
   PeerAddress,

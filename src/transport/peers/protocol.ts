@@ -1,4 +1,4 @@
-import { nodeId, type NodeId } from '../../ordered-log/index.ts';
+import { nodeId, type NodeId } from '../../base/ordered-log.ts';
 import type { Greeting, VersionRange } from '../../raft/driver/peers.ts';
 
 /** Bytes of the length in front of every frame: a u32, little-endian. */

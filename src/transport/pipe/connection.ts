@@ -4,7 +4,7 @@ import type { Pieces, Reply } from '../../chat/pipe/replies.ts';
 import type { ParsedLine, Request } from '../../chat/pipe/requests.ts';
 import type { LoggedOutBecause } from '../../chat/state/records.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
-import type { ReadId, SubmissionId } from '../../ordered-log/index.ts';
+import type { ReadId, SubmissionId } from '../../base/ordered-log.ts';
 import { Outbox } from './outbox.ts';
 import type { PasswordJobId, PipeListener, SocketId } from './pipe-context.ts';
 import type { Feed } from './pushes.ts';

@@ -1,6 +1,6 @@
 import { createHmac, randomBytes, scrypt, timingSafeEqual, type ScryptOptions } from 'node:crypto';
 import { withFewMarks } from '../../chat/text/search-terms.ts';
-import { RecentMap } from '../../memory/memory.ts';
+import { RecentMap } from '../../base/memory.ts';
 import type { PasswordAnswer } from './pipe-context.ts';
 
 /** The minimum that OWASP recommends for scrypt: 32 MiB, and about a fifth of a second a password. The parameters stand in each hash, so they can grow. */

@@ -2,7 +2,7 @@ import type { AccountIndex, MessageId } from '../../chat/ids.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
 import { StrangersSchema } from '../../config/limits-schema.ts';
-import type { NodeId, OrderedLog } from '../../ordered-log/index.ts';
+import type { NodeId, OrderedLog } from '../../base/ordered-log.ts';
 import type { FileService } from './files.ts';
 import type { Reporter } from './rate-limits.ts';
 import type { ReachableNode } from './redirect.ts';

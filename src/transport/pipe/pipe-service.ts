@@ -1,7 +1,7 @@
 import type { ConnectionNumber, MessageId } from '../../chat/ids.ts';
 import { GREETING, SHUTDOWN_NOTICE, leaderNotice } from '../../chat/pipe/replies.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
-import type { Incarnation, LogListener, NodeId, ReadId, SubmissionId } from '../../ordered-log/index.ts';
+import type { Incarnation, LogListener, NodeId, ReadId, SubmissionId } from '../../base/ordered-log.ts';
 import { Entrance } from './admission.ts';
 import { Answers, SafeReads } from './answers.ts';
 import type { Connection } from './connection.ts';

@@ -1,5 +1,5 @@
 import { isIPv6 } from 'node:net';
-import { RecentMap } from '../../memory/memory.ts';
+import { RecentMap } from '../../base/memory.ts';
 import type { Connection } from './connection.ts';
 import type { PipeOptions } from './pipe-context.ts';
 

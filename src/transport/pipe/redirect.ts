@@ -1,5 +1,5 @@
 import { nodesNotice } from '../../chat/pipe/replies.ts';
-import type { NodeId, OrderedLog } from '../../ordered-log/index.ts';
+import type { NodeId, OrderedLog } from '../../base/ordered-log.ts';
 import type { PipeClock, PipeListener } from './pipe-context.ts';
 import { CATCHING_UP, NO_MEMBER } from './request-rules.ts';
 

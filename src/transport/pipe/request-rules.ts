@@ -19,7 +19,7 @@ import { fromDevice } from '../../chat/text/visible-text.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { Connection, PendingRequest } from './connection.ts';
 import type { PipeContext, PipeOptions } from './pipe-context.ts';
-import type { OrderedLog, SubmitAnswer } from '../../ordered-log/index.ts';
+import type { OrderedLog, SubmitAnswer } from '../../base/ordered-log.ts';
 import { refusalText } from '../../chat/text/refusals.ts';
 
 /** What a command's declaration says about its place among the others of its connection. */

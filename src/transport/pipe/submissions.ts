@@ -5,7 +5,7 @@ import type { Order } from '../../chat/orders/index.ts';
 import type { ConversationLimits } from '../../chat/state/conversation.ts';
 import type { FileLimits } from '../../chat/state/margins.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
-import type { OrderedLog, SubmissionId, SubmitAnswer } from '../../ordered-log/index.ts';
+import type { OrderedLog, SubmissionId, SubmitAnswer } from '../../base/ordered-log.ts';
 import type { Connection, PendingRequest } from './connection.ts';
 import type { PipeCounts, PipeService } from './pipe-service.ts';
 

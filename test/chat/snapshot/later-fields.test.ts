@@ -13,7 +13,7 @@ import {
 import { Level, Pair, Room, place, type Place } from '../../../src/chat/state/conversation.ts';
 import { AppPassword, Person } from '../../../src/chat/state/people.ts';
 import { Client, Connection } from '../../../src/chat/state/records.ts';
-import { nodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
 
 /*
  * Things with all fields that came with versions 4 and 5 of the rules, as snapshots have them, and their hashes. Everything here is literal, and never

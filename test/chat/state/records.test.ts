@@ -5,7 +5,7 @@ import { ByteReader } from '../../../src/chat/bytes/byte-reader.ts';
 import { ByteWriter } from '../../../src/chat/bytes/byte-writer.ts';
 import { accountIndex, clientKey, connectionNumber, messageId } from '../../../src/chat/ids.ts';
 import { Account, Client, Connection } from '../../../src/chat/state/records.ts';
-import { nodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
 
 setFlagsFromString('--allow-natives-syntax');
 /** Whether V8 takes two objects to be of one kind, so that code that is made for the one is good for the other. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { rivalsOf } from '../../../src/cli/restore.ts';
-import { nodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
 import { foundingMember, type ClusterMember } from '../../../src/raft/driver/payloads.ts';
 import { down, unproved, up } from '../status/answers.ts';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { joinCluster } from '../../../src/cli/join-cluster.ts';
 import { joinedFilePath, loadJoined } from '../../../src/config/load-config.ts';
-import { nodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
 import { statusWith } from '../../transport/http/statuses.ts';
 import { memberOf } from '../members/some-members.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ownAddresses } from '../../../src/cli/join-cluster.ts';
-import { nodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
 
 const n4 = nodeId('n4');
 const here = { host: '127.0.0.1', port: 8001 };

@@ -1,5 +1,5 @@
 import type { NodeAnswer } from '../../../src/cli/ask-node.ts';
-import { nodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
 import type { NodeStatus } from '../../../src/transport/http/node-status.ts';
 import { statusWith } from '../../transport/http/statuses.ts';
 

@@ -4,7 +4,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { askHttp, askNode } from '../../../src/cli/ask-node.ts';
 import { findFreePorts } from '../../../src/cli/preflight.ts';
 import { judgeCluster } from '../../../src/cli/status.ts';
-import { nodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
 import { statusWith } from '../../transport/http/statuses.ts';
 
 let server: Server | undefined;

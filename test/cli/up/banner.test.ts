@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { withoutColours } from '../../../src/cli/output.ts';
 import { bringBackLine, renderBanner } from '../../../src/cli/up.ts';
 import { resolveConfig } from '../../../src/config/load-config.ts';
-import { nodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
 import { soundFile } from '../../config/config-files.ts';
 
 const config = resolveConfig(JSON.stringify(soundFile()), '/home/ann/five.json');

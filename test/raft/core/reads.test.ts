@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { readId } from '../../../src/ordered-log/index.ts';
+import { readId } from '../../../src/base/ordered-log.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import type { Message } from '../../../src/raft/core/messages.ts';
 import { seededRandom } from '../../../src/raft/core/random.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { nodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
 import { decodeFrame, encodeFrame } from '../../../src/raft/driver/frames.ts';
 import { ENDED } from '../../../src/raft/driver/payloads.ts';
 import { bornLab, LAB_SETTINGS, NodeLab } from './support/node-lab.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { nodeId, type NodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId, type NodeId } from '../../../src/base/ordered-log.ts';
 import {
   clusterIn,
   admitToCluster,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { nodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
 import { encodeFrame } from '../../../src/raft/driver/frames.ts';
 import type { AdminWish } from '../../../src/raft/driver/membership-policy.ts';
 import { addressesOf, bornLab, type LabNode, type NodeLab } from './support/node-lab.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { nodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
 import type { AdminAnswer, AdminWish } from '../../../src/raft/driver/membership-policy.ts';
 import { addressesOf, bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
 

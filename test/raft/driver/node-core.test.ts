@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { nodeId, type NodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId, type NodeId } from '../../../src/base/ordered-log.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import { NodeCore, nodeOf } from '../../../src/raft/driver/node-core.ts';
 import { membersPayload, voter } from '../core/support/memberships.ts';

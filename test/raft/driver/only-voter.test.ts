@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { addressesOf, NodeLab, type LabNode } from './support/node-lab.ts';
-import { nodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
 
 /** What restore, recover and growing from one node begin with: one voter, and learners that still copy. */
 function loneVoter(): { readonly lab: NodeLab; readonly voter: LabNode } {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { nodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import type { SnapshotProgress } from '../../../src/raft/driver/frames.ts';
 import { idOf, SnapshotReceiver } from '../../../src/raft/driver/snapshot-transfer.ts';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { nodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import { SnapshotSender } from '../../../src/raft/driver/snapshot-transfer.ts';
 import { MAX_CHUNK_BYTES } from '../../../src/raft/driver/frames.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { nodeId, submissionId } from '../../../src/ordered-log/index.ts';
+import { nodeId, submissionId } from '../../../src/base/ordered-log.ts';
 import { forEachCommand, type CommandBatch } from '../../../src/raft/driver/payloads.ts';
 import { Submitter } from '../../../src/raft/driver/submitter.ts';
 

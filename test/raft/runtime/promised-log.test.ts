@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { readId, submissionId, type OrderedLog, type SubmitAnswer } from '../../../src/ordered-log/index.ts';
+import { readId, submissionId, type OrderedLog, type SubmitAnswer } from '../../../src/base/ordered-log.ts';
 import { PromisedAdmin, PromisedLog, ProposalError } from '../../../src/raft/library/promises.ts';
 
 /** A log that takes everything, or nothing, and answers only when the test says so. */

@@ -4,7 +4,7 @@ import type { LogPosition } from '../../../src/raft/core/snapshot-meta.ts';
 import type { HardState } from '../../../src/raft/core/effect.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
 import { seededRandom, type Random } from '../../../src/raft/core/random.ts';
-import { nodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
 import { sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
 import type { DiskLogStore, LogBatch, RecoveredLog } from '../../../src/raft/storage/stores.ts';
 import { openLog } from '../../../src/raft/storage/log-writer.ts';

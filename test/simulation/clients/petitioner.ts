@@ -1,4 +1,4 @@
-import type { NodeId } from '../../../src/ordered-log/index.ts';
+import type { NodeId } from '../../../src/base/ordered-log.ts';
 import { BrokenInvariant } from '../invariants/invariant.ts';
 import { MS } from '../world/settings.ts';
 import type { World } from '../world/world.ts';

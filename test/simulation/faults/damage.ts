@@ -1,4 +1,4 @@
-import type { NodeId } from '../../../src/ordered-log/index.ts';
+import type { NodeId } from '../../../src/base/ordered-log.ts';
 import { IDENTITY_FILE } from '../../../src/files/disk.ts';
 import { readIdentity } from '../../../src/raft/storage/folder-identity.ts';
 import {

@@ -1,4 +1,4 @@
-import { nodeId, type NodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId, type NodeId } from '../../../src/base/ordered-log.ts';
 import { ABILITIES } from '../world/abilities.ts';
 import { Dice, type Stream } from '../world/dice.ts';
 import { drawSettings } from '../world/settings.ts';

@@ -1,4 +1,4 @@
-import type { NodeId } from '../../../src/ordered-log/index.ts';
+import type { NodeId } from '../../../src/base/ordered-log.ts';
 import { handOver } from '../world/hand-over.ts';
 import type { NodeHost } from '../world/node-host.ts';
 import { MS } from '../world/settings.ts';

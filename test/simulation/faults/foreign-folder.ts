@@ -3,7 +3,7 @@ import { sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import { openFolder } from '../../../src/raft/storage/open-folder.ts';
-import type { NodeId } from '../../../src/ordered-log/index.ts';
+import type { NodeId } from '../../../src/base/ordered-log.ts';
 import { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import { addressesOf } from '../world/addresses.ts';
 import type { Stream } from '../world/dice.ts';

@@ -1,4 +1,4 @@
-import type { NodeId } from '../../../src/ordered-log/index.ts';
+import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { Frame } from '../../../src/raft/driver/frames.ts';
 import { decodeMembers, type ClusterMember } from '../../../src/raft/driver/payloads.ts';
 import type { NodeHost } from '../world/node-host.ts';

@@ -1,5 +1,5 @@
 import type { Misread } from '../../support/memory-file.ts';
-import type { NodeId } from '../../../src/ordered-log/index.ts';
+import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { WorldSettings } from '../world/settings.ts';
 
 /** How often the network spoils a message between nodes, and how the nodes' clocks differ. Probabilities from 0 to 1. */

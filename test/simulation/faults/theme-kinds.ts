@@ -1,4 +1,4 @@
-import type { NodeId } from '../../../src/ordered-log/index.ts';
+import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { Stream } from '../world/dice.ts';
 import { kindOf, type Drawn, type Kind } from './kinds.ts';
 

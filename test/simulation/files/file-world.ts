@@ -1,4 +1,4 @@
-import { nodeId, type NodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId, type NodeId } from '../../../src/base/ordered-log.ts';
 import { FileKeeper, RECENT_MS, UNNAMED_FOR_MS, type FileTask } from '../../../src/file-store/file-keeper.ts';
 import { judgeCopies, type Copies } from '../../../src/transport/http/stream-message.ts';
 import { Dice, type Stream } from '../world/dice.ts';

@@ -1,4 +1,4 @@
-import type { NodeId } from '../../../src/ordered-log/index.ts';
+import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { History } from './history.ts';
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 import { majorityOf, serversAt } from './quorum.ts';

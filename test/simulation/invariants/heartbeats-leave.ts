@@ -1,5 +1,5 @@
 import type { Message } from '../../../src/raft/core/messages.ts';
-import type { NodeId } from '../../../src/ordered-log/index.ts';
+import type { NodeId } from '../../../src/base/ordered-log.ts';
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 import type { NodeRecord } from './node-record.ts';
 

@@ -5,7 +5,7 @@ import type { Frame } from '../../../src/raft/driver/frames.ts';
 import type { RaftEvent } from '../../../src/raft/driver/node-status.ts';
 import { decodeMembers, type ClusterMember } from '../../../src/raft/driver/payloads.ts';
 import type { Message } from '../../../src/raft/core/messages.ts';
-import type { NodeId } from '../../../src/ordered-log/index.ts';
+import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { LogBatch, RecoveredLog } from '../../../src/raft/storage/stores.ts';
 import { clusterTimeNeverFalls } from './cluster-time.ts';
 import { commitRule } from './commit-rule.ts';

@@ -4,7 +4,7 @@ import type { Message } from '../../../src/raft/core/messages.ts';
 import type { Frame } from '../../../src/raft/driver/frames.ts';
 import type { RaftEvent } from '../../../src/raft/driver/node-status.ts';
 import type { LogBatch, RecoveredLog } from '../../../src/raft/storage/stores.ts';
-import type { NodeId } from '../../../src/ordered-log/index.ts';
+import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { History } from './history.ts';
 import type { NodeRecord } from './node-record.ts';
 

@@ -2,7 +2,7 @@ import type { HardState, RoleName } from '../../../src/raft/core/effect.ts';
 import { isStored, type Entry } from '../../../src/raft/core/entry.ts';
 import type { Raft } from '../../../src/raft/core/raft.ts';
 import type { Message } from '../../../src/raft/core/messages.ts';
-import type { NodeId } from '../../../src/ordered-log/index.ts';
+import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { LogBatch, RecoveredLog } from '../../../src/raft/storage/stores.ts';
 
 /** How far another has accepted entries, in the latest term in which it has, and with which folder. */

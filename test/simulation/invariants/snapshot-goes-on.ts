@@ -1,4 +1,4 @@
-import type { NodeId } from '../../../src/ordered-log/index.ts';
+import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { SnapshotFileId } from '../../../src/raft/storage/stores.ts';
 import { BrokenInvariant, type Invariant } from './invariant.ts';
 import type { NodeRecord } from './node-record.ts';

@@ -1,5 +1,5 @@
 import type { ChatResult } from '../../../src/chat/state/result.ts';
-import type { CommittedCommand, IncarnationChange, NodeId, ReadId } from '../../../src/ordered-log/index.ts';
+import type { CommittedCommand, IncarnationChange, NodeId, ReadId } from '../../../src/base/ordered-log.ts';
 import type { Raft } from '../../../src/raft/core/raft.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
 import { decodeVersions } from '../../../src/raft/driver/payloads.ts';

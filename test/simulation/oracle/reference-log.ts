@@ -4,7 +4,7 @@ import { decodeCommand, decodeGenesis } from '../../../src/chat/command-codec.ts
 import type { ChatCommand } from '../../../src/chat/commands/index.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { FIRST_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
-import type { CommittedCommand } from '../../../src/ordered-log/index.ts';
+import type { CommittedCommand } from '../../../src/base/ordered-log.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
 import {
   ENDED,

@@ -1,4 +1,4 @@
-import type { NodeId } from '../../../src/ordered-log/index.ts';
+import type { NodeId } from '../../../src/base/ordered-log.ts';
 import { decodeFrame } from '../../../src/raft/driver/frames.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
 import { nodeIds } from '../faults/draw-plan.ts';

@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import type { NodeId } from '../../../src/ordered-log/index.ts';
+import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { CoreStart, CoreStep } from '../../../src/raft/checker/core-facts.ts';
 import type { RoleChangeReason, RoleName } from '../../../src/raft/core/effect.ts';
 

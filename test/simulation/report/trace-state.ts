@@ -1,5 +1,5 @@
 import type { RoleName } from '../../../src/raft/core/effect.ts';
-import type { NodeId } from '../../../src/ordered-log/index.ts';
+import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { Happening } from './story.ts';
 
 /** What one node's core says of itself. */

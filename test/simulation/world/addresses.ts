@@ -1,4 +1,4 @@
-import type { NodeId } from '../../../src/ordered-log/index.ts';
+import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { MemberAddresses } from '../../../src/raft/driver/payloads.ts';
 
 export const addressesOf = (id: NodeId): MemberAddresses => ({

@@ -1,4 +1,4 @@
-import type { NodeId } from '../../../src/ordered-log/index.ts';
+import type { NodeId } from '../../../src/base/ordered-log.ts';
 import { DiskForgotError } from '../../../src/raft/core/errors.ts';
 import type { Raft } from '../../../src/raft/core/raft.ts';
 import { decodeMembers } from '../../../src/raft/driver/payloads.ts';

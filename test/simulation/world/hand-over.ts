@@ -1,4 +1,4 @@
-import type { NodeId } from '../../../src/ordered-log/index.ts';
+import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { NodeHost } from './node-host.ts';
 
 /** Somebody asks a node to hand over, to this one or to whoever has everything first. */

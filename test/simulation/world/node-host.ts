@@ -1,4 +1,4 @@
-import type { NodeId } from '../../../src/ordered-log/index.ts';
+import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { Input } from '../../../src/raft/core/input.ts';
 import type { Raft } from '../../../src/raft/core/raft.ts';
 import type { RaftEvent } from '../../../src/raft/driver/node-status.ts';

@@ -1,5 +1,5 @@
 import { FIRST_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
-import type { NodeId } from '../../../src/ordered-log/index.ts';
+import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { AdminAnswer, AdminWish } from '../../../src/raft/driver/membership-policy.ts';
 import { isLeftWell } from '../faults/budget.ts';
 import { empty } from '../faults/damage.ts';

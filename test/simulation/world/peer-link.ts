@@ -1,4 +1,4 @@
-import type { NodeId } from '../../../src/ordered-log/index.ts';
+import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { Dice, Stream } from './dice.ts';
 
 /** What one node says to another: a connection that it dials, over which frames go one way. */

@@ -1,4 +1,4 @@
-import type { NodeId } from '../../../src/ordered-log/index.ts';
+import type { NodeId } from '../../../src/base/ordered-log.ts';
 import { decodeFrame, type Frame } from '../../../src/raft/driver/frames.ts';
 import type { PeerNetwork } from '../../../src/raft/driver/peers.ts';
 import type { Weather } from '../faults/plan.ts';

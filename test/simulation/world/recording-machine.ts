@@ -1,8 +1,8 @@
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import type { Rules } from '../../../src/chat/rules.ts';
-import type { ColdStore } from '../../../src/memory/cold-store.ts';
-import type { CommittedCommand, IncarnationChange } from '../../../src/ordered-log/index.ts';
+import type { ColdStore } from '../../../src/base/cold-store.ts';
+import type { CommittedCommand, IncarnationChange } from '../../../src/base/ordered-log.ts';
 
 export interface MachineEvents {
   commandApplied(command: CommittedCommand, result: ChatResult, hash: string): void;

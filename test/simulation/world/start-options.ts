@@ -1,5 +1,5 @@
 import { IDENTITY_FILE } from '../../../src/files/disk.ts';
-import type { NodeId } from '../../../src/ordered-log/index.ts';
+import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import type { World } from './world.ts';
 

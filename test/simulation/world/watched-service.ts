@@ -1,4 +1,4 @@
-import type { OrderedLog, ReadId } from '../../../src/ordered-log/index.ts';
+import type { OrderedLog, ReadId } from '../../../src/base/ordered-log.ts';
 import type { PipeContext } from '../../../src/transport/pipe/pipe-context.ts';
 import { PipeService } from '../../../src/transport/pipe/pipe-service.ts';
 

@@ -8,7 +8,7 @@ import { Checker } from '../oracle/checker.ts';
 import { ClientOracle } from '../oracle/client-oracle.ts';
 import { ShownOracle } from '../oracle/shown-oracle.ts';
 import { Story, type Happening, type Listener } from '../report/story.ts';
-import type { NodeId } from '../../../src/ordered-log/index.ts';
+import type { NodeId } from '../../../src/base/ordered-log.ts';
 import { Dice } from './dice.ts';
 import { EventQueue } from './event-queue.ts';
 import type { Release } from '../../../src/node/release.ts';

@@ -11,7 +11,7 @@ import { FileFolder } from '../../../src/file-store/file-folder.ts';
 import type { FilePeers, NamedFile } from '../../../src/file-store/upload.ts';
 import { lookAtBytes } from '../../../src/file-store/file-look.ts';
 import { FileStore } from '../../../src/file-store/file-store.ts';
-import { nodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
 import { writeTicket } from '../../../src/transport/http/file-routes.ts';
 import { startHttpServer, type HttpServer } from '../../../src/transport/http/http-server.ts';
 import { until } from '../../support/until.ts';

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { nodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
 import {
   GuestList,
   ReadMarks,

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { nodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
 import { decodeOpening, encodeOpening, judgeGreeting } from '../../../src/transport/peers/protocol.ts';
 import { greetingOf } from './greetings.ts';
 

@@ -1,4 +1,4 @@
-import { nodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
 import type { Greeting } from '../../../src/raft/driver/peers.ts';
 
 /** What a node of a living cluster says of itself. */

@@ -1,6 +1,6 @@
 import { connect, type Socket } from 'node:net';
 import { formatAddress, type Address } from '../../../src/config/address.ts';
-import { nodeId, type NodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId, type NodeId } from '../../../src/base/ordered-log.ts';
 import type { Greeting, PeerAddress, PeerNetworkListener } from '../../../src/raft/driver/peers.ts';
 import {
   PeerLinks,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { copyOf } from '../../chat/snapshot/carry.ts';
-import { nodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
 import { PipeHarness, type HarnessNode, type Person } from './pipe-harness.ts';
 
 const ID = 'a-client-id-of-22-to-64_chars';

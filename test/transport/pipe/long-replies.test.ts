@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { nodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
 import { PipeHarness, type Person } from './pipe-harness.ts';
 
 const TEXT = 'x'.repeat(1_000);

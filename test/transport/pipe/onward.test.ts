@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { nodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
 import { PipeHarness } from './pipe-harness.ts';
 
 const HELLO = 'hello|a-client-id-of-22-to-64_chars|1';

@@ -3,8 +3,8 @@ import { encodeGenesis } from '../../../src/chat/command-codec.ts';
 import { RULES, type Rules } from '../../../src/chat/rules.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import { GREETING } from '../../../src/chat/pipe/replies.ts';
-import type { ColdStore } from '../../../src/memory/cold-store.ts';
-import { nodeId } from '../../../src/ordered-log/index.ts';
+import type { ColdStore } from '../../../src/base/cold-store.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
 import {
   DEFAULT_PIPE_OPTIONS,
   socketId,

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { connectionNumber } from '../../../src/chat/ids.ts';
-import { readId, submissionId, type OrderedLog, type SubmissionId } from '../../../src/ordered-log/index.ts';
+import { readId, submissionId, type OrderedLog, type SubmissionId } from '../../../src/base/ordered-log.ts';
 import { PipeCounts } from '../../../src/transport/pipe/pipe-service.ts';
 import { Submissions } from '../../../src/transport/pipe/submissions.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { nodeId } from '../../../src/ordered-log/index.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
 import { PipeHarness } from './pipe-harness.ts';
 
 const NOTHING = 'The service is unavailable, nothing was done: ';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { mayStillHappen, nothingDone, tooMuch } from '../../../src/chat/pipe/replies.ts';
-import type { OrderedLog } from '../../../src/ordered-log/index.ts';
+import type { OrderedLog } from '../../../src/base/ordered-log.ts';
 import {
   guessedTooOften,
   NODE_CUT_OFF,

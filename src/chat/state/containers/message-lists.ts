@@ -1,5 +1,5 @@
 import type { AccountIndex, ConversationIndex, MessageId } from '../../ids.ts';
-import { grown } from '../../../memory/memory.ts';
+import { grown } from '../../../base/memory.ts';
 import { account, message, whole, word, type ValueOf } from '../../declare/field.ts';
 import { group } from '../../declare/group.ts';
 

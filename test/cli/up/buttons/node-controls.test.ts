@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { NodeControls } from '../../../../src/cli/node-controls.ts';
 import type { NodeProcess } from '../../../../src/cli/local-cluster.ts';
-import { nodeId } from '../../../../src/ordered-log/index.ts';
+import { nodeId } from '../../../../src/base/ordered-log.ts';
 
 const address = { host: '127.0.0.1', port: 1 };
 const n1 = { id: nodeId('n1'), peer: address, client: address, http: address };

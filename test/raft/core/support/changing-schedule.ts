@@ -1,4 +1,4 @@
-import { readId } from '../../../../src/ordered-log/index.ts';
+import { readId } from '../../../../src/base/ordered-log.ts';
 import type { NodeId, Term } from '../../../../src/raft/core/ids.ts';
 import { votersOf, type Member, type Membership } from '../../../../src/raft/core/membership.ts';
 import { Cluster } from './cluster.ts';

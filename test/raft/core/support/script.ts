@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import type { Effect } from '../../../../src/raft/core/effect.ts';
 import type { Entry } from '../../../../src/raft/core/entry.ts';
-import { nodeId } from '../../../../src/ordered-log/index.ts';
+import { nodeId } from '../../../../src/base/ordered-log.ts';
 import { logIndex, NO_TERM, ticket } from '../../../../src/raft/core/ids.ts';
 import type { Membership } from '../../../../src/raft/core/membership.ts';
 import type { Message } from '../../../../src/raft/core/messages.ts';

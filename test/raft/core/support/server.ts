@@ -1,4 +1,4 @@
-import { nodeId, readId } from '../../../../src/ordered-log/index.ts';
+import { nodeId, readId } from '../../../../src/base/ordered-log.ts';
 import type { Effect } from '../../../../src/raft/core/effect.ts';
 import type { Entry, Proposal } from '../../../../src/raft/core/entry.ts';
 import {

@@ -1,4 +1,4 @@
-import { submissionId, type NodeId } from '../../../../src/ordered-log/index.ts';
+import { submissionId, type NodeId } from '../../../../src/base/ordered-log.ts';
 import { BatchPieces, CommandKeeper } from '../../../../src/raft/driver/submitter.ts';
 import { encodeCommandBatch, type CommandBatch } from '../../../../src/raft/driver/payloads.ts';
 

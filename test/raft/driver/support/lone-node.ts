@@ -1,4 +1,4 @@
-import { nodeId } from '../../../../src/ordered-log/index.ts';
+import { nodeId } from '../../../../src/base/ordered-log.ts';
 import { logIndex } from '../../../../src/raft/core/ids.ts';
 import { seededRandom } from '../../../../src/raft/core/random.ts';
 import { ClusterNode, type RaftSettings } from '../../../../src/raft/driver/cluster-node.ts';

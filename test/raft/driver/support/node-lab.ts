@@ -1,4 +1,4 @@
-import { nodeId, type NodeId, type SubmissionId } from '../../../../src/ordered-log/index.ts';
+import { nodeId, type NodeId, type SubmissionId } from '../../../../src/base/ordered-log.ts';
 import { seededRandom } from '../../../../src/raft/core/random.ts';
 import { ClusterNode, type RaftSettings } from '../../../../src/raft/driver/cluster-node.ts';
 import type { MemberAddresses, Program } from '../../../../src/raft/driver/payloads.ts';

@@ -8,7 +8,7 @@ import {
   type StateMachine,
   type StateRestore,
   type SubmissionId,
-} from '../../../../src/ordered-log/index.ts';
+} from '../../../../src/base/ordered-log.ts';
 
 const PIECE_BYTES = 16 * 1024;
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { SlabCutter } from '../../src/memory/memory.ts';
+import { SlabCutter } from '../../src/base/memory.ts';
 
 const LARGE = 64 * 1024;
 

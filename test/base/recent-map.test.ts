@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { RecentMap } from '../../src/memory/memory.ts';
+import { RecentMap } from '../../src/base/memory.ts';
 
 describe('a map of limited size', () => {
   it('keeps what was set last, and nothing else (property)', () => {

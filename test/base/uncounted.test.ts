@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { copyFromUncounted, copyToUncounted, uncountedBytes } from '../../src/memory/memory.ts';
+import { copyFromUncounted, copyToUncounted, uncountedBytes } from '../../src/base/memory.ts';
 
 const isCounted = ({ buffer }: Uint8Array): boolean => buffer instanceof ArrayBuffer;
 

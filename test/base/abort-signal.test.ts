@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { isAbortSignal, whenAborted } from '../../src/arguments/arguments.ts';
+import { isAbortSignal, whenAborted } from '../../src/base/arguments.ts';
 
 describe('an abort signal', () => {
   it('is told from other things', () => {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { ReusedSlabs } from '../../src/memory/memory.ts';
+import { ReusedSlabs } from '../../src/base/memory.ts';
 
 const PIECE = 400_000;
 

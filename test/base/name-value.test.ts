@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { nameValue } from '../../src/arguments/arguments.ts';
+import { nameValue } from '../../src/base/arguments.ts';
 
 describe('a value in a sentence that refuses it', () => {
   it.each([
