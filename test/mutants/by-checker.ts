@@ -13,6 +13,7 @@ import { plant, type Mutant } from './mutant.ts';
 import { MUTANTS } from './planted/index.ts';
 
 const SCHEDULES = 60;
+const MAX_EFFECTS = 20_000;
 const CHOICES_EACH = 1_500;
 
 async function schedulesWith(mutant: Mutant | null): Promise<typeof Schedules> {
@@ -54,8 +55,16 @@ function verdict({ ChangingSchedule, CHOICES }: typeof Schedules): string {
       try {
         check();
       } catch {
-        // Not the checker's finding.
+        // Not the checker's finding. The schedule no longer knows what is committed, so it must take no more snapshots.
+        schedule.cluster.compact = () => undefined;
       }
+    };
+    // Some bugs make nodes answer each other for ever.
+    const { cluster } = schedule;
+    const step = cluster.step.bind(cluster);
+    cluster.step = (id, input) => {
+      if (cluster.effects.length > MAX_EFFECTS) throw new Error('the schedule does not end');
+      return step(id, input);
     };
     try {
       schedule.play(Array.from({ length: CHOICES_EACH }, () => random.below(CHOICES * 1_000)));
