@@ -8,6 +8,7 @@ import { RaftInvariantError } from '../../../src/raft/core/errors.ts';
 import type { Recording } from '../../../src/raft/driver/flight-recorder.ts';
 import { encodeFrame } from '../../../src/raft/driver/frames.ts';
 import { LAB_SETTINGS, bornLab, type LabNode, type NodeLab } from '../../raft/driver/support/node-lab.ts';
+import { IS_DEEP } from '../../support/random-runs.ts';
 
 const recordingOf = ({ node }: LabNode): Recording => JSON.parse(node.recording ?? '') as Recording;
 const replayOf = (nodes: readonly LabNode[]) => replay({ recordings: nodes.map(recordingOf), missing: [] });
@@ -73,18 +74,21 @@ describe('a replay', () => {
     expect(replayOf(bornLab(1).nodes)).toMatchObject({ ...CLEAN, title: 'n1 was elected for term 2.' });
   });
 
-  it('keeps the election through a long load, in which the old leader catches up from far behind', () => {
-    const lab = bornLab(3, { settings: { ...LAB_SETTINGS, maxAppendBytes: 900, maxInflightBytes: 3_000 } });
-    const { old, next } = failOver(lab);
-    submit(lab, 9_000, (at) => 'x'.repeat(at % 97));
-    lab.start(old);
-    expect(lab.pass(50, () => lab.isSettled)).toBe(true);
-    expect(runAgain(recordingOf(next)).stretches).toHaveLength(2);
-    expect(replayOf(lab.nodes)).toMatchObject({
-      ...CLEAN,
-      title: expect.stringContaining(`${old.id} fell silent`),
-    });
-  });
+  it.runIf(IS_DEEP)(
+    'keeps the election through a long load, in which the old leader catches up from far behind',
+    () => {
+      const lab = bornLab(3, { settings: { ...LAB_SETTINGS, maxAppendBytes: 900, maxInflightBytes: 3_000 } });
+      const { old, next } = failOver(lab);
+      submit(lab, 9_000, (at) => 'x'.repeat(at % 97));
+      lab.start(old);
+      expect(lab.pass(50, () => lab.isSettled)).toBe(true);
+      expect(runAgain(recordingOf(next)).stretches).toHaveLength(2);
+      expect(replayOf(lab.nodes)).toMatchObject({
+        ...CLEAN,
+        title: expect.stringContaining(`${old.id} fell silent`),
+      });
+    },
+  );
 
   it('judges every step of a node that installs a snapshot, and of a membership change', () => {
     const lab = bornLab(3);
