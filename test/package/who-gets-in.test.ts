@@ -191,7 +191,7 @@ const ROWS: Readonly<Record<string, () => Promise<string | null>>> = {
     gives('ann', 'ann@example.com');
     const linked = (): string => {
       chat.connect().says('mail|ann@example.com');
-      return linkIn('password').slice('ann|'.length);
+      return decodeURIComponent(linkIn('password')).slice('ann|'.length);
     };
     const [used, old] = [linked(), linked()];
     expect(chat.connect().says(`0|ann123|${used}|another`)[0]).toMatch(/^user : ann/);
