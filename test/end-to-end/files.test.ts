@@ -141,7 +141,7 @@ describe('files', () => {
     const config = ['--config', cluster.config.file];
     const saved = await Command.run(['backup', 'a.backup', ...config], cluster.folder);
     expect(saved).toMatchObject({ code: 0, stderr: '' });
-    expect(saved.stdout).toMatch(/^\.\/a\.backup\.files: 2 files/m);
+    expect(saved.stdout).toMatch(/^Saved 2 files to \.\/a\.backup\.files/m);
     const restored = await Command.run(
       ['restore', 'a.backup', '--data', 'restored', ...config],
       cluster.folder,

@@ -108,6 +108,8 @@ describe.runIf(IS_DEEP)('a day in every browser', () => {
         await ann.hands.type(', at home');
         await ann.hands.press('Enter');
         await ann.readsBeside(`${name} has it, at home`, 'edited');
+        // A browser without a screen may lack the focus, and then marks nothing as read. A plain message does.
+        await ann.say(`That is settled, says ${name}`);
       });
 
       it('one makes a room and invites somebody by the name that one reads', async () => {
