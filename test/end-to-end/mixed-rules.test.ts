@@ -93,7 +93,7 @@ describe.runIf(IS_DEEP)('nodes of which one knows later rules', () => {
       return (await cluster.status('n1'))?.versions.behaviour === RULES.length;
     });
     await untilRules(RULES.length);
-    expect(await conclave('people', 'unsay', 'spammer')).toBe('50 messages of spammer are removed.\n');
+    expect(await conclave('people', 'unsay', 'spammer')).toBe('Deleted 50 messages from spammer.\n');
     expect(await ann.nextLine()).toMatch(/^\[an operator removed what spammer wrote from \d+ to \d+\]$/);
     const history = await ann.askAll('history|#hall');
     expect(history.filter((line) => line.includes('buy'))).toEqual([]);
@@ -120,7 +120,7 @@ describe.runIf(IS_DEEP)('nodes of which one knows later rules', () => {
     cluster.start('n1', old);
     await cluster.untilEnded('n1');
     expect(cluster.process('n1').failure?.sentence).toMatch(
-      /^The cluster writes version 5 .* Nothing was changed\. Upgrade this node to a release that reads version 5/,
+      /^The cluster writes version 5 .* Nothing was changed\. Start this node with a program that reads version 5/,
     );
     cluster.start('n1');
     await cluster.untilHealed('n1');

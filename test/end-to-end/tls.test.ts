@@ -176,16 +176,20 @@ describe('a certificate that is renewed', () => {
     const config = readFileSync(raised.config.file, 'utf8');
     for (const name of ['cert.pem', 'key.pem'])
       copyFileSync(join(folder, name), join(folder, `moved-${name}`));
-    const since = raised.linesOf('n1').length;
-    writeFileSync(
-      raised.config.file,
+    const changeTo = async (text: string, certFile: string): Promise<void> => {
+      const since = raised.ids.map((id) => raised.linesOf(id).length);
+      writeFileSync(raised.config.file, text);
+      for (const [at, id] of raised.ids.entries())
+        await raised.untilSaid(id, `reloaded the certificate ${join(folder, certFile)}`, since[at]);
+    };
+    await changeTo(
       config.replace('cert.pem', 'moved-cert.pem').replace('key.pem', 'moved-key.pem'),
+      'moved-cert.pem',
     );
-    await raised.untilSaid('n1', `reloaded the certificate ${join(folder, 'moved-cert.pem')}`, since);
     const { socket } = await talk('n1', '2\n', 'mason');
     socket.destroy();
     expect((await raised.status('n1'))?.waitingSettings).toEqual([]);
-    writeFileSync(raised.config.file, config);
+    await changeTo(config, 'cert.pem');
   });
 
   it('changes nothing while it cannot be used, and status says what is wrong', async () => {

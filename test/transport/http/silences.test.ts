@@ -157,7 +157,7 @@ describe('a connection is not silent for longer than it may be', () => {
           askHttp(at, '/checks', { timeoutMs: 30_000 }),
         ]);
         expect([backup.status, readFileSync(saved, 'utf8')]).toEqual([200, 'the whole chat']);
-        expect(checks.json()).toEqual({ wrong: ['no mail goes out'] });
+        expect(checks.json()).toEqual({ wrong: ['no mail goes out'], notes: [] });
         expect([picture.status, await picture.text()]).toEqual([200, 'the whole chat']);
       } finally {
         await server.close();

@@ -118,7 +118,7 @@ describe('two nodes', () => {
       .open({}, { listenOn: at })
       .catch((error: unknown) => error);
     expect(failure).toBeInstanceOf(ListenError);
-    expect((failure as Error).message).toContain(`127.0.0.1:${at.port} is in use`);
+    expect((failure as Error).message).toContain(`127.0.0.1:${at.port} is already in use`);
   });
 });
 

@@ -84,7 +84,7 @@ test('its owner reads why a program with IRC is logged out', () => {
   for (const node of chat.nodes) node.passwords = 'at-once';
   chat.connect().says('0|ann123|secret', 'unapp|irssi');
   for (let turns = 0; turns < 10; turns += 1) client.turn();
-  expect(client.heard).toMatch(/ERROR .*this app password has ended/);
+  expect(client.heard).toMatch(/ERROR .*this app password was revoked/);
 });
 
 test.each([

@@ -164,6 +164,8 @@ describe('the pipe over TCP', () => {
   it('a port that is in use is an error that names the address', async () => {
     const node = await start();
     const other = new PipeServer({ closeWithinMs: 0, maxConnections: 1 });
-    await expect(other.listen('127.0.0.1', node.port)).rejects.toThrow(`127.0.0.1:${node.port} is in use`);
+    await expect(other.listen('127.0.0.1', node.port)).rejects.toThrow(
+      `127.0.0.1:${node.port} is already in use`,
+    );
   });
 });
