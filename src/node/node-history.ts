@@ -14,8 +14,8 @@ import type { Alarms } from './operator-log.ts';
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 const LARGE_MESSAGES = 100_000;
-/** A node that stores more messages than this between two looks is busy. */
-const BUSY_MESSAGES = 2_000;
+/** A node that stores more messages than this between two looks is busy. Preparing searches takes a whole core, which slows even a single sender. */
+const BUSY_MESSAGES = 50;
 const THREAD_IDLE_MS = 10_000;
 const LOG_RESERVE_BYTES = 128 * 2 ** 20;
 
