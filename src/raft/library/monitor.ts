@@ -43,6 +43,7 @@ export class Monitor {
   readonly #warned = new Map<ReplicaWarning['code'], string>();
   #leader: string | null = null;
   #ledTerm = 0;
+  #hasEnded = false;
 
   constructor(listeners: Listeners) {
     this.#listeners = listeners;
@@ -52,9 +53,14 @@ export class Monitor {
     return { ...this.#counters };
   }
 
+  /** The replica has stopped. A snapshot that this interrupts is no reason for a warning. */
+  end(): void {
+    this.#hasEnded = true;
+  }
+
   /** The listener is called after the turn, so that neither its calls nor its errors happen inside the replica. */
   warn(code: ReplicaWarning['code'], message: string): void {
-    if (this.#warned.get(code) === message) return;
+    if (this.#hasEnded || this.#warned.get(code) === message) return;
     this.#warned.set(code, message);
     const { onWarning } = this.#listeners;
     if (onWarning === undefined) process.emitWarning(message, { type: 'ConclaveWarning', code });

@@ -263,6 +263,7 @@ async function run<Result>(
     promised.end();
     admin.end();
     drain.end();
+    monitor.end();
     onStopped();
     // `close` reports these errors to the caller that kills or stops the replica.
     network.close().catch(() => undefined);
