@@ -137,6 +137,10 @@ export class Anyone {
     }, text);
     // The keyboard opens the menu in all browsers alike.
     await this.hands.press('Enter');
+    // Until the menu is open, the first button of that name belongs to the message under the mouse.
+    await until('the menu is open', () =>
+      this.hands.run(() => document.querySelector('dialog.popup[open]') !== null, null),
+    );
     await this.use(tool);
   }
 }
