@@ -81,7 +81,8 @@ export class IrcFlooder extends Flooder {
     ];
     let left = rooms;
     const heard = await this.exchange(lines, (line) => line.includes(' 366 ') && --left === 0);
-    return heard.slice(-3);
+    // Other lines may follow the last room in the same packet.
+    return left > 0 ? heard.slice(-3) : heard.filter((line) => line.includes(' 366 ')).slice(-1);
   }
 
   /** Resolves with the lines up to the end of the last answer. Its label finds that: a `PING` would have to wait for the rate limit. */

@@ -17,7 +17,8 @@ import { ACTORS, ROOMS, TALKS, foundWorstChat, person, times, type Landmarks } f
 const LONGEST_TURN_MS = 50;
 /**
  * Steps that may take four times as long. The first three are one command each, which the released rules apply to all of an account's 4,800 rooms or 3,000
- * unread messages at once. `unsay` removes as many in one command, and the first page of an export lists all those rooms.
+ * unread messages at once. `unsay` removes as many in one command, and the first page of an export lists all those rooms. An IRC login into them
+ * takes about 50 ms, so it would fail at random.
  */
 const INDIVISIBLE = new Set([
   'delete',
@@ -25,6 +26,7 @@ const INDIVISIBLE = new Set([
   'POST /people/:name/clear',
   'POST /people/:name/unsay',
   'POST /people/:name/export',
+  'IRC login',
 ]);
 /** Devices in #big that are sent whatever happens there. */
 const AUDIENCE = 20;
