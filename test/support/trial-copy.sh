@@ -1,0 +1,12 @@
+#!/bin/sh
+# Copies this clone to DIR, with the unreleased version of the rules switched on. Later versions may not read the data of its clusters.
+set -eu
+target=${1:?usage: test/support/trial-copy.sh DIR}
+mkdir -p "$target"
+target=$(cd "$target" && pwd)
+cd "$(dirname "$0")/../.."
+[ "$target" != "$(pwd)" ] || { echo 'DIR must not be the clone itself.' >&2; exit 2; }
+git ls-files -z --cached --others --exclude-standard | tar -c --null --ignore-failed-read -T - | tar -x -C "$target"
+[ -e "$target/node_modules" ] || ln -s "$(pwd)/node_modules" "$target/node_modules"
+sed 's/^\(export const NEWEST = [0-9]*\);/\1 + 1;/' src/chat/newest-rules.ts >"$target/src/chat/newest-rules.ts"
+echo "Start a trial cluster with: node $target/bin/conclave.js up"
