@@ -7,6 +7,8 @@ import iamcal from 'emojibase-data/en/shortcodes/iamcal.json' with { type: 'json
 const TONE_NAMES = ['light', 'medium_light', 'medium', 'medium_dark', 'dark'];
 const TONE_SUFFIX =
   /::skin-tone-([2-6])(?:-([2-6]))?$|(?:_(?:medium_)?(?:light|medium|dark)_skin_tone){1,2}$/;
+/** Mattermost ends an import at a longer name. */
+const MAX_NAME = 64;
 const FIRST_TONE = 0x1f3fb;
 const TONES = /[\u{1f3fb}-\u{1f3ff}]/gu;
 /** Selects the emoji form of a character that is text by default, such as ☀. */
@@ -53,5 +55,6 @@ export function emojiCalled(name: string): string | undefined {
 export function nameOfEmoji(emoji: string): string | undefined {
   const name = names.get(bare(emoji));
   const tone = TONE_NAMES[(emoji.match(TONES)?.[0].codePointAt(0) ?? 0) - FIRST_TONE];
-  return name === undefined || tone === undefined ? name : `${name}_${tone}_skin_tone`;
+  const toned = `${name}_${tone}_skin_tone`;
+  return name === undefined || tone === undefined || toned.length > MAX_NAME ? name : toned;
 }

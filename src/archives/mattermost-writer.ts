@@ -9,7 +9,7 @@ import { memberOf, type Pair, type Room } from '../chat/state/conversation.ts';
 import { fileIn } from '../chat/text/file-address.ts';
 import type { WholeLine, WholePerson, WholeViews } from '../chat/views/whole-views.ts';
 import { publishFile } from '../files/durable-files.ts';
-import { ArchiveError } from './archive.ts';
+import { ArchiveError, partsOf } from './archive.ts';
 import { emojiCalled, nameOfEmoji } from './emoji-names.ts';
 import { GENERATOR, NOWHERE } from './mattermost-export.ts';
 
@@ -96,14 +96,27 @@ interface Post {
   readonly edit_at: number;
   readonly reactions: readonly object[];
   readonly attachments: readonly object[];
+  readonly is_pinned: boolean;
 }
 
 /** Mattermost creates this channel in every team. A user who is in no channel is rejected as a guest. */
 const DEFAULT_CHANNEL = 'town-square';
 const MAX_MAIL = 128;
 const MAX_HEADER = 1_024;
+const MAX_NICKNAME = 64;
+const MAX_MESSAGE = 16_383;
+/** Mattermost reads lines of up to 16 MiB, and a thread is one line. */
+const MAX_THREAD_BYTES = 15 * 2 ** 20;
+/** Mattermost's parser of addresses rejects a dot at either end of the local part, and two dots in a row. */
+const STRAY_DOT = /^\.|\.[.@]/;
 const RESERVED_CHANNELS = [DEFAULT_CHANNEL, 'off-topic'];
 const RESERVED_USERNAMES = ['all', 'channel', 'here', 'matterbot', 'system', 'system-bot'];
+
+const cut = (text: string, characters: number): string => Array.from(text).slice(0, characters).join('');
+
+/** The messages that a text becomes. Mattermost's database rejects NUL. */
+const messagesOf = (text: string): readonly string[] =>
+  text.length > MAX_MESSAGE ? [...partsOf(text)] : [text.replaceAll('\0', '')];
 
 /** Takes a name that is not in `taken` yet. */
 function takeName(wanted: string, taken: Set<string>): string {
@@ -241,7 +254,7 @@ class RecordWriter {
       name: this.#channels.get(index),
       display_name: name.slice(1),
       type: this.#isPublic(room) ? 'O' : 'P',
-      header: Array.from(topic).slice(0, MAX_HEADER).join(''),
+      header: cut(topic, MAX_HEADER),
       purpose: '',
       ...(writes === 'nobody' && { deleted_at: Date.now() }),
       ...(Object.keys(own).length > 0 && { conclave: own }),
@@ -265,15 +278,20 @@ class RecordWriter {
     const mails = new Set<string>();
     for (const [key, { username, name, person }] of this.#users) {
       const mail = person?.givenMail.toLowerCase() ?? '';
-      const isUsable = mail !== '' && mail.length <= MAX_MAIL && !mails.has(mail);
+      const isUsable = mail !== '' && mail.length <= MAX_MAIL && !STRAY_DOT.test(mail) && !mails.has(mail);
       mails.add(mail);
+      const invented = `${username}${NOWHERE}`;
       const own = { ...(name !== username && { name }), ...(person?.isWebhook === true && { bot: true }) };
       const memberships = [{ name: DEFAULT_CHANNEL, roles: 'channel_user' }, ...(channels.get(key) ?? [])];
       const user = {
         username,
-        email: isUsable ? mail : `${username}${NOWHERE}`,
+        email: isUsable
+          ? mail
+          : STRAY_DOT.test(invented)
+            ? `${username.replaceAll('.', '+')}${NOWHERE}`
+            : invented,
         auth_service: null,
-        nickname: person?.displayName ?? '',
+        nickname: cut(person?.displayName ?? '', MAX_NICKNAME),
         first_name: '',
         last_name: '',
         position: '',
@@ -291,21 +309,56 @@ class RecordWriter {
   *#posts(conversation: ConversationIndex): Generator<object> {
     const threads = this.#chat.threadsIn(conversation);
     const answers = new Set([...threads.values()].flat());
+    const moved = this.#movedTimes(conversation);
+    const postsOf = (line: WholeLine): readonly Post[] =>
+      this.#postsOf({ ...line, wallTimeMs: moved.get(line.id) ?? line.wallTimeMs });
     for (const line of this.#chat.textsIn(conversation)) {
       if (answers.has(line.id)) continue;
+      const [first, ...others] = postsOf(line);
       const replies = (threads.get(line.id) ?? []).flatMap((id: MessageId) => {
         const reply = this.#chat.text(id);
-        return reply === null ? [] : [this.#post(reply)];
+        return reply === null ? [] : postsOf(reply);
       });
-      yield { ...this.#post(line), replies, is_pinned: line.isPinned };
+      let bytes = 0;
+      const fitting = replies.filter(
+        (it) => (bytes += Buffer.byteLength(JSON.stringify(it))) < MAX_THREAD_BYTES,
+      );
+      yield { ...first, replies: fitting };
+      for (const post of [...others, ...replies.slice(fitting.length)]) yield { ...post, replies: [] };
     }
   }
 
-  #post({ id, kind, sender, from, wallTimeMs, about, text, margin, isPinned }: WholeLine): Post {
+  /**
+   * New times for the messages that are not later than the one before. Mattermost sorts by time, merges equal texts of one millisecond, and rejects a reaction
+   * to a reply that is older than its thread.
+   */
+  #movedTimes(conversation: ConversationIndex): ReadonlyMap<MessageId, number> {
+    const moved = new Map<MessageId, number>();
+    let freeMs = 1;
+    for (const { id, wallTimeMs, text } of this.#chat.textsIn(conversation)) {
+      if (wallTimeMs < freeMs) moved.set(id, freeMs);
+      freeMs = Math.max(freeMs, wallTimeMs) + messagesOf(text).length;
+    }
+    return moved;
+  }
+
+  /** One post, or several if the text is too long. The first has the file and the reactions. */
+  #postsOf(line: WholeLine): readonly Post[] {
     this.#messages += 1;
+    const { text, margin, wallTimeMs } = line;
+    const hasFile = this.#source.there.has(margin?.file?.id ?? '');
+    return messagesOf(hasFile ? (fileIn(text)?.caption ?? text) : text).map((part, at) =>
+      this.#post(
+        at === 0
+          ? { ...line, text: part }
+          : { ...line, text: part, wallTimeMs: wallTimeMs + at, margin: undefined, isPinned: false },
+      ),
+    );
+  }
+
+  #post({ id, kind, sender, from, wallTimeMs, about, text: message, margin, isPinned }: WholeLine): Post {
     const file = margin?.file ?? null;
     const isThere = file !== null && this.#source.there.has(file.id);
-    const message = isThere ? (fileIn(text)?.caption ?? text) : text;
     const name = this.#nameOf(sender, from);
     const reactions = (margin?.reactions ?? []).map(({ emoji, by }) => {
       return { emoji, by: by.map((account) => this.#nameOf(account)) };
@@ -326,15 +379,16 @@ class RecordWriter {
           ...(!isNamed && { reactions }),
         },
       },
-      create_at: Math.max(1, wallTimeMs),
+      create_at: wallTimeMs,
       edit_at: kind === 'edited' ? wallTimeMs + 1 : 0,
       reactions: reactions.flatMap(({ emoji, by }) => {
         const called = nameOfEmoji(emoji);
         return called === undefined
           ? []
-          : by.map((user) => ({ user, emoji_name: called, create_at: Math.max(1, wallTimeMs) }));
+          : by.map((user) => ({ user, emoji_name: called, create_at: wallTimeMs }));
       }),
       attachments: isThere ? [{ path: placeOf(file.id, file.name) }] : [],
+      is_pinned: isPinned,
     };
   }
 

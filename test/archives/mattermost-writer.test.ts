@@ -15,6 +15,9 @@ interface User {
 interface Post {
   readonly user: string;
   readonly message: string;
+  readonly create_at: number;
+  readonly channel: string;
+  readonly replies: readonly Post[];
   readonly reactions: readonly { readonly user: string; readonly emoji_name: string }[];
 }
 interface Line {
@@ -32,7 +35,7 @@ let users: ReadonlyMap<string, User>;
 let posts: readonly Post[];
 
 beforeAll(async () => {
-  const talk = new Typed('Ann', 'system', 'troll', 'quiet', 'spammer');
+  const talk = new Typed('Ann', 'system', 'troll', 'quiet', 'spammer', 'j..r');
   talk.node({ kind: 'clock', wallTimeMs: Date.now() });
   const former = ['olga', 'otto', 'ann'];
   const path = place.unpacked('slack', {
@@ -53,6 +56,9 @@ beforeAll(async () => {
   );
   const hello = talk.views.linesAfter(talk.account('Ann'), 0, 100, 'all').find((it) => it.text === 'hello');
   talk.all('quiet', 'join|#lobby', `react|${hello?.id}|👍🏽`);
+  talk.all('troll', 'create|#odd|all', '3|#odd|+1', '3|#odd|+1', `3|#odd|${'word '.repeat(8_000)}word`);
+  const odd = talk.views.linesAfter(talk.account('troll'), 0, 100, 'all').find((it) => it.text === '+1');
+  talk.all('troll', `reply|${odd?.id}|ok`, `reply|${odd?.id}|ok`, `react|${odd?.id}|🧑🏼‍🦼‍➡️`);
   talk.do('quiet', { kind: 'delete', id: 'quiet123' });
   talk.node({ kind: 'operate', by: 'root', order: { kind: 'ban', name: 'spammer', note: '' } });
 
@@ -85,7 +91,7 @@ it('writes users that Mattermost accepts: lowercase, not reserved, and in at lea
 });
 
 it('lists the deleted user of a reaction, and keeps the skin tone', () => {
-  const [reaction] = posts.flatMap(({ reactions }) => reactions);
+  const [reaction] = posts.filter(({ channel }) => channel === 'lobby').flatMap(({ reactions }) => reactions);
   expect(reaction?.emoji_name).toBe('+1_medium_skin_tone');
   expect(users.has(reaction?.user ?? '')).toBe(true);
 });
@@ -98,4 +104,21 @@ it('deactivates banned accounts, and closes a room from which somebody is banned
 
 it('does not merge a private #town-square into the channel that everybody is in', () => {
   expect(lines.map(({ channel }) => channel?.name)).not.toContain('town-square');
+});
+
+it('gives each message of a channel its own time, in order, because Mattermost merges equal posts', () => {
+  const [first, ...others] = posts.filter(({ channel }) => channel === 'odd');
+  const times = [first!, ...others, ...first!.replies].map((it) => it.create_at);
+  expect(first?.replies).toHaveLength(2);
+  expect(times).toEqual([...new Set(times)].toSorted((a, b) => a - b));
+});
+
+it('stays within the limits at which Mattermost ends an import', () => {
+  const parts = posts.filter(({ message }) => message.startsWith('word')).map(({ message }) => message);
+  expect(parts.join(' ')).toBe(`${'word '.repeat(8_000)}word`);
+  for (const { length } of parts) expect(length).toBeLessThanOrEqual(16_383);
+  const names = posts.flatMap(({ reactions }) => reactions.map((it) => it.emoji_name));
+  expect(names).toHaveLength(2);
+  for (const name of names) expect(name).toMatch(/^[\w+-]{1,64}$/);
+  expect(users.get('j..r')?.email).toBe('j++r@conclave.invalid');
 });
