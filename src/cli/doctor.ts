@@ -7,7 +7,7 @@ import { comparedSettings, configFilePath } from '../config/load-config.ts';
 import { EXIT, coloursFor, commandToStart, say, sizeWords, type Colours } from './output.ts';
 import { askCluster, type ClusterAnswers, type ClusterOptions } from './ask-cluster.ts';
 import { nodeJsAdvice } from './node-js-support.ts';
-import { KEEP_HISTORY } from '../config/limits-schema.ts';
+import { differentSettings, type SettingsOf } from './compare-settings.ts';
 import { historyFull, historyRetention, historySize } from './history.ts';
 import { read } from './people.ts';
 import { askHttp, type NodeAnswer } from './ask-node.ts';
@@ -144,12 +144,6 @@ export interface Examination {
   /** What is wrong with what nodes call outside, a sentence each. */
   readonly outside?: readonly string[];
   readonly nowMs: number;
-}
-
-interface SettingsOf {
-  /** A node, or the file of a configuration. */
-  readonly of: string;
-  readonly settings: unknown;
 }
 
 /** What is to be done, what cannot be known, and what is good to know: a sentence each. */
@@ -295,52 +289,6 @@ function fewFiles({
     : [
         `the limit of ${limit} open files allows only ${clients} clients. Raise it (ulimit -n, or LimitNOFILE in a systemd unit) and restart the node`,
       ];
-}
-
-/** How much each node logs is its own business. */
-const OWN = new Set(['log']);
-/** Their defaults differ between releases, and they have no effect once the cluster is founded. */
-const CHANGED_DEFAULTS = new Set(Object.keys(KEEP_HISTORY).map((name) => `limits.${name}`));
-
-/**
- * Names each setting that differs between nodes, with each node's value. Settings that a node does not know are left out: it runs another version. So are those that wait for a
- * restart: that is told already. Pure.
- */
-function differentSettings(all: readonly SettingsOf[], up: readonly NodeStatus[]): readonly string[] {
-  const waiting = new Set(up.flatMap(({ waitingSettings = [] }) => waitingSettings.map(({ key }) => key)));
-  const byKey = new Map<string, Map<string, string[]>>();
-  for (const { of, settings } of all)
-    for (const [key, value] of comparable(settings)) {
-      const values = byKey.get(key) ?? new Map<string, string[]>();
-      byKey.set(key, values.set(value, [...(values.get(value) ?? []), of]));
-    }
-  return [...byKey]
-    .filter(([key, values]) => values.size > 1 && !waiting.has(key) && !CHANGED_DEFAULTS.has(key))
-    .map(([key, values]) => {
-      const who = [...values].map(([value, names]) => `${value} (${names.join(', ')})`);
-      return `${key} differs between nodes: ${who.join(', ')}. Set the same value in all files`;
-    });
-}
-
-/** A node that reports `publicUrl` knows the optional settings, so if it omits one, that is not set. */
-function comparable(settings: unknown): ReadonlyMap<string, string> {
-  const leaves = leavesOf(settings, '');
-  const knowsAll = leaves.some(([key]) => key.startsWith('publicUrl.'));
-  const unset = knowsAll ? [['strangers.httpProxies', 'null'] as const] : [];
-  return new Map(
-    [...unset, ...leaves].map(([key, value]) => [
-      key.replace(/^publicUrl\.(.+)/, '$1.publicUrl'),
-      value === 'null' || (value === '[]' && key === 'strangers.httpProxies') ? 'not set' : value,
-    ]),
-  );
-}
-
-function leavesOf(value: unknown, key: string): readonly (readonly [string, string])[] {
-  if (typeof value !== 'object' || value === null || Array.isArray(value))
-    return [[key, JSON.stringify(value)]];
-  return Object.entries(value)
-    .filter(([name]) => !OWN.has(name))
-    .flatMap(([name, inner]) => leavesOf(inner, key === '' ? name : `${key}.${name}`));
 }
 
 const HOUR_MS = 3_600_000;

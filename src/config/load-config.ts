@@ -235,8 +235,24 @@ export function settingsOf({
   return { openAccounts, timings, limits, strangers, log, storage };
 }
 
-/** What `doctor` compares between nodes. Nodes that join ignore `publicUrl`. */
-export function comparedSettings(config: ClusterConfig): NodeSettings & { readonly publicUrl: object } {
-  const urls = config.nodes.map(({ id, publicUrl = null }) => [id, publicUrl] as const);
-  return { ...settingsOf(config), publicUrl: Object.fromEntries(urls) };
+/** The keys of a node that only files know, and that the other nodes pass on to clients. */
+export const ADVERTISED = ['publicUrl', 'https', 'clientTls'] as const;
+
+/** What `doctor` compares between nodes. Each of `ADVERTISED` has a value for each node. Nodes that join ignore those. */
+export function comparedSettings(
+  config: ClusterConfig,
+): NodeSettings & Readonly<Record<(typeof ADVERTISED)[number], object>> {
+  const ofNodes = (key: (typeof ADVERTISED)[number]): object =>
+    Object.fromEntries(
+      config.nodes.map(({ id, [key]: it = null }) => [
+        id,
+        it === null || typeof it === 'string' ? it : formatAddress(it),
+      ]),
+    );
+  return {
+    ...settingsOf(config),
+    publicUrl: ofNodes('publicUrl'),
+    https: ofNodes('https'),
+    clientTls: ofNodes('clientTls'),
+  };
 }

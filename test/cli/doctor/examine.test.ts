@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { examine, report, type Examination, type Findings } from '../../../src/cli/doctor.ts';
-import { resolveConfig } from '../../../src/config/load-config.ts';
+import { comparedSettings, resolveConfig } from '../../../src/config/load-config.ts';
 import type { KeysStatus, MemberStatus, NodeStatus } from '../../../src/transport/http/node-status.ts';
 import { down, up } from '../status/answers.ts';
 
@@ -258,6 +258,28 @@ describe('the doctor', () => {
         'strangers.httpProxies differs between nodes: ["10.0.0.5"] (n1), not set (n2).',
       ),
       expect.stringContaining(`n1.publicUrl differs between nodes: "${url}" (n1), not set (n2).`),
+    ]);
+  });
+
+  it('finds the public addresses of a node that one file lacks, and ignores the order of proxies', () => {
+    const node = (id: string, port: number, more = {}) => {
+      const [peer, client, http] = [1, 2, 3].map((it) => `127.0.0.1:${port + it}`);
+      return { id, peer, client, http, ...more };
+    };
+    const fileOf = (of: string, trustedProxies: string[], ...nodes: object[]) => {
+      const file = { nodes, strangers: { trustedProxies }, tls: { certFile: 'c', keyFile: 'k' } };
+      return { of, settings: comparedSettings(resolveConfig(JSON.stringify(file), '/srv/c.json')) };
+    };
+    const [n1, n2] = [node('n1', 7000, { https: 'a.example:443' }), node('n2', 7010)];
+    const n4 = node('n4', 7020, { publicUrl: 'https://d.example', clientTls: 'd.example:6697' });
+    const settings = [
+      fileOf('n1', ['10.0.0.1', '10.0.0.2'], n1, n2),
+      fileOf('n4', ['10.0.0.2', '10.0.0.1'], node('n1', 7000), n2, n4),
+    ];
+    expect(examined({ settings }).toDo.map((it) => it.replace(/\. Set .*/, ''))).toEqual([
+      'n1.https differs between nodes: "a.example:443" (n1), not set (n4)',
+      'n4.publicUrl differs between nodes: not set (n1), "https://d.example" (n4)',
+      'n4.clientTls differs between nodes: not set (n1), "d.example:6697" (n4)',
     ]);
   });
 
