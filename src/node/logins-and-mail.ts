@@ -7,6 +7,7 @@ import { AccountMail, linkless } from '../transport/logins/mail.ts';
 import { CHECK_MS, Mailer, type Letter } from '../transport/logins/mailer.ts';
 import { filled, type MailWords } from '../transport/logins/mail-words.ts';
 import { MissedMail } from '../transport/logins/missed-mail.ts';
+import type { ResetPeers } from '../transport/logins/pending-resets.ts';
 import type { OutsideCommand, TaskDone } from '../transport/pipe/submissions.ts';
 
 interface LoginsAndMailParts {
@@ -19,6 +20,7 @@ interface LoginsAndMailParts {
   /** Where browsers reach this node; null: nobody knows yet. */
   readonly site: () => string | null;
   readonly submit: (body: OutsideCommand, done: TaskDone) => void;
+  readonly peers?: ResetPeers;
 }
 
 const REST_EVERY_MS = 3_600_000;
@@ -61,6 +63,7 @@ export class LoginsAndMail {
       mailer: this.#mailer,
       nowMs,
       warn: (why, letter) => this.#warn(why, letter),
+      peers: parts.peers,
     });
     this.#missed = new MissedMail({
       views,

@@ -189,3 +189,21 @@ export function streamMembers(
     http: http === '' ? (configured.get(id) ?? '') : http,
   }));
 }
+
+/** Where a member's HTTP is, by the log, or by the configuration if the log has no address. */
+export function httpOf(
+  id: string,
+  members: readonly MemberAddresses[],
+  config: ClusterConfig,
+): string | null {
+  const member = members.find((candidate) => candidate.id === id);
+  const configured = config.nodes.find((node) => node.id === id);
+  const known = member?.http ?? (configured === undefined ? '' : memberAddresses(configured).http);
+  return known === '' ? null : known;
+}
+
+/** The configuration's nodes, as long as the log names none. */
+export const knownMembers = (
+  members: readonly MemberAddresses[],
+  { nodes }: ClusterConfig,
+): readonly MemberAddresses[] => (members.length > 0 ? members : nodes.map(memberAddresses));

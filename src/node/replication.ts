@@ -30,6 +30,7 @@ import type { Release } from './release.ts';
 import { LoginsAndMail } from './logins-and-mail.ts';
 import { PushSender, PushNotices, mayPushTo } from '../transport/push-notices.ts';
 import type { FilesStatus } from '../transport/http/stream-message.ts';
+import type { ResetPeers } from '../transport/logins/pending-resets.ts';
 import type { SettingsFile } from './settings-file.ts';
 import { chatLimits, conversationLimits, pipeOptions, raftSettings } from './settings.ts';
 import { Ticker, Turns } from '../raft/runtime/ticks-and-turns.ts';
@@ -46,6 +47,7 @@ interface ReplicationParts {
   readonly random: Random;
   readonly randomBytes: (count: number) => Uint8Array;
   readonly network: PeerNetwork;
+  readonly peers: ResetPeers;
   readonly files: FileService & { readonly status: FilesStatus; look(): void };
   /** Told whenever the node has done something. */
   readonly watch: EventLoopWatch;
@@ -144,6 +146,7 @@ export class Replication {
       wallTimeMs: () => this.clock.nowMs(),
       site: () => parts.files.site,
       submit: (body, done) => this.#service.nodeCommands.submit(body, done),
+      peers: parts.peers,
     });
     this.#clockLog = new ClockLog(this.clock, logger);
     this.events = new ClusterEvents({

@@ -10,7 +10,6 @@ import { comparedSettings } from '../config/load-config.ts';
 import type { NodeId } from '../base/ordered-log.ts';
 import { seededRandom } from '../raft/core/random.ts';
 import { PEER_PROTOCOL } from '../raft/driver/cluster-node.ts';
-import type { MemberAddresses } from '../raft/driver/payloads.ts';
 import { CURRENT_WITHIN_MS, type AdminSource } from '../transport/http/admin-answers.ts';
 import { startHttpServer } from '../transport/http/http-server.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
@@ -26,6 +25,7 @@ import {
   type IrcContext,
 } from '../transport/irc/irc-context.ts';
 import { IrcServer } from '../transport/irc/irc-server.ts';
+import { RESETS_PATH } from '../transport/logins/pending-resets.ts';
 import { PeerLinks } from '../transport/peers/peer-links.ts';
 import { PLAIN } from '../keys/cluster-keys.ts';
 import { Alarms, PeerLog, logRecovered } from './operator-log.ts';
@@ -33,7 +33,7 @@ import { BackupNotes, openBackup } from './backups.ts';
 import { FolderKey, openNodeKeys, warnIfOpen } from './node-keys.ts';
 import { Halt, Replication } from './replication.ts';
 import { DiskWatch, EventLoopWatch, connectionBounds, openFilesLimit, ownUnit } from './process-and-disk.ts';
-import { memberAddresses } from './members.ts';
+import { httpOf, knownMembers } from './members.ts';
 import { NodeMetrics } from './metrics.ts';
 import { diskAlarm, openRaftFolder, type RaftFolder } from '../raft/runtime/raft-folder.ts';
 import { NodeFiles } from './node-files.ts';
@@ -179,6 +179,7 @@ async function openServices(
     random: seededRandom(randomInt(2 ** 31)),
     randomBytes,
     network: links,
+    peers: { others: () => othersIn(replication, self.id), tell: (...note) => files.peers.tell(...note) },
     files,
     watch,
     maxConnections: () => bounds().clients,
@@ -249,6 +250,9 @@ async function openServices(
     site: ownSite,
     nodesOfSite,
   };
+  files.peerServer.takers.set(RESETS_PATH, (body) =>
+    replication.loginsAndMail.accountMail.resets.receive(body),
+  );
   const ircContext = ircContextOf(parts);
   files.peerServer.takers.set(IRC_NEWS_PATH, (body) => takeNews(ircContext, body));
   irc = new IrcServer({
@@ -416,9 +420,8 @@ function adminSource(parts: NodeParts, openBackup: NonNullable<AdminSource['open
 
 /** What the IRC clients of this node share. */
 function ircContextOf({ config, self, logger, release, replication, files, site }: NodeParts): IrcContext {
-  const { node } = replication;
   const otherNodes = new OtherNodes({
-    others: () => node.snapshot().members.flatMap(({ id }) => (id === self ? [] : id)),
+    others: () => othersIn(replication, self),
     send: (to, body) => files.peers.tell(to, IRC_NEWS_PATH, body),
     nowMs: () => performance.now(),
   });
@@ -447,19 +450,8 @@ function ircContextOf({ config, self, logger, release, replication, files, site 
   };
 }
 
-/** Where a member's HTTP is, by the log, or by the configuration if the log has no address. */
-function httpOf(id: string, members: readonly MemberAddresses[], config: ClusterConfig): string | null {
-  const member = members.find((candidate) => candidate.id === id);
-  const configured = config.nodes.find((node) => node.id === id);
-  const known = member?.http ?? (configured === undefined ? '' : memberAddresses(configured).http);
-  return known === '' ? null : known;
-}
-
-/** The configuration's nodes, as long as the log names none. */
-const knownMembers = (
-  members: readonly MemberAddresses[],
-  { nodes }: ClusterConfig,
-): readonly MemberAddresses[] => (members.length > 0 ? members : nodes.map(memberAddresses));
+const othersIn = ({ node }: Replication, self: NodeId): readonly NodeId[] =>
+  node.snapshot().members.flatMap(({ id }) => (id === self ? [] : id));
 
 async function closeAll(open: readonly Closeable[]): Promise<void> {
   for (const part of open.toReversed()) await part.close();

@@ -7,6 +7,7 @@ import { Paces } from '../http/http-limits.ts';
 import { sign, verified } from './company-logins.ts';
 import { filled, wordsFor } from './mail-words.ts';
 import { failureOf, type Letter, type Mailer, type SendOptions } from './mailer.ts';
+import { PendingResets, type ResetPeers, type ResetRequest } from './pending-resets.ts';
 
 export { Mailer, type Letter } from './mailer.ts';
 
@@ -23,6 +24,8 @@ export interface MailParts {
   readonly nowMs: () => number;
   /** Writes to the log that a letter did not go out. */
   readonly warn: (why: string, letter: 'waits' | 'lost') => void;
+  /** The nodes that send a password link if this one cannot. */
+  readonly peers?: ResetPeers | undefined;
 }
 
 const ADDRESS = 'mail address';
@@ -77,6 +80,8 @@ interface Waiting {
   readonly letter: Letter;
   /** The pauses before the remaining retries. */
   readonly retryAfterMs: readonly number[];
+  /** For a password link: the ID of its request. */
+  readonly reset?: string;
 }
 
 /** `sent`: also if there is nobody to send it to, as others must not learn that. */
@@ -84,6 +89,7 @@ export type Sent = 'sent' | 'off' | 'too-many';
 
 /** Writes letters with links, and reads what the links bring back. What a link leads to, a page does when somebody clicks there: mail scanners open links, too. */
 export class AccountMail {
+  readonly resets: PendingResets;
   readonly #parts: MailParts;
   readonly #paces = new Paces(AT_ONCE, A_SECOND);
   readonly #places = new Paces(FROM_PLACE_AT_ONCE, FROM_PLACE_A_SECOND);
@@ -94,6 +100,7 @@ export class AccountMail {
 
   constructor(parts: MailParts) {
     this.#parts = parts;
+    this.resets = new PendingResets(parts.peers, (request) => this.#sendPasswordLink(request));
   }
 
   /** Somebody who is logged in wants mail at this address: a link shows that it is theirs. @param languages of their browser. */
@@ -126,9 +133,8 @@ export class AccountMail {
   wayBack(mail: string, place: string, languages?: string): Sent {
     const ready = this.#ready(mail, this.#places, place);
     if (typeof ready === 'string') return ready;
-    const { key, site } = ready;
+    const { site } = ready;
     const owner = this.#parts.views.people()?.withMail(mail) ?? null;
-    const credential = owner === null ? undefined : this.#parts.views.credentialById(`${owner.name}123`);
     const company = this.#parts.views.people()?.provider?.name;
     const words = wordsFor(languages);
     if (owner !== null && owner.ban === null && owner.company !== '' && company !== undefined)
@@ -137,7 +143,23 @@ export class AccountMail {
         subject: words.companySubject,
         text: filled(words.companyText, { name: linkless(owner.name), site, company }),
       });
-    if (owner === null || credential === undefined || !mayHavePassword(owner)) return 'sent';
+    if (owner !== null && mayHavePassword(owner)) this.#sendPasswordLink(this.resets.begin(mail, languages));
+    return 'sent';
+  }
+
+  #sendPasswordLink({ id, mail, languages }: ResetRequest): void {
+    const [key, site] = [this.#parts.key(), this.#parts.site()];
+    const owner = this.#parts.views.people()?.withMail(mail) ?? null;
+    const credential = owner === null ? undefined : this.#parts.views.credentialById(`${owner.name}123`);
+    if (
+      key === null ||
+      site === null ||
+      owner === null ||
+      credential === undefined ||
+      !mayHavePassword(owner)
+    )
+      return this.resets.forget(id);
+    const words = wordsFor(languages);
     const { account, credentialVersion } = credential;
     const untilMs = this.#parts.nowMs() + PASSWORD_MS;
     const said: PasswordTicket = { account, credentialVersion, untilMs };
@@ -145,8 +167,8 @@ export class AccountMail {
     // Mail programs on Android end a link at an unescaped bar.
     const link = `${site}/#password=${owner.name}%7C${ticket}`;
     const text = filled(words.passwordText, { name: linkless(owner.name), link });
-    this.send({ to: owner.mail, subject: words.passwordSubject, text }, PASSWORD_RETRY_AFTER_MS);
-    return 'sent';
+    const letter = { to: owner.mail, subject: words.passwordSubject, text };
+    if (!this.#queue({ letter, retryAfterMs: PASSWORD_RETRY_AFTER_MS, reset: id })) this.resets.forget(id);
   }
 
   /** The account that a link to confirm an address is for, and that address; null: the link is invalid or too old. */
@@ -176,13 +198,19 @@ export class AccountMail {
   /** Queues an email, and retries it after temporary failures. */
   send(letter: Letter, retryAfterMs: readonly number[] = RETRY_AFTER_MS): 'sent' | 'off' {
     if (this.#parts.server() === null) return 'off';
+    this.#queue({ letter, retryAfterMs });
+    return 'sent';
+  }
+
+  /** False if the queue is full. */
+  #queue(it: Waiting): boolean {
     if (this.#open >= MAX_WAITING) {
       this.#parts.warn(`an email was dropped: ${MAX_WAITING} others are waiting for the mail server`, 'lost');
-      return 'sent';
+      return false;
     }
     this.#open += 1;
-    this.#take({ letter: { id: randomUUID(), ...letter }, retryAfterMs });
-    return 'sent';
+    this.#take({ ...it, letter: { id: randomUUID(), ...it.letter } });
+    return true;
   }
 
   /** Makes one attempt to send a reminder. It bypasses the queue, so that a slow server never delays a link behind it. */
@@ -213,8 +241,10 @@ export class AccountMail {
     this.#underWay += 1;
     void this.#try(next).then((againAfterMs) => {
       this.#underWay -= 1;
-      if (againAfterMs === null) this.#open -= 1;
-      else
+      if (againAfterMs === null) {
+        this.#open -= 1;
+        if (next.reset !== undefined) this.resets.forget(next.reset);
+      } else
         setTimeout(
           () => this.#take({ ...next, retryAfterMs: next.retryAfterMs.slice(1) }),
           againAfterMs,
@@ -224,14 +254,18 @@ export class AccountMail {
   }
 
   /** @returns after which time to try again; null: that is not needed, or in vain. */
-  async #try({ letter, retryAfterMs }: Waiting): Promise<number | null> {
+  async #try({ letter, retryAfterMs, reset }: Waiting): Promise<number | null> {
     const server = this.#parts.server();
-    if (server === null) return null;
+    const isSentElsewhere = reset !== undefined && !this.resets.has(reset);
+    if (server === null || isSentElsewhere) return null;
     try {
       await this.#parts.mailer.send(server, letter);
+      if (reset !== undefined) this.resets.finish(reset);
       return null;
     } catch (error) {
-      const againAfterMs = failureOf(error as Error) === 'final' ? null : (retryAfterMs[0] ?? null);
+      const isFinal = failureOf(error as Error) === 'final';
+      if (isFinal && reset !== undefined) this.resets.finish(reset);
+      const againAfterMs = isFinal ? null : (retryAfterMs[0] ?? null);
       const what = againAfterMs === null ? 'was not sent' : `will be retried in ${againAfterMs / 60_000} min`;
       this.#parts.warn(
         `an email ${what}: ${reported(server, error)}`,

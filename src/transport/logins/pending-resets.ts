@@ -1,0 +1,96 @@
+import { randomUUID } from 'node:crypto';
+import { z } from 'zod';
+import type { NodeId } from '../../base/ordered-log.ts';
+
+/** At the port for nodes. */
+export const RESETS_PATH = '/password-resets';
+
+/** Each other node waits this much longer than the one before it, so that usually only one sends. */
+const TAKE_OVER_AFTER_MS = 120_000;
+const MAX_PENDING = 1_000;
+
+const RequestSchema = z.object({ id: z.uuid(), mail: z.string(), languages: z.string().optional() });
+const NoteSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('requested'), request: RequestSchema, afterMs: z.int().min(0).max(3_600_000) }),
+  z.object({ kind: z.literal('finished'), id: z.uuid() }),
+]);
+
+/** A request for a password link. It has no link, because each node writes one to its own URL. */
+export type ResetRequest = z.output<typeof RequestSchema>;
+type Note = z.output<typeof NoteSchema>;
+
+/** The channel to the other nodes, beside the log. */
+export interface ResetPeers {
+  others(): readonly NodeId[];
+  tell(to: NodeId, path: string, body: string): Promise<void>;
+}
+
+/**
+ * The password links that no node has sent yet. The node that takes a request tells the others, which send the link unless they hear that it went out. Requests
+ * stay out of the log, because anybody can make them without an account.
+ */
+export class PendingResets {
+  readonly #peers: ResetPeers | undefined;
+  readonly #takeOver: (request: ResetRequest) => void;
+  /** By ID, with the timer after which this node takes over. */
+  readonly #pending = new Map<string, NodeJS.Timeout | undefined>();
+  /** Notes go out in order, so that `finished` never overtakes `requested`. */
+  readonly #announced = new Map<string, readonly Promise<unknown>[]>();
+
+  constructor(peers: ResetPeers | undefined, takeOver: (request: ResetRequest) => void) {
+    this.#peers = peers;
+    this.#takeOver = takeOver;
+  }
+
+  has(id: string): boolean {
+    return this.#pending.has(id);
+  }
+
+  /** Registers a request that this node took. */
+  begin(mail: string, languages?: string): ResetRequest {
+    const request = { id: randomUUID(), mail, languages };
+    this.#pending.set(request.id, undefined);
+    const notes = (this.#peers?.others() ?? []).map((to, rank) =>
+      this.#tell(to, { kind: 'requested', request, afterMs: (rank + 1) * TAKE_OVER_AFTER_MS }),
+    );
+    this.#announced.set(request.id, notes);
+    return request;
+  }
+
+  /** The link went out, or no node can send it. */
+  finish(id: string): void {
+    const before = this.#announced.get(id) ?? [];
+    this.forget(id);
+    for (const [rank, to] of (this.#peers?.others() ?? []).entries())
+      void Promise.resolve(before[rank]).then(() => this.#tell(to, { kind: 'finished', id }));
+  }
+
+  /** This node stops trying. The others go on. */
+  forget(id: string): void {
+    clearTimeout(this.#pending.get(id));
+    this.#pending.delete(id);
+    this.#announced.delete(id);
+  }
+
+  /** Takes a note of another node. */
+  receive(body: string): void {
+    const note = noteIn(body);
+    if (note?.kind === 'finished') this.forget(note.id);
+    if (note?.kind !== 'requested' || this.has(note.request.id) || this.#pending.size >= MAX_PENDING) return;
+    const timer = setTimeout(() => this.#takeOver(note.request), note.afterMs).unref();
+    this.#pending.set(note.request.id, timer);
+  }
+
+  /** A node that is down or of an earlier release misses the note. */
+  async #tell(to: NodeId, note: Note): Promise<void> {
+    await this.#peers?.tell(to, RESETS_PATH, JSON.stringify(note)).catch(() => undefined);
+  }
+}
+
+function noteIn(body: string): Note | undefined {
+  try {
+    return NoteSchema.parse(JSON.parse(body));
+  } catch {
+    return undefined;
+  }
+}
