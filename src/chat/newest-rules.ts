@@ -1,6 +1,6 @@
 /**
  * The newest version of the rules that is released. What later ones bring is switched off: the rules do not know it, nodes refuse it, and no help names it.
- * To try it, raise this number on a new cluster: what is stored by unreleased rules may be unreadable tomorrow.
+ * To try it, use `test/support/trial-copy.sh` for a new cluster: what is stored by unreleased rules may be unreadable tomorrow.
  */
 export const NEWEST = 5;
 
@@ -10,3 +10,5 @@ export const VERSION_WITH_LOGINS = 5;
 export const VERSION_WITH_IMPORTS = 5;
 /** From this version on the text of history does not count against the memory limit, because nodes keep it on disk. */
 export const VERSION_WITH_HISTORY_ON_DISK = 6;
+/** From this version on, replies can stay in their thread. It also brings the rest of docs/decisions/0008-version-6-of-the-rules.md. */
+export const VERSION_WITH_COMMENTS = 6;

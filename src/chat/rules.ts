@@ -43,10 +43,13 @@ export function rulesOfVersion(version: number): Rules {
 }
 
 /** Programs that know only this version cannot read such a command, and remember nothing of it. */
-const unlessNewer = ({ newer }: Command, version: number, decide: Decide): Decide =>
-  newer === null || newer.since <= version
+function unlessNewer({ newer }: Command, version: number, decide: Decide): Decide {
+  const unknown = newer.filter(({ since }) => since > version);
+  return unknown.length === 0
     ? decide
-    : (state, ref, request, body) => (newer.isIn(body) ? UNREADABLE : decide(state, ref, request, body));
+    : (state, ref, request, body) =>
+        unknown.some(({ isIn }) => isIn(body)) ? UNREADABLE : decide(state, ref, request, body);
+}
 
 type AnyRule = Rule<'account' & 'anyone' & 'connection' & 'node', unknown>;
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ByteReader } from '../../src/chat/bytes/byte-reader.ts';
 import { COMMANDS, LOGGED, QUESTIONS, type CommandBody } from '../../src/chat/commands/index.ts';
-import type { Command } from '../../src/chat/decide/command.ts';
+import type { Command, Newer } from '../../src/chat/decide/command.ts';
 import { wordOf } from '../../src/chat/declare/line.ts';
 import { ORDERS, order, type Order } from '../../src/chat/orders/index.ts';
 import { DEED_KINDS } from '../../src/chat/state/people.ts';
@@ -48,12 +48,18 @@ const someOf = ({ codec }: Command<CommandBody>): CommandBody => withZeros((read
 const TRIES = 200_000;
 
 /** A command with something that is newer than the command itself. */
-function newerOf({ kind, codec, newer }: Command<CommandBody>): CommandBody {
+function newerOf({ kind, codec }: Command<CommandBody>, newer: Newer<CommandBody>): CommandBody {
   const random = seededRandom(1);
   for (let i = 0; i < TRIES; i += 1) {
-    const bytes = Array.from({ length: 1 + random.below(10) }, () => random.below(6));
-    const body = valueIn((reader) => codec.read(reader), bytes);
-    if (body !== null && newer?.isIn(body) === true) return body;
+    // Mostly zeros, so that the later fields of long commands are reached.
+    const bytes = Array.from({ length: 1 + random.below(16) }, () =>
+      random.below(2) === 0 ? 0 : random.below(10),
+    );
+    // A later field ends its command, and needs the code of that field before it.
+    for (const end of [[], [2, 1], [3, 1, 97]]) {
+      const body = valueIn((reader) => codec.read(reader), [...bytes, ...end]);
+      if (body !== null && newer.isIn(body)) return body;
+    }
   }
   throw new Error(`No bytes were found that stand for what is new in ${kind}.`);
 }
@@ -79,10 +85,10 @@ const NEWS: readonly News[] = [
   ...Object.values(ORDERS)
     .filter(({ since }) => since > OLDEST)
     .map(({ since, kind }): News => [since, `the order ${kind}`, orderOf(kind)]),
-  ...COMMANDS_IN_LOG.flatMap((it): readonly News[] =>
-    it.newer === null || it.newer.since <= OLDEST
-      ? []
-      : [[it.newer.since, `what is new in ${it.kind}`, newerOf(it)]],
+  ...COMMANDS_IN_LOG.flatMap((it) =>
+    it.newer
+      .filter(({ since }) => since > OLDEST)
+      .map((newer): News => [newer.since, `what is new in ${it.kind}`, newerOf(it, newer)]),
   ),
 ];
 

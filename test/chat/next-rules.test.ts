@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { LOGGED } from '../../src/chat/commands/index.ts';
 import { NEWEST } from '../../src/chat/newest-rules.ts';
 import { ORDERS } from '../../src/chat/orders/index.ts';
@@ -15,6 +16,16 @@ describe('the rules that are being built', () => {
     );
     const later = [...LOGGED, ...Object.values(ORDERS)].filter(({ since }) => since > NEXT);
     expect(later).toEqual([]);
+  });
+
+  it('write snapshots of format 8, while released rules keep format 7', () => {
+    const formats = [NEWEST, NEXT].map((version) => {
+      const { machine } = new Chat({}, new ChatMachine({ rules: NEXT_RULES }));
+      machine.behaviourChanged(version);
+      // The length and the kind of the first item come before it.
+      return machine.takeSnapshot().next().value?.[2];
+    });
+    expect(formats).toEqual([7, 8]);
   });
 
   it('keep what was stored by the rules before them, and their own snapshots have the same state', () => {

@@ -1,6 +1,7 @@
 import { command, refuse } from '../decide/command.ts';
 import { doneInRoom, onlyPosts, roomOfMember } from '../decide/rooms.ts';
 import { text } from '../declare/field.ts';
+import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
 import { isBlocked } from '../state/conversation.ts';
 import type { Change } from '../state/change.ts';
 import { accountCalled } from '../state/people.ts';
@@ -32,10 +33,14 @@ export const invite = command('invite', {
       to: person.index,
       line: { kind: 'invitation', sender: by.index, from: by.name, about: 0, text: room.name },
     };
+    const invited = {
+      kind: 'invited',
+      ...(state.rules >= VERSION_WITH_COMMENTS && { by: by.index }),
+    } as const;
     const pair = state.conversations.pairOf(by.index, person.index);
     const latestMs = pair === undefined ? 0 : state.conversations.lines.latestMs(pair);
     return doneInRoom(state, latestMs, 'invited', room.name, person.name, [
-      { kind: 'set-place', room: room.index, account: person.index, place: { kind: 'invited' } },
+      { kind: 'set-place', room: room.index, account: person.index, place: invited },
       ...(place?.kind === 'invited' ? [] : [told]),
     ]);
   },

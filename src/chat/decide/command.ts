@@ -44,8 +44,8 @@ interface Decided<By extends Giver, Fields extends Codecs, Deed extends string> 
   readonly earlier?: Readonly<Record<number, Rule<By, ValuesOf<Fields>>>>;
   /** `line`: it adds a line to a conversation, and is refused while there is no space for one. */
   readonly needs?: 'line';
-  /** What a later version of the rules added to it. */
-  readonly newer?: Newer<ValuesOf<Fields>>;
+  /** What later versions of the rules added to it. */
+  readonly newer?: Newer<ValuesOf<Fields>> | readonly Newer<ValuesOf<Fields>>[];
 }
 
 /** Words or fields of a command that is older than they are. */
@@ -54,8 +54,8 @@ export interface Newer<Body> {
   readonly since: number;
   /** Whether a command has it, in the log or as it was typed. */
   readonly isIn: (body: Body) => boolean;
-  /** What a node does with such a command until then, as nodes did before: it tells people this, or takes the command without them. */
-  readonly until: string | ((typed: Body) => Body);
+  /** What a node does with such a command until then, as nodes did before: it refuses it with this sentence, or takes the command without them. */
+  readonly until: string | ((typed: Body) => Body | string);
   /** A row of `help` about it. */
   readonly row?: { readonly line: string; readonly help: string };
 }
@@ -98,7 +98,7 @@ export interface Command<Body = unknown> {
   readonly since: number;
   /** Each rule by the version that began with it. */
   readonly rules: ReadonlyMap<number, Rule<Giver, Body>>;
-  readonly newer: Newer<Body> | null;
+  readonly newer: readonly Newer<Body>[];
 }
 
 /** One that people or programs give, too. `Request`: what they typed. */
@@ -122,7 +122,7 @@ export interface SpokenCommand<Body = unknown, Request = unknown> extends Comman
 /** Declares a command that only nodes give, or that a node makes of another command's line. */
 export function internalCommand<const Kind extends string, By extends Giver, Fields extends Codecs>(
   kind: Kind,
-  { code, fields, by, since, decide, earlier = {}, needs, newer }: Decided<By, Fields, never>,
+  { code, fields, by, since, decide, earlier = {}, needs, newer = [] }: Decided<By, Fields, never>,
 ): Command<BodyOf<Kind, Fields>> {
   const rules = new Map<number, unknown>(
     Object.entries(earlier).map(([version, rule]) => [Number(version), rule]),
@@ -136,7 +136,7 @@ export function internalCommand<const Kind extends string, By extends Giver, Fie
     needs: needs ?? null,
     since: Math.min(...rules.keys()),
     rules: rules as ReadonlyMap<number, Rule<Giver, BodyOf<Kind, Fields>>>,
-    newer: (newer ?? null) as Newer<BodyOf<Kind, Fields>> | null,
+    newer: [newer].flat() as unknown as readonly Newer<BodyOf<Kind, Fields>>[],
   };
 }
 

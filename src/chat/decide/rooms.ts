@@ -52,6 +52,8 @@ export const takesPlace = (
   linesBefore = 0,
 ): Change => {
   const since = messageId(state.nextMessage + linesBefore);
+  const it = state.conversations.table.get(room);
+  const before = it?.kind === 'room' ? it.places.get(account) : undefined;
   return {
     kind: 'set-place',
     room,
@@ -64,6 +66,7 @@ export const takesPlace = (
       readsFrom: 0,
       speaks: false,
       unreadFrom: 0,
+      invitedBy: before?.kind === 'invited' ? before.by : undefined,
     },
   };
 };

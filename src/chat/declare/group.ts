@@ -16,7 +16,15 @@ export type Codecs = Readonly<Record<string, AnyCodec>>;
 export type Fields = Readonly<Record<string, AnyField>>;
 
 /** An object with a value for each field. */
-export type ValuesOf<F> = { readonly [Name in keyof F]: ValueOf<F[Name]> };
+export type ValuesOf<F> = [AddedIn<F>] extends [never]
+  ? { readonly [Name in keyof F]: ValueOf<F[Name]> }
+  : { readonly [Name in Exclude<keyof F, AddedIn<F>>]: ValueOf<F[Name]> } & {
+      readonly [Name in AddedIn<F>]?: ValueOf<F[Name]>;
+    };
+
+type AddedIn<F> = {
+  [Name in keyof F]: F[Name] extends { readonly unset: undefined } ? Name : never;
+}[keyof F];
 
 /** A field that came with a later release than the others of its group. */
 export interface Later<Value> extends Field<Value> {
@@ -31,6 +39,14 @@ export const later = <Value>(
   unset: Value & (string | number | boolean | null),
   field: Field<Value>,
 ): Later<Value> => ({ ...field, unset });
+
+/** A later field that is unset by leaving it out. For commands and places, which are written as literals. */
+export const added = <Value>(
+  field: Field<Value>,
+): Field<Value | undefined> & { readonly unset: undefined } => ({
+  ...(field as Field<Value | undefined>),
+  unset: undefined,
+});
 
 /** The code of a group's first later field. It must differ from what a pass of 0.3.0 begins with, which stands in the same place. */
 export const FIRST_LATER = 2;

@@ -93,8 +93,8 @@ export function record<F extends Fields>(
     read,
     write,
     create: maker(label, fields, 'create') as (given: Given<F>) => ValuesOf<F>,
-    copy: maker(label, fields, 'copy') as (it: ValuesOf<F>) => ValuesOf<F>,
-    fact: factOf(label, { fact, bytes }, { hash }),
+    copy: maker(label, fields, 'copy') as (it: Readonly<ValuesOf<F>>) => ValuesOf<F>,
+    fact: factOf(label, { fact, bytes }, { hash }) as (it: Readonly<ValuesOf<F>>) => Fact,
   };
 }
 

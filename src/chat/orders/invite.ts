@@ -20,7 +20,10 @@ export const invite = order('invite', {
       count: number,
       changes: [
         ...over.map((it): Change => ({ kind: 'drop-invitation', number: it.number })),
-        { kind: 'set-invitation', invitation: { number, key, uses, untilMs: state.atMs + forMs, note } },
+        {
+          kind: 'set-invitation',
+          invitation: { number, key, uses, untilMs: state.atMs + forMs, note, inviter: 0 },
+        },
       ],
     };
   },

@@ -197,7 +197,7 @@ export function helpFor(version: number): Reply {
 function writeHelp(version: number): Reply {
   const rows = SPOKEN.flatMap(({ since, spoken: { line, help }, ...it }) => [
     ...(since <= version && typeof help === 'string' ? [{ line, help }] : []),
-    ...('newer' in it && it.newer?.row !== undefined && it.newer.since <= version ? [it.newer.row] : []),
+    ...('newer' in it ? it.newer.flatMap((newer) => (newer.since <= version ? (newer.row ?? []) : [])) : []),
   ]);
   const width = Math.max(TYPED, ...rows.map(({ line }) => line.length + 2));
   return {

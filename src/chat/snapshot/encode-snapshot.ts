@@ -15,9 +15,11 @@ import {
   PIECE_BYTES,
   WITH_APPS,
   WITH_CONVERSATIONS,
+  WITH_FLAGS,
   WITH_MARGINS,
   WITH_PEOPLE,
 } from './snapshot-format.ts';
+import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
 import { signed } from '../declare/field.ts';
 import { Pair, Room, block, place } from '../state/conversation.ts';
 import { ConversationScalars, Hour, type FrozenConversations } from '../state/conversation-tables.ts';
@@ -136,7 +138,8 @@ function writeHead(
   { rules, limits: inForce, nameList, messages, clientUses, hash, conversations, people }: FrozenState,
 ): void {
   const older = conversations.firstLine === 0 ? FORMAT : WITH_CONVERSATIONS;
-  const withMargins = rules < FIRST_WITH_APPS ? WITH_MARGINS : WITH_APPS;
+  const withApps = rules < VERSION_WITH_COMMENTS ? WITH_APPS : WITH_FLAGS;
+  const withMargins = rules < FIRST_WITH_APPS ? WITH_MARGINS : withApps;
   const newer = rules < FIRST_WITH_MARGINS ? WITH_PEOPLE : withMargins;
   writer.byte(people.countedFrom === 0 ? older : newer);
   writer.whole(rules);

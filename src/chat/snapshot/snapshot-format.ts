@@ -37,6 +37,9 @@ export const FIRST_WITH_MARGINS = 4;
 export const WITH_APPS = 7;
 export const FIRST_WITH_APPS = 5;
 
+/** The same with flags on lines, and the records and fields of version 6 of the rules. */
+export const WITH_FLAGS = 8;
+
 /** Half of what a piece may be: it is made, and taken in, in a millisecond or two. */
 export const PIECE_BYTES = 32 * 1_024;
 

@@ -2,13 +2,22 @@ import { ByteReader, UnreadableBytesError } from '../bytes/byte-reader.ts';
 import { UnknownRulesError } from '../rules.ts';
 import { nodeId, type StateRestore } from '../../base/ordered-log.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { FORMAT, ITEM, ItemSplitter, SnapshotError, WITH_APPS } from './snapshot-format.ts';
+import { FORMAT, ITEM, ItemSplitter, SnapshotError, WITH_FLAGS } from './snapshot-format.ts';
 import { limits, newNodeRecord, nodeFact } from '../state/records.ts';
 import { AccountBuilder, ClientBuilder, ConnectionBuilder } from './restored-accounts.ts';
 import { ConversationBuilder, MailPlacer } from './restored-conversations.ts';
 import { Level, memberOf } from '../state/conversation.ts';
 import { Hook, Subscription } from '../state/settings-and-hooks.ts';
-import { AppPassword, Deed, Invitation, MAX_DEEDS, PeopleScalars, Person } from '../state/people.ts';
+import { ActivityMarks, Picture } from '../state/personal.ts';
+import {
+  AppPassword,
+  Deed,
+  Departure,
+  Invitation,
+  MAX_DEEDS,
+  PeopleScalars,
+  Person,
+} from '../state/people.ts';
 
 /** Builds a state aside from the pieces of a snapshot. All the work is done in small steps; `finish` only puts it in place. */
 export class SnapshotRestore implements StateRestore {
@@ -219,9 +228,9 @@ class StateBuilder {
 
   #readHead(reader: ByteReader): void {
     const format = reader.byte();
-    if (format < FORMAT || format > WITH_APPS) {
+    if (format < FORMAT || format > WITH_FLAGS) {
       throw new SnapshotError(
-        `its format is ${format}, and this program reads formats ${FORMAT} to ${WITH_APPS}`,
+        `its format is ${format}, and this program reads formats ${FORMAT} to ${WITH_FLAGS}`,
       );
     }
     const rules = reader.whole();
@@ -259,6 +268,9 @@ function readPeople({ people, messages, conversations }: ChatState, reader: Byte
 const CAN_BE: Readonly<Record<number, (state: ChatState, record: never) => boolean>> = {
   [Person.item]: ({ accounts }, { account }: Person) => accounts.get(account) !== undefined,
   [AppPassword.item]: ({ accounts }, { account }: AppPassword) => accounts.get(account) !== undefined,
+  [ActivityMarks.item]: ({ accounts }, { account }: ActivityMarks) => accounts.get(account) !== undefined,
+  [Picture.item]: ({ accounts }, { account }: Picture) => accounts.get(account) !== undefined,
+  [Departure.item]: ({ accounts }, { account }: Departure) => accounts.get(account) === undefined,
   [Invitation.item]: ({ people }, { number }: Invitation) => number <= people.invitationsEver,
   [Deed.item]: ({ people }, { number }: Deed) =>
     number <= people.deedsEver && people.journal.size <= MAX_DEEDS,

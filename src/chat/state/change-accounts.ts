@@ -25,6 +25,7 @@ import {
 import type { ChatState } from './chat-state.ts';
 import { currentClient, loginOf, unreceivedBy } from './presence.ts';
 import { appKey, nameKey, type AppPassword } from './people.ts';
+import { setPicture } from './personal.ts';
 import { nodeId } from '../../base/ordered-log.ts';
 
 export function createAccount(state: ChatState, name: string, passwordHash: string | null): void {
@@ -55,6 +56,8 @@ export function deleteAccount(state: ChatState, index: AccountIndex, by: Connect
   state.hooks.delete(index);
   dropSubscriptions(state, index);
   dropApps(state, index);
+  state.activityMarks.delete(index);
+  setPicture(state, index, null);
 }
 
 /** No connection asked for it. */

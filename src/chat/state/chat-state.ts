@@ -47,6 +47,7 @@ import {
   type FrozenMap,
 } from './containers/copy-on-write.ts';
 import { FileIndex, Margin, Pins } from './margins.ts';
+import { ActivityMarks, Picture } from './personal.ts';
 import { Hook, Setting, Subscription } from './settings-and-hooks.ts';
 import { Level, blockFact, conversationFact, levelKey, placeFact } from './conversation.ts';
 import { MessageStore, type FrozenMessages } from './message-store.ts';
@@ -110,6 +111,9 @@ export class ChatState {
   readonly settings = this.tables.of(Setting, (it) => it.name);
   readonly apps = this.tables.of(AppPassword, appKey);
   readonly appsOf = this.apps.indexedBy((it) => it.account);
+  readonly activityMarks = this.tables.of(ActivityMarks, (it) => it.account);
+  readonly pictures = this.tables.of(Picture, (it) => it.account);
+  readonly picturesByFile = this.pictures.indexedBy((it) => it.file.id);
   /** Derived: who is online. */
   readonly presence = new Presence();
   /** Derived: how many devices are logged in, all accounts together. */

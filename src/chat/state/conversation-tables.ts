@@ -94,6 +94,8 @@ export class ConversationTables implements ConversationScalars {
   readonly #rooms = new Map<string, ConversationIndex>();
   /** Rooms by their previous name. No other room can take it. */
   readonly #formerRooms = new Map<string, ConversationIndex>();
+  /** Rooms by `#` and their display name. No other room can take that as a name. */
+  readonly #displayedRooms = new Map<string, ConversationIndex>();
   /** What imports have brought, by where they had it from. */
   readonly #byOrigin = new Map<string, ConversationIndex>();
   /** Talks by their people. Imports may bring several of the same ones. */
@@ -164,10 +166,10 @@ export class ConversationTables implements ConversationScalars {
     return last.index;
   }
 
-  /** Finds a room by its present or previous name, including `#`, in any case. */
+  /** Finds a room by its present, previous or display name, including `#`, in any case. */
   roomCalled(name: string): ConversationIndex | undefined {
     const key = nameKey(name);
-    return this.#rooms.get(key) ?? this.#formerRooms.get(key);
+    return this.#rooms.get(key) ?? this.#formerRooms.get(key) ?? this.#displayedRooms.get(key);
   }
 
   /** The conversation that an import has brought from there. */
@@ -193,6 +195,8 @@ export class ConversationTables implements ConversationScalars {
       this.#rooms.set(nameKey(conversation.name), conversation.index);
       if (conversation.formerName !== '')
         this.#formerRooms.set(nameKey(conversation.formerName), conversation.index);
+      if (conversation.displayName !== '')
+        this.#displayedRooms.set(nameKey(`#${conversation.displayName}`), conversation.index);
       this.#indexTalk(conversation);
       return;
     }
@@ -209,6 +213,8 @@ export class ConversationTables implements ConversationScalars {
     if (conversation.kind === 'room') {
       this.#rooms.delete(nameKey(conversation.name));
       if (conversation.formerName !== '') this.#formerRooms.delete(nameKey(conversation.formerName));
+      if (conversation.displayName !== '')
+        this.#displayedRooms.delete(nameKey(`#${conversation.displayName}`));
       this.#unindexTalk(conversation);
       return;
     }

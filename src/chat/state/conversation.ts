@@ -14,7 +14,7 @@ import {
   type Field,
   type ValueOf,
 } from '../declare/field.ts';
-import { group, later, oneOf } from '../declare/group.ts';
+import { added, group, later, oneOf } from '../declare/group.ts';
 import { apart, factOf, initially, record, type Of } from '../declare/record.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import { version } from './records.ts';
@@ -54,6 +54,8 @@ export const Pair = record(
     /** The first line that devices are shown by themselves, if what is before it was imported; 0: all. */
     shownFrom: later(0, messageOrNone),
     origin: later('', text),
+    /** The original time of the last line that an import appended behind lines that were written here; 0: none. */
+    lateMs: later(0, whole),
   },
 );
 
@@ -87,8 +89,10 @@ export const place = oneOf('place', {
     speaks: later(false, flag),
     /** From this message on, the texts of others are unread again; 0: `readUpTo` says it. */
     unreadFrom: later(0, messageOrNone),
+    /** Whose invitation they accepted. */
+    invitedBy: added(account),
   },
-  invited: {},
+  invited: { by: added(account) },
   /** Removed: they need an invitation to come back. */
   barred: {},
   /** Banned, until an operator of the room lifts it. */
@@ -134,6 +138,10 @@ export const Room = record(
     origin: later('', text),
     /** The same as in a conversation of two. */
     shownFrom: later(0, messageOrNone),
+    /** Shown instead of the name, in any letters and without `#`; empty: none. It also finds the room. */
+    displayName: later('', text),
+    /** The same as in a conversation of two. */
+    lateMs: later(0, whole),
   },
   [
     'index',
@@ -150,18 +158,23 @@ export const Room = record(
     'begunBy',
     'origin',
     'shownFrom',
+    'displayName',
+    'lateMs',
   ],
 );
 
 export type NewRoom = Pick<Room, 'name' | 'entry' | 'shows' | 'owner'> &
-  Partial<Pick<Room, 'topic' | 'writes' | 'talk' | 'begunBy' | 'origin'>>;
+  Partial<Pick<Room, 'topic' | 'writes' | 'talk' | 'begunBy' | 'origin' | 'displayName'>>;
 
 /** Whether an import still brings lines for this room, which nobody is in until it is complete. One that has ended has no origin any more. */
 export const isComing = ({ origin, members }: Readonly<Room>): boolean => origin !== '' && members === 0;
 
 /** What its operators may change of a room. */
 export type RoomSettings = Partial<
-  Pick<Room, 'name' | 'formerName' | 'entry' | 'shows' | 'opensFrom' | 'topic' | 'writes' | 'topics'>
+  Pick<
+    Room,
+    'name' | 'formerName' | 'displayName' | 'entry' | 'shows' | 'opensFrom' | 'topic' | 'writes' | 'topics'
+  >
 >;
 
 export const copyConversation = (it: Readonly<Conversation>): Conversation =>

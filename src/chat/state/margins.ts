@@ -301,7 +301,7 @@ export class FileIndex {
     this.#messages.add(message);
     this.#byId.set(id, message);
     this.#bytes += bytes;
-    this.#tell(id, true);
+    this.tell(id, true);
   }
 
   remove(message: MessageId, sender: AccountIndex, { id, bytes }: StoredFile): void {
@@ -313,10 +313,11 @@ export class FileIndex {
     this.#messages.remove(message);
     this.#byId.delete(id);
     this.#bytes -= bytes;
-    this.#tell(id, false);
+    this.tell(id, false);
   }
 
-  #tell(id: string, isThere: boolean): void {
+  /** Notes that a file was added or removed. Pictures are reported here too, although they are not in the index. */
+  tell(id: string, isThere: boolean): void {
     this.#news?.set(id, isThere);
     if ((this.#news?.size ?? 0) > MAX_NEWS) this.#news = null;
   }

@@ -1,5 +1,6 @@
 import {
   account,
+  accountOrNone,
   digest,
   flag,
   messageOrNone,
@@ -81,8 +82,18 @@ export const Person = record(
     origin: later('', text),
     /** They want no mail about what they missed. */
     isMailEnded: later(false, flag),
+    /** When the status expires, as it is shown to people; 0: never. */
+    statusUntilMs: later(0, whole),
+    /** When notifications pause every day, such as `22:00-07:00 Europe/Berlin`; empty: never. Only nodes evaluate it. */
+    quietHours: later('', text),
+    /** The user whose invitation created the account; 0: none. */
+    invitedBy: later<AccountIndex | 0>(0, accountOrNone),
   },
 );
+
+/** A deleted account that still has places in rooms. It leaves them in bounded steps. */
+export type Departure = ValueOf<typeof Departure>;
+export const Departure = record('departure', { item: 35, fact: 43, bytes: 100 }, { account, name: text });
 
 /** A password with which a program logs in as its owner, and can do nothing else to the account. */
 export type AppPassword = ValueOf<typeof AppPassword>;
@@ -107,7 +118,7 @@ export const appKey = ({ account, name }: Pick<AppPassword, 'account' | 'name'>)
   `${account} ${nameKey(name)}`;
 
 /** A person's profile. */
-export type Profile = Partial<Pick<Person, 'displayName' | 'status' | 'away' | 'isBot'>>;
+export type Profile = Partial<Pick<Person, 'displayName' | 'status' | 'statusUntilMs' | 'away' | 'isBot'>>;
 
 /** Who may create an account: everyone, people with an invitation, or only operators. */
 export const REGISTRATIONS = ['open', 'invited', 'closed'] as const;
@@ -143,6 +154,8 @@ export const Invitation = record(
     untilMs: whole,
     /** A note of its operator. */
     note: text,
+    /** The user who asked for it; 0: an operator. */
+    inviter: later<AccountIndex | 0>(0, accountOrNone),
   },
 );
 
@@ -207,6 +220,7 @@ export class PeopleTables implements PeopleScalars {
   readonly invitations;
   /** The newest entries of the journal. */
   readonly journal;
+  readonly departures;
 
   /** Derived. */
   readonly shares = new SenderShares();
@@ -217,6 +231,7 @@ export class PeopleTables implements PeopleScalars {
     this.byMail = this.persons.indexedBy((it) => (it.mail === '' ? null : mailKey(it.mail)));
     this.invitations = tables.of(Invitation, (it) => it.number);
     this.journal = tables.of(Deed, (it) => it.number);
+    this.departures = tables.of(Departure, (it) => it.account);
   }
 
   /** The person who owns an account, or an empty record. */

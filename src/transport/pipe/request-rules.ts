@@ -51,9 +51,17 @@ const SINCE: ReadonlyMap<string, number> = new Map(
 );
 
 /** What later versions of the rules added to older commands. */
-const NEWER: ReadonlyMap<string, Newer<unknown>> = new Map(
-  COMMANDS.flatMap(({ kind, newer }) => (newer === null ? [] : [[kind, newer as Newer<unknown>]])),
+const NEWER: ReadonlyMap<string, readonly Newer<unknown>[]> = new Map(
+  COMMANDS.flatMap(({ kind, newer }) =>
+    newer.length === 0 ? [] : [[kind, newer as readonly Newer<unknown>[]]],
+  ),
 );
+
+/** The request without what this version of the rules does not know, or the sentence with which it is refused. */
+function untilUpgrade<Typed extends Request>(version: number, typed: Typed): Typed | string {
+  const until = NEWER.get(typed.kind)?.find(({ since, isIn }) => since > version && isIn(typed))?.until;
+  return typeof until === 'function' ? (until(typed) as Typed | string) : (until ?? typed);
+}
 
 const TEXT_FIELDS: ReadonlyMap<string, string | null> = new Map(
   COMMANDS.map(({ kind, spoken }) => [kind, spoken.textField]),
@@ -73,9 +81,8 @@ export const objection = (
     return invalidReply(later !== undefined && later.since > version ? later.until : why);
   }
   if (!knows(version, request)) return unknownCommand(item);
-  const newer = NEWER.get(request.kind);
-  if (newer !== undefined && newer.since > version && newer.isIn(request) && typeof newer.until === 'string')
-    return invalidReply(newer.until);
+  const known = untilUpgrade(version, request);
+  if (typeof known === 'string') return invalidReply(known);
   if (request.kind === 'hello' || request.kind === 'bye' || request.kind === 'irc') return null;
   if (request.kind === 'credit') return null;
   if (request.kind === 'help') return helpFor(version);
@@ -103,9 +110,8 @@ export const objection = (
 
 /** The request without what the cluster's version of the rules does not know of it. */
 export const asKnown = <Typed extends TypedCommand>(version: number, typed: Typed): Typed => {
-  const newer = NEWER.get(typed.kind);
-  if (newer === undefined || newer.since <= version || typeof newer.until === 'string') return typed;
-  return newer.isIn(typed) ? (newer.until(typed) as Typed) : typed;
+  const known = untilUpgrade(version, typed);
+  return typeof known === 'string' ? typed : known;
 };
 
 /** The cluster's version of the rules, as far as this node knows. */

@@ -3,6 +3,7 @@ import type { Order } from '../../../src/chat/orders/index.ts';
 import { conversationReply } from '../../../src/chat/pipe/replies.ts';
 import { parseLine } from '../../../src/chat/pipe/requests.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
+import { NEXT } from '../../support/next-rules.ts';
 import { n1 } from '../harness.ts';
 import { PeopleByName } from './people-by-name.ts';
 
@@ -15,6 +16,12 @@ export const ALL = { direction: 'before', from: Infinity, max: 100 } as const;
 export class Typed extends PeopleByName {
   constructor(...names: readonly string[]) {
     super(names);
+  }
+
+  /** Switches to the unreleased version of the rules. */
+  upgraded(): this {
+    this.chat.machine.behaviourChanged(NEXT);
+    return this;
   }
 
   /** Gives the reply. */

@@ -1,0 +1,52 @@
+import { account, list, message, messageOrNone, taking, type ValueOf } from '../declare/field.ts';
+import { initially, record } from '../declare/record.ts';
+import type { AccountIndex, MessageId } from '../ids.ts';
+import type { ChatState } from './chat-state.ts';
+import { storedFile, type StoredFile } from './margins.ts';
+
+/* Records that few accounts have, and that go with their account. */
+
+const messages = initially<readonly MessageId[]>([], list(taking(8, message)));
+
+/** What an account has read of its Activity, on all its devices. */
+export type ActivityMarks = ValueOf<typeof ActivityMarks>;
+export const ActivityMarks = record(
+  'activityMarks',
+  { item: 33, fact: 41, bytes: 200 },
+  {
+    account,
+    readUpTo: initially(0, messageOrNone),
+    /** Entries above `readUpTo` that were read one by one, ascending. */
+    opened: messages,
+    /** The first messages of muted threads, the last one muted last. */
+    muted: messages,
+  },
+);
+
+export const activityMarksOf = ({ activityMarks }: ChatState, account: AccountIndex): ActivityMarks =>
+  activityMarks.get(account) ?? ActivityMarks.create({ account });
+
+/** A user's picture. Unlike the file of a message, it is never deleted to free space. */
+export type Picture = ValueOf<typeof Picture>;
+export const Picture = record('picture', { item: 34, fact: 42, bytes: 400 }, { account, file: storedFile });
+
+/** Replaces or removes the account's picture. Nodes delete the old file from their disks. */
+export function setPicture(state: ChatState, account: AccountIndex, file: StoredFile | null): void {
+  const { pictures, files, news } = state;
+  const before = pictures.get(account);
+  if (before === undefined && file === null) return;
+  if (before !== undefined) files.tell(before.file.id, false);
+  if (file === null) pictures.delete(account);
+  else {
+    pictures.set({ account, file });
+    files.tell(file.id, true);
+  }
+  news.profile(account, ['picture']);
+}
+
+/** The file of a message or the picture with this ID; null if there is none. */
+export function fileWithId(state: ChatState, id: string): StoredFile | null {
+  const message = state.files.messageWith(id);
+  const owner = message === undefined ? state.picturesByFile.of(id)[0] : state.margins.get(message);
+  return owner?.file ?? null;
+}
