@@ -4,7 +4,7 @@ import { configFilePath, loadConfig } from '../config/load-config.ts';
 import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
 import { dialAddress } from '../config/address.ts';
 import { CliError, EXIT } from './output.ts';
-import { readerWays } from './ask-cluster.ts';
+import { readerWays } from './credentials.ts';
 import { askNode } from './ask-node.ts';
 import { judgeCluster } from './status.ts';
 

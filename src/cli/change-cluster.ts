@@ -18,15 +18,9 @@ import {
   say,
   type Colours,
 } from './output.ts';
-import {
-  administer,
-  askCluster,
-  operatorWays,
-  runRequest,
-  whomToAsk,
-  whyNone,
-  type ClusterOptions,
-} from './ask-cluster.ts';
+import { askCluster, type ClusterOptions } from './ask-cluster.ts';
+import { operatorWays } from './credentials.ts';
+import { administer, runRequest, whomToAsk, whyNone } from './admin-request.ts';
 import { historyReport, keepChanges } from './history.ts';
 import { checkedNodeId, howToStop, stillRunning } from './preflight.ts';
 import type { MemberStatus } from '../transport/http/node-status.ts';

@@ -10,7 +10,7 @@ import type { VersionRange } from '../raft/driver/peers.ts';
 import { rangeWords } from '../raft/driver/payloads.ts';
 import type { MemberStatus, NodeStatus } from '../transport/http/node-status.ts';
 import { CliError, NotYetError } from './output.ts';
-import { administer } from './ask-cluster.ts';
+import { administer } from './admin-request.ts';
 import { askAddress, askHttp, reasonOf } from './ask-node.ts';
 import { isLoopback } from '../transport/http/admin-guard.ts';
 import { findFreePorts } from './preflight.ts';

@@ -13,7 +13,7 @@ import { loadJoined } from '../config/load-config.ts';
 import { nodeId, type NodeId } from '../base/ordered-log.ts';
 import { CliError, EXIT, NotYetError, complain, explain } from './output.ts';
 import { STOP_WITHIN_MS, onStopSignals, stopInTime, writeWithoutWaiting } from './process-end.ts';
-import { operatorWays } from './ask-cluster.ts';
+import { operatorWays } from './credentials.ts';
 import { joinCluster, type AddressOptions } from './join-cluster.ts';
 import { checkedNodeId, configToRun, configToStart, preflight, withConfigKey } from './preflight.ts';
 import { openNodeLog } from './node-log.ts';

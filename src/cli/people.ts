@@ -1,13 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { CliError, EXIT, alignTable, complain, jsonLine, say } from './output.ts';
-import {
-  administer,
-  askCluster,
-  operatorWays,
-  whomToAsk,
-  type AdminRequest,
-  type ClusterOptions,
-} from './ask-cluster.ts';
+import { askCluster, type ClusterOptions } from './ask-cluster.ts';
+import { operatorWays } from './credentials.ts';
+import { administer, whomToAsk, type AdminRequest } from './admin-request.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 import type { WebhookSummary } from '../chat/views/people-views.ts';
 import type { Deed } from '../chat/state/people.ts';

@@ -23,7 +23,8 @@ import {
   shellPath,
   timeWords,
 } from './output.ts';
-import { askFrom, readerWays, type Place } from './ask-cluster.ts';
+import { askFrom, type Place } from './ask-cluster.ts';
+import { readerWays } from './credentials.ts';
 import { isThisMachine, configToStart, type StartOptions } from './preflight.ts';
 import { backupFilesFolder, filesInWords } from './backup.ts';
 import { adoptTree, syncFolder } from '../files/durable-files.ts';

@@ -2,7 +2,7 @@ import { Counter, Gauge, Registry, type Metric } from 'prom-client';
 import type { PipeCounts } from '../transport/pipe/pipe-service.ts';
 import type { BucketCounts, RaftCounts } from './counts.ts';
 import type { DiskStatus, NodeStatus } from '../transport/http/node-status.ts';
-import type { IrcCounts } from '../transport/irc/irc-context.ts';
+import type { IrcCounts } from '../transport/irc/irc-counts.ts';
 import { processFacts, type DiskWatch, type ProcessFacts } from './process-and-disk.ts';
 import { quorumOf } from '../config/cluster-config.ts';
 import type { MetricsSource } from '../transport/http/http-server.ts';

@@ -14,16 +14,14 @@ import { CURRENT_WITHIN_MS, type AdminSource } from '../transport/http/admin-ans
 import { startHttpServer } from '../transport/http/http-server.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
 import { publicUrls, siteNodes, type SiteNode } from '../transport/http/http-gate.ts';
-import {
-  GuestList,
-  IrcCounts,
-  ReadMarks,
-  LocalClients,
-  OtherNodes,
-  TopicSetters,
-  takeNews,
-  type IrcContext,
-} from '../transport/irc/irc-context.ts';
+import type { IrcContext } from '../transport/irc/irc-context.ts';
+import { takeNews } from '../transport/irc/irc-news.ts';
+import { OtherNodes } from '../transport/irc/other-nodes.ts';
+import { IrcCounts } from '../transport/irc/irc-counts.ts';
+import { LocalClients } from '../transport/irc/local-clients.ts';
+import { TopicSetters } from '../transport/irc/topic-setters.ts';
+import { ReadMarks } from '../transport/irc/read-marks.ts';
+import { GuestList } from '../transport/irc/guest-list.ts';
 import { IrcServer } from '../transport/irc/irc-server.ts';
 import { RESETS_PATH } from '../transport/logins/pending-resets.ts';
 import { PeerLinks } from '../transport/peers/peer-links.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { withoutPlace } from '../../src/client/location-metadata.ts';
+import { withoutPlace } from '../../src/client/location-metadata/video.ts';
 
 const box = (name: string, content: string): string => {
   const header = Buffer.alloc(8);

@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { describe, expect, it, vi } from 'vitest';
-import { removePlace } from '../../src/client/location-metadata.ts';
+import { removePlace } from '../../src/client/location-metadata/photo.ts';
 
 const TIFF_BYTES = 120;
 

@@ -1,4 +1,4 @@
-import { newestFirst, type ChatSummary } from '../views/conversation-views.ts';
+import { newestFirst, type ChatSummary } from '../views/conversation-types.ts';
 import { chatLine } from '../views/lines.ts';
 import { counted, lazily, question } from '../views/question.ts';
 

@@ -1,6 +1,6 @@
 import { counted, linesFor, question } from '../views/question.ts';
 import { fault } from '../declare/line.ts';
-import type { PageQuery } from '../views/conversation-views.ts';
+import type { PageQuery } from '../views/conversation-types.ts';
 
 const PAGE = 20;
 const MAX_LINES = 100;

@@ -1,4 +1,4 @@
-import type { MessageReactions } from '../views/conversation-views.ts';
+import type { MessageReactions } from '../views/conversation-types.ts';
 import { reactionFields, reactionLine } from '../views/lines.ts';
 import { counted, lazily, question } from '../views/question.ts';
 import { fault } from '../declare/line.ts';

@@ -2,7 +2,7 @@ import { linesFor, question } from '../views/question.ts';
 import { fault } from '../declare/line.ts';
 import type { Shortlist } from '../state/cold-messages.ts';
 import { searchTerms } from '../text/search-terms.ts';
-import type { Line } from '../views/conversation-views.ts';
+import type { Line } from '../views/conversation-types.ts';
 
 const WHOLE = /^[1-9][0-9]{0,15}$/;
 /** Lines that are looked at before others have their turn: about a millisecond. Fewer would be merged anew too often, which takes its time with hundreds of conversations. */

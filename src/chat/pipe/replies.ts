@@ -5,7 +5,7 @@ import type { Request } from './requests.ts';
 import { saidText, visibleText } from '../text/visible-text.ts';
 import { COMMANDS } from '../commands/index.ts';
 import type { ConversationLimits } from '../state/conversation.ts';
-import type { ChatSummary, MessageReactions, PinnedMessages } from '../views/conversation-views.ts';
+import type { ChatSummary, MessageReactions, PinnedMessages } from '../views/conversation-types.ts';
 import { reactionFields } from '../views/lines.ts';
 import type { LoggedOutBecause } from '../state/records.ts';
 import { ACCOUNT_CREATED, LOGGED_IN, SENDS, inBrackets } from '../text/read-replies.ts';

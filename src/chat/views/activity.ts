@@ -2,7 +2,7 @@ import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { callsOf } from '../text/links.ts';
 import { looksFor } from './activity-index.ts';
-import type { ChatSummary, Line } from './conversation-views.ts';
+import type { ChatSummary, Line } from './conversation-types.ts';
 import { idsFrom, inOrder, type Remembered } from './history-views.ts';
 import { COUNTED, countMentions } from './unread-texts.ts';
 import { seen, seesText, viewerIn, type LastEdits } from './who-sees.ts';

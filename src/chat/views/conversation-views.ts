@@ -1,16 +1,7 @@
 import { messageId, type AccountIndex, type ConversationIndex, type MessageId, type NodeId } from '../ids.ts';
-import {
-  blocksOf,
-  type ConversationLimits,
-  type Level,
-  type RoomEntry,
-  type RoomShows,
-  type RoomWriters,
-  type TopicSetters,
-} from '../state/conversation.ts';
+import { blocksOf, type ConversationLimits } from '../state/conversation.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { conversationCalled, knowsRoom } from '../state/conversation-tables.ts';
-import type { LineKind } from '../state/message-codec.ts';
 import type { StoredFile } from '../state/margins.ts';
 import type { AppPassword } from '../state/people.ts';
 import { unreceivedBy, type News } from '../state/presence.ts';
@@ -59,140 +50,21 @@ import {
 } from './room-views.ts';
 import type { SearchTerms } from '../text/search-terms.ts';
 import { seen, sees, viewerIn } from './who-sees.ts';
-
-/** A line as one account sees it. */
-export interface Line {
-  readonly id: MessageId;
-  /** What the account calls the conversation: `#room`, a name, or `name~number` if that account is deleted. */
-  readonly conversation: string;
-  readonly from: string;
-  readonly wallTimeMs: number;
-  readonly kind: LineKind;
-  readonly about: MessageId | 0;
-  readonly text: string;
-}
-
-/** A part of a conversation's history, in the order of time. */
-export interface Page {
-  readonly lines: readonly Line[];
-  /** Whether there are more lines in this direction. */
-  readonly more: boolean;
-  /** All lines up to this one are hidden from the account: go on from here. Only if a number of looks was given. */
-  readonly hiddenTo?: number;
-}
-
-/** Which part of a conversation's history is wanted. */
-export interface PageQuery {
-  readonly direction: 'before' | 'after';
-  /** The message next to which the page begins, which is not in it. */
-  readonly from: number;
-  readonly max: number;
-}
-
-/** A conversation in the list of an account that is in it. */
-export interface ChatSummary {
-  readonly name: string;
-  /** 0: nothing of it is kept. */
-  readonly last: MessageId | 0;
-  readonly lastMs: number;
-  readonly readUpTo: MessageId;
-  /** The account marked this message as unread, and all behind it; 0: none. */
-  readonly unreadFrom: MessageId | 0;
-  /** Others' texts above the mark, counted up to 100. */
-  readonly unread: number;
-  /** Everything that the account wrote there up to this message has been received. */
-  readonly receivedUpTo: MessageId | 0;
-  /** The notification level, and the number of unread mentions; null before version 4 of the rules. */
-  readonly rings: { readonly notify: Level['level']; readonly mentions: number } | null;
-  /** The account wants to see it before others. */
-  readonly isStarred: boolean;
-  /** Who may write there. */
-  readonly writes: RoomWriters;
-  /** The others for whom a talk was begun; null: it is none. */
-  readonly talk: readonly string[] | null;
-}
-
-/** The order of a list of conversations. */
-export const newestFirst = (a: ChatSummary, b: ChatSummary): number =>
-  b.last - a.last || (a.name < b.name ? -1 : 1);
-
-/** A room as one account sees it. */
-export interface RoomSummary {
-  readonly name: string;
-  readonly entry: RoomEntry;
-  readonly shows: RoomShows;
-  readonly members: number;
-  readonly topic: string;
-  /** The caller's rank in the room. */
-  readonly role: 'owner' | 'member' | 'invited' | 'none';
-  /** The person's rank. */
-  readonly rank: 'operator' | 'banned' | null;
-  readonly writes: RoomWriters;
-  readonly topics: TopicSetters;
-  /** The person may write where only operators may. */
-  readonly speaks: boolean;
-  readonly talk: ChatSummary['talk'];
-}
-
-/** A member of a room, as the others see it. */
-export interface MemberSummary {
-  readonly name: string;
-  readonly role: 'owner' | 'member';
-  readonly isOperator: boolean;
-  readonly speaks: boolean;
-  readonly isOnline: boolean;
-  /** Empty: none. */
-  readonly displayName: string;
-}
-
-/** One emoji below a message. */
-export interface ReactionSummary {
-  readonly emoji: string;
-  readonly count: number;
-  /** Some of the people who reacted with it. */
-  readonly names: readonly string[];
-}
-
-export interface MessageReactions {
-  readonly id: MessageId;
-  readonly conversation: string;
-  readonly reactions: readonly ReactionSummary[];
-}
-
-export interface ReactionPage {
-  readonly messages: readonly MessageReactions[];
-  /** The message from which to go on; 0: all that were asked for were looked at. */
-  readonly next: number;
-}
-
-/** `from`: the message from which to go on. `looks`: at so many lines at most, 1,000 if it is left out. */
-export interface ReactionStep {
-  readonly from?: number;
-  readonly looks?: number;
-}
-
-export interface PinnedMessages {
-  readonly conversation: string;
-  readonly messages: readonly MessageId[];
-}
-
-/** Somebody who is not in a room, and whom its operators know there. */
-export interface OutsiderSummary {
-  readonly name: string;
-  readonly is: 'invited' | 'removed' | 'banned';
-}
-
-/** A webhook of a room. */
-export interface HookSummary {
-  readonly name: string;
-  /** Its account, which posts. */
-  readonly bot: string;
-  /** Who made it. */
-  readonly by: string;
-  readonly createdMs: number;
-  /** 0: never. */
-  readonly usedMs: number;
-}
+import {
+  type Line,
+  type Page,
+  type PageQuery,
+  type ChatSummary,
+  newestFirst,
+  type RoomSummary,
+  type MemberSummary,
+  type MessageReactions,
+  type ReactionPage,
+  type ReactionStep,
+  type PinnedMessages,
+  type OutsiderSummary,
+  type HookSummary,
+} from './conversation-types.ts';
 
 /** What a node may read of conversations, as they are now. Everything here is derived from the state. */
 export class ConversationViews {

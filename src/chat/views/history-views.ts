@@ -3,7 +3,7 @@ import { isStarred, levelOf, marksIn, type Conversation } from '../state/convers
 import { nameFor } from '../state/conversation-tables.ts';
 import type { Refusal } from '../state/result.ts';
 import type { Pause } from '../../base/cold-store.ts';
-import type { ChatSummary, Line, Page, PageQuery } from './conversation-views.ts';
+import type { ChatSummary, Line, Page, PageQuery } from './conversation-types.ts';
 import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { LastEdits, isText, seen, viewerIn, viewerOf } from './who-sees.ts';

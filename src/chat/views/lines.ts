@@ -5,7 +5,7 @@ import type {
   MemberSummary,
   MessageReactions,
   RoomSummary,
-} from './conversation-views.ts';
+} from './conversation-types.ts';
 import type { AppPassword } from '../state/people.ts';
 import type { OwnFacts, PersonCard } from './people-views.ts';
 import { saidText, toDevice } from '../text/visible-text.ts';

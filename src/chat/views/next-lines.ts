@@ -1,6 +1,6 @@
 import type { AccountIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import type { Line } from './conversation-views.ts';
+import type { Line } from './conversation-types.ts';
 import { idsAfter, readOldMail } from './history-views.ts';
 import { seen, sees, viewerIn, type LastEdits, type Viewer } from './who-sees.ts';
 

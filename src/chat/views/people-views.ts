@@ -28,7 +28,7 @@ import {
 } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import { NO_PASSWORD, type Subscription } from '../state/settings-and-hooks.ts';
-import type { HookSummary } from './conversation-views.ts';
+import type { HookSummary } from './conversation-types.ts';
 import { hookSummary } from './room-views.ts';
 import { folded } from '../text/search-terms.ts';
 import { isSaidBy, isText } from './who-sees.ts';

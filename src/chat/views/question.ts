@@ -3,7 +3,8 @@ import type { Help, Terminal } from '../decide/command.ts';
 import { lineReader, type LineReader } from '../declare/line.ts';
 import type { AccountIndex } from '../ids.ts';
 import type { Refusal } from '../state/result.ts';
-import type { ConversationViews, Line } from './conversation-views.ts';
+import type { ConversationViews } from './conversation-views.ts';
+import type { Line } from './conversation-types.ts';
 import { fieldsOf, historyLine } from './lines.ts';
 
 /** Who asks, and from what the node answers. */

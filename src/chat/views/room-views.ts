@@ -14,7 +14,7 @@ import type {
   ReactionStep,
   ReactionSummary,
   RoomSummary,
-} from './conversation-views.ts';
+} from './conversation-types.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { pinsOf, type Reaction } from '../state/margins.ts';

@@ -8,7 +8,7 @@ import { accountCalled } from '../state/people.ts';
 import type { Refusal } from '../state/result.ts';
 import { fileIn } from '../text/file-address.ts';
 import { folded, soughtIn, type SearchTerms } from '../text/search-terms.ts';
-import type { Line } from './conversation-views.ts';
+import type { Line } from './conversation-types.ts';
 import { merged, type Remembered, type Span, type Spans } from './history-views.ts';
 import { conversationFor } from './room-views.ts';
 import { seen, seesText, viewerIn, withFate, type Viewer } from './who-sees.ts';

@@ -10,7 +10,7 @@ import {
 } from '../state/conversation.ts';
 import { nameFor } from '../state/conversation-tables.ts';
 import type { LineHead } from '../state/message-codec.ts';
-import type { Line } from './conversation-views.ts';
+import type { Line } from './conversation-types.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { fileIn, withFileGone } from '../text/file-address.ts';

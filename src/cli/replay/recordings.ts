@@ -1,7 +1,8 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { z } from 'zod';
 import { RECORDING_FORMAT, type Recording } from '../../raft/driver/flight-recorder.ts';
-import { askCluster, operatorWays, type ClusterOptions } from '../ask-cluster.ts';
+import { askCluster, type ClusterOptions } from '../ask-cluster.ts';
+import { operatorWays } from '../credentials.ts';
 import { askHttp, reasonOf, type NodeAnswer } from '../ask-node.ts';
 import { CliError } from '../output.ts';
 

@@ -4,7 +4,8 @@ import { homedir } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { FileContent } from '../messages.ts';
-import { removePlace, withoutPlace } from '../location-metadata.ts';
+import { removePlace } from '../location-metadata/photo.ts';
+import { withoutPlace } from '../location-metadata/video.ts';
 
 const PHOTO = /\.(?:jpe?g|png|webp|avif|hei[cf]|tiff?|dng)$/i;
 const FILM = /\.(?:mp4|m4v|mov|3gp)$/i;

@@ -1,8 +1,9 @@
 import { RecentMap } from '../../base/memory.ts';
 import { completeFileText, plainFileText } from '../../chat/text/file-address.ts';
 import { roomEventIn, type RoomEvent } from '../../chat/text/room-events.ts';
-import type { Line } from '../../chat/views/conversation-views.ts';
-import { actions, isSameName, timeTag } from './irc-context.ts';
+import type { Line } from '../../chat/views/conversation-types.ts';
+import { isSameName, timeTag } from './irc-context.ts';
+import { actions } from './guest-list.ts';
 import { firstCharacters, roomForText, toIrc, toMultiline, type ServerLine } from './irc-line.ts';
 import { CONCATENATED, MULTILINE } from './ircv3.ts';
 import type { IrcSession } from './session.ts';

@@ -1,7 +1,7 @@
 import { fromDevice } from '../../chat/text/visible-text.ts';
 import { roomEventIn } from '../../chat/text/room-events.ts';
 import type { MessageId } from '../../chat/ids.ts';
-import type { Line } from '../../chat/views/conversation-views.ts';
+import type { Line } from '../../chat/views/conversation-types.ts';
 import { awayText, cardOf, conversationLines } from './conversation-lines.ts';
 import type { ServerLine } from './irc-line.ts';
 import type { Steps } from './commands/command.ts';

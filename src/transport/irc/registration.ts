@@ -1,7 +1,8 @@
 import { wait } from '../pipe/connection.ts';
 import { factsOf, whyNot, type ChatReply } from './chat-link.ts';
 import { abort, ask, askWithRetries, run, untilCurrent, type Flow } from './flow.ts';
-import { isSameName, type Guest } from './irc-context.ts';
+import { isSameName } from './irc-context.ts';
+import type { Guest } from './guest-list.ts';
 import { firstCharacters, fromIrc } from './irc-line.ts';
 import { guestId } from './left-guests.ts';
 import { NEW_NICK, NEW_NICK_FORM, changeNick, logIn, loginOf, whyNoLogin, type Login } from './accounts.ts';

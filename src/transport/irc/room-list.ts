@@ -1,6 +1,7 @@
-import type { Line, MemberSummary, RoomSummary } from '../../chat/views/conversation-views.ts';
+import type { Line, MemberSummary, RoomSummary } from '../../chat/views/conversation-types.ts';
 import { NO_REASON, accountOf, awayText, cardOf, realNameOf } from './conversation-lines.ts';
-import { actions, isSameName, timeTag } from './irc-context.ts';
+import { isSameName, timeTag } from './irc-context.ts';
+import { actions } from './guest-list.ts';
 import { inLines, type ServerLine } from './irc-line.ts';
 import type { Steps } from './commands/command.ts';
 import type { IrcSession } from './session.ts';

@@ -7,7 +7,8 @@ import { Capabilities, MultilineInput, Responses } from './ircv3.ts';
 import { ChatLinks, factsOf, takePush, type ChatReply, type OpenChat } from './chat-link.ts';
 import { carryOut } from './commands/index.ts';
 import { Feed } from './feed.ts';
-import { HOST, isSameName, type IrcContext, type IrcNews } from './irc-context.ts';
+import { HOST, isSameName, type IrcContext } from './irc-context.ts';
+import type { IrcNews } from './irc-news.ts';
 import {
   LineReader,
   formatIrcLine,

@@ -1,11 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import type { AccountIndex, MessageId } from '../../chat/ids.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
-import {
-  newestFirst,
-  type ChatSummary,
-  type ConversationViews,
-} from '../../chat/views/conversation-views.ts';
+import type { ConversationViews } from '../../chat/views/conversation-views.ts';
+import { newestFirst, type ChatSummary } from '../../chat/views/conversation-types.ts';
 import type { PeopleViews, PersonSummary } from '../../chat/views/people-views.ts';
 import type { TaskDone } from '../pipe/submissions.ts';
 import { linkless, type Letter, type Outcome } from './mail.ts';

@@ -6,7 +6,7 @@ import { Connection, type ConnectionRules } from './connection.ts';
 import type { PipeListener, PipeOptions, SocketId } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
 import { AddressQuotas, isOwnMachine, placeOf } from './rate-limits.ts';
-import { MAKES_WAY, NO_PROXY_HEADER, SHUTTING_DOWN } from './request-rules.ts';
+import { MAKES_WAY, NO_PROXY_HEADER, SHUTTING_DOWN } from './failure-reasons.ts';
 
 /** Accepts sockets: finds the client behind a proxy, refuses connections above the limits, and registers the others. */
 export class Entrance {

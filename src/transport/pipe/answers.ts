@@ -26,7 +26,7 @@ import { wait, type Connection, type PendingRequest, type Steps } from './connec
 import { readable } from './files.ts';
 import type { PipeContext } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
-import { answerTookTooLong, listTookTooLong } from './request-rules.ts';
+import { answerTookTooLong, listTookTooLong } from './failure-reasons.ts';
 import { TurnShare } from './request-flow.ts';
 
 /** What answers may take of a turn of the event loop: everything else waits meanwhile. */

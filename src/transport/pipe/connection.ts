@@ -1,3 +1,4 @@
+import { Deque } from '../../base/deque.ts';
 import type { ConnectionNumber, MessageId } from '../../chat/ids.ts';
 import { LineFramer, type FramerOptions } from '../../chat/pipe/line-framer.ts';
 import type { Pieces, Reply } from '../../chat/pipe/replies.ts';
@@ -9,7 +10,7 @@ import { Outbox } from './outbox.ts';
 import type { PasswordJobId, PipeListener, SocketId } from './pipe-context.ts';
 import type { Feed } from './pushes.ts';
 import { TokenBucket, placeOf, type Pace, type Quota } from './rate-limits.ts';
-import { isCostly } from './request-rules.ts';
+import { isCostly } from './request-traits.ts';
 
 /** The identity of a connection, as far as its own commands have shown it. */
 export type Role =
@@ -250,18 +251,16 @@ export class PendingRequest {
   }
 }
 
-/** Most connections never wait for more answers at a time. */
-const FIRST_CAPACITY = 4;
 /** A larger ring is freed when the queue is empty. */
 const KEPT_CAPACITY = 64;
 
 /** The requests of one connection in the order of their lines: answered from the front, started in order behind it. */
 export class RequestQueue {
-  /** Its length is a power of two. A request stands where its number says, and they are counted from the first one on. */
-  #ring = emptyRing();
-  #front = 0;
-  #nextToStart = 0;
-  #end = 0;
+  readonly #requests = new Deque<PendingRequest>();
+  /** How many requests at the front were started. */
+  #started = 0;
+  /** How many requests have left the queue. */
+  #removed = 0;
   #characters = 0;
   #costly = 0;
 
@@ -276,45 +275,43 @@ export class RequestQueue {
   }
 
   get length(): number {
-    return this.#end - this.#front;
+    return this.#requests.length;
   }
 
   get front(): PendingRequest | undefined {
-    return this.#at(this.#front);
+    return this.#requests.at(0);
   }
 
   /** The first request that was not started. */
   get nextToStart(): PendingRequest | undefined {
-    return this.#at(this.#nextToStart);
+    return this.#requests.at(this.#started);
   }
 
   push(request: PendingRequest): void {
-    if (this.length === this.#ring.length) this.#grow();
-    this.#ring[this.#end & (this.#ring.length - 1)] = request;
-    this.#end += 1;
+    this.#requests.push(request);
     this.#characters += request.command.length;
     if (isCostly(request.request)) this.#costly += 1;
   }
 
   started(): void {
-    this.#nextToStart += 1;
+    this.#started += 1;
   }
 
   /** Removes the front. */
   shift(): void {
-    const { front } = this;
-    this.#characters -= front?.command.length ?? 0;
-    if (front !== undefined && isCostly(front.request)) this.#costly -= 1;
-    this.#ring[this.#front & (this.#ring.length - 1)] = undefined;
-    this.#front += 1;
-    if (this.#nextToStart < this.#front) this.#nextToStart = this.#front;
-    if (this.#front === this.#end && this.#ring.length > KEPT_CAPACITY) this.#ring = emptyRing();
+    const front = this.#requests.shift();
+    if (front === undefined) return;
+    this.#characters -= front.command.length;
+    if (isCostly(front.request)) this.#costly -= 1;
+    if (this.#started > 0) this.#started -= 1;
+    this.#removed += 1;
+    if (this.length === 0 && this.#requests.capacity > KEPT_CAPACITY) this.#requests.clear();
   }
 
-  /** All that were not answered yet, oldest first. */
+  /** The requests that were not answered yet, oldest first. The caller may remove requests while it iterates. */
   *unsettled(): Iterable<PendingRequest> {
-    for (let number = this.#front; number < this.#end; number += 1) {
-      const item = this.#at(number);
+    for (let number = this.#removed; number < this.#removed + this.length; number += 1) {
+      const item = this.#requests.at(number - this.#removed);
       if (item !== undefined && !item.isSettled) yield item;
     }
   }
@@ -327,18 +324,4 @@ export class RequestQueue {
       if (isReached) item.dueAtMs = dueAtMs;
     }
   }
-
-  #at(number: number): PendingRequest | undefined {
-    return number < this.#end ? this.#ring[number & (this.#ring.length - 1)] : undefined;
-  }
-
-  #grow(): void {
-    const ring = emptyRing(2 * this.#ring.length);
-    for (let number = this.#front; number < this.#end; number += 1)
-      ring[number & (ring.length - 1)] = this.#at(number);
-    this.#ring = ring;
-  }
 }
-
-const emptyRing = (capacity = FIRST_CAPACITY): (PendingRequest | undefined)[] =>
-  Array.from<PendingRequest | undefined>({ length: capacity }).fill(undefined);

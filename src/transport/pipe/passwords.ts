@@ -18,7 +18,8 @@ import { PasswordJobs, type PasswordQuestion } from './password-queue.ts';
 import type { PasswordAnswer, PasswordJobId } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
 import { LoginThrottle } from './rate-limits.ts';
-import { guessedTooOften, tooManyAccounts, isForStrangers } from './request-rules.ts';
+import { isForStrangers } from './request-guard.ts';
+import { guessedTooOften, tooManyAccounts } from './failure-reasons.ts';
 import type { CommandBody, TypedCommand } from '../../chat/commands/index.ts';
 import { refusalText } from '../../chat/text/refusals.ts';
 

@@ -20,7 +20,8 @@ import {
 import type { Request } from '../../chat/pipe/requests.ts';
 import type { News } from '../../chat/state/presence.ts';
 import type { ConnectionView, InFlight } from '../../chat/views/chat-views.ts';
-import type { ConversationViews, Line } from '../../chat/views/conversation-views.ts';
+import type { ConversationViews } from '../../chat/views/conversation-views.ts';
+import type { Line } from '../../chat/views/conversation-types.ts';
 import { devicePushLine, roomPushLine } from '../../chat/views/lines.ts';
 import type { Connection } from './connection.ts';
 import { readable } from './files.ts';

@@ -1,7 +1,7 @@
 import { nodesNotice } from '../../chat/pipe/replies.ts';
 import type { NodeId, OrderedLog } from '../../base/ordered-log.ts';
 import type { PipeClock, PipeListener } from './pipe-context.ts';
-import { CATCHING_UP, NO_MEMBER } from './request-rules.ts';
+import { CATCHING_UP, NO_MEMBER } from './failure-reasons.ts';
 
 /** Starting nodes usually catch up sooner. */
 const TIMEOUT_MS = 300;

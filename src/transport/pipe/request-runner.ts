@@ -29,6 +29,18 @@ import { wait, type Connection, type PendingRequest, type Role, type Steps } fro
 import { readable, sendFile } from './files.ts';
 import { mail, vouch } from './passwords.ts';
 import type { PipeService } from './pipe-service.ts';
+import { asKnown, knows, objection, versionIn, withPlainText } from './request-rules.ts';
+import {
+  endsLogin,
+  happensOnce,
+  isAboutConversations,
+  letsOthersPass,
+  makesKnown,
+  standsAlone,
+} from './request-traits.ts';
+import { comparesNames, guard } from './request-guard.ts';
+import { discreet } from './private-rooms.ts';
+import { LookAlikes } from './confusable-names.ts';
 import {
   BEHIND_ANOTHER,
   NODE_CUT_OFF,
@@ -38,22 +50,7 @@ import {
   SENT_BEFORE,
   noAnswerIn,
   refusedBecause,
-  LookAlikes,
-  asKnown,
-  comparesNames,
-  discreet,
-  endsLogin,
-  guard,
-  happensOnce,
-  isAboutConversations,
-  knows,
-  letsOthersPass,
-  makesKnown,
-  objection,
-  standsAlone,
-  versionIn,
-  withPlainText,
-} from './request-rules.ts';
+} from './failure-reasons.ts';
 
 /** Results after which the cluster stores something about the connection. */
 const KNOWN_BY: ReadonlySet<ChatResult['kind']> = new Set([

@@ -6,6 +6,7 @@ import type { ConversationLimits } from '../../chat/state/conversation.ts';
 import type { FileLimits } from '../../chat/state/margins.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
 import type { OrderedLog, SubmissionId, SubmitAnswer } from '../../base/ordered-log.ts';
+import { Deque } from '../../base/deque.ts';
 import type { Connection, PendingRequest } from './connection.ts';
 import type { PipeCounts, PipeService } from './pipe-service.ts';
 
@@ -23,21 +24,13 @@ export type TaskOutcome = 'done' | 'refused' | 'in-doubt';
 /** `result`: the command's result, if it was executed and this node saw it. */
 export type TaskDone = (outcome: TaskOutcome, result?: ChatResult) => void;
 
-const FIRST_CAPACITY = 64;
-
-/**
- * The service's commands that the log has taken and whose outcome is open. Their IDs grow, and most are settled in the order
- * in which they were given: so they stand in a ring, each where its ID says.
- */
+/** The commands that the log has accepted and whose outcome is open. Their IDs grow, and most are settled in order. */
 export class Submissions {
   readonly #log: OrderedLog;
   readonly #counts: PipeCounts;
-  /** Its length is a power of two. */
-  #ring: (Submission | undefined)[] = [];
-  /** No ID below it is open. */
-  #oldest = 0;
-  /** No ID from here on was given. */
-  #next = 0;
+  /** Indexed by ID minus `#oldestId`. A settled submission leaves a gap until all earlier ones are settled. */
+  readonly #open = new Deque<Submission | undefined>();
+  #oldestId = 0;
 
   constructor(log: OrderedLog, counts: PipeCounts) {
     this.#log = log;
@@ -63,28 +56,18 @@ export class Submissions {
 
   /** The outcome is known: gives the submission and forgets it. */
   settle(id: SubmissionId): Submission | undefined {
-    if (id < this.#oldest || id >= this.#next) return undefined;
-    const last = this.#ring.length - 1;
-    const submission = this.#ring[id & last];
-    this.#ring[id & last] = undefined;
-    while (this.#oldest < this.#next && this.#ring[this.#oldest & last] === undefined) this.#oldest += 1;
+    const open = this.#open;
+    const submission = open.at(id - this.#oldestId);
+    if (submission === undefined) return undefined;
+    open.set(id - this.#oldestId, undefined);
+    for (; open.length > 0 && open.at(0) === undefined; this.#oldestId += 1) open.shift();
     return submission;
   }
 
   #add(id: SubmissionId, submission: Submission): void {
-    if (this.#oldest === this.#next) this.#oldest = id;
-    if (id - this.#oldest >= this.#ring.length) this.#grow(id - this.#oldest + 1);
-    this.#ring[id & (this.#ring.length - 1)] = submission;
-    this.#next = id + 1;
-  }
-
-  #grow(needed: number): void {
-    const before = this.#ring;
-    let capacity = FIRST_CAPACITY;
-    while (capacity < needed) capacity *= 2;
-    this.#ring = Array.from<Submission | undefined>({ length: capacity }).fill(undefined);
-    for (let id = this.#oldest; id < this.#next; id += 1)
-      this.#ring[id & (capacity - 1)] = before[id & (before.length - 1)];
+    if (this.#open.length === 0) this.#oldestId = id;
+    while (this.#oldestId + this.#open.length < id) this.#open.push(undefined);
+    this.#open.push(submission);
   }
 }
 

@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import type { ChatCommand } from '../../../src/chat/commands/index.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
-import type { ChatSummary, MemberSummary } from '../../../src/chat/views/conversation-views.ts';
+import type { ChatSummary, MemberSummary } from '../../../src/chat/views/conversation-types.ts';
 import { accountIndex, clientKey, connectionNumber } from '../../../src/chat/ids.ts';
 import { ReferenceChat } from '../../simulation/oracle/reference-chat.ts';
 import {

@@ -4,7 +4,8 @@ import type { AccountIndex } from '../../../src/chat/ids.ts';
 import { RULES } from '../../../src/chat/rules.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
-import type { ConversationViews, Line } from '../../../src/chat/views/conversation-views.ts';
+import type { ConversationViews } from '../../../src/chat/views/conversation-views.ts';
+import type { Line } from '../../../src/chat/views/conversation-types.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
 import { Chat, type Seat } from '../harness.ts';
 

@@ -4,7 +4,7 @@ import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { LOGGED } from '../../../src/chat/commands/index.ts';
 import { accountIndex, messageId, type AccountIndex } from '../../../src/chat/ids.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
-import type { Line } from '../../../src/chat/views/conversation-views.ts';
+import type { Line } from '../../../src/chat/views/conversation-types.ts';
 import { HistoryReadError } from '../../../src/files/history-file.ts';
 import { seededRandom } from '../../../src/raft/core/random.ts';
 import { SmallHistory } from '../../support/history-in-file.ts';

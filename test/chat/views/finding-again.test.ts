@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { messageId } from '../../../src/chat/ids.ts';
 import { searchTerms } from '../../../src/chat/text/search-terms.ts';
-import type { Line } from '../../../src/chat/views/conversation-views.ts';
+import type { Line } from '../../../src/chat/views/conversation-types.ts';
 import type { Thread } from '../../../src/chat/views/history-views.ts';
 import { PeopleByName } from '../conversations/people-by-name.ts';
 import { send } from '../harness.ts';

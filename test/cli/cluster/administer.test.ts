@@ -1,7 +1,7 @@
 import { createServer, type Server } from 'node:http';
 import { createServer as createTcpServer } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { administer, whomToAsk } from '../../../src/cli/ask-cluster.ts';
+import { administer, whomToAsk } from '../../../src/cli/admin-request.ts';
 import { IS_DEEP } from '../../support/random-runs.ts';
 import { memberOf } from '../members/some-members.ts';
 import { down, up } from '../status/answers.ts';

@@ -2,7 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { operatorWays } from '../../../src/cli/ask-cluster.ts';
+import { operatorWays } from '../../../src/cli/credentials.ts';
 import { askHttp } from '../../../src/cli/ask-node.ts';
 import { PLAIN, type Way } from '../../../src/keys/cluster-keys.ts';
 import { LineClient } from '../../support/line-client.ts';

@@ -3,7 +3,7 @@ import type {
   Line,
   MemberSummary,
   RoomSummary,
-} from '../../../src/chat/views/conversation-views.ts';
+} from '../../../src/chat/views/conversation-types.ts';
 import type { MessageId } from '../../../src/chat/ids.ts';
 import type { ReferenceState } from './reference-state.ts';
 import { clientOf } from './reference-sessions.ts';

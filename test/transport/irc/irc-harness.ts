@@ -1,11 +1,9 @@
 import { connect, type Socket } from 'node:net';
-import {
-  GuestList,
-  IrcCounts,
-  ReadMarks,
-  LocalClients,
-  TopicSetters,
-} from '../../../src/transport/irc/irc-context.ts';
+import { IrcCounts } from '../../../src/transport/irc/irc-counts.ts';
+import { LocalClients } from '../../../src/transport/irc/local-clients.ts';
+import { TopicSetters } from '../../../src/transport/irc/topic-setters.ts';
+import { ReadMarks } from '../../../src/transport/irc/read-marks.ts';
+import { GuestList } from '../../../src/transport/irc/guest-list.ts';
 import { IrcServer } from '../../../src/transport/irc/irc-server.ts';
 import { within } from '../../support/until.ts';
 import { CLOCK, serveChat, type ServedChat } from '../../support/served-chat.ts';

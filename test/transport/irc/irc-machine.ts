@@ -1,12 +1,10 @@
 import type { ChatViews } from '../../../src/chat/views/chat-views.ts';
-import {
-  GuestList,
-  IrcCounts,
-  ReadMarks,
-  LocalClients,
-  OtherNodes,
-  TopicSetters,
-} from '../../../src/transport/irc/irc-context.ts';
+import { OtherNodes } from '../../../src/transport/irc/other-nodes.ts';
+import { IrcCounts } from '../../../src/transport/irc/irc-counts.ts';
+import { LocalClients } from '../../../src/transport/irc/local-clients.ts';
+import { TopicSetters } from '../../../src/transport/irc/topic-setters.ts';
+import { ReadMarks } from '../../../src/transport/irc/read-marks.ts';
+import { GuestList } from '../../../src/transport/irc/guest-list.ts';
 import type { ChatListener } from '../../../src/transport/irc/chat-link.ts';
 import { PATIENT_FOR_MS } from '../../../src/transport/irc/registration.ts';
 import { IrcSession } from '../../../src/transport/irc/session.ts';

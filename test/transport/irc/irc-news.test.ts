@@ -1,14 +1,11 @@
 import { expect, test, vi } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
-import {
-  GuestList,
-  ReadMarks,
-  LocalClients,
-  OtherNodes,
-  takeNews,
-  type IrcContext,
-  type IrcNews,
-} from '../../../src/transport/irc/irc-context.ts';
+import type { IrcContext } from '../../../src/transport/irc/irc-context.ts';
+import { takeNews, type IrcNews } from '../../../src/transport/irc/irc-news.ts';
+import { OtherNodes } from '../../../src/transport/irc/other-nodes.ts';
+import { LocalClients } from '../../../src/transport/irc/local-clients.ts';
+import { ReadMarks } from '../../../src/transport/irc/read-marks.ts';
+import { GuestList } from '../../../src/transport/irc/guest-list.ts';
 
 const N2 = nodeId('n2');
 const N3 = nodeId('n3');

@@ -1,13 +1,11 @@
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../../src/raft/core/random.ts';
 import type { ChatListener } from '../../../src/transport/irc/chat-link.ts';
-import {
-  GuestList,
-  IrcCounts,
-  ReadMarks,
-  LocalClients,
-  TopicSetters,
-} from '../../../src/transport/irc/irc-context.ts';
+import { IrcCounts } from '../../../src/transport/irc/irc-counts.ts';
+import { LocalClients } from '../../../src/transport/irc/local-clients.ts';
+import { TopicSetters } from '../../../src/transport/irc/topic-setters.ts';
+import { ReadMarks } from '../../../src/transport/irc/read-marks.ts';
+import { GuestList } from '../../../src/transport/irc/guest-list.ts';
 import { IrcSession } from '../../../src/transport/irc/session.ts';
 import { randomRuns } from '../../support/random-runs.ts';
 import { PipeHarness, type Person } from '../pipe/pipe-harness.ts';

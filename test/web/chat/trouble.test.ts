@@ -6,7 +6,7 @@ import {
   NODE_CUT_OFF,
   noAnswerIn,
   refusedBecause,
-} from '../../../src/transport/pipe/request-rules.ts';
+} from '../../../src/transport/pipe/failure-reasons.ts';
 import { troubleOf } from '../../../src/web/chat/session/notices.ts';
 import { englishAnswers } from '../../../src/web/chat/words/answers.ts';
 import { learnEnglish } from '../../../src/web/chat/words/say.ts';

@@ -1,14 +1,15 @@
 import { isService } from '../../../chat/pipe/names-and-passwords.ts';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import { awayText, cardOf, conversationLines } from '../conversation-lines.ts';
-import { actions, timeTag } from '../irc-context.ts';
+import { timeTag } from '../irc-context.ts';
+import { actions } from '../guest-list.ts';
 import { fromIrc, type ServerLine } from '../irc-line.ts';
 import { whyNot } from '../chat-link.ts';
 import type { IrcSession } from '../session.ts';
 import { MAX_HISTORY, MAX_TARGETS } from './server.ts';
 import { serviceCalled, tellService } from './services.ts';
 import { listOf, type Commands, type Steps } from './command.ts';
-import type { Line, PageQuery } from '../../../chat/views/conversation-views.ts';
+import type { Line, PageQuery } from '../../../chat/views/conversation-types.ts';
 import type { MessageId } from '../../../chat/ids.ts';
 
 /** Commands for messages and reactions. */

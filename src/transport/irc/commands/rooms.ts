@@ -1,6 +1,7 @@
-import type { RoomSummary } from '../../../chat/views/conversation-views.ts';
+import type { RoomSummary } from '../../../chat/views/conversation-types.ts';
 import { cardOf } from '../conversation-lines.ts';
-import { actions, isSameName } from '../irc-context.ts';
+import { isSameName } from '../irc-context.ts';
+import { actions } from '../guest-list.ts';
 import { whyNot } from '../chat-link.ts';
 import { isOperator } from '../room-list.ts';
 import { listOf, matcherOf, refuse, type Commands, type Steps } from './command.ts';

@@ -4,7 +4,8 @@ import { keyOf, sentence } from '../model/talk.ts';
 import type { Drafts, Held } from '../session/device-storage.ts';
 import type { Store } from '../session/store.ts';
 import { contentOf, isAttached, type Answered, type Attachment } from './files.tsx';
-import { removePlace, withoutPlace } from '../../../client/location-metadata.ts';
+import { removePlace } from '../../../client/location-metadata/photo.ts';
+import { withoutPlace } from '../../../client/location-metadata/video.ts';
 import { webNodes } from '../session/connection.ts';
 import { say } from '../words/all.ts';
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { Deque } from '../../../src/raft/driver/submitter.ts';
+import { Deque } from '../../src/base/deque.ts';
 
 describe('a deque', () => {
   it('behaves like an array that is pushed to and shifted from (property)', () => {

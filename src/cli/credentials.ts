@@ -1,0 +1,136 @@
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
+import { hostname, userInfo } from 'node:os';
+import { join } from 'node:path';
+import { z } from 'zod';
+import { loadToAsk } from '../config/last-valid.ts';
+import { configFilePath } from '../config/load-config.ts';
+import { CliError, complain } from './output.ts';
+import {
+  FOLDER_HOST,
+  PLAIN,
+  folderKeyFile,
+  holderKey,
+  readFolderKey,
+  waysBy,
+  type SharedKey,
+  type Way,
+} from '../keys/cluster-keys.ts';
+import { ConfigError } from '../config/config-error.ts';
+import { looseRights, readSecretFile } from '../keys/secret-file.ts';
+import { configToRun, type StartOptions } from './preflight.ts';
+
+/** What `conclave keys add` writes for an operator. */
+const KeyFile = z.object({
+  about: z.string().optional(),
+  identity: z.string().min(1).max(120),
+  key: z.string().regex(/^[A-Za-z0-9_-]{43}$/),
+  /** HTTP addresses of the nodes, so that nothing else is needed to find them. */
+  nodes: z.array(z.string()).max(20).default([]),
+});
+
+interface NamedKey extends z.output<typeof KeyFile> {
+  /** As it was named. */
+  readonly file: string;
+}
+
+/** The operator's key of this user; null if `CONCLAVE_KEY` names none. */
+export function namedKey(): NamedKey | null {
+  const file = process.env['CONCLAVE_KEY'] ?? '';
+  if (file === '') return null;
+  let written: unknown;
+  try {
+    written = JSON.parse(readFileSync(file, 'utf8'));
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    const why = code === undefined ? 'is not valid JSON' : `cannot be read (${code})`;
+    throw new CliError(
+      `CONCLAVE_KEY: ${file} ${why}. Set it to a file created by "npx --no conclave keys add".`,
+    );
+  }
+  const checked = KeyFile.safeParse(written);
+  if (!checked.success)
+    throw new CliError(
+      `CONCLAVE_KEY: ${file} is not an operator key. Set it to a file created by "npx --no conclave keys add".`,
+    );
+  warnOfRights(file);
+  return { ...checked.data, file };
+}
+
+/**
+ * How to connect to a node that is to change the cluster: with the key that `CONCLAVE_KEY` names, or else by the cluster's own secret, if the configuration
+ * knows where that is. While the cluster has none, by what its nodes keep in their data folders on this machine.
+ * @throws {CliError} or {ConfigError} if a file that is named cannot be used.
+ */
+export function operatorWays(options: StartOptions): readonly Way[] {
+  const named = namedKey();
+  return named === null ? waysBySecret(secretFileOf(options.config), options) : waysByKey(named, 'refused');
+}
+
+/**
+ * How to connect to a node only to ask for its status: as operators do, so that its answers can be trusted. A user who cannot read the cluster's secret gets an
+ * answer too, with a warning.
+ * @param ask the address at which the cluster is found, if not by the configuration.
+ * @throws {CliError} if `CONCLAVE_KEY` names a file that cannot be used.
+ */
+export function readerWays({ ask, ...options }: StartOptions & { readonly ask?: string }): readonly Way[] {
+  const { config } = options;
+  const named = namedKey();
+  try {
+    // A configuration that is named beside a key may be that of another cluster, without a secret.
+    if (named !== null)
+      return waysByKey(named, config !== undefined && secretFileOf(config) === null ? 'taken' : 'refused');
+    return waysBySecret(secretFileOf(config), options);
+  } catch (error) {
+    // Without `ask` the configuration is needed to find the nodes.
+    const isNeeded =
+      ask === undefined && (error as ConfigError).file === configFilePath(config, process.cwd());
+    if (!(error instanceof ConfigError) || isNeeded) throw error;
+    complain(`warning: the responses are not authenticated, because no key is available: ${error.message}`);
+    return PLAIN;
+  }
+}
+
+const waysByKey = ({ identity, key }: NamedKey, plain: 'taken' | 'refused'): readonly Way[] =>
+  waysBy([{ identity, key: Buffer.from(key, 'base64url') }], plain);
+
+function secretFileOf(config: string | undefined): string | null {
+  const file = configFilePath(config, process.cwd());
+  return existsSync(file) ? (loadToAsk(file, () => undefined).secretFile ?? null) : null;
+}
+
+function waysBySecret(secretFile: string | null, options: StartOptions): readonly Way[] {
+  if (secretFile === null) return waysBy(folderKeys(options), 'taken');
+  const { secrets, plainPeers } = readSecretFile(secretFile);
+  warnOfRights(secretFile);
+  const keys = secrets.map((secret) => holderKey(secret, userName(), hostname()));
+  // A node that has not taken up the secret yet is asked as before.
+  return waysBy(plainPeers === 'taken' ? [...keys, ...folderKeys(options)] : keys, plainPeers);
+}
+
+/** Of what the nodes of this machine keep in their data folders while the cluster has no secret: of those whose folders this user may read. */
+function folderKeys(options: StartOptions): readonly SharedKey[] {
+  try {
+    const { dataDir } = configToRun(options, process.cwd());
+    return readdirSync(dataDir).flatMap((node) => {
+      const secret = readFolderKey(folderKeyFile(join(dataDir, node)));
+      return secret === null ? [] : [holderKey(secret, node, FOLDER_HOST)];
+    });
+  } catch {
+    // There is no such folder here, or it is not for this user: then nothing can be proved.
+    return [];
+  }
+}
+
+function warnOfRights(file: string): void {
+  const sentence = looseRights(file);
+  if (sentence !== null) complain(`warning: ${sentence}`);
+}
+
+function userName(): string {
+  try {
+    return userInfo().username;
+  } catch {
+    // A user whom the system does not know, as containers have them.
+    return String(process.getuid?.() ?? 'user');
+  }
+}

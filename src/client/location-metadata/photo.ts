@@ -1,0 +1,144 @@
+import { cleanXmp } from './xmp.ts';
+
+/*
+ * Cameras note where a photo was taken: in a table of Exif, whose form is that of TIFF, in IPTC, and in XMP, which is text. JPEG, PNG, WebP and HEIC each put these somewhere
+ * else, so they are looked for wherever they are, and overwritten in place: nothing moves, and the picture stays as it is.
+ */
+
+const GPS_TABLE = 0x8825;
+const ENTRY_BYTES = 12;
+/** Of each type of value, by its number. */
+const BYTES_OF_TYPE = [0, 1, 1, 2, 4, 8, 1, 1, 2, 4, 8, 4, 8];
+/** Tables have a few dozen entries. */
+const MAX_ENTRIES = 500;
+/** A photo has a few tables. These are the entries that are looked at in all of them. */
+const MAX_LOOKS = 100_000;
+const LITTLE = [0x49, 0x49, 0x2a, 0];
+const BIG = [0x4d, 0x4d, 0, 0x2a];
+/** A resource of Photoshop that holds IPTC. */
+const IPTC = [0x38, 0x42, 0x49, 0x4d, 4, 4];
+/** City, sublocation, state, code and name of the country, and code and name of the place that is shown. */
+const IPTC_PLACES = new Set([90, 92, 95, 100, 101, 26, 27]);
+const PNG = [0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0x1a, 0x0a];
+/** Other programs pack Exif, IPTC and XMP into texts of a PNG. XMP says behind its name whether it is packed. */
+const PACKED = 'Raw profile type ';
+const XMP = 'XML:com.adobe.xmp\0';
+const COMMENT = 'Comment\0';
+
+const startsWith = (bytes: Uint8Array, at: number, signs: readonly number[]): boolean =>
+  signs.every((sign, place) => bytes[at + place] === sign);
+
+/** Where these signs are. */
+function* placesOf(bytes: Uint8Array, signs: readonly number[]): Generator<number, void> {
+  const [first = 0] = signs;
+  for (let at = bytes.indexOf(first); at !== -1; at = bytes.indexOf(first, at + 1))
+    if (startsWith(bytes, at, signs)) yield at;
+}
+
+/** Overwrites where the photo was taken. @returns whether it was noted. */
+export function removePlace(bytes: Uint8Array): boolean {
+  const isPng = startsWith(bytes, 0, PNG);
+  let found = isPng && unpackTexts(bytes);
+  const looks = { left: MAX_LOOKS };
+  for (const at of placesOf(bytes, LITTLE)) found = cleanTables(bytes.subarray(at), true, looks) || found;
+  for (const at of placesOf(bytes, BIG)) found = cleanTables(bytes.subarray(at), false, looks) || found;
+  for (const at of placesOf(bytes, IPTC)) found = cleanIptc(bytes, at + IPTC.length) || found;
+  found = cleanXmp(bytes) || found;
+  if (found && isPng) renewChecksums(bytes);
+  return found;
+}
+
+/** @param tiff begins with the header from which its places are counted. */
+function cleanTables(tiff: Uint8Array, isLittle: boolean, looks: { left: number }): boolean {
+  const view = new DataView(tiff.buffer, tiff.byteOffset, tiff.byteLength);
+  const short = (at: number): number => (at + 2 <= tiff.length ? view.getUint16(at, isLittle) : 0);
+  const long = (at: number): number => (at + 4 <= tiff.length ? view.getUint32(at, isLittle) : 0);
+  const first = long(4);
+  const entries = Math.min(short(first), MAX_ENTRIES, looks.left);
+  for (let entry = 0; entry < entries; entry++) {
+    looks.left -= 1;
+    const at = first + 2 + entry * ENTRY_BYTES;
+    if (short(at) !== GPS_TABLE) continue;
+    const table = long(at + 8);
+    const count = Math.min(short(table), MAX_ENTRIES);
+    for (let place = 0; place < count; place++) {
+      const value = table + 2 + place * ENTRY_BYTES;
+      const size = long(value + 4) * (BYTES_OF_TYPE[short(value + 2)] ?? 0);
+      // Longer values are stored elsewhere.
+      if (size > 4 && size < 1_000) tiff.fill(0, long(value + 8), long(value + 8) + size);
+    }
+    // What is left is an empty table.
+    tiff.fill(0, table, table + 2 + count * ENTRY_BYTES);
+    return count > 0;
+  }
+  return false;
+}
+
+/** A name, which is padded to an even length, the length of what follows, and then fields: 0x1c, 2, which one, and its length. */
+function cleanIptc(bytes: Uint8Array, name: number): boolean {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  const start = name + 2 * Math.floor(((bytes[name] ?? 0) + 2) / 2);
+  if (start + 4 > bytes.length) return false;
+  const end = Math.min(bytes.length, start + 4 + view.getUint32(start));
+  let found = false;
+  for (let at = start + 4; at + 5 <= end && bytes[at] === 0x1c;) {
+    const value = at + 5;
+    const next = value + view.getUint16(at + 3);
+    if (bytes[at + 1] === 2 && IPTC_PLACES.has(bytes[at + 2] ?? 0) && next <= end) {
+      found = bytes.subarray(value, next).some((byte) => byte !== 0x20) || found;
+      bytes.fill(0x20, value, next);
+    }
+    at = next;
+  }
+  return found;
+}
+
+interface Chunk {
+  readonly type: string;
+  readonly start: number;
+  readonly end: number;
+}
+
+/** Each part of a PNG ends with a checksum: length, type, content, checksum. */
+function* chunksOf(png: Uint8Array): Generator<Chunk, void> {
+  const view = new DataView(png.buffer, png.byteOffset, png.byteLength);
+  for (let at = PNG.length; at + 12 <= png.length;) {
+    const start = at + 8;
+    const end = start + view.getUint32(at);
+    if (end + 4 > png.length) return;
+    yield { type: String.fromCharCode(...png.subarray(at + 4, start)), start, end };
+    at = end + 4;
+  }
+}
+
+/** What is packed cannot be searched, so it becomes an empty comment. */
+function unpackTexts(png: Uint8Array): boolean {
+  let found = false;
+  for (const { type, start, end } of chunksOf(png)) {
+    if (!['zTXt', 'tEXt', 'iTXt'].includes(type)) continue;
+    const name = String.fromCharCode(...png.subarray(start, Math.min(end, start + XMP.length)));
+    if (!name.startsWith(PACKED) && (name !== XMP || png[start + XMP.length] !== 1)) continue;
+    png.fill(0x20, start, end);
+    png.set(new TextEncoder().encode(`tEXt${COMMENT}`), start - 4);
+    found = true;
+  }
+  return found;
+}
+
+function renewChecksums(png: Uint8Array): void {
+  const view = new DataView(png.buffer, png.byteOffset, png.byteLength);
+  for (const { type, start, end } of chunksOf(png))
+    if (['eXIf', 'iTXt', 'tEXt'].includes(type)) view.setUint32(end, crc(png.subarray(start - 4, end)));
+}
+
+const CRC = Uint32Array.from({ length: 256 }, (_, byte) => {
+  let value = byte;
+  for (let bit = 0; bit < 8; bit++) value = (value >>> 1) ^ (value & 1 ? 0xedb88320 : 0);
+  return value;
+});
+
+function crc(bytes: Uint8Array): number {
+  let value = 0xffffffff;
+  for (const byte of bytes) value = (value >>> 8) ^ (CRC[(value ^ byte) & 0xff] ?? 0);
+  return ~value >>> 0;
+}

@@ -1,0 +1,123 @@
+/*
+ * Action cameras and drones record where they are while they film, in a track of its own beside picture and sound: GoPro (`gpmd`), DJI (`djmd`, or subtitles), Sony (`rtmd`),
+ * telephones (`camm`, `mebx`).
+ */
+
+/** A part of the film, in bytes. */
+export interface Range {
+  readonly start: number;
+  readonly end: number;
+}
+
+interface Box extends Range {
+  /** Behind its length and its name. */
+  readonly content: number;
+}
+
+const BOX_HEADER_BYTES = 8;
+/** What people see, hear and read, and the clock of the film. All others are for programs. */
+const SHOWN = new Set(['vide', 'soun', 'tmcd']);
+const WRITTEN = new Set(['text', 'sbtl', 'subt', 'clcp']);
+/** How drones name a place in subtitles. */
+const GPS = /GPS|latitude/i;
+/** Of subtitles, that much says what they are. */
+const LOOK_BYTES = 1_000;
+
+/**
+ * Makes free space of the tracks that only programs read, and of subtitles with places.
+ * @param moov the box with the notes of a film.
+ * @param read text of the film itself.
+ * @returns where the film has what these tracks point to.
+ */
+export async function dropTracks(
+  moov: Uint8Array,
+  read: (range: Range) => Promise<string>,
+): Promise<readonly Range[]> {
+  const film = new Boxes(moov);
+  const dropped: Range[] = [];
+  for (const track of film.within({ start: 0, content: BOX_HEADER_BYTES, end: moov.length }, 'trak')) {
+    const [media] = film.within(track, 'mdia');
+    const [handler] = media === undefined ? [] : film.within(media, 'hdlr');
+    const kind = handler === undefined ? 'vide' : film.text(handler.content + 8);
+    if (media === undefined || SHOWN.has(kind)) continue;
+    const ranges = film.chunks(media);
+    const [first] = ranges;
+    if (WRITTEN.has(kind)) {
+      if (first === undefined) continue;
+      const end = Math.min(first.end, first.start + LOOK_BYTES);
+      if (!GPS.test(await read({ start: first.start, end }))) continue;
+    }
+    moov.set(new TextEncoder().encode('free'), track.start + 4);
+    dropped.push(...ranges);
+  }
+  return dropped;
+}
+
+/** The boxes of a film: each has its length and its name before it. */
+class Boxes {
+  readonly #bytes: Uint8Array;
+  readonly #view: DataView;
+
+  constructor(bytes: Uint8Array) {
+    this.#bytes = bytes;
+    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  }
+
+  within({ content, end }: Box, name: string): readonly Box[] {
+    const found: Box[] = [];
+    for (let start = content; start + BOX_HEADER_BYTES <= end;) {
+      const next = start + this.#view.getUint32(start);
+      if (next < start + BOX_HEADER_BYTES || next > end) break;
+      if (this.text(start + 4) === name) found.push({ start, content: start + BOX_HEADER_BYTES, end: next });
+      start = next;
+    }
+    return found;
+  }
+
+  text(at: number): string {
+    return String.fromCharCode(...this.#bytes.subarray(at, at + 4));
+  }
+
+  /** Where a track has its samples: they lie in chunks, and tables say how many are in each, and how long each one is. */
+  chunks(media: Box): readonly Range[] {
+    const [information] = this.within(media, 'minf');
+    const [samples] = information === undefined ? [] : this.within(information, 'stbl');
+    if (samples === undefined) return [];
+    const sizes = this.#table(samples, 'stsz', 8);
+    const counts = this.#table(samples, 'stsc', 4);
+    const [long] = this.within(samples, 'co64');
+    const starts = this.#table(samples, long === undefined ? 'stco' : 'co64', 4);
+    if (sizes === null || counts === null || starts === null) return [];
+    const width = long === undefined ? 4 : 8;
+    const sameSize = this.#long(sizes.content + 4);
+    const ranges: Range[] = [];
+    let sample = 0;
+    let row = 0;
+    for (let chunk = 0; chunk < this.#long(starts.content + 4); chunk++) {
+      const at = starts.content + 8 + chunk * width;
+      if (at + width > starts.end) break;
+      // Each row holds for the chunks from its first one on.
+      while (this.#long(counts.content + 8 + (row + 1) * 12, counts.end) - 1 === chunk) row += 1;
+      const count = this.#long(counts.content + 8 + row * 12 + 4, counts.end);
+      const start = width === 4 ? this.#long(at) : Number(this.#view.getBigUint64(at));
+      const listed = sameSize === 0 ? count : 0;
+      let end = start + count * sameSize;
+      for (let one = 0; one < listed; one++, sample++) {
+        const place = sizes.content + 12 + sample * 4;
+        if (place + 4 > sizes.end) break;
+        end += this.#long(place);
+      }
+      ranges.push({ start, end });
+    }
+    return ranges;
+  }
+
+  #table(samples: Box, name: string, least: number): Box | null {
+    const [table] = this.within(samples, name);
+    return table === undefined || table.content + 4 + least > table.end ? null : table;
+  }
+
+  #long(at: number, end = this.#bytes.length): number {
+    return at + 4 <= end ? this.#view.getUint32(at) : 0;
+  }
+}

@@ -1,0 +1,62 @@
+/*
+ * XMP is XML within a photo or a film. Places stand in attributes (`exif:GPSLatitude="59,54.5N"`) and in elements (`<photoshop:City>Oslo</photoshop:City>`), some of which have
+ * further ones within them.
+ */
+
+const START = '<x:xmpmeta';
+const END = '</x:xmpmeta>';
+/** A tag, and the text behind it. */
+const TAG = /<([^<>]*)>([^<]*)/g;
+const ATTRIBUTE = /(?:^|\s)([^\s=]+)=(?:"([^"]*)"|'([^']*)')/g;
+/** Without their prefixes, which say who has named them: Exif, IPTC, Photoshop, drones. */
+const PLACES =
+  /^(?:gps.*|lat|long|latitude|longitude|(?:absolute|relative)altitude|city|state|country(?:name|code)?|provincestate|worldregion|(?:sub|shot)?location|location(?:created|shown|name|id)|coverage)$/i;
+
+const isPlace = (name: string): boolean => PLACES.test(name.slice(name.lastIndexOf(':') + 1));
+
+/** Overwrites all places with spaces. @returns whether there were any. */
+export function cleanXmp(bytes: Uint8Array): boolean {
+  let found = false;
+  for (let start = indexOfText(bytes, START, 0); start !== -1;) {
+    const end = indexOfText(bytes, END, start);
+    const stop = end === -1 ? bytes.length : end;
+    found = cleanText(bytes.subarray(start, stop)) || found;
+    start = indexOfText(bytes, START, stop);
+  }
+  return found;
+}
+
+function cleanText(xmp: Uint8Array): boolean {
+  const text = new TextDecoder('latin1').decode(xmp);
+  let found = false;
+  const clean = (at: number, value: string): void => {
+    if (value.trim() === '') return;
+    xmp.fill(0x20, at, at + value.length);
+    found = true;
+  };
+  /** How many elements are open within one that is a place, itself included. */
+  let depth = 0;
+  for (const { index, 0: all, 1: tag = '', 2: content = '' } of text.matchAll(TAG)) {
+    const [name = ''] = tag.split(/[\s/]/, 1);
+    if (tag.startsWith('/')) depth = Math.max(0, depth - 1);
+    else if (!tag.endsWith('/') && (depth > 0 || isPlace(name))) depth += 1;
+    for (const { index: at, 0: whole, 1: attribute = '', 2: double, 3: single } of tag.matchAll(ATTRIBUTE)) {
+      const value = double ?? single ?? '';
+      const end = index + 1 + at + whole.length - 1;
+      // Those that belong to XML itself say how to read the others.
+      if (!/^(?:xml|rdf)/.test(attribute) && (depth > 0 || isPlace(name) || isPlace(attribute)))
+        clean(end - value.length, value);
+    }
+    if (depth > 0) clean(index + all.length - content.length, content);
+  }
+  return found;
+}
+
+function indexOfText(bytes: Uint8Array, text: string, from: number): number {
+  const signs = Array.from(text, (sign) => sign.charCodeAt(0));
+  const [first = 0] = signs;
+  let at = bytes.indexOf(first, from);
+  while (at !== -1 && !signs.every((sign, place) => bytes[at + place] === sign))
+    at = bytes.indexOf(first, at + 1);
+  return at;
+}

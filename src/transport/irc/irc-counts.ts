@@ -1,0 +1,26 @@
+/** What IRC clients of this node did since it started, for its metrics. */
+export class IrcCounts {
+  /** How many there were with each result: `ok`, or the code with which the chat refused. */
+  readonly logins = new Map<string, number>();
+  /** Lines `in` from clients, and `out` to them. */
+  readonly lines = new Map<string, number>([
+    ['in', 0],
+    ['out', 0],
+  ]);
+  /** People who were online at one time. */
+  mostOnline = 0;
+  /** How often a client had to wait because it sent too much. */
+  slowed = 0;
+
+  seeOnline(people: number): void {
+    this.mostOnline = Math.max(this.mostOnline, people);
+  }
+
+  login(result: string): void {
+    this.logins.set(result, (this.logins.get(result) ?? 0) + 1);
+  }
+
+  line(direction: 'in' | 'out'): void {
+    this.lines.set(direction, (this.lines.get(direction) ?? 0) + 1);
+  }
+}

@@ -1,0 +1,47 @@
+import type { IrcSession } from './session.ts';
+import { isSameName } from './irc-context.ts';
+
+/** Tells the IRC clients of this node about events that the chat only reports to the people concerned. */
+export class LocalClients {
+  readonly #sessions = new Set<IrcSession>();
+
+  open(session: IrcSession): void {
+    this.#sessions.add(session);
+  }
+
+  close(session: IrcSession): void {
+    this.#sessions.delete(session);
+  }
+
+  /** For members who want to know about invitations. */
+  invited({ by, name, room }: { readonly by: string; readonly name: string; readonly room: string }): void {
+    for (const session of this.#others('invite-notify', by))
+      if (!isSameName(session.nick, name) && session.rooms.has(room))
+        session.write({ source: session.maskOf(by), command: 'INVITE', params: [name, room] });
+  }
+
+  /** A guest has become an account. */
+  hasAccount(name: string): void {
+    for (const session of this.#others('account-notify', name))
+      if (session.watch.isNear(name))
+        session.write({ source: session.maskOf(name), command: 'ACCOUNT', params: [name] });
+  }
+
+  /** A client has read on, here or on another node: tells the others of the same person. */
+  read(by: IrcSession | string, conversation: string): void {
+    const name = typeof by === 'string' ? by : by.nick;
+    for (const session of this.#sessions)
+      if (session !== by && session.capabilities.has('draft/read-marker') && session.isMe(name))
+        session.rooms.tellMark(conversation);
+  }
+
+  /** For those who watch a guest who leaves. */
+  gone(name: string): void {
+    for (const session of this.#sessions) session.watch.gone(name);
+  }
+
+  *#others(capability: 'invite-notify' | 'account-notify', name: string): Iterable<IrcSession> {
+    for (const session of this.#sessions)
+      if (session.capabilities.has(capability) && !isSameName(session.nick, name)) yield session;
+  }
+}

@@ -1,0 +1,104 @@
+import type { NodeId } from '../../base/ordered-log.ts';
+import type { IrcNews } from './irc-news.ts';
+
+/** How long a client waits until the others know. */
+const WAIT_MS = 300;
+/** A node that could not be told is left alone for so long, as it may be gone. */
+const REST_MS = 10_000;
+const MAX_WAITING = 500;
+const MAX_AT_ONCE = 100;
+
+export interface OtherNodesParts {
+  readonly others: () => readonly NodeId[];
+  readonly send: (to: NodeId, body: string) => Promise<void>;
+  readonly nowMs: () => number;
+}
+
+/** Tells the other nodes. */
+export class OtherNodes {
+  readonly #parts: OtherNodesParts;
+  readonly #queues = new Map<NodeId, NodeQueue>();
+  #state: 'open' | 'closed' = 'open';
+
+  constructor(parts: OtherNodesParts) {
+    this.#parts = parts;
+  }
+
+  /** @param then called once the others know, or have had time to. It must not throw. */
+  tell(news: IrcNews, then: () => void = () => undefined): void {
+    const others = this.#state === 'open' ? this.#parts.others() : [];
+    for (const id of this.#queues.keys()) if (!others.includes(id)) this.#queues.delete(id);
+    const queues = others.map((id) => this.#queueTo(id)).filter((it) => it.isOpen);
+    let left = queues.length;
+    if (left === 0) {
+      then();
+      return;
+    }
+    const end = (): void => {
+      clearTimeout(timer);
+      left = 0;
+      then();
+    };
+    const timer = setTimeout(end, WAIT_MS);
+    const told = (): void => {
+      left -= 1;
+      if (left === 0) end();
+    };
+    for (const queue of queues) queue.add(news, told);
+  }
+
+  /** Nobody waits for it any more. */
+  close(): void {
+    this.#state = 'closed';
+  }
+
+  #queueTo(id: NodeId): NodeQueue {
+    const known = this.#queues.get(id) ?? new NodeQueue(id, this.#parts);
+    this.#queues.set(id, known);
+    return known;
+  }
+}
+
+/** News for one node, and whom to tell once that node has it. */
+interface Item {
+  readonly news: IrcNews;
+  readonly told: () => void;
+}
+
+/** The way to one node. Goes once at a time, and takes along what has come up meanwhile. */
+class NodeQueue {
+  readonly #to: NodeId;
+  readonly #parts: OtherNodesParts;
+  #waiting: Item[] = [];
+  #isUnderWay = false;
+  #restsUntilMs = Number.NEGATIVE_INFINITY;
+
+  constructor(to: NodeId, parts: OtherNodesParts) {
+    this.#to = to;
+    this.#parts = parts;
+  }
+
+  get isOpen(): boolean {
+    return this.#parts.nowMs() >= this.#restsUntilMs && this.#waiting.length < MAX_WAITING;
+  }
+
+  add(news: IrcNews, told: () => void): void {
+    this.#waiting.push({ news, told });
+    if (!this.#isUnderWay) void this.#go();
+  }
+
+  async #go(): Promise<void> {
+    this.#isUnderWay = true;
+    while (this.#waiting.length > 0) {
+      const items = this.#waiting.splice(0, MAX_AT_ONCE);
+      try {
+        await this.#parts.send(this.#to, JSON.stringify(items.map(({ news }) => news)));
+      } catch {
+        this.#restsUntilMs = this.#parts.nowMs() + REST_MS;
+        items.push(...this.#waiting.splice(0));
+      }
+      for (const { told } of items) told();
+    }
+    this.#isUnderWay = false;
+  }
+}

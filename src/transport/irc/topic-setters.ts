@@ -1,0 +1,55 @@
+import { RecentMap } from '../../base/memory.ts';
+import type { Line } from '../../chat/views/conversation-types.ts';
+import type { MessageId } from '../../chat/ids.ts';
+import type { IrcSession } from './session.ts';
+
+/** So far back it is looked for who set a topic. */
+const MAX_LINES = 500;
+const PAGE = 100;
+const MAX_ROOMS = 1_000;
+
+/** A topic, and who set it. */
+interface Known {
+  readonly topic: string;
+  /** The line that set it; null: that is too far back. */
+  readonly line: MessageId | null;
+}
+
+/** Who set the topics of rooms, and when. The chat keeps a line of it, which may be far back: it is looked for once, and not by each member who comes. */
+export class TopicSetters {
+  readonly #rooms = new RecentMap<string, Known>(MAX_ROOMS);
+
+  /** The line has set a topic. */
+  note({ conversation, text, id }: Pick<Line, 'conversation' | 'text' | 'id'>): void {
+    this.#know(conversation, { topic: text, line: id });
+  }
+
+  /** The line that set this topic; null if it is too far back, or not for this person to read. */
+  find(session: IrcSession, room: string, topic: string): Line | null {
+    const { views, account } = session;
+    const known = this.#rooms.get(room.toLowerCase());
+    if (known?.topic === topic) return known.line === null ? null : views.line(account, known.line);
+    let from = Number.MAX_SAFE_INTEGER;
+    for (let looked = 0; looked < MAX_LINES; looked += PAGE) {
+      const page = views.page(account, room, { direction: 'before', from, max: PAGE });
+      if (typeof page === 'string') return null;
+      session.looked(10 * page.lines.length);
+      const found = page.lines.findLast(({ kind }) => kind === 'topic');
+      if (found !== undefined) {
+        if (found.text !== topic) return null;
+        this.note(found);
+        return found;
+      }
+      const [first] = page.lines;
+      // Others may read what was said before.
+      if (!page.more || first === undefined) return null;
+      from = first.id;
+    }
+    this.#know(room, { topic, line: null });
+    return null;
+  }
+
+  #know(room: string, known: Known): void {
+    this.#rooms.set(room.toLowerCase(), known);
+  }
+}

@@ -1,0 +1,44 @@
+import type { OrderedLog, SubmitAnswer } from '../../base/ordered-log.ts';
+import { refusalText } from '../../chat/text/refusals.ts';
+
+/** Reasons, in words for a person, why a command was not executed or why its outcome is unknown. */
+
+export const NODE_CUT_OFF = 'this node lost touch with the others, try again';
+export const CATCHING_UP = 'this node has just started and is still catching up, try another one';
+export const NO_MEMBER = 'this node does not belong to the cluster, try another one';
+export const NOT_SEEN = 'this node caught up by a snapshot and did not see what became of it';
+export const SENT_BEFORE = 'it was sent before, and its outcome is not known yet';
+export const BEHIND_ANOTHER =
+  'a command before it was not carried out in time, send them again in their order';
+export const PASSWORDS_BUSY = refusalText('passwords-busy');
+export const PASSWORD_SLOW = refusalText('password-slow');
+export const guessedTooOften = (waitMs: number): string =>
+  refusalText('guessed-too-often', { limit: Math.ceil(waitMs / 1_000) });
+export const MAKES_WAY =
+  'all places are taken, and somebody else got yours because you have not logged in, connect again to go on';
+export const NO_PROXY_HEADER =
+  'this address is that of a trusted proxy, which must begin with the PROXY protocol';
+export const tooManyAccounts = (limit: number): string => refusalText('too-many-accounts', { limit });
+export const SHUTTING_DOWN = 'this node is shutting down';
+
+export const noAnswerIn = (timeoutMs: number, log: OrderedLog): string =>
+  refusalText(log.leader() === null ? 'no-leader' : 'no-majority', { limit: timeoutMs / 1_000 });
+
+export const answerTookTooLong = (timeoutMs: number): string =>
+  refusalText('lookup-slow', { limit: timeoutMs / 1_000 });
+
+export const listTookTooLong = (timeoutMs: number): string =>
+  refusalText('list-slow', { limit: timeoutMs / 1_000 });
+
+export const refusedBecause = (answer: Extract<SubmitAnswer, { kind: 'refused' }>): string => {
+  switch (answer.reason) {
+    case 'full':
+      return refusalText('too-many-commands');
+    case 'stopping':
+      return SHUTTING_DOWN;
+    case 'no-room':
+      return refusalText('disks-full');
+    default:
+      return answer.reason satisfies never;
+  }
+};

@@ -1,0 +1,44 @@
+import { messageId } from '../../chat/ids.ts';
+import type { ShortResult } from '../../chat/pipe/replies.ts';
+import type { Request } from '../../chat/pipe/requests.ts';
+import { refused, type Refusal } from '../../chat/state/result.ts';
+import type { Connection } from './connection.ts';
+import type { PipeContext } from './pipe-context.ts';
+
+/** Refusals for people outside a room. Their subject is the room's current name. */
+const FOR_OUTSIDERS: ReadonlySet<Refusal> = new Set(['not-a-member', 'not-invited', 'banned-from']);
+
+/**
+ * The refusal as the caller may see it. The rules name private rooms and hidden messages, and cannot change. An outsider is told that they do not exist. A
+ * user who was removed or banned knows the room, and gets the name that they typed, because the room may have been renamed since.
+ */
+export function discreet(
+  { node, views }: PipeContext,
+  connection: Connection,
+  request: Request,
+  result: ShortResult,
+): ShortResult {
+  const conversations = views.conversations();
+  if (result.kind !== 'refused' || conversations === null) return result;
+  // A client can fetch a remembered result after it was logged out.
+  const account = views.connection(node, connection.number)?.account?.index;
+  if (FOR_OUTSIDERS.has(result.why)) {
+    if (account !== undefined && conversations.room(account, result.subject) !== null) return result;
+    const room = roomIn(request);
+    if (room === null) return refused('no-message', 'message' in request ? `${request.message}` : '');
+    const isKnown = account === undefined || conversations.knowsRoom(account, room);
+    return refused(isKnown ? result.why : 'no-room', room);
+  }
+  if (result.why === 'not-your-message' && account !== undefined) {
+    const id = messageId(Number(result.subject));
+    return conversations.seesLine(account, id) ? result : refused('no-message', result.subject);
+  }
+  return result;
+}
+
+/** The room that a request names, as it was typed. */
+function roomIn(request: Request): string | null {
+  if ('room' in request) return request.room;
+  if ('conversation' in request) return request.conversation;
+  return 'to' in request ? request.to : null;
+}

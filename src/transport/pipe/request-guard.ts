@@ -1,0 +1,91 @@
+import {
+  NOT_LOGGED_IN,
+  conversationReply,
+  invalidReply,
+  oneLine,
+  type Reply,
+} from '../../chat/pipe/replies.ts';
+import type { Request } from '../../chat/pipe/requests.ts';
+import { endsAsServices, isService, looksOf, looksOfficial } from '../../chat/pipe/names-and-passwords.ts';
+import { refused } from '../../chat/state/result.ts';
+import type { ChatViews } from '../../chat/views/chat-views.ts';
+import type { Connection } from './connection.ts';
+import type { PipeContext, PipeOptions } from './pipe-context.ts';
+import { refusalText } from '../../chat/text/refusals.ts';
+import type { LookAlikes } from './confusable-names.ts';
+
+/**
+ * Refuses what versions 1 to 3 of the rules would allow but should not; null if the request may continue. Those rules cannot change, as replicas must decide
+ * alike, so the node checks before it submits the command.
+ */
+export function guard(
+  { node, views, options }: PipeContext,
+  lookAlikes: LookAlikes,
+  connection: Connection,
+  request: Request,
+): Reply | null {
+  switch (request.kind) {
+    case 'list':
+      return isForStrangers(connection, options) && !isLoggedIn(views, node, connection)
+        ? NOT_LOGGED_IN
+        : null;
+    case 'collect':
+    case 'delete': {
+      const ban = banOf(views, request.id);
+      return ban === null ? null : conversationReply(refused('banned', ban));
+    }
+    case 'create':
+    case 'register':
+      if (endsAsServices(request.name))
+        return invalidReply(refusalText('name-reserved', { subject: request.name }));
+      return isForStrangers(connection, options) ? nameGuard(lookAlikes, request.name) : null;
+    case 'hook':
+      return isForStrangers(connection, options) && looksOfficial(request.name)
+        ? invalidReply(refusalText('name-reserved', { subject: request.name }))
+        : null;
+    case 'profile': {
+      if (request.part !== 'name') return null;
+      if (isForStrangers(connection, options) && looksOfficial(request.words))
+        return invalidReply(refusalText('name-reserved', { subject: request.words }));
+      const own = views.connection(node, connection.number)?.account?.name ?? '';
+      const isOwn = looksOf(own) === looksOf(request.words);
+      // The rules refuse only the very name of another account.
+      return isOwn || lookAlikes.of(request.words) === undefined
+        ? null
+        : conversationReply(refused('name-of-another', request.words));
+    }
+    default:
+      return null;
+  }
+}
+
+/** Names that can be mistaken for another person's. Accounts that have such a name keep it, and operators may give any. */
+function nameGuard(lookAlikes: LookAlikes, name: string): Reply | null {
+  if (looksOfficial(name) || isService(name))
+    return invalidReply(refusalText('name-reserved', { subject: name }));
+  const other = lookAlikes.of(name);
+  // The very same is taken, and refused by the rules.
+  return other !== undefined && other.toLowerCase() !== name.toLowerCase()
+    ? oneLine('taken', refusalText('name-confusable', { subject: name }))
+    : null;
+}
+
+/** Whether strangers can connect here. On the node's own machine, and where accounts need no password, there is nothing to protect. */
+export const isForStrangers = ({ listener }: Connection, { openAccounts }: PipeOptions): boolean =>
+  listener.reach === 'network' && openAccounts !== 'everywhere';
+
+const isLoggedIn = (views: ChatViews, node: PipeContext['node'], { number }: Connection): boolean =>
+  (views.connection(node, number)?.account ?? null) !== null;
+
+/** Why an account without a password is closed; null if it is not. An account with a password needs a login, which is refused anyway. */
+function banOf(views: ChatViews, id: string): string | null {
+  const credential = views.credentialById(id);
+  if (credential === undefined || credential.passwordHash !== null) return null;
+  return views.people()?.at(credential.account)?.ban ?? null;
+}
+
+/** Whether `guard` compares the request's name with all others. */
+export const comparesNames = (connection: Connection, request: Request, options: PipeOptions): boolean =>
+  request.kind === 'create' || request.kind === 'register'
+    ? isForStrangers(connection, options)
+    : request.kind === 'profile' && request.part === 'name';

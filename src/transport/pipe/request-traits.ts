@@ -1,0 +1,67 @@
+import { COMMANDS, type TypedCommand } from '../../chat/commands/index.ts';
+import type { SpokenCommand } from '../../chat/decide/command.ts';
+import type { Request } from '../../chat/pipe/requests.ts';
+import type { Connection, PendingRequest } from './connection.ts';
+
+/** What a command's declaration says about its place among the others of its connection. */
+type Traits = Pick<SpokenCommand['spoken'], 'alone' | 'binds' | 'isNumbered' | 'about'>;
+
+const ALONE: Traits = { alone: 'always', binds: 'nothing', isNumbered: false, about: 'account' };
+const AT_ONCE: Traits = { ...ALONE, alone: 'never' };
+
+/** The same for requests that are no commands in the log. */
+const OTHERS: Readonly<Record<Exclude<Request['kind'], TypedCommand['kind']>, Traits>> = {
+  list: ALONE,
+  question: { ...ALONE, about: 'conversations' },
+  attach: { ...ALONE, binds: 'login' },
+  bye: ALONE,
+  irc: ALONE,
+  help: AT_ONCE,
+  queue: AT_ONCE,
+  credit: AT_ONCE,
+  invalid: AT_ONCE,
+};
+
+const TRAITS = {
+  ...Object.fromEntries(COMMANDS.map(({ kind, spoken }) => [kind, spoken])),
+  ...OTHERS,
+} as Readonly<Record<Request['kind'], Traits>>;
+
+/** Whether the request waits until all earlier ones of its connection are answered. Reads do, and commands that change the login. */
+export const standsAlone = (connection: Connection, { kind }: Request): boolean => {
+  const { alone } = TRAITS[kind];
+  // It may end an earlier login, whose deliveries must be reported first.
+  return alone === 'always' || (alone === 'if-logged-in' && connection.needsLogout);
+};
+
+/** Whether several such commands can be in the log at once, each with a cost that grows with the state. That of a message or a receipt does not. */
+export const isCostly = ({ kind }: Request): boolean =>
+  kind !== 'send' &&
+  kind !== 'acknowledge' &&
+  kind !== 'hello' &&
+  TRAITS[kind].alone === 'never' &&
+  !(kind in OTHERS);
+
+/** Whether the request ends the connection's login, so that mail which its socket has not taken goes back to the mailbox. */
+export const endsLogin = ({ kind }: Request): boolean => TRAITS[kind].binds === 'login';
+
+/** Whether the request, if it succeeds, makes the connection known to the cluster, which must then be told when it ends. */
+export const makesKnown = ({ kind }: Request): boolean => TRAITS[kind].binds !== 'nothing';
+
+/** Whether clients number the request, so that it is executed once and in order. */
+export const happensOnce = ({ kind }: Request): boolean => TRAITS[kind].isNumbered;
+
+/** Whether the request is about conversations. A person who types one gets what is said in rooms from then on. */
+export const isAboutConversations = ({ kind }: Request): boolean => TRAITS[kind].about === 'conversations';
+
+/** Whether the requests after this one may start. */
+export const letsOthersPass = (item: PendingRequest): boolean => {
+  if (item.isSettled) return true;
+  const { progress, request } = item;
+  if (request.kind === 'question' || request.kind === 'list')
+    return progress.kind === 'listing' || progress.kind === 'streaming';
+  const { alone } = TRAITS[request.kind];
+  if (alone === 'if-logged-in') return progress.kind === 'submitted';
+  // It may still wait for the version of the rules, or for copies of a file.
+  return alone === 'never' && progress.kind !== 'reading' && progress.kind !== 'preparing';
+};
