@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { LineSplitter } from '../base/line-splitter.ts';
 import { connect, type Socket } from 'node:net';
 import { formatAddress, type Address } from '../config/address.ts';
 import { CliError } from './output.ts';
@@ -216,31 +217,28 @@ export class Talker {
   }
 }
 
-const NEWLINE = 10;
-
 /** What a line says about a message that was sent: it is stored, it is not, or the line is no answer at all. */
 export type LineMeaning = 'acknowledged' | 'refused' | 'other';
 
 /** Looks at the bytes of a line, from `start` up to `end`, its newline not included. */
 type JudgeLine = (bytes: Uint8Array, start: number, end: number) => LineMeaning;
 
-/** Cuts what a socket brings into lines and has each judged. Nothing is made of a line: the load must cost little itself. */
+/** A node sends no longer line, so a longer one comes from another program. */
+const MAX_LINE_BYTES = 16 * 2 ** 20;
+
+/** Classifies the lines of a socket without decoding them, because the load generator must cost little. */
 export class ReplyLines {
   readonly #judge: JudgeLine;
-  #rest: Uint8Array | null = null;
+  readonly #splitter = new LineSplitter(MAX_LINE_BYTES);
 
   constructor(judge: JudgeLine) {
     this.#judge = judge;
   }
 
   push(chunk: Uint8Array, onLine: (meaning: LineMeaning) => void): void {
-    const bytes = this.#rest === null ? chunk : Buffer.concat([this.#rest, chunk]);
-    let start = 0;
-    for (let end = bytes.indexOf(NEWLINE); end !== -1; end = bytes.indexOf(NEWLINE, start)) {
-      onLine(this.#judge(bytes, start, end));
-      start = end + 1;
-    }
-    this.#rest = start === bytes.length ? null : bytes.subarray(start);
+    this.#splitter.push(chunk);
+    for (let line = this.#splitter.next(); line !== null; line = this.#splitter.next())
+      onLine(this.#judge(line.bytes, 0, line.bytes.length));
   }
 }
 
@@ -264,7 +262,7 @@ export class LineConnection {
   readonly #socket: Socket;
   readonly #waiting: { readonly resolve: (line: string) => void; readonly reject: (error: Error) => void }[] =
     [];
-  #rest = '';
+  readonly #splitter = new LineSplitter(MAX_LINE_BYTES);
   #over: Error | null = null;
 
   private constructor(socket: Socket, at: string) {
@@ -313,9 +311,9 @@ export class LineConnection {
   }
 
   readonly #onData = (bytes: Buffer): void => {
-    const lines = (this.#rest + bytes.toString('latin1')).split('\n');
-    this.#rest = lines.pop() ?? '';
-    for (const line of lines) this.#waiting.shift()?.resolve(line);
+    this.#splitter.push(bytes);
+    for (let line = this.#splitter.next(); line !== null; line = this.#splitter.next())
+      this.#waiting.shift()?.resolve(Buffer.from(line.bytes).toString('latin1'));
   };
 
   #nextLine(): Promise<string> {

@@ -16,7 +16,7 @@ import {
   type Link,
   type ReadyLink,
 } from './nodes.ts';
-import { LineSplitter, isWorthAnother, parseServerLine, type ServerLine } from './server-line.ts';
+import { LineDecoder, isWorthAnother, parseServerLine, type ServerLine } from './server-line.ts';
 import type { SavedState } from './saved-state.ts';
 
 /**
@@ -156,7 +156,7 @@ export class ClientMachine {
   }
 
   #sayFirstHello({ attempt, node }: { readonly attempt: number; readonly node: ReadyLink['node'] }): void {
-    const splitter = new LineSplitter(this.#options.maxLineBytes);
+    const splitter = new LineDecoder(this.#options.maxLineBytes);
     this.#link = {
       kind: 'greeting',
       attempt,

@@ -1,6 +1,6 @@
 import { addressRule, formatAddress } from '../config/address.ts';
 import type { ClientLimits, ClientNode } from './client-types.ts';
-import type { LineSplitter } from './server-line.ts';
+import type { LineDecoder } from './server-line.ts';
 
 const ADDRESS = /^(?:\[([0-9A-Fa-f:.]+)\]|([^\s:[\]]+)):(\d{1,5})$/;
 
@@ -196,7 +196,7 @@ export interface GreetingLink {
   readonly kind: 'greeting';
   readonly attempt: number;
   readonly node: ClientNode;
-  readonly splitter: LineSplitter;
+  readonly splitter: LineDecoder;
   readonly untilMs: number;
 }
 
@@ -205,7 +205,7 @@ export interface ReadyLink {
   readonly kind: 'ready';
   readonly attempt: number;
   readonly node: ClientNode;
-  readonly splitter: LineSplitter;
+  readonly splitter: LineDecoder;
   readonly sinceMs: number;
   helloPending: 'yes' | 'no';
   /** When the node last sent anything. */

@@ -1,3 +1,4 @@
+import { LineSplitter } from '../base/line-splitter.ts';
 import { fromDevice } from '../chat/text/visible-text.ts';
 import { fileIn } from '../chat/text/file-address.ts';
 import { clearingInText } from '../chat/text/room-events.ts';
@@ -152,54 +153,29 @@ function withFile<Message extends PushedMessage>(message: Message): Message {
   return found === null ? message : { ...message, file: { ...found.file, caption: found.caption } };
 }
 
-const NEWLINE = 0x0a;
-
 export type SplitAnswer =
   | { readonly kind: 'lines'; readonly lines: readonly string[] }
   /** The line that is being received is longer than allowed: nothing after this can be trusted. */
   | { readonly kind: 'too-long' };
 
-/** Cuts received bytes into lines, `\n` or `\r\n`. Holds at most one unfinished line of bounded length. */
-export class LineSplitter {
-  readonly #maxLineBytes: number;
-  #unfinished: Uint8Array[] = [];
-  #unfinishedBytes = 0;
+/** Decodes the lines that a node sends. */
+export class LineDecoder {
+  readonly #decoder = new TextDecoder();
+  readonly #splitter: LineSplitter;
 
   constructor(maxLineBytes: number) {
-    this.#maxLineBytes = maxLineBytes;
+    this.#splitter = new LineSplitter(maxLineBytes);
   }
 
-  /** The lines that are complete with these bytes, without their ends. */
+  /** The lines that these bytes complete, without their endings. The caller may reuse the buffer. */
   push(bytes: Uint8Array): SplitAnswer {
+    this.#splitter.push(bytes);
     const lines: string[] = [];
-    let start = 0;
-    for (let end = bytes.indexOf(NEWLINE); end !== -1; end = bytes.indexOf(NEWLINE, start)) {
-      if (this.#unfinishedBytes + (end - start) > this.#maxLineBytes) return { kind: 'too-long' };
-      lines.push(this.#finish(bytes.subarray(start, end)));
-      start = end + 1;
-    }
-    const rest = bytes.subarray(start);
-    if (this.#unfinishedBytes + rest.length > this.#maxLineBytes) return { kind: 'too-long' };
-    if (rest.length > 0) {
-      // A copy, as the caller may reuse the buffer.
-      this.#unfinished.push(rest.slice());
-      this.#unfinishedBytes += rest.length;
+    for (let line = this.#splitter.next(); line !== null; line = this.#splitter.next()) {
+      if (line.isTooLong) return { kind: 'too-long' };
+      lines.push(this.#decoder.decode(line.bytes));
     }
     return { kind: 'lines', lines };
-  }
-
-  #finish(last: Uint8Array): string {
-    const parts = [...this.#unfinished, last];
-    const whole = new Uint8Array(this.#unfinishedBytes + last.length);
-    let at = 0;
-    for (const part of parts) {
-      whole.set(part, at);
-      at += part.length;
-    }
-    this.#unfinished = [];
-    this.#unfinishedBytes = 0;
-    const text = new TextDecoder().decode(whole);
-    return text.endsWith('\r') ? text.slice(0, -1) : text;
   }
 }
 

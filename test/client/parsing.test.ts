@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import * as fc from 'fast-check';
 import { whyLoggedOut } from '../../src/client/notices.ts';
-import { LineSplitter, parseServerLine } from '../../src/client/server-line.ts';
+import { LineDecoder, parseServerLine } from '../../src/client/server-line.ts';
 import { parseNodeList } from '../../src/client/nodes.ts';
 
 describe('a line of a node', () => {
@@ -35,7 +35,7 @@ describe('the line splitter', () => {
     fc.assert(
       fc.property(texts, fc.infiniteStream(fc.integer({ min: 1, max: 9 })), (lines, cuts) => {
         const bytes = new TextEncoder().encode(lines.map((line) => `${line}\n`).join(''));
-        const splitter = new LineSplitter(10_000);
+        const splitter = new LineDecoder(10_000);
         const found: string[] = [];
         for (let at = 0; at < bytes.length;) {
           const size = cuts.next().value ?? 1;
@@ -49,12 +49,12 @@ describe('the line splitter', () => {
   });
 
   it('takes a line of exactly its limit, and no longer one', () => {
-    expect(new LineSplitter(3).push(new TextEncoder().encode('abc\n'))).toEqual({
+    expect(new LineDecoder(3).push(new TextEncoder().encode('abc\n'))).toEqual({
       kind: 'lines',
       lines: ['abc'],
     });
-    expect(new LineSplitter(3).push(new TextEncoder().encode('abcd\n')).kind).toBe('too-long');
-    expect(new LineSplitter(3).push(new TextEncoder().encode('abcd')).kind).toBe('too-long');
+    expect(new LineDecoder(3).push(new TextEncoder().encode('abcd\n')).kind).toBe('too-long');
+    expect(new LineDecoder(3).push(new TextEncoder().encode('abcd')).kind).toBe('too-long');
   });
 });
 

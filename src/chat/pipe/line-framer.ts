@@ -1,3 +1,5 @@
+import { LineSplitter, type SplitLine } from '../../base/line-splitter.ts';
+
 const NEWLINE = 10;
 const CARRIAGE_RETURN = 13;
 /** Enough of a line that cannot be read to find its tag: `#`, 64 characters, `|`. */
@@ -27,25 +29,24 @@ export interface FramerOptions {
 }
 
 /**
- * Bytes to lines. Pull `next` until it gives null; bytes that were not pulled wait, so that a slow reader can pause the socket. Holds at most one line's
- * limit beside what was pushed and not yet pulled.
+ * Reads the lines of a pipe connection, including those that a pause ends. Call `next` until it returns null. Unread bytes wait, so that a slow reader can pause
+ * the socket.
  */
 export class LineFramer {
   readonly #options: FramerOptions;
-  readonly #partial = new GrowingBytes();
-  #chunks: Uint8Array[] = [];
+  readonly #splitter: LineSplitter;
   /** Whole lines that were decoded together, and where in them the next one begins. */
   #plain = '';
   #plainAt = 0;
-  /** The first chunk was decoded as a whole, and is no ASCII: its lines are read one by one. */
-  #isMixed = false;
+  /** The unread bytes of a chunk that is not ASCII. Its lines are decoded one by one. */
+  #mixedBytes = 0;
   #framing: Framing;
-  #skipping = false;
   #ended = false;
   #lastByteAtMs = 0;
 
   constructor(options: FramerOptions) {
     this.#options = options;
+    this.#splitter = new LineSplitter(options.maxLineBytes);
     this.#framing = options.unframedAfterMs > 0 ? 'guessing' : 'framed';
   }
 
@@ -56,26 +57,23 @@ export class LineFramer {
   /** Whether there are bytes that were not pulled yet. */
   get hasBacklog(): boolean {
     return (
-      this.#chunks.length > 0 ||
+      this.#splitter.chunk !== undefined ||
       this.#plainAt < this.#plain.length ||
-      (this.#ended && this.#partial.length > 0)
+      (this.#ended && this.#splitter.heldBytes > 0)
     );
   }
 
-  /** How many bytes it holds. */
   get heldBytes(): number {
-    let bytes = this.#plain.length + this.#partial.length;
-    for (const chunk of this.#chunks) bytes += chunk.length;
-    return bytes;
+    return this.#plain.length + this.#splitter.heldBytes;
   }
 
   /** Whether `next` might give a line. A cheap check, and `false` is certain. */
   get mayHaveLine(): boolean {
-    return this.hasBacklog || (this.#framing !== 'framed' && (this.#partial.length > 0 || this.#skipping));
+    return this.hasBacklog || (this.#framing !== 'framed' && this.#splitter.isInLine);
   }
 
   push(chunk: Uint8Array): void {
-    if (chunk.length > 0) this.#chunks.push(chunk);
+    this.#splitter.push(chunk);
   }
 
   /** No more bytes will come: what is left without a newline is a last line. */
@@ -85,64 +83,54 @@ export class LineFramer {
 
   /** Forgets everything that was not pulled. */
   discard(): void {
-    this.#chunks = [];
-    this.#isMixed = false;
+    this.#splitter.clear();
+    this.#mixedBytes = 0;
     this.#plain = '';
     this.#plainAt = 0;
-    this.#partial.clear();
-    this.#skipping = false;
   }
 
   /** When the silence after the bytes so far will end a command (milliseconds of the caller's clock); null if it will not. */
   pauseEndsAtMs(): number | null {
-    if (this.#framing === 'framed' || this.#chunks.length > 0) return null;
-    return this.#partial.length > 0 || this.#skipping
-      ? this.#lastByteAtMs + this.#options.unframedAfterMs
-      : null;
+    if (this.#framing === 'framed' || this.#splitter.chunk !== undefined) return null;
+    return this.#splitter.isInLine ? this.#lastByteAtMs + this.#options.unframedAfterMs : null;
   }
 
   /**
-   * The next line that is whole, or null. `silentUntilMs`: nothing has come before this that was not pushed. Bytes that had to wait for this call came, as
-   * far as silence goes, with it: while they wait, nothing after them is read.
+   * The next complete line, or null. A pause is counted from the call that read the last byte, because the socket is not read while bytes wait.
+   * @param silentUntilMs every byte that arrived before this time has been pushed.
    */
   next(nowMs: number, silentUntilMs: number): FramedLine | null {
     if (this.#plainAt < this.#plain.length) return this.#nextPlain();
-    for (let chunk = this.#chunks[0]; chunk !== undefined; chunk = this.#chunks[0]) {
+    for (let chunk = this.#splitter.chunk; chunk !== undefined; chunk = this.#splitter.chunk) {
       if (this.#takePlain(chunk)) return this.#nextPlain();
-      const line = this.#scan(chunk);
+      const newline = chunk.indexOf(NEWLINE);
+      if (newline !== -1) this.#framing = 'framed';
+      this.#mixedBytes = newline === -1 ? 0 : Math.max(0, this.#mixedBytes - newline - 1);
       this.#lastByteAtMs = nowMs;
-      if (line !== null) return line;
+      const line = this.#splitter.readFromChunk();
+      if (line !== null) return decodeLine(line, 'newline');
     }
     if (this.#ended) return this.#rest('end-of-input');
     const pauseEndsAtMs = this.pauseEndsAtMs();
     return pauseEndsAtMs !== null && silentUntilMs >= pauseEndsAtMs ? this.#rest('pause') : null;
   }
 
-  /**
-   * Decodes all whole lines of a chunk at once, if nothing stands before them and they are ASCII, so that characters are bytes: This is the usual case, and
-   * saves decoding each line by itself.
-   */
+  /** The fast path: decodes all whole lines of a chunk at once. They must be ASCII, so that each character is one byte. */
   #takePlain(chunk: Uint8Array): boolean {
-    if (this.#isMixed || this.#partial.length > 0 || this.#skipping) return false;
+    if (this.#mixedBytes > 0 || this.#splitter.isInLine) return false;
     const endsWithNewline = chunk[chunk.length - 1] === NEWLINE;
     const end = endsWithNewline ? chunk.length : chunk.lastIndexOf(NEWLINE) + 1;
     if (end === 0) return false;
     const text = decodedOrNull(endsWithNewline ? chunk : chunk.subarray(0, end));
     if (text?.length !== end) {
-      this.#isMixed = true;
+      this.#mixedBytes = chunk.length;
       return false;
     }
-    if (endsWithNewline) this.#nextChunk();
-    else this.#chunks[0] = chunk.subarray(end);
+    this.#splitter.skip(end);
     this.#framing = 'framed';
     this.#plain = text;
     this.#plainAt = 0;
     return true;
-  }
-
-  #nextChunk(): void {
-    this.#chunks.shift();
-    this.#isMixed = false;
   }
 
   #nextPlain(): FramedLine {
@@ -160,61 +148,20 @@ export class LineFramer {
     return isTooLong ? { kind: 'too-long', head: text } : { kind: 'line', text, endedBy: 'newline' };
   }
 
-  #scan(chunk: Uint8Array): FramedLine | null {
-    const end = chunk.indexOf(NEWLINE);
-    if (end === -1) {
-      this.#nextChunk();
-      return this.#gather(chunk);
-    }
-    if (end + 1 === chunk.length) this.#nextChunk();
-    else this.#chunks[0] = chunk.subarray(end + 1);
-    this.#framing = 'framed';
-    const piece = chunk.subarray(0, end);
-    if (this.#skipping) {
-      this.#skipping = false;
-      return null;
-    }
-    if (this.#partial.length === 0) return this.#line(piece, 'newline');
-    const overflow = this.#gather(piece);
-    if (overflow !== null) {
-      this.#skipping = false;
-      return overflow;
-    }
-    return this.#takePartial('newline');
-  }
-
-  #gather(piece: Uint8Array): FramedLine | null {
-    if (this.#skipping) return null;
-    // One byte more than the limit: it may be the `\r` of a line that is just as long as it may be.
-    if (this.#partial.length + piece.length <= this.#options.maxLineBytes + 1) {
-      this.#partial.append(piece);
-      return null;
-    }
-    const head = this.#partial.length > 0 ? this.#partial.view() : piece;
-    const tooLong: FramedLine = { kind: 'too-long', head: asciiHead(head) };
-    this.#partial.clear();
-    this.#skipping = true;
-    return tooLong;
-  }
-
   #rest(endedBy: 'pause' | 'end-of-input'): FramedLine | null {
     if (this.#framing !== 'framed') this.#framing = 'unframed';
-    this.#skipping = false;
-    return this.#partial.length === 0 ? null : this.#takePartial(endedBy);
+    const line = this.#splitter.endLine();
+    return line === null ? null : decodeLine(line, endedBy);
   }
+}
 
-  #takePartial(endedBy: 'newline' | 'pause' | 'end-of-input'): FramedLine {
-    const line = this.#line(this.#partial.view(), endedBy);
-    this.#partial.clear();
-    return line;
-  }
-
-  #line(bytes: Uint8Array, endedBy: 'newline' | 'pause' | 'end-of-input'): FramedLine {
-    const content = bytes.at(-1) === CARRIAGE_RETURN ? bytes.subarray(0, -1) : bytes;
-    if (content.length > this.#options.maxLineBytes) return { kind: 'too-long', head: asciiHead(content) };
-    const text = decodedOrNull(content);
-    return text === null ? { kind: 'not-utf8', head: asciiHead(content) } : { kind: 'line', text, endedBy };
-  }
+function decodeLine(
+  { bytes, isTooLong }: SplitLine,
+  endedBy: 'newline' | 'pause' | 'end-of-input',
+): FramedLine {
+  if (isTooLong) return { kind: 'too-long', head: asciiHead(bytes) };
+  const text = decodedOrNull(bytes);
+  return text === null ? { kind: 'not-utf8', head: asciiHead(bytes) } : { kind: 'line', text, endedBy };
 }
 
 function decodedOrNull(bytes: Uint8Array): string | null {
@@ -226,37 +173,3 @@ function decodedOrNull(bytes: Uint8Array): string | null {
 }
 
 const asciiHead = (bytes: Uint8Array): string => String.fromCharCode(...bytes.subarray(0, HEAD_BYTES));
-
-const FIRST_CAPACITY = 256;
-
-/** Bytes that arrive in pieces, gathered in one buffer that doubles: linear in the bytes, whatever the number of pieces. */
-class GrowingBytes {
-  #bytes = new Uint8Array(0);
-  #length = 0;
-
-  get length(): number {
-    return this.#length;
-  }
-
-  append(piece: Uint8Array): void {
-    const needed = this.#length + piece.length;
-    if (needed > this.#bytes.length) {
-      const larger = new Uint8Array(Math.max(needed, 2 * this.#bytes.length, FIRST_CAPACITY));
-      larger.set(this.#bytes.subarray(0, this.#length));
-      this.#bytes = larger;
-    }
-    this.#bytes.set(piece, this.#length);
-    this.#length = needed;
-  }
-
-  /** What was gathered, valid until the next `append`. */
-  view(): Uint8Array {
-    return this.#bytes.subarray(0, this.#length);
-  }
-
-  /** Discards the bytes and frees the memory, as most connections rarely hold a partial line. */
-  clear(): void {
-    this.#length = 0;
-    this.#bytes = new Uint8Array(0);
-  }
-}

@@ -1,3 +1,4 @@
+import { LineSplitter, type SplitLine } from '../../base/line-splitter.ts';
 import { saidLines, saidText, visibleText } from '../../chat/text/visible-text.ts';
 
 /** A line of IRC: `@tags :source COMMAND param :last param`. */
@@ -165,84 +166,63 @@ export type ReadLine =
   /** `head`: its readable beginning, which has the command. */
   | { readonly kind: 'not-utf8'; readonly head: string };
 
-const NEWLINE = 0x0a;
-const RETURN = 0x0d;
 const AT = 0x40;
 const SPACE = 0x20;
 const MAX_BYTES = CLIENT_TAG_BYTES + LINE_BYTES;
 
-/**
- * Cuts what an IRC client sends into lines, which end with `\r\n` or `\n`. They are taken one at a time, as lines that wait take far more memory than the bytes
- * in which they came.
- */
+/** Reads the lines of an IRC client one at a time, because waiting lines take far more memory than their bytes. */
 export class LineReader {
   readonly #decoder = new TextDecoder('utf-8', { fatal: true });
-  #held: Buffer = Buffer.alloc(0);
-  /** There is no newline before this place. */
-  #searched = 0;
-  /** The present line is too long: its rest is skipped. */
-  #skips = false;
+  readonly #splitter = new LineSplitter(MAX_BYTES);
+  /** The next line, once it has been found. */
+  #peeked: SplitLine | null = null;
 
-  /** How much waits to be taken. */
+  /** The bytes that wait to be read. */
   get heldBytes(): number {
-    return this.#held.length;
+    return this.#splitter.heldBytes + (this.#peeked?.bytes.length ?? 0);
   }
 
   /** Whether a whole line waits. */
   get hasLine(): boolean {
-    return this.#held.length > MAX_BYTES || this.#endOfLine() !== -1;
+    return this.#peek() !== null;
   }
 
   push(bytes: Buffer): void {
-    this.#held = this.#held.length === 0 ? bytes : Buffer.concat([this.#held, bytes]);
+    this.#splitter.push(bytes);
   }
 
-  /** Whether the next line has arrived whole, and begins with this word, in any case. */
+  /** Whether the next line is complete and begins with this word, in any case. */
   begins(word: string): boolean {
-    return (
-      !this.#skips && this.hasLine && this.#held.toString('latin1', 0, word.length).toUpperCase() === word
-    );
+    const head = this.#peek()?.bytes.subarray(0, word.length) ?? [];
+    return String.fromCharCode(...head).toUpperCase() === word;
   }
 
-  /** The next line; null: none has arrived whole. */
+  /** The next line that is not empty; null if none is complete. */
   next(): ReadLine | null {
-    for (;;) {
-      const end = this.#endOfLine();
-      if (end === -1 && this.#held.length <= MAX_BYTES) {
-        this.#keepLittle();
-        return null;
-      }
-      const line = this.#held.subarray(0, end === -1 ? this.#held.length : end);
-      this.#held = this.#held.subarray(line.length + 1);
-      this.#searched = 0;
-      const isRest = this.#skips;
-      this.#skips = end === -1;
-      if (isRest) continue;
-      if (end === -1) return { kind: 'too-long' };
-      const content = line.at(-1) === RETURN ? line.subarray(0, -1) : line;
-      // An empty line says nothing.
-      if (content.length > 0) return this.#decoded(content);
-    }
+    const line = this.#peek();
+    this.#peeked = null;
+    if (line === null) return null;
+    return line.isTooLong ? { kind: 'too-long' } : this.#decoded(line.bytes);
   }
 
-  /** The beginning of a line must not hold on to all the bytes with which it came. */
-  #keepLittle(): void {
-    if (this.#held.buffer.byteLength > 2 * MAX_BYTES) this.#held = Buffer.from(this.#held);
+  #peek(): SplitLine | null {
+    this.#peeked ??= this.#splitter.next();
+    while (this.#peeked?.bytes.length === 0) this.#peeked = this.#splitter.next();
+    return this.#peeked;
   }
 
-  #endOfLine(): number {
-    const end = this.#held.indexOf(NEWLINE, this.#searched);
-    this.#searched = end === -1 ? this.#held.length : end;
-    return end;
-  }
-
-  #decoded(line: Buffer): ReadLine {
+  #decoded(line: Uint8Array): ReadLine {
     const tagBytes = line[0] === AT ? line.indexOf(SPACE) + 1 : 0;
     if (tagBytes > CLIENT_TAG_BYTES || line.length - tagBytes > LINE_BYTES - 2) return { kind: 'too-long' };
     try {
       return { kind: 'line', text: this.#decoder.decode(line) };
     } catch {
-      return { kind: 'not-utf8', head: line.toString('latin1').replace(/[^\x20-\x7e].*$/s, '') };
+      return {
+        kind: 'not-utf8',
+        head: Buffer.from(line)
+          .toString('latin1')
+          .replace(/[^\x20-\x7e].*$/s, ''),
+      };
     }
   }
 }
