@@ -3,7 +3,7 @@
  * somebody asks for a page: what was changed is seen at the next reload.
  */
 import { readFileSync } from 'node:fs';
-import { basename, join, relative, resolve, sep } from 'node:path';
+import { basename, join, relative, sep } from 'node:path';
 import { build, transform } from 'esbuild';
 import { emojiFile } from './emoji.js';
 import { wordFiles } from './words.js';
@@ -28,17 +28,6 @@ const LATER = [
   { name: 'inside', script: 'src/web/chat/view/inside.tsx', style: 'src/web/chat/inside.css', out: 'inside' },
   { name: 'pieces', script: 'src/web/chat/pieces.ts', style: 'src/web/chat/pieces.css', out: 'later' },
 ];
-
-/** English is one file. Here it is one for each importer, so that the page brings along only what its first view says. */
-const englishInParts = {
-  name: 'english-in-parts',
-  setup: ({ onResolve }) => {
-    onResolve({ filter: /\/en\.ts$/ }, ({ path, resolveDir, importer }) => ({
-      path: resolve(resolveDir, path),
-      suffix: `?${basename(importer)}`,
-    }));
-  },
-};
 
 /**
  * @param style `small` for the package; `legible` shows errors and breakpoints in the sources.
@@ -100,7 +89,7 @@ export async function bundleWeb(root, style) {
       EMOJI: JSON.stringify(Object.fromEntries(emoji.map(({ code, name }) => [code, ASSETS + name]))),
       WORDS: JSON.stringify(Object.fromEntries(wordAddresses)),
     },
-    plugins: [englishInParts, remembering],
+    plugins: [remembering],
   });
   const files = new Map(
     outputFiles.map(({ path, contents }) => [ASSETS + basename(path), Buffer.from(contents)]),

@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { transform } from 'esbuild';
 
-/** Where the texts of the chat page are, a file a language. English comes with the page. */
+/** Where the texts of the chat page are, two files a language. English comes with the page. */
 const FOLDER = 'src/web/chat/words';
 /** What nodes answer, in all languages. */
 const ANSWERS = 'answers.ts';
@@ -23,7 +23,8 @@ export async function wordFiles(root, read) {
   return Promise.all(
     languages.map(async (name) => {
       const code = basename(name, '.ts');
-      const { first, rest } = (await load(name))[code];
+      const first = (await load(`first/${name}`))[code];
+      const { rest } = (await load(name))[code];
       const said = answers[code];
       return { code, first: jsonFile(code, { texts: first }), rest: jsonFile(code, { texts: rest, said }) };
     }),

@@ -9,12 +9,20 @@ import { roomEventText } from '../../../src/web/chat/words/room-events.ts';
 import { say as sayAll } from '../../../src/web/chat/words/all.ts';
 import { answers, englishAnswers } from '../../../src/web/chat/words/answers.ts';
 import { de } from '../../../src/web/chat/words/de.ts';
-import { first, rest } from '../../../src/web/chat/words/en.ts';
+import { rest } from '../../../src/web/chat/words/en.ts';
 import { es } from '../../../src/web/chat/words/es.ts';
+import { de as deFirst } from '../../../src/web/chat/words/first/de.ts';
+import { es as esFirst } from '../../../src/web/chat/words/first/es.ts';
+import { fr as frFirst } from '../../../src/web/chat/words/first/fr.ts';
+import { first } from '../../../src/web/chat/words/first/en.ts';
 import { fr } from '../../../src/web/chat/words/fr.ts';
 import { listed, say } from '../../../src/web/chat/words/say.ts';
 
-const LANGUAGES = { de, es, fr };
+const LANGUAGES = {
+  de: { ...de, first: deFirst },
+  es: { ...es, first: esFirst },
+  fr: { ...fr, first: frFirst },
+};
 const english = { ...first, ...rest };
 
 /** Which places a text has, in any order. `n` chooses a form, and need not stand in it. */

@@ -1,5 +1,5 @@
 /*
- * To add a button, follow "Copy text" below. To find another component, look up a nearby text in `words/en.ts` and search for its key.
+ * To add a button, follow "Copy text" below. To find another component, look up a nearby text in `words/` and search for its key.
  * Write the label in English with `say`; the icons are in `elements.tsx`. To send a protocol line, use `onCommand` here, which shows refusals,
  * and `session.command` elsewhere. Logic that needs no browser goes in `model`.
  */

@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { englishAnswers } from './answers.ts';
-import { rest, type first } from './en.ts';
+import { rest } from './en.ts';
+import type { first } from './first/en.ts';
 import type { Say, Unnamed } from './say.ts';
 import * as page from './say.ts';
 

@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { jsonFromAny } from '../../shared/connections/open-connection.ts';
-import { first, type rest } from './en.ts';
+import type { rest } from './en.ts';
+import { first } from './first/en.ts';
 
 /** A text with a number: one form for each case that the language knows. */
 type Forms = Readonly<Partial<Record<Intl.LDMLPluralRule, string>>> & { readonly other: string };
