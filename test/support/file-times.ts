@@ -1,10 +1,19 @@
 import { relative } from 'node:path';
-import type { Reporter, TestModule } from 'vitest/node';
+import type { Reporter, TestCase, TestModule } from 'vitest/node';
 
 const SHOWN = 15;
+const SHOWN_CHARACTERS = 2_000;
 
 /** Says at the end of a run which files took longest. They run side by side, so each waits for the others, too. */
 export default class FileTimes implements Reporter {
+  /** Prints a failure at once. Vitest prints it only at the end, which can be many minutes later. */
+  onTestCaseResult(test: TestCase): void {
+    const { state, errors } = test.result();
+    if (state !== 'failed') return;
+    const file = relative(process.cwd(), test.module.moduleId);
+    console.log(`\nFailed: ${file}: ${test.fullName}\n${errors[0]?.message.slice(0, SHOWN_CHARACTERS)}\n`);
+  }
+
   onTestRunEnd(modules: readonly TestModule[]): void {
     // The process that ran them is gone.
     const unfinished = modules.filter((module) => ['queued', 'pending'].includes(module.state()));
