@@ -98,10 +98,13 @@ class Remote {
   async ask(method: string, params: object): Promise<Readonly<Record<string, unknown>>> {
     this.#last += 1;
     const id = this.#last;
-    const answer = await new Promise<Answer>((resolve) => {
-      this.#waiting.set(id, resolve);
-      this.#socket.send(JSON.stringify({ id, method, params }));
-    });
+    const answer = await within(
+      `Firefox responds to ${method}`,
+      new Promise<Answer>((resolve) => {
+        this.#waiting.set(id, resolve);
+        this.#socket.send(JSON.stringify({ id, method, params }));
+      }),
+    );
     this.#waiting.delete(id);
     if (answer.type === 'error') throw new Error(`${method}: ${answer.message}`);
     return answer.result ?? {};

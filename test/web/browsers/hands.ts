@@ -37,7 +37,7 @@ export class Anyone {
     this.hands = hands;
   }
 
-  /** Presses the button, link or tab with this name. It may just be drawn anew, and then is looked for again. */
+  /** Presses the button, link or tab with this name. Tries again if it was redrawn or moved before the click arrived. */
   use(name: string): Promise<unknown> {
     return until(`${name} is pressed`, async () => {
       const isThere = await this.hands.run((wanted) => {
@@ -49,16 +49,29 @@ export class Anyone {
             .trim();
           return says === wanted && one.getClientRects().length > 0 && !(one as HTMLButtonElement).disabled;
         });
-        found?.setAttribute('data-hand', '');
-        return found !== undefined;
+        if (found === undefined) return false;
+        found.setAttribute('data-hand', '');
+        const { dataset } = document.documentElement;
+        delete dataset['missed'];
+        addEventListener(
+          'click',
+          (event) => {
+            if ((event.target as Element).closest('[data-hand]') !== null) return;
+            dataset['missed'] = '';
+            event.preventDefault();
+            event.stopPropagation();
+          },
+          { capture: true, once: true },
+        );
+        return true;
       }, name);
       if (!isThere) return false;
       try {
         await this.hands.click('[data-hand]');
-        return true;
       } catch {
         return false;
       }
+      return this.hands.run(() => !('missed' in document.documentElement.dataset), null);
     });
   }
 

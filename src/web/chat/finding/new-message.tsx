@@ -60,18 +60,23 @@ export function NewMessageDialog({ state, session, drafts, onClose }: NewMessage
   return (
     <Dialog title={say('newMessage')} onClose={onClose}>
       <form class="stack" onSubmit={begin}>
-        <PersonField
-          label={say('toWhom')}
-          typed={typed}
-          onType={(next) => {
-            setTyped(next);
-            setProblem('');
-          }}
-          session={session}
-          but={[me, ...chosen]}
-          onChoose={({ name }) => add(name)}
-          onEnter={typed.trim() === '' ? undefined : () => void addTyped()}
-        />
+        <div class="ask">
+          <PersonField
+            label={say('toWhom')}
+            typed={typed}
+            onType={(next) => {
+              setTyped(next);
+              setProblem('');
+            }}
+            session={session}
+            but={[me, ...chosen]}
+            onChoose={({ name }) => add(name)}
+            onEnter={typed.trim() === '' ? undefined : () => void addTyped()}
+          />
+          <Button look="primary" type="submit" disabled={chosen.length === 0 && typed.trim() === ''}>
+            {say('writeToThem')}
+          </Button>
+        </div>
         {chosen.length > 0 && (
           <ul class="members">
             {chosen.map((name) => (
@@ -92,9 +97,6 @@ export function NewMessageDialog({ state, session, drafts, onClose }: NewMessage
         <p class="problem" role="alert">
           {problem}
         </p>
-        <Button look="primary" type="submit" disabled={chosen.length === 0 && typed.trim() === ''}>
-          {say('writeToThem')}
-        </Button>
       </form>
     </Dialog>
   );
