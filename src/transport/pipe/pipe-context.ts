@@ -1,7 +1,7 @@
 import type { AccountIndex, MessageId } from '../../chat/ids.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
-import { StrangersSchema } from '../../config/limits-schema.ts';
+import { LimitsSchema, StrangersSchema, TimingsSchema } from '../../config/limits-schema.ts';
 import type { NodeId, OrderedLog } from '../../base/ordered-log.ts';
 import type { FileService } from './files.ts';
 import type { Reporter } from './rate-limits.ts';
@@ -173,21 +173,25 @@ export interface PipeOptions {
   readonly ircAddress: string | null;
 }
 
+const LIMITS = LimitsSchema.parse({});
+const TIMINGS = TimingsSchema.parse({});
+
+/** An option that the configuration can set has its default there. */
 export const DEFAULT_PIPE_OPTIONS: PipeOptions = {
-  commandTimeoutMs: 5_000,
-  unframedAfterMs: 40,
-  deliveredAfterMs: 20,
+  commandTimeoutMs: TIMINGS.commandTimeoutMs,
+  unframedAfterMs: TIMINGS.unframedAfterMs,
+  deliveredAfterMs: TIMINGS.deliveredAfterMs,
   stalledAfterMs: 120_000,
-  maxLineBytes: 8_192,
+  maxLineBytes: LIMITS.lineBytes,
   maxPatternLength: 128,
-  maxPipelined: 1_024,
-  maxBufferedBytes: 262_144,
+  maxPipelined: LIMITS.pipelinedPerConnection,
+  maxBufferedBytes: LIMITS.outputBytesPerConnection,
   mostLinesBehind: 1_000,
   maxHeldBytes: 268_435_456,
-  maxConnections: 10_000,
-  maxConnectionsPerAddress: 5_000,
-  commandsPerSecond: 20_000,
-  commandBurst: 40_000,
+  maxConnections: LIMITS.connections,
+  maxConnectionsPerAddress: LIMITS.connectionsPerAddress,
+  commandsPerSecond: LIMITS.commandsPerSecond,
+  commandBurst: 2 * LIMITS.commandsPerSecond,
   ownMachine: 'as-others',
   strangers: StrangersSchema.parse({}),
   freeGuesses: 5,

@@ -312,7 +312,7 @@ export class PipeHarness {
     machine.behaviourChanged(rules.length);
     this.cluster = new LocalCluster(machine);
     this.nodes = ['n1', 'n2'].map(
-      (name) => new HarnessNode(this, name, { ...DEFAULT_PIPE_OPTIONS, ...options }),
+      (name) => new HarnessNode(this, name, { ...DEFAULT_PIPE_OPTIONS, deliveredAfterMs: 20, ...options }),
     );
   }
 
