@@ -9,6 +9,7 @@
 import { render, type JSX } from 'preact';
 import { browserStorage } from './session/device-storage.ts';
 import { Tab } from './session/tab.ts';
+import { followTheme } from './session/theme.ts';
 import { ownScript } from '../shared/connections/open-connection.ts';
 import { language, loadWords, say } from './words/say.ts';
 import { useEffect } from 'preact/hooks';
@@ -19,6 +20,7 @@ import { forgottenLink } from './account/arrival.ts';
 import { SignIn } from './account/sign-in.tsx';
 
 document.documentElement.lang = language;
+followTheme();
 const [tab] = await Promise.all([
   Tab.open(browserStorage('localStorage'), browserStorage('sessionStorage')),
   loadWords('first'),

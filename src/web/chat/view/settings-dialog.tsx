@@ -4,6 +4,7 @@ import { isQuiet, type ChatState } from '../model/chat-state.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts } from '../session/device-storage.ts';
 import type { Notifier, PushNotices, PushState } from '../session/notifications.ts';
+import { chooseTheme, chosenTheme, type Theme } from '../session/theme.ts';
 import { LoginSettings } from '../account/account-settings.tsx';
 import { Avatar, Dialog, Field } from './elements.tsx';
 import { shownName } from '../model/names.ts';
@@ -33,6 +34,7 @@ export function SettingsDialog(props: SettingsDialogProps): JSX.Element {
       <>
         <ProfileForm state={state} session={session} />
         <LanguageChoice />
+        <ThemeChoice />
       </>
     ),
   };
@@ -150,6 +152,20 @@ function LanguageChoice(): JSX.Element {
             {name}
           </option>
         ))}
+      </select>
+    </label>
+  );
+}
+
+/** Light or dark, in this browser. */
+function ThemeChoice(): JSX.Element {
+  return (
+    <label class="field">
+      {say('theme')}
+      <select value={chosenTheme()} onChange={({ currentTarget }) => chooseTheme(currentTarget.value as Theme)}>
+        <option value="">{say('themeSystem')}</option>
+        <option value="light">{say('themeLight')}</option>
+        <option value="dark">{say('themeDark')}</option>
       </select>
     </label>
   );
