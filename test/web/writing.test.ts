@@ -89,6 +89,65 @@ describe.skipIf(file === null || !IS_DEEP)('writing on the chat page (needs Chro
     await fay.page.getByText('You invited carla to').waitFor();
   });
 
+  it('slash commands run, and one that is unknown or refused stays in the field', async () => {
+    const jon = await come('jon');
+    const { page } = jon;
+    await jon.say('/me waves');
+    await saved(jon, 'jon waves').waitFor();
+    await jon.say('/giphy cats');
+    await page.getByRole('button', { name: 'Send as a message' }).click();
+    await saved(jon, '/giphy cats').waitFor();
+    await jon.say('/join #nowhere');
+    await page.getByRole('status').getByText('#nowhere').waitFor();
+    await until('the command is back', async () => (await fieldOf(jon).inputValue()) === '/join #nowhere');
+    await jon.say('/msg @ben a secret');
+    await page.getByRole('region', { name: 'Conversation with ben' }).getByText('a secret').waitFor();
+    await jon.turnTo('#general');
+    await jon.say('/search waves');
+    await page.getByRole('navigation').getByText('* waves').waitFor();
+    expect(await saved(jon, 'a secret').count()).toBe(0);
+    expect(jon.problems).toEqual([]);
+  });
+
+  it('@devs mentions the members of #devs, and a message can be forwarded and saved', async () => {
+    const others = await cluster.connect('n1');
+    for (const line of ['1|lea', 'create|#devs']) await others.ask(line);
+    const kim = await come('kim');
+    const { page } = kim;
+    await kim.say('/join devs');
+    await page.getByRole('region', { name: 'Conversation with #devs' }).getByText('2 members').waitFor();
+    await kim.turnTo('#general');
+    await kim.say('ready, @devs?');
+    const message = saved(kim, 'ready, #devs (@lea)?');
+    await message.press('Enter');
+    await page.getByRole('button', { name: 'Save to your notes' }).click();
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await message.press('Enter');
+    await page.getByRole('button', { name: 'Forward' }).click();
+    await page.getByLabel('To a room or a person').fill('dev');
+    await page.keyboard.press('Enter');
+    await page.getByRole('region', { name: 'Conversation with #devs' }).locator('blockquote').waitFor();
+    await kim.turnTo('kim');
+    await saved(kim, 'ready').locator('a[href^="#/"]').click();
+    await page.getByRole('region', { name: 'Conversation with #general' }).waitFor();
+    expect(kim.problems).toEqual([]);
+  });
+
+  it('the chosen theme replaces that of the system, also after a reload', async () => {
+    const max = await come('max');
+    const background = () => max.page.evaluate(() => getComputedStyle(document.body).backgroundColor);
+    const light = await background();
+    await max.settings('You');
+    await max.page.getByLabel('Theme').selectOption('dark');
+    await max.page.reload();
+    await fieldOf(max).waitFor();
+    expect(await background()).toBe('rgb(20, 22, 27)');
+    await max.page.emulateMedia({ colorScheme: 'dark' });
+    await max.settings('You');
+    await max.page.getByLabel('Theme').selectOption('light');
+    expect(await background()).toBe(light);
+  });
+
   it('a text that is too long can be sent as a file', async () => {
     const gus = await come('gus');
     await fieldOf(gus).fill('log line '.repeat(2_000));

@@ -6,9 +6,14 @@ export type Markup =
   | { readonly type: 'words' | 'code' | 'block'; readonly text: string }
   | { readonly type: 'bold' | 'italic' | 'struck' | 'quote' | 'heading'; readonly content: readonly Markup[] }
   | { readonly type: 'list'; readonly items: readonly ListItem[] }
+  /** The first row is the header. Rows have the cells that were typed, which may be more or fewer than the columns. */
+  | { readonly type: 'table'; readonly columns: readonly Alignment[]; readonly rows: readonly TableRow[] }
   | { readonly type: 'link'; readonly url: string; readonly content: readonly Markup[] }
   /** `@ann` or `#lobby`, with its sign. Whoever shows it checks whether there is such a person or room. */
   | { readonly type: 'mention' | 'room'; readonly name: string };
+
+export type Alignment = 'start' | 'center' | 'end';
+type TableRow = readonly (readonly Markup[])[];
 
 interface ListItem {
   /** As it was typed: `3` of `3. butter`; null for a bullet. */
@@ -375,7 +380,7 @@ function honestly(words: string, url: string): readonly Markup[] {
 }
 
 const isBlock = (one: Markup | undefined): boolean =>
-  one !== undefined && ['block', 'quote', 'list', 'heading'].includes(one.type);
+  one !== undefined && ['block', 'quote', 'list', 'heading', 'table'].includes(one.type);
 
 /** Words that follow each other are one piece. A block has lines of its own, so the empty one beside it is left out. */
 export function joined(parts: readonly Markup[]): readonly Markup[] {

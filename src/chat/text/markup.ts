@@ -1,15 +1,15 @@
 import { codeIn, type Code } from './links.ts';
 import { fileIn } from './file-address.ts';
-import { CODE, joined, readMarks, type Markup } from './marks.ts';
+import { CODE, joined, readMarks, type Alignment, type Markup } from './marks.ts';
 
 /*
  * Reads the signs in what people typed. What is in doubt stays as it was typed: smileys, formulas and names of files have the same signs.
  *
- * A text is read once, from its beginning to its end. First come code (links.ts) and lines (quotes, lists, headings), then the signs within lines. A sign that
+ * A text is read once, from its beginning to its end. First come code (links.ts) and lines (quotes, lists, headings, tables), then the signs within lines. A sign that
  * may open something is remembered, and whatever closes it takes all that has come since.
  */
 
-/** Reads what somebody typed: `**bold**`, `*italic*`, `~~struck~~`, `code`, blocks of code, quotes, lists, headings, addresses and names. */
+/** Reads what somebody typed: `**bold**`, `*italic*`, `~~struck~~`, `code`, blocks of code, quotes, lists, headings, tables, addresses and names. */
 export function markup(text: string): readonly Markup[] {
   try {
     if (SIGNS.test(text)) return read(text);
@@ -31,7 +31,7 @@ function read(text: string): readonly Markup[] {
 }
 
 /** A text without any of these is only words. */
-const SIGNS = /[*_~`@#[•>:+(\d]|www\.|^ {0,3}-/im;
+const SIGNS = /[*_~`@#[•>:+(|\d]|www\.|^ {0,3}-/im;
 const withoutPlaces = (text: string): string => text.replaceAll(CODE, '\ufffd');
 
 /** The deepest nesting of quotes and lists. Beyond it, their signs are plain text. */
@@ -40,8 +40,10 @@ const QUOTED = /^>(?: |$)/;
 const HEADING = /^(#{1,6}) +(?=\S)/;
 const ITEM = /^( {0,3})(?:[-*•]|(\d{1,9})[.)]) +(?=\S)/;
 const GOES_ON = /^ {2,}\S/;
+const DELIMITER = /^:?-+:?$/;
+const BAR = /(?<!\\)\|/;
 
-/** Reads quotes, lists and headings, and what is in them. */
+/** Reads quotes, lists, headings and tables, and what is in them. */
 class Lines {
   readonly #codes: Iterator<Code>;
 
@@ -84,6 +86,14 @@ class Lines {
           type,
           items: itemsOf(lines).map(({ number, text }) => ({ number, content: inside(text, 1) })),
         };
+      case 'table':
+        return {
+          type,
+          columns: cellsOf(lines[1] ?? '').map(alignmentOf),
+          rows: lines
+            .filter((_, at) => at !== 1)
+            .map((line) => cellsOf(line).map((cell) => this.#marksIn(cell))),
+        };
       default:
         return type satisfies never;
     }
@@ -97,9 +107,9 @@ class Lines {
   }
 }
 
-/** Some lines that are a quote, a list or a heading. */
+/** Some lines that are a quote, a list, a heading or a table. */
 interface Block {
-  readonly type: 'quote' | 'list' | 'heading';
+  readonly type: 'quote' | 'list' | 'heading' | 'table';
   readonly lines: readonly string[];
 }
 
@@ -112,7 +122,31 @@ function blockAt(lines: readonly string[], at: number, leastItems: number): Bloc
     while (QUOTED.test(lines[end] ?? '')) end += 1;
     return { type: 'quote', lines: lines.slice(at, end) };
   }
-  return ITEM.test(first) ? listAt(lines, at, leastItems) : null;
+  return ITEM.test(first) ? listAt(lines, at, leastItems) : tableAt(lines, at);
+}
+
+/** A header, a row such as `|---|--:|` with as many cells, and all following lines with a bar. */
+function tableAt(lines: readonly string[], at: number): Block | null {
+  const [header = '', delimiters = ''] = lines.slice(at, at + 2);
+  if (!header.includes('|') || !delimiters.includes('|')) return null;
+  const cells = cellsOf(delimiters);
+  if (!cells.every((cell) => DELIMITER.test(cell)) || cells.length !== cellsOf(header).length) return null;
+  let end = at + 2;
+  while (lines[end]?.includes('|') === true) end += 1;
+  return { type: 'table', lines: lines.slice(at, end) };
+}
+
+/** The bars at both ends are optional. `\|` is a bar within a cell. */
+function cellsOf(line: string): readonly string[] {
+  const cells = line.trim().split(BAR);
+  if (cells[0] === '') cells.shift();
+  if (cells.length > 1 && cells.at(-1) === '') cells.pop();
+  return cells.map((cell) => cell.trim().replaceAll('\\|', '|'));
+}
+
+function alignmentOf(delimiter: string): Alignment {
+  if (!delimiter.endsWith(':')) return 'start';
+  return delimiter.startsWith(':') ? 'center' : 'end';
 }
 
 /** A single item is no list, but within another one: `- 5 °C` has no bullet. */
@@ -150,8 +184,14 @@ function itemsOf(lines: readonly string[]): readonly Item[] {
   return items.map(({ number, lines: own }) => ({ number, text: own.join('\n') }));
 }
 
-/** The same without its signs, in one line: for previews and notifications. A file is called by its name. */
-export function plainText(text: string): string {
+/** How an action is stored: `/me waves`. IRC clients send and receive it as a CTCP ACTION. */
+export const ME = '/me ';
+
+/** The same without its signs, in one line: for previews and notifications. A file is called by its name, and an action begins with `*`. */
+export const plainText = (text: string): string =>
+  text.startsWith(ME) ? `* ${withoutSigns(text.slice(ME.length))}` : withoutSigns(text);
+
+function withoutSigns(text: string): string {
   const brought = fileIn(text);
   if (brought === null) return inOneLine(plain(markup(text)));
   const { caption, file } = brought;
@@ -167,6 +207,7 @@ const plain = (parts: readonly Markup[]): string =>
       if ('text' in part) return part.type === 'block' ? ` ${part.text} ` : part.text;
       if (part.type === 'list')
         return part.items.map(({ number, content }) => ` ${bullet(number)} ${plain(content)} `).join('');
+      if (part.type === 'table') return ` ${part.rows.map((row) => row.map(plain).join(', ')).join('; ')} `;
       if (!('content' in part)) return part.name;
       if (part.type === 'heading') return ` ${plain(part.content)} `;
       return part.type === 'quote' ? ` “${plain(part.content)}” ` : plain(part.content);

@@ -1,4 +1,5 @@
 import { LineSplitter, type SplitLine } from '../../base/line-splitter.ts';
+import { ME } from '../../chat/text/markup.ts';
 import { saidLines, saidText, visibleText } from '../../chat/text/visible-text.ts';
 
 /** A line of IRC: `@tags :source COMMAND param :last param`. */
@@ -240,8 +241,6 @@ const FORMATTING = new RegExp(
 );
 
 const ACTION = `${CTCP}ACTION `;
-/** How an action is stored, and shown by every other client. */
-const ME = '/me ';
 
 /** A text as the chat stores it; null if it is a request between programs, which is not passed on. */
 export function fromIrc(text: string): string | null {

@@ -6,6 +6,7 @@ export { AskFirst } from './view/dialog-parts.tsx';
 export {
   Completion,
   listenForShortcuts,
+  pasteLink,
   surround,
   typeInto,
   withKnownEmoji,
@@ -28,4 +29,6 @@ export { SearchDialog } from './finding/search-dialog.tsx';
 export { CompanyReminder } from './account/account-settings.tsx';
 export { SettingsDialog } from './view/settings-dialog.tsx';
 export { ThreadView } from './view/thread-view.tsx';
-export { MentionedOutsiders, withAll } from './view/mentioned.tsx';
+export { MentionedOutsiders } from './view/mentioned.tsx';
+export { SlashCommands } from './view/slash-commands.tsx';
+export { ForwardDialog } from './view/forward.tsx';

@@ -15,11 +15,26 @@ const shown = (parts: readonly Markup[]): string =>
       if ('content' in part) return `${part.type}(${shown(part.content)})`;
       if (part.type === 'list')
         return `list(${part.items.map(({ number, content }) => `${number ?? '•'} ${shown(content)}`).join(', ')})`;
+      if (part.type === 'table')
+        return `table(${part.columns.join()}: ${part.rows.map((row) => row.map(shown).join('¦')).join(' / ')})`;
       return `${part.type}(${part.name})`;
     })
     .join('');
 
 it.each(MARKED_TEXTS)('%j is shown as %s', (text, expected) => {
+  expect(shown(markup(text))).toBe(expected);
+});
+
+it.each([
+  ['| a | b |\n|---|--:|\n| 1 | **2** |', 'table(start,end: a¦b / 1¦bold(2))'],
+  ['before\na|b|c\n:-|:-:|-\n1||3\nafter', 'beforetable(start,center,start: a¦b¦c / 1¦¦3)after'],
+  ['|a|b|\n|-|-|\n|`x|y`|p\\|q|`z`|\n|1|', 'table(start,start: a¦b / code(x|y)¦p|q¦code(z) / 1)'],
+  ['> |a|\n> |-|\n> |@ann|', 'quote(table(start: a / mention(@ann)))'],
+  ['a|b\n-|-|-', 'a|b\n-|-|-'],
+  ['ls | wc\nps | wc', 'ls | wc\nps | wc'],
+  ['|\n|', '|\n|'],
+  ['```\n|a|\n|-|\n```', 'block(|a|\n|-|)'],
+])('tables: %j is shown as %j', (text, expected) => {
   expect(shown(markup(text))).toBe(expected);
 });
 
@@ -100,6 +115,11 @@ it('previews are one line without signs', () => {
   expect(plainText('**Hi** @ann:\n- a\n- `b`\n```\ncode\n```\n> said')).toBe('Hi @ann: • a • b code “said”');
 });
 
+it('previews show the cells of tables, and actions behind a star', () => {
+  expect(plainText('|a|b|\n|-|-|\n|1|2|')).toBe('a, b; 1, 2');
+  expect(plainText('/me waves **twice**')).toBe('* waves twice');
+});
+
 /** Signs that somebody may repeat to the end of a long message. */
 const REPEATED = [
   ...Array.from("*_~`[]()@#>+1\\:|'\n aé好😀.-\u200b\u0301"),
@@ -127,4 +147,23 @@ it.each([
   const steps = await stepsOf(module, name, texts);
   for (const [place, text] of texts.entries())
     expect((steps[place] ?? Infinity) / text.length, units[place]?.join('')).toBeLessThan(MAX_STEPS);
+});
+
+it('the worst tables take a bounded number of steps, and no more cells than characters', async () => {
+  const wide = `${'|a'.repeat(1_000)}\n${'|-'.repeat(1_000)}\n`;
+  const texts = [
+    wide + '|\n'.repeat(2_000),
+    `|a\n|-\n${'|'.repeat(LONGEST)}`,
+    `|a\n|-\n${'|*a'.repeat(LONGEST / 3)}`,
+    '|a\n|-\n\n'.repeat(LONGEST / 7),
+    '|-\n|-|-\n'.repeat(LONGEST / 8),
+    `|a\n|${'-'.repeat(LONGEST)}x`,
+    `|a\n|-\n${'\\|'.repeat(LONGEST / 2)}`,
+  ];
+  const steps = await stepsOf(new URL('../../../src/chat/text/markup.ts', import.meta.url), 'markup', texts);
+  for (const [place, text] of texts.entries()) {
+    expect((steps[place] ?? Infinity) / text.length, text.slice(0, 12)).toBeLessThan(MAX_STEPS);
+    const cells = markup(text).flatMap((part) => (part.type === 'table' ? part.rows.flat() : []));
+    expect(cells.length).toBeLessThan(text.length);
+  }
 });

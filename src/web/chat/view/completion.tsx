@@ -5,6 +5,13 @@ import { findEmoji, knownEmoji, loadEmoji, withEmoji, type EmojiCategory } from 
 import { Avatar } from './elements.tsx';
 import { NamesContext } from './text.tsx';
 import { folded } from '../../../chat/text/search-terms.ts';
+import { markup } from '../../../chat/text/markup.ts';
+import { splitSaid } from '../../../chat/text/links.ts';
+import type { Room } from '../../../client/rooms.ts';
+import { SLASH_COMMANDS } from '../model/slash-commands.ts';
+import { isRoom } from '../model/talk.ts';
+import type { ChatSession } from '../session/chat-session.ts';
+import { groupsIn } from './mentioned.tsx';
 import { say } from '../words/all.ts';
 
 const MAX_SHOWN = 7;
@@ -13,7 +20,7 @@ const LIST = 'completion';
 interface Choice {
   /** What it is replaced by. */
   readonly text: string;
-  readonly picture: JSX.Element;
+  readonly picture: JSX.Element | null;
   readonly name: string;
   readonly hint: string;
   /** Names by which it can be typed. */
@@ -31,16 +38,19 @@ interface CompletionProps {
   readonly caret: number;
   /** Loads the people who can be mentioned here. */
   readonly people: () => Promise<readonly Nameable[]>;
+  readonly conversation: string;
+  readonly session: ChatSession;
 }
 
-/** The list above the field, while one types `@name`, `#room` or `:emoji:`. */
-export function Completion({ keys, field, text, caret, people }: CompletionProps): JSX.Element | null {
+/** The list above the field, while one types `@name`, `#room`, `:emoji:` or `/command`. */
+export function Completion(props: CompletionProps): JSX.Element | null {
+  const { keys, field, text, caret } = props;
   const unfinished = unfinishedAt(text, caret);
   /** To which one the user has moved, for this word. */
   const [choice, setChoice] = useState<{ readonly of: string; readonly at: number } | null>(null);
   /** The word for which the user has closed the list. */
   const [closedAt, setClosedAt] = useState<number | null>(null);
-  const choices = useChoices(unfinished, people);
+  const choices = useChoices(unfinished, props);
   const isOpen = unfinished !== null && unfinished.start !== closedAt && choices.length > 0;
   const [best] = choices;
   const isMeant = unfinished !== null && best !== undefined && isBegun(unfinished, best.names);
@@ -79,6 +89,7 @@ export function Completion({ keys, field, text, caret, people }: CompletionProps
     tell('aria-autocomplete', 'list');
     tell('aria-controls', isOpen ? LIST : '');
     tell('aria-activedescendant', isOpen && at !== -1 ? `${LIST}-${at}` : '');
+    document.getElementById(`${LIST}-${at}`)?.scrollIntoView({ block: 'nearest' });
   }, [isOpen, at]);
   useEffect(
     () => () => {
@@ -107,7 +118,10 @@ export function Completion({ keys, field, text, caret, people }: CompletionProps
   ) : null;
 }
 
-function useChoices(unfinished: Unfinished | null, people: CompletionProps['people']): readonly Choice[] {
+function useChoices(
+  unfinished: Unfinished | null,
+  { people, conversation, session }: CompletionProps,
+): readonly Choice[] {
   const [names, setNames] = useState<readonly Nameable[]>([]);
   const [emoji, setEmoji] = useState<readonly EmojiCategory[]>(knownEmoji() ?? []);
   const { rooms } = useContext(NamesContext);
@@ -123,7 +137,16 @@ function useChoices(unfinished: Unfinished | null, people: CompletionProps['peop
   }, [kind]);
   if (unfinished === null) return [];
   const { word } = unfinished;
-  if (kind === 'person') return findNames(names, word, MAX_SHOWN).map(personChoice);
+  if (kind === 'command') return commandChoices(word.toLowerCase(), conversation);
+  if (kind === 'person') {
+    const groups = [...groupsIn(session.state.value, conversation)].filter(
+      ([name]) => word !== '' && name.startsWith(word.toLowerCase()),
+    );
+    const found = [...findNames(names, word, MAX_SHOWN).map(personChoice), ...groups.map(groupChoice)];
+    // `@devs` means the group, also if a person's name contains it.
+    const isExact = ({ text }: Choice): number => Number(text.toLowerCase() === `@${word.toLowerCase()}`);
+    return found.sort((a, b) => isExact(b) - isExact(a)).slice(0, MAX_SHOWN);
+  }
   if (kind === 'room') return findNames(rooms, word, MAX_SHOWN).map(roomChoice);
   return findEmoji(emoji, word, MAX_SHOWN).map(({ emoji: text, names, called }) => ({
     text,
@@ -141,6 +164,23 @@ const personChoice = ({ name, displayName }: Nameable): Choice => ({
   hint: displayName === '' ? '' : name,
   names: [name, displayName],
 });
+
+const groupChoice = ([name, room]: readonly [string, Room]): Choice => ({
+  text: `@${name}`,
+  picture: <Avatar name={room.name} />,
+  name: `@${name}`,
+  hint: say('groupMembers', { n: room.members, room: room.name }),
+  names: [name],
+});
+
+/** A command that was typed in full comes first, under the name that was typed. */
+const commandChoices = (word: string, conversation: string): readonly Choice[] =>
+  SLASH_COMMANDS.flatMap((command): Choice | [] => {
+    const names: readonly string[] = command.names;
+    const name = names.find((it) => it === word) ?? names.find((it) => it.startsWith(word));
+    if (name === undefined || ('needsRoom' in command && !isRoom(conversation))) return [];
+    return { text: `/${name}`, picture: null, name: `/${name}`, hint: say(command.help), names: [name] };
+  }).sort((a, b) => Number(b.text === `/${word}`) - Number(a.text === `/${word}`));
 
 const roomChoice = ({ name }: Nameable): Choice => ({
   text: `#${name}`,
@@ -163,9 +203,9 @@ export function writeEmoji(field: HTMLTextAreaElement): void {
   if (written !== typed) typeInto(field, start, before.length, written);
 }
 
-/** The word at the caret that can be completed from a list: `@an`, `#lob` or `:ta`. */
+/** The word at the caret that can be completed from a list: `@an`, `#lob`, `:ta` or `/jo`. */
 interface Unfinished {
-  readonly kind: 'person' | 'room' | 'emoji';
+  readonly kind: 'person' | 'room' | 'emoji' | 'command';
   /** Without its sign. */
   readonly word: string;
   /** The position of the sign in the text. */
@@ -193,6 +233,8 @@ const PATTERNS = [
 /** @param caret where the next letter goes. */
 export function unfinishedAt(text: string, caret: number): Unfinished | null {
   const before = text.slice(Math.max(0, caret - MAX_UNITS), caret);
+  if (caret < MAX_UNITS && /^\/[a-z]*$/i.test(before))
+    return { kind: 'command', word: before.slice(1), start: 0, end: caret };
   for (const [kind, pattern] of PATTERNS) {
     const word = pattern.exec(before)?.[1];
     if (word === undefined || (kind === 'emoji' && SMILEY.test(word))) continue;
@@ -244,6 +286,30 @@ export function surround(field: HTMLTextAreaElement, sign: string): void {
     typeInto(field, start, end, sign + selected + sign);
     field.setSelectionRange(start + sign.length, end + sign.length);
   }
+}
+
+/** `[words](URL)` for a URL that is pasted over selected words; null if the paste should replace them, as in code or in another link. */
+export function linkOver(text: string, start: number, end: number, pasted: string): string | null {
+  const selected = text.slice(start, end);
+  const words = selected.trim();
+  if (words === '' || !/^https?:\/\/\S+$/.test(pasted.trim())) return null;
+  // The part of the text, said or not, in which the selection begins must contain all of it.
+  let partEnd = 0;
+  const part = splitSaid(text).findIndex(({ length }) => (partEnd += length) > start);
+  const isLabel = /^[^[\n]*\]\(http/.test(text.slice(end));
+  if (part % 2 === 1 || partEnd < end || isLabel) return null;
+  const link = `[${words}](${pasted.trim().replaceAll('(', '%28').replaceAll(')', '%29')})`;
+  const [first, second] = markup(link);
+  const isLink = first?.type === 'link' && second === undefined;
+  return isLink ? selected.replace(words, () => link) : null;
+}
+
+export function pasteLink(event: ClipboardEvent & { readonly currentTarget: HTMLTextAreaElement }): void {
+  const { value, selectionStart: start, selectionEnd: end } = event.currentTarget;
+  const link = linkOver(value, start, end, event.clipboardData?.getData('text/plain') ?? '');
+  if (link === null) return;
+  event.preventDefault();
+  typeInto(event.currentTarget, start, end, link);
 }
 
 /** What is typed goes to the message field. Ctrl+K leads to the search, Alt with the arrows to the next conversation, and with Shift to the next one with something new. */

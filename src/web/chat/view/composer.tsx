@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { useCallback, useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import { defaultLimits } from '../../../client/client-types.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
@@ -10,7 +10,6 @@ import { knownPieces, later, laterInPlace } from '../later.tsx';
 import type { PressKey } from './completion.tsx';
 import { Icon, hasKeyboard, isOfInputMethod, isOfKeys } from './elements.tsx';
 import { useStore } from '../session/store.ts';
-import { NamesContext } from './text.tsx';
 import { Quote } from './message.tsx';
 import { linesOf, type Talk } from '../model/talk.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
@@ -19,6 +18,7 @@ import { say } from '../words/say.ts';
 const AskFirst = laterInPlace((all) => all.AskFirst, 'silently');
 const Completion = laterInPlace((all) => all.Completion, 'silently');
 const MentionedOutsiders = laterInPlace((all) => all.MentionedOutsiders, 'silently');
+const SlashCommands = laterInPlace((all) => all.SlashCommands, 'silently');
 const EmojiPicker = later((all) => all.EmojiPicker);
 
 /** What stands around a text in a command: its kind, the longest name, and the ID of a file. */
@@ -30,7 +30,9 @@ const COUNTED_BYTES = 1_000;
 const SIGNS: Readonly<Record<string, string>> = { b: '**', i: '*', e: '`' };
 
 interface ComposerProps {
+  /** Where the draft is kept: the conversation, or one of its threads. */
   readonly talk: string;
+  readonly conversation: string;
   /** The room to which mentioned people can be invited; null: this is no such room. */
   readonly room: string | null;
   readonly session: ChatSession;
@@ -59,14 +61,17 @@ interface ComposerProps {
 
 /** The field for writing messages. Enter sends; with Shift, or on the glass of a phone, it begins a new line. Ctrl+Enter always sends. */
 export function Composer(props: ComposerProps): JSX.Element {
-  const { talk, room, session, label, drafts, recentEmoji, people, answering, editing, files } = props;
+  const { talk, conversation, room, session, label, drafts, recentEmoji, people, answering, editing, files } =
+    props;
   const { onSend, onStopAnswering, onChange, onDelete, onStopEditing, onGoOn, onEarlier } = props;
   const field = useRef<HTMLTextAreaElement>(null);
   const [text, setText] = useState(() => drafts.of(talk));
   const [caret, setCaret] = useState(0);
   /** The last message that may mention people. */
   const [sent, setSent] = useState<{ readonly text: string } | null>(null);
-  const { isPerson } = useContext(NamesContext);
+  const submitText = useRef<(() => void) | null>(null);
+  /** A command waits for the part of the page that runs it. */
+  const [isStuck, setIsStuck] = useState(false);
   const keys = useRef<PressKey | null>(null);
   const isWhole = editing === null || editing.text !== text;
   const left = MAX_BYTES - new TextEncoder().encode(escapeText(text)).length;
@@ -97,16 +102,22 @@ export function Composer(props: ComposerProps): JSX.Element {
     else drafts.keepEdit(talk, { id: editing.id, text: typed });
   };
   const look = ({ selectionEnd }: HTMLTextAreaElement): void => setCaret(selectionEnd);
-  const submit = (): void => {
-    if (!isSendable) return;
-    const pieces = knownPieces();
-    const written = pieces?.withAll(pieces.withKnownEmoji(text), isPerson) ?? text;
+  const post = (typed: string): void => {
+    const written = knownPieces()?.withKnownEmoji(typed) ?? typed;
     if (editing !== null) return onChange(editing, written);
     // Send it first, then clear the field.
     onSend(written);
     if (written.includes('@')) setSent({ text: written });
     type('');
     field.current?.focus();
+  };
+  const submit = (): void => {
+    if (!isSendable) return;
+    // `/msg ann a secret` must not reach the room.
+    const isHeld = submitText.current === null && /^\/\w+(\s|$)/.test(text);
+    setIsStuck(isHeld);
+    if (submitText.current !== null) submitText.current();
+    else if (!isHeld) post(text);
   };
   const press = (event: KeyboardEvent & { readonly currentTarget: HTMLTextAreaElement }): void => {
     if (isOfInputMethod(event)) return;
@@ -137,6 +148,26 @@ export function Composer(props: ComposerProps): JSX.Element {
       }}
     >
       {room !== null && sent !== null && <MentionedOutsiders room={room} sent={sent} session={session} />}
+      <SlashCommands
+        // It is loaded again if that failed at first.
+        key={knownPieces() === null}
+        submit={submitText}
+        text={text}
+        isEdit={editing !== null}
+        conversation={conversation}
+        session={session}
+        onPost={post}
+        onType={(typed) => {
+          type(typed);
+          setCaret(typed.length);
+        }}
+        onGiveBack={(typed) => drafts.giveBack(talk, typed)}
+      />
+      {isStuck && (
+        <p class="hint" role="status">
+          {say('partMissing')}
+        </p>
+      )}
       {answering !== null && editing === null && (
         <div class="editing">
           <span class="for-readers">{say('replyingTo')}</span>
@@ -178,7 +209,15 @@ export function Composer(props: ComposerProps): JSX.Element {
       )}
       {editing === null && files?.attached}
       <div class="row">
-        <Completion keys={keys} field={field} text={text} caret={caret} people={people} />
+        <Completion
+          keys={keys}
+          field={field}
+          text={text}
+          caret={caret}
+          people={people}
+          conversation={conversation}
+          session={session}
+        />
         <div class="field-and-tools">
           {files !== null && editing === null && <FileButton onFiles={files.onFiles} />}
           <textarea
@@ -196,7 +235,10 @@ export function Composer(props: ComposerProps): JSX.Element {
             onKeyUp={({ currentTarget }) => look(currentTarget)}
             onClick={({ currentTarget }) => look(currentTarget)}
             onKeyDown={press}
-            onPaste={(event) => files !== null && editing === null && pasteFiles(event, files.onFiles)}
+            onPaste={(event) => {
+              if (files !== null && editing === null) pasteFiles(event, files.onFiles);
+              if (!event.defaultPrevented) knownPieces()?.pasteLink(event);
+            }}
           />
           <EmojiButton
             recentEmoji={recentEmoji}
@@ -370,7 +412,14 @@ export function useSubject(talk: Talk, session: ChatSession, drafts: Drafts): Su
 
 type SubjectProps = Pick<
   ComposerProps,
-  'answering' | 'onStopAnswering' | 'editing' | 'onChange' | 'onDelete' | 'onStopEditing' | 'onGoOn'
+  | 'conversation'
+  | 'answering'
+  | 'onStopAnswering'
+  | 'editing'
+  | 'onChange'
+  | 'onDelete'
+  | 'onStopEditing'
+  | 'onGoOn'
 >;
 
 /** What the field shows of its subject, and does to it. `conversation`: where the message stands, also if only a thread of it is open. */
@@ -384,6 +433,7 @@ export function useSubjectProps(
   // Editing a message with a file changes only the text.
   const changed = useMemo(() => withoutFile(editing), [editing]);
   return {
+    conversation,
     answering,
     onStopAnswering: () => subject.answer(null),
     editing: changed,

@@ -1,23 +1,91 @@
 import type { JSX } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
 import { mentions, namesIn, splitSaid } from '../../../chat/text/links.ts';
-import { keyOf } from '../model/talk.ts';
+import type { Member, Room } from '../../../client/rooms.ts';
+import type { ChatState } from '../model/chat-state.ts';
+import { isRoom, keyOf } from '../model/talk.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { NamesContext } from './text.tsx';
 import { say } from '../words/all.ts';
 import { listed } from '../words/say.ts';
 
-const FOR_ALL = /(?<![\w.-])@(here|channel|everyone)(?![\w.-]*\w)/gi;
+const MENTION = /(?<![\w.-])@(\w(?:[\w.-]*\w)?)/g;
+const FOR_ALL: ReadonlySet<string> = new Set(['here', 'channel', 'everyone']);
+
+/** Replaces mentions outside code and addresses. `replace` gets the name in lower case; undefined leaves it as typed. */
+const withMentions = (text: string, replace: (name: string) => string | undefined): string =>
+  (text.includes('@') ? splitSaid(text) : [text])
+    .map((part, at) =>
+      at % 2 === 1 ? part : part.replaceAll(MENTION, (typed, name: string) => replace(keyOf(name)) ?? typed),
+    )
+    .join('');
 
 /** Replaces `@here`, `@channel` and `@everyone`, which nodes do not know, by `@all`. Code, addresses and the names of accounts stay. */
 export const withAll = (text: string, isPerson: (name: string) => boolean): string =>
-  (text.includes('@') ? splitSaid(text) : [text])
-    .map((part, at) =>
-      at % 2 === 1
-        ? part
-        : part.replaceAll(FOR_ALL, (typed, name: string) => (isPerson(name) ? typed : '@all')),
-    )
-    .join('');
+  withMentions(text, (name) => (FOR_ALL.has(name) && !isPerson(name) ? '@all' : undefined));
+
+/** A larger room is not a group, and its names would fill the screen. */
+const MAX_GROUP = 50;
+
+/** The user's rooms that can be mentioned as groups in a conversation, by their names without `#`. An account with the same name comes first. */
+export function groupsIn({ rooms, people }: ChatState, conversation: string): ReadonlyMap<string, Room> {
+  const groups = new Map<string, Room>();
+  for (const [key, room] of isRoom(conversation) ? rooms : []) {
+    const name = key.slice(1);
+    const isMember = room.role === 'owner' || room.role === 'member';
+    const isTaken = name === 'all' || FOR_ALL.has(name) || people.has(name);
+    if (isMember && room.talk === null && !isTaken) groups.set(name, room);
+  }
+  return groups;
+}
+
+interface Groups {
+  readonly isLoading: boolean;
+  /** Why the text cannot be sent; null: it can. */
+  readonly problem: string | null;
+  /** Replaces `@devs` by `#devs (@ann @ben)`, which every client understands. */
+  readonly expand: (text: string) => string;
+}
+
+/** Loads the members of the groups that a text mentions, while it is typed. */
+export function useGroups(text: string, conversation: string, session: ChatSession): Groups {
+  const state = session.state.value;
+  const named = new Map<string, Room>();
+  const all = text.includes('@') ? groupsIn(state, conversation) : named;
+  withMentions(text, (name) => {
+    const room = all.get(name);
+    if (room !== undefined) named.set(name, room);
+    return undefined;
+  });
+  const isHere = ({ name }: Room): boolean => keyOf(name) === keyOf(conversation);
+  const others = [...named.values()].filter((room) => !isHere(room));
+  const key = others.map(({ name, members }) => `${name} ${members}`).join();
+  const [loaded, setLoaded] = useState({ key: '', members: new Map<string, readonly Member[]>() });
+  useEffect(() => {
+    let isWanted = true;
+    const load = async ({ name }: Room) => [name, await session.members(name)] as const;
+    void Promise.all(others.map(load)).then(
+      (found) => isWanted && setLoaded({ key, members: new Map(found) }),
+    );
+    return () => {
+      isWanted = false;
+    };
+  }, [key, session]);
+  const large = others.find(({ members }) => members > MAX_GROUP);
+  const isCalled = (name: string): boolean =>
+    keyOf(name) !== keyOf(state.account?.name ?? '') && state.people.get(keyOf(name))?.isBot !== true;
+  return {
+    isLoading: key !== '' && loaded.key !== key,
+    problem: large === undefined ? null : say('groupTooLarge', { room: large.name, most: MAX_GROUP }),
+    expand: (typed) =>
+      withMentions(typed, (name) => {
+        const room = named.get(name);
+        if (room === undefined || isHere(room)) return room && '@all';
+        const names = (loaded.members.get(room.name) ?? []).map((it) => it.name).filter(isCalled);
+        return names.length === 0 ? room.name : `${room.name} (@${names.join(' @')})`;
+      }),
+  };
+}
 
 /** Each name costs a question to the cluster. */
 const MAX_NAMES = 10;
@@ -65,13 +133,13 @@ export function MentionedOutsiders({ room, sent, session }: MentionedOutsidersPr
 }
 
 async function outsidersIn(text: string, room: string, session: ChatSession): Promise<readonly string[]> {
-  const named = [...new Set(namesIn(text))].slice(0, MAX_NAMES);
+  const named = [...new Set(namesIn(text))].slice(0, MAX_GROUP);
   const called = named.filter((name) => name !== 'all' && mentions(text, name, { all: false }));
   if (called.length === 0) return [];
   const members = new Set((await session.members(room)).map(({ name }) => keyOf(name)));
   // The user is a member, so an empty list means that there was no answer.
   if (members.size === 0) return [];
   const others = called.filter((name) => !members.has(name));
-  await session.people.need(others);
+  await session.people.need(others.slice(0, MAX_NAMES));
   return others.filter((name) => session.state.value.people.has(name));
 }

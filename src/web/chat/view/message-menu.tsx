@@ -8,6 +8,8 @@ import { useContext, useState } from 'preact/hooks';
 import type { Reaction } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { isBy, lineAddress, messageAddress } from '../model/talk.ts';
+import { forwardedText } from '../model/forward.ts';
+import type { ChatSession } from '../session/chat-session.ts';
 import type { RecentEmoji } from '../session/device-storage.ts';
 import { AskFirst, Popup, moveInGrid } from './dialog-parts.tsx';
 import { Dialog, Icon, type IconName } from './elements.tsx';
@@ -39,6 +41,8 @@ interface MessageMenuProps {
   /** Shows all answers to what this message answers; null: it answers nothing. */
   readonly onThread: (() => void) | null;
   readonly onEdit: (() => void) | null;
+  readonly onForward: () => void;
+  readonly session: ChatSession;
   /** null: the cluster knows no such marks yet. */
   readonly onUnread: (() => void) | null;
   /** Sends a line of the pipe protocol, and tells the reader if it is refused. */
@@ -50,13 +54,20 @@ interface MessageMenuProps {
 export function MessageMenu(props: MessageMenuProps): JSX.Element {
   const { line, anchor, isMine, mayDelete, me, recentEmoji, reactions, pin, has, onReact, onPickEmoji } =
     props;
-  const { onAnswer, onThread, onEdit, onUnread, onCommand, onClose } = props;
+  const { onAnswer, onThread, onEdit, onForward, onUnread, onCommand, session, onClose } = props;
   const [copied, setCopied] = useState('');
   const copy = (what: string, text: string): void => {
     void copyText(text).then((isDone) => {
       setCopied(isDone ? what : say('cannotCopy'));
       if (isDone) setTimeout(onClose, 700);
     });
+  };
+  const save = (): void => {
+    if (copied === say('savedToNotes')) return;
+    const text = forwardedText(session.state.value, line, { to: me, comment: '', origin: location.origin });
+    session.send({ to: me, text, about: 0 });
+    setCopied(say('savedToNotes'));
+    setTimeout(onClose, 700);
   };
   const then = (act: () => void) => (): void => {
     onClose();
@@ -96,6 +107,12 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
             says={say('copyLink')}
             onUse={() => copy(say('linkCopied'), location.origin + messageAddress(line.id))}
           />
+        )}
+        {has === 'everything' && (
+          <>
+            <Item icon="forward" says={say('forward')} onUse={onForward} />
+            <Item icon="bookmark" says={say('saveToNotes')} onUse={save} />
+          </>
         )}
         {pin !== null && (
           <Item
@@ -221,7 +238,7 @@ export function PinnedList({
             <p class="soft">
               <strong>{shown(line.from)}</strong> {shortTime(line.time)}
             </p>
-            <Text text={line.text} />
+            <Text text={line.text} from={line.from} />
             <p class="answers">
               <a href={lineAddress(line.conversation, line.id)} onClick={onClose}>
                 {say('showWhereSaid')}

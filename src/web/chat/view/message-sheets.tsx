@@ -12,6 +12,7 @@ import type { RecentEmoji } from '../session/device-storage.ts';
 import type { MessageActions } from './message.tsx';
 
 const EmojiPicker = later((all) => all.EmojiPicker);
+const ForwardDialog = later((all) => all.ForwardDialog);
 const MessageMenu = later((all) => all.MessageMenu);
 
 interface MessageSheetsProps {
@@ -28,7 +29,7 @@ interface MessageSheetsProps {
 }
 
 interface Sheet {
-  readonly kind: 'menu' | 'emoji';
+  readonly kind: 'menu' | 'emoji' | 'forward';
   readonly line: ConversationLine;
   readonly anchor: Element;
 }
@@ -63,6 +64,8 @@ export function useMessageSheets(props: MessageSheetsProps): {
   if (open === null) return { actions, sheet: null };
   const { line, anchor } = open;
   const close = (): void => setOpen((now) => (now === open ? null : now));
+  if (open.kind === 'forward')
+    return { actions, sheet: <ForwardDialog line={line} state={state} session={session} onClose={close} /> };
   if (open.kind === 'emoji')
     return {
       actions,
@@ -105,6 +108,8 @@ export function useMessageSheets(props: MessageSheetsProps): {
             : null
         }
         onEdit={mayWrite ? () => onEdit(line) : null}
+        onForward={() => setOpen({ kind: 'forward', line, anchor })}
+        session={session}
         onUnread={
           state.hasVersion5
             ? () =>

@@ -154,7 +154,7 @@ function Row({ run, before, isFirstUnread, arrived, known }: RowProps): JSX.Elem
             {place === 'first' && <Head line={first} isShown />}
             {first.about > 0 && <Quote line={known.quoted.get(first.about)} />}
             <ol>{messages}</ol>
-            {first.file !== undefined && first.file.caption !== '' && <Text text={first.file.caption} />}
+            {first.file?.caption && <Text text={first.file.caption} from={first.from} />}
           </div>
         </li>
       ) : arrived === undefined ? (
@@ -225,7 +225,7 @@ function Line({ line, by, place, state, quoted, reactions }: MessageProps): JSX.
             {line.text === '' ? say('deletedMessage') : say('deletedBy', { name: shown(line.text) })}
           </p>
         ) : (
-          <Text text={line.text} />
+          <Text text={line.text} from={line.from} />
         )}
         {reactions.length > 0 && line.kind !== 'deleted' && <Reactions line={line} reactions={reactions} />}
         <Answered id={line.id} />

@@ -162,7 +162,10 @@ function ThemeChoice(): JSX.Element {
   return (
     <label class="field">
       {say('theme')}
-      <select value={chosenTheme()} onChange={({ currentTarget }) => chooseTheme(currentTarget.value as Theme)}>
+      <select
+        value={chosenTheme()}
+        onChange={({ currentTarget }) => chooseTheme(currentTarget.value as Theme)}
+      >
         <option value="">{say('themeSystem')}</option>
         <option value="light">{say('themeLight')}</option>
         <option value="dark">{say('themeDark')}</option>

@@ -137,7 +137,7 @@ function RoomAbout({ room, talk, session, has, hasStars, shown, onClose }: RoomA
   );
 }
 
-function whatLeavingMeans({ name, members, entry, role, past }: Room): string {
+export function whatLeavingMeans({ name, members, entry, role, past }: Room): string {
   if (members === 1) return say('leavingAlone', { room: name });
   return [
     past === 'shown' ? say('leavingShown', { room: name }) : say('leavingHidden'),

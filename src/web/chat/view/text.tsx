@@ -1,6 +1,6 @@
 import { Component, createContext, type ComponentChildren, type JSX } from 'preact';
 import { useContext, useMemo } from 'preact/hooks';
-import { markup, plainText } from '../../../chat/text/markup.ts';
+import { ME, markup, plainText } from '../../../chat/text/markup.ts';
 import { listed, locale, say } from '../words/say.ts';
 import { isText, keyOf, readPlace, talkAddress, type Talk } from '../model/talk.ts';
 import { hashOfOwn } from '../session/connection.ts';
@@ -49,10 +49,16 @@ export const saidAt = (talk: Talk): string => newestIn(talk)?.time ?? talk.time;
 /** More than these stand in a line of their usual size. */
 const MAX_LARGE_EMOJI = 3;
 
+interface TextProps {
+  readonly text: string;
+  /** The author's account, for the subject of an action. The default is the user. */
+  readonly from?: string | undefined;
+}
+
 /** A message's text, with its markup. If it cannot be shown like that, it stands there as it was typed. */
-export const Text = ({ text }: { readonly text: string }): JSX.Element => (
+export const Text = ({ text, from }: TextProps): JSX.Element => (
   <ErrorBoundary of={text} fallback={<AsTyped text={text} />}>
-    <Marked text={text} />
+    <Marked text={text} from={from} />
   </ErrorBoundary>
 );
 
@@ -62,15 +68,16 @@ export const AsTyped = ({ text }: { readonly text: string }): JSX.Element => (
   </div>
 );
 
-function Marked({ text: whole }: { readonly text: string }): JSX.Element {
+function Marked({ text: whole, from }: TextProps): JSX.Element {
   const brought = useMemo(() => fileIn(whole), [whole]);
   const text = brought?.caption ?? whole;
-  const parts = useMemo(() => markup(text), [text]);
+  const isAction = text.startsWith(ME);
+  const parts = useMemo(() => markup(isAction ? text.slice(ME.length) : text), [text]);
   if (brought !== null)
     return (
       <>
         <FileView file={{ ...brought.file, caption: text }} />
-        {text !== '' && <Marked text={text} />}
+        {text !== '' && <Marked text={text} from={from} />}
       </>
     );
   return (
@@ -78,12 +85,18 @@ function Marked({ text: whole }: { readonly text: string }): JSX.Element {
     <div
       key={text}
       translate
-      class={`text ${countOnlyEmoji(text.trim(), MAX_LARGE_EMOJI) > 0 ? 'only-emoji' : ''}`}
+      class={`text ${countOnlyEmoji(text.trim(), MAX_LARGE_EMOJI) > 0 ? 'only-emoji' : ''} ${isAction ? 'action' : ''}`}
       dir="auto"
     >
+      {isAction && <Actor name={from} />}
       <Parts parts={parts} />
     </div>
   );
+}
+
+function Actor({ name }: { readonly name: string | undefined }): JSX.Element {
+  const { me, shown } = useContext(NamesContext);
+  return <b translate={false}>{shown(name ?? me)} </b>;
 }
 
 const Parts = ({ parts }: { readonly parts: readonly Markup[] }): JSX.Element => (
@@ -150,6 +163,8 @@ function Part({ part }: { readonly part: Markup }): JSX.Element {
           ))}
         </ul>
       );
+    case 'table':
+      return <Table {...part} />;
     case 'link':
       return (
         <a title={part.url} {...targetOf(part.url)}>
@@ -162,6 +177,30 @@ function Part({ part }: { readonly part: Markup }): JSX.Element {
     default:
       return part satisfies never;
   }
+}
+
+function Table({ columns, rows }: Extract<Markup, { readonly type: 'table' }>): JSX.Element {
+  const [header, ...body] = rows.map((cells, row) => {
+    const Cell = row === 0 ? 'th' : 'td';
+    return (
+      <tr key={row}>
+        {cells.map((cell, column) => (
+          <Cell key={column} style={{ textAlign: columns[column] ?? 'start' }}>
+            <Parts parts={cell} />
+          </Cell>
+        ))}
+      </tr>
+    );
+  });
+  return (
+    // Like a block of code, it can be scrolled with the keyboard.
+    <div class="table" tabIndex={0}>
+      <table>
+        <thead>{header}</thead>
+        <tbody>{body}</tbody>
+      </table>
+    </div>
+  );
 }
 
 /** A link to a conversation or a message opens in this page, whichever node it names: the user may have no login at that node. */

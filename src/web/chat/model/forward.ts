@@ -1,0 +1,49 @@
+import { fileIn, textWithFile } from '../../../chat/text/file-address.ts';
+import { beginningOf } from '../../../chat/text/letters.ts';
+import { splitSaid } from '../../../chat/text/links.ts';
+import { ME } from '../../../chat/text/markup.ts';
+import { escapeText } from '../../../chat/text/visible-text.ts';
+import type { ConversationLine } from '../../../client/server-line.ts';
+import { locale } from '../words/say.ts';
+import type { ChatState } from './chat-state.ts';
+import { shownName } from './names.ts';
+import { keyOf, messageAddress, othersIn } from './talk.ts';
+
+/** A longer quote is cut, so that it fits into a command with a comment and a file. The link leads to the rest. */
+const MAX_QUOTE_BYTES = 5_000;
+export const MAX_COMMENT = 500;
+
+const WHEN = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short' });
+
+/** A word joiner after `@` is invisible, and keeps a quoted mention from notifying anybody again. */
+const withoutMentions = (text: string): string =>
+  splitSaid(text)
+    .map((part, at) => (at % 2 === 1 ? part : part.replaceAll(/(?<![\w.-])@(?=\w)/g, '@\u2060')))
+    .join('');
+
+function quoteOf(text: string): string {
+  for (let most = text.length; ; most = Math.floor(most * 0.8)) {
+    const lines = (most < text.length ? `${beginningOf(text, most)} …` : text).split('\n');
+    const quote = withoutMentions(lines.map((line) => `> ${line}`).join('\n'));
+    if (new TextEncoder().encode(escapeText(quote)).length <= MAX_QUOTE_BYTES) return quote;
+  }
+}
+
+/** The message that forwards or saves another: the comment, a quote with its author and a link, and its file. Only open rooms are named to others. */
+export function forwardedText(
+  state: ChatState,
+  line: ConversationLine,
+  { to, comment, origin }: { readonly to: string; readonly comment: string; readonly origin: string },
+): string {
+  const { caption = line.text, file } = fileIn(line.text) ?? {};
+  const author = shownName(state.people, line.from);
+  const said = caption.startsWith(ME) ? `${author} ${caption.slice(ME.length)}` : caption;
+  const room =
+    othersIn(state, line.conversation) === null ? state.rooms.get(keyOf(line.conversation)) : undefined;
+  const isNamed = room?.entry === 'open' || keyOf(to) === keyOf(state.account?.name ?? '');
+  const where = room !== undefined && isNamed ? ` · ${room.name}` : '';
+  const source = `**${author}**${where} · [${WHEN.format(new Date(line.time))}](${origin}${messageAddress(line.id)})`;
+  const quote = quoteOf(said === '' ? source : `${source}\n${said}`);
+  const text = comment === '' ? quote : `${comment}\n${quote}`;
+  return file === undefined ? text : textWithFile(text, file);
+}

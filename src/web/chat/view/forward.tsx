@@ -1,0 +1,89 @@
+import type { JSX } from 'preact';
+import { useContext, useEffect, useState } from 'preact/hooks';
+import type { ConversationLine } from '../../../client/server-line.ts';
+import { Button } from '../../shared/controls.tsx';
+import type { ChatState } from '../model/chat-state.ts';
+import { MAX_COMMENT, forwardedText } from '../model/forward.ts';
+import { findNames, lettersOf, talkName } from '../model/names.ts';
+import { keyOf, listedTalks, talkAddress } from '../model/talk.ts';
+import type { ChatSession } from '../session/chat-session.ts';
+import { Avatar, Dialog, Field } from './elements.tsx';
+import { withAll } from './mentioned.tsx';
+import { Quote } from './message.tsx';
+import { NamesContext } from './text.tsx';
+import { say } from '../words/all.ts';
+
+const MAX_SHOWN = 6;
+const ASK_AFTER_MS = 150;
+
+interface ForwardDialogProps {
+  readonly line: ConversationLine;
+  readonly state: ChatState;
+  readonly session: ChatSession;
+  readonly onClose: () => void;
+}
+
+/** Chooses a conversation or a person, forwards a message, and opens that conversation. */
+export function ForwardDialog({ line, state, session, onClose }: ForwardDialogProps): JSX.Element {
+  const { isPerson } = useContext(NamesContext);
+  const [typed, setTyped] = useState('');
+  const [chosen, setChosen] = useState('');
+  const [comment, setComment] = useState('');
+  const word = typed.trim().replace(/^[@#]/, '');
+  useEffect(() => {
+    // The people that it finds become part of the state.
+    const timer = setTimeout(() => void (word !== '' && session.peopleWith(word)), ASK_AFTER_MS);
+    return () => clearTimeout(timer);
+  }, [word, session]);
+  const names = new Map(
+    [...listedTalks(state), ...state.people.values()].map(({ name }) => [keyOf(name), name]),
+  );
+  const targets = [...names]
+    .filter(([key]) => state.rooms.get(key)?.mayWrite !== false)
+    .map(([, name]) => ({ name, displayName: talkName(state, name).replace(/^#/, '') }));
+  const shown = findNames(targets, word, MAX_SHOWN).map(({ name }) => name);
+  // Without a choice or a search, Enter would send it to whatever is listed first.
+  const to = shown.includes(chosen) ? chosen : word === '' ? undefined : shown[0];
+  const forward = (event: Event): void => {
+    event.preventDefault();
+    if (to === undefined) return;
+    const text = forwardedText(state, line, {
+      to,
+      comment: withAll(comment.trim(), isPerson),
+      origin: location.origin,
+    });
+    session.send({ to, text, about: 0 });
+    onClose();
+    location.hash = talkAddress(to);
+  };
+  return (
+    <Dialog title={say('forward')} onClose={onClose}>
+      <form class="stack forward" onSubmit={forward}>
+        <Quote line={line} />
+        <Field label={say('forwardTo')} autocomplete="off" value={typed} onInput={setTyped} />
+        <div class="targets" role="radiogroup" aria-label={say('talks')}>
+          {shown.map((name) => (
+            <label key={name}>
+              <input type="radio" name="to" checked={name === to} onChange={() => setChosen(name)} />
+              <Avatar name={name} shown={talkName(state, name)} letters={lettersOf(state, name)} />
+              {talkName(state, name)}
+            </label>
+          ))}
+          {shown.length === 0 && <p class="soft">{say('nothingCalled')}</p>}
+        </div>
+        <label class="field">
+          {say('forwardComment')}
+          <input
+            dir="auto"
+            maxLength={MAX_COMMENT}
+            value={comment}
+            onInput={({ currentTarget }) => setComment(currentTarget.value)}
+          />
+        </label>
+        <Button look="primary" type="submit" disabled={to === undefined}>
+          {say('forward')}
+        </Button>
+      </form>
+    </Dialog>
+  );
+}

@@ -1,0 +1,138 @@
+import type { JSX } from 'preact';
+import { useContext, useEffect, useState } from 'preact/hooks';
+import { readSlashCommand, type Effect, type Mistake } from '../model/slash-commands.ts';
+import { keyOf, talkAddress } from '../model/talk.ts';
+import type { ChatSession } from '../session/chat-session.ts';
+import { useGroups, withAll } from './mentioned.tsx';
+import { whatLeavingMeans } from './talk-dialogs.tsx';
+import { NamesContext } from './text.tsx';
+import { say } from '../words/all.ts';
+
+interface SlashCommandsProps {
+  /** Is set to what the field calls to send its text. */
+  readonly submit: { current: (() => void) | null };
+  readonly text: string;
+  /** The text replaces that of a message, so it is not a command. */
+  readonly isEdit: boolean;
+  readonly conversation: string;
+  readonly session: ChatSession;
+  /** Sends a message, and clears the field. */
+  readonly onPost: (text: string) => void;
+  readonly onType: (text: string) => void;
+  /** Returns a text to the draft, above what was typed since. */
+  readonly onGiveBack: (text: string) => void;
+}
+
+/** The line above the field, with an optional button. */
+interface Feedback {
+  readonly text: string;
+  readonly button?: readonly [label: string, onUse: () => void];
+  /** It is shown while the field has this text. */
+  readonly about?: string;
+}
+
+/** Turns the text of the field into a message or a command, and reports the outcome. A command that fails returns to the field. */
+export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
+  const { submit, text, isEdit, conversation, session, onPost, onType, onGiveBack } = props;
+  const { isPerson } = useContext(NamesContext);
+  const groups = useGroups(text, conversation, session);
+  const [feedback, setFeedback] = useState<Feedback | null>(null);
+  /** The text that is sent as soon as the members of its groups are known. */
+  const [waiting, setWaiting] = useState<string | null>(null);
+  useEffect(() => {
+    if (waiting === null || (waiting === text && groups.isLoading)) return;
+    setWaiting(null);
+    if (waiting === text) submit.current?.();
+  }, [waiting, text, groups.isLoading]);
+
+  const post = (typed: string): void => {
+    if (groups.isLoading) return setWaiting(text);
+    if (groups.problem !== null) return setFeedback({ text: groups.problem, about: text });
+    setFeedback(null);
+    onPost(withAll(groups.expand(typed), isPerson));
+  };
+  const fail = (why: string): void => {
+    onGiveBack(text);
+    setFeedback({ text: why });
+  };
+  const send = async (lines: readonly string[], open?: string): Promise<void> => {
+    setFeedback({ text: say('oneMoment') });
+    const outcomes = await Promise.all(lines.map((line) => session.command(line)));
+    const refusals = new Set(outcomes.flatMap((outcome) => (outcome.kind === 'refused' ? outcome.why : [])));
+    if (refusals.size > 0) return fail([...refusals].join(' '));
+    if (lines[0]?.startsWith('profile|') === true) void session.lists.load();
+    setFeedback({ text: say('done'), about: '' });
+    if (open !== undefined) location.hash = talkAddress(open);
+  };
+  const message = async (to: string, words: string): Promise<void> => {
+    const { rooms, talks } = session.state.value;
+    const isKnown = rooms.has(keyOf(to)) || talks.has(keyOf(to)) || isPerson(to);
+    if (!isKnown && !(await session.exists(to))) return fail(say('noSuchTalk', { name: to }));
+    if (words !== '') session.send({ to, text: withAll(words, isPerson), about: 0 });
+    location.hash = talkAddress(to);
+  };
+  const run = (effect: Effect): void => {
+    if (effect.kind === 'post') return post(effect.text);
+    setFeedback(null);
+    onType(effect.kind === 'help' ? '/' : '');
+    if (effect.kind === 'send') void send(effect.lines, effect.open);
+    else if (effect.kind === 'message') void message(effect.to, effect.text);
+    else if (effect.kind === 'search') search(effect.words);
+    else if (effect.kind === 'leave') {
+      const room = session.state.value.rooms.get(keyOf(conversation));
+      setFeedback({
+        text: room?.talk === null ? whatLeavingMeans(room) : say('leavingTalk'),
+        button: [say('leave'), () => void send([`leave|${conversation}`], '')],
+      });
+    }
+  };
+  submit.current = () => {
+    const command = isEdit ? null : readSlashCommand(text, conversation);
+    if (command === null) post(text);
+    else if (!('name' in command)) run(command);
+    else
+      setFeedback({
+        text: mistakeText(command),
+        button: [say('sendAsMessage'), () => post(text)],
+        about: text,
+      });
+  };
+
+  const shown: Feedback | null = waiting === null ? feedback : { text: say('oneMoment') };
+  if (shown === null || (shown.about ?? text) !== text) return null;
+  return (
+    <div class="editing" role="status">
+      <span>{shown.text}</span>
+      {shown.button !== undefined && (
+        <button type="button" onClick={shown.button[1]}>
+          {shown.button[0]}
+        </button>
+      )}
+      <button
+        type="button"
+        onClick={() => {
+          setWaiting(null);
+          setFeedback(null);
+        }}
+      >
+        {say('close')}
+      </button>
+    </div>
+  );
+}
+
+function mistakeText(mistake: Mistake): string {
+  const command = `/${mistake.name}`;
+  if (mistake.kind === 'usage') return `${command} ${say(mistake.help)}`;
+  return say(mistake.kind === 'unknown' ? 'unknownCommand' : 'commandNeedsRoom', { command });
+}
+
+/** Types into the sidebar's search field. On a phone, the conversation covers it. */
+function search(words: string): void {
+  const field = document.querySelector<HTMLInputElement>('.search input');
+  if (field === null) return;
+  if (field.offsetParent === null) location.hash = '';
+  field.value = words;
+  field.dispatchEvent(new InputEvent('input', { bubbles: true }));
+  field.focus();
+}

@@ -1,0 +1,130 @@
+import { describe, expect, it } from 'vitest';
+import { fileIn } from '../../../src/chat/text/file-address.ts';
+import { mentions } from '../../../src/chat/text/links.ts';
+import { markup, plainText } from '../../../src/chat/text/markup.ts';
+import { readRoom } from '../../../src/client/rooms.ts';
+import { fromIrc } from '../../../src/transport/irc/irc-line.ts';
+import { emptyState, sendLine, type ChatState } from '../../../src/web/chat/model/chat-state.ts';
+import { MAX_COMMENT, forwardedText } from '../../../src/web/chat/model/forward.ts';
+import { readSlashCommand } from '../../../src/web/chat/model/slash-commands.ts';
+import { linkOver } from '../../../src/web/chat/view/completion.tsx';
+
+describe('slash commands', () => {
+  it.each([
+    ['/join lobby', ['join|#lobby']],
+    ['/J #lobby', ['join|#lobby']],
+    ['/invite @ann, ben', ['invite|#den|ann', 'invite|#den|ben']],
+    ['/kick ann', ['remove|#den|ann']],
+    ['/topic one\nbye', ['topic|#den|one bye']],
+    ['/status', ['profile|status|']],
+    ['/mute', ['notify|#den|none']],
+    ['/dnd off', ['profile|quiet|']],
+  ])('%j sends %j', (text, lines) => {
+    expect(readSlashCommand(text, '#den')).toMatchObject({ kind: 'send', lines });
+  });
+
+  it.each([
+    ['/ME waves', { kind: 'post', text: fromIrc('\u0001ACTION waves\u0001') }],
+    ['/shrug oh well', { kind: 'post', text: String.raw`oh well ¯\_(ツ)_/¯` }],
+    ['/msg @ann two\nlines', { kind: 'message', to: 'ann', text: 'two\nlines' }],
+    ['//join us', { kind: 'post', text: '/join us' }],
+    ['//me waves', { kind: 'post', text: ' /me waves' }],
+    ['/giphy cats', { kind: 'unknown', name: 'giphy' }],
+  ])('%j is read as %j', (text, effect) => {
+    expect(readSlashCommand(text, '#den')).toEqual(effect);
+  });
+
+  it.each(['/etc/hosts is empty', '// a comment', '//todo fix', ' /join us', '/', 'a /join'])(
+    '%j is an ordinary message',
+    (text) => expect(readSlashCommand(text, '#den')).toBeNull(),
+  );
+
+  it.each([
+    '/join',
+    '/join a|b',
+    '/invite',
+    '/invite ann|x',
+    '/invite #a',
+    '/msg',
+    '/topic',
+    '/leave #other',
+    '/dnd soon',
+  ])('%j shows its usage', (text) => expect(readSlashCommand(text, '#den')).toMatchObject({ kind: 'usage' }));
+
+  it('for rooms are refused in a direct conversation', () => {
+    expect(readSlashCommand('/topic tea', 'ann')).toMatchObject({ kind: 'needs-room' });
+  });
+});
+
+describe('a URL that is pasted over a selection', () => {
+  const paste = (marked: string, url = 'https://example.com/a'): string | null =>
+    linkOver(marked.replaceAll(/[«»]/g, ''), marked.indexOf('«'), marked.indexOf('»') - 1, url);
+
+  it('makes a link of the words', () => {
+    expect(paste('see «the plan »now')).toBe('[the plan](https://example.com/a) ');
+    expect(paste('«$&»', 'https://example.com/a_(b)\n')).toBe('[$&](https://example.com/a_%28b%29)');
+  });
+
+  it.each(['a «» b', '`a «b»`', '«https://old.example»', '[«a»](https://old.example)', '«a\nb»', '«a] b»'])(
+    'replaces the selection in %j',
+    (marked) => expect(paste(marked)).toBeNull(),
+  );
+
+  it('is only a whole web address', () => {
+    expect(paste('«a»', 'see https://example.com')).toBeNull();
+    expect(paste('«a»', 'javascript:alert(1)')).toBeNull();
+  });
+});
+
+describe('a forwarded message', () => {
+  const state: ChatState = {
+    ...emptyState,
+    account: { name: 'ann', id: 'ann123' },
+    rooms: new Map([['#secret', { ...readRoom(''), name: '#secret', entry: 'invited', talk: null }]]),
+  };
+  const forward = (text: string, to = '#hall', comment = ''): string =>
+    forwardedText(
+      state,
+      {
+        id: 17,
+        conversation: '#secret',
+        from: 'ben',
+        time: '2026-03-01T12:00:00Z',
+        kind: 'text',
+        about: 0,
+        text,
+      },
+      { to, comment, origin: 'https://chat.example.com' },
+    );
+
+  it('is one quote with its author, a link and its code', () => {
+    const text = forward('look\n```\na\n\nb\n```');
+    expect(text).toContain('(https://chat.example.com/#/17)');
+    expect(markup(text)).toMatchObject([{ type: 'quote' }]);
+    expect(JSON.stringify(markup(text))).toContain(JSON.stringify({ type: 'block', text: 'a\n\nb' }));
+    expect(plainText(text)).toMatch(/^“ben · .* look a b”$/);
+  });
+
+  it('mentions only those in the comment', () => {
+    const text = forward('@all ask @cleo', '#hall', 'for @dan');
+    expect(['cleo', 'dan'].map((name) => mentions(text, name))).toEqual([false, true]);
+  });
+
+  it("names a private room only in the user's notes", () => {
+    expect(forward('hi')).not.toContain('#secret');
+    expect(forward('hi', 'ann')).toContain('#secret');
+  });
+
+  it('brings its file along', () => {
+    const text = forward(`plan https://n1.example/files/${'a'.repeat(32)}/plan.pdf?bytes=5`);
+    expect(fileIn(text)).toMatchObject({
+      file: { name: 'plan.pdf' },
+      caption: expect.stringContaining('> plan'),
+    });
+  });
+
+  it.each(['😀', '\n', '@a ', '\\'])('fits into a command, if it is full of %j', (unit) => {
+    const text = forward(`a${unit.repeat(7_000)}`, '#hall', '好'.repeat(MAX_COMMENT));
+    expect(Buffer.byteLength(sendLine({ to: '#hall', text, about: 0 }))).toBeLessThan(7_000);
+  });
+});
