@@ -1,17 +1,17 @@
 import { expect, test } from 'vitest';
 import { MAIL_WORDS, filled, languageFor } from '../../../src/transport/logins/mail-words.ts';
-import { de } from '../../../src/web/chat/words/de.ts';
-import { first } from '../../../src/web/chat/words/en.ts';
-import { es } from '../../../src/web/chat/words/es.ts';
-import { fr } from '../../../src/web/chat/words/fr.ts';
+import { de } from '../../../src/web/chat/words/first/de.ts';
+import { first as en } from '../../../src/web/chat/words/first/en.ts';
+import { es } from '../../../src/web/chat/words/first/es.ts';
+import { fr } from '../../../src/web/chat/words/first/fr.ts';
 import { LANGUAGES } from '../../../src/web/chat/words/say.ts';
 
-const PAGE = { en: { first }, de, fr, es };
+const PAGE = { en, de, fr, es };
 
 test('mails speak the languages of the page, and call its button as the page does', () => {
   expect(Object.keys(MAIL_WORDS).toSorted()).toEqual(Object.keys(LANGUAGES).toSorted());
   for (const code of Object.keys(PAGE) as (keyof typeof PAGE)[]) {
-    const button = PAGE[code].first.signInWith.replace('{name}', '{company}');
+    const button = PAGE[code].signInWith.replace('{name}', '{company}');
     expect(MAIL_WORDS[code].companyText).toContain(button);
   }
 });

@@ -102,7 +102,7 @@ describe('a forwarded message', () => {
     expect(text).toContain('(https://chat.example.com/#/17)');
     expect(markup(text)).toMatchObject([{ type: 'quote' }]);
     expect(JSON.stringify(markup(text))).toContain(JSON.stringify({ type: 'block', text: 'a\n\nb' }));
-    expect(plainText(text)).toMatch(/^“ben · .* look a b”$/);
+    expect(plainText(text)).toMatch(/^“ben · .* look a b ”$/);
   });
 
   it('mentions only those in the comment', () => {

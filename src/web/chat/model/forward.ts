@@ -1,5 +1,4 @@
 import { fileIn, textWithFile } from '../../../chat/text/file-address.ts';
-import { beginningOf } from '../../../chat/text/letters.ts';
 import { splitSaid } from '../../../chat/text/links.ts';
 import { ME } from '../../../chat/text/markup.ts';
 import { escapeText } from '../../../chat/text/visible-text.ts';
@@ -23,7 +22,9 @@ const withoutMentions = (text: string): string =>
 
 function quoteOf(text: string): string {
   for (let most = text.length; ; most = Math.floor(most * 0.8)) {
-    const lines = (most < text.length ? `${beginningOf(text, most)} …` : text).split('\n');
+    // Not in the middle of a surrogate pair.
+    const start = text.slice(0, most).replace(/\p{Cs}$/u, '');
+    const lines = (most < text.length ? `${start} …` : text).split('\n');
     const quote = withoutMentions(lines.map((line) => `> ${line}`).join('\n'));
     if (new TextEncoder().encode(escapeText(quote)).length <= MAX_QUOTE_BYTES) return quote;
   }
