@@ -257,6 +257,7 @@ export async function main(argv: readonly string[]): Promise<void> {
     .option('--rooms <n>', 'in all', parseCount, 30)
     .option('--lines <n>', 'said in each room before', parseCount, 100)
     .option('--open', 'without passwords, so that all are there at one moment', false)
+    .option('--one-node', 'all log in at the first node', false)
     .option('--program <file>', 'bin/conclave.js of another release, to compare')
     .option('--json <file>', 'all figures, for machines')
     .action(async ({ json, ...options }: LoginsFlags) => {

@@ -7,7 +7,7 @@ export function loginsReport(
   { stages, pauses, loginMs, allMs, heldBack, backMs }: LoginsResult,
   { at, commit, machine, node }: Circumstances,
 ): string {
-  const rows = stages.map(({ name, messageMs }) => {
+  const rows = stages.map(({ name, messageMs, nodes }) => {
     const own = pauses.filter(({ stage }) => stage === name);
     return [
       name,
@@ -17,6 +17,8 @@ export function loginsReport(
       figure(Math.max(0, ...messageMs)),
       figure(Math.max(0, ...own.map(({ mostWorkedMs }) => mostWorkedMs))),
       figure(Math.max(0, ...own.map(({ longest }) => longest?.pauseMs ?? 0))),
+      nodes.map(({ hashes }) => (Number.isNaN(hashes) ? '?' : hashes)).join(', '),
+      nodes.map(({ processorMs }) => figure(processorMs / 1_000)).join(', '),
     ];
   });
   const head = [
@@ -27,6 +29,8 @@ export function loginsReport(
     'longest ms',
     'most worked in one pause ms',
     'longest pause ms',
+    'hashes by node',
+    'processor s by node',
   ];
   const seconds = (ms: readonly number[]): string =>
     `${figure(median(ms) / 1_000)} s for half of them, ${figure(Math.max(...ms) / 1_000)} s for all`;

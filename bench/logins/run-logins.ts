@@ -1,9 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientNode } from '../../src/client/client-types.ts';
+import { formatAddress } from '../../src/config/address.ts';
 import type { ClusterConfig } from '../../src/config/cluster-config.ts';
 import { PauseNotes } from '../pauses/pause-notes.ts';
 import { PauseWatch, type PauseRow } from '../pauses/pause-watch.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
+import { processorTimeUs } from '../system/proc-stat.ts';
 import { Page } from './page.ts';
 import { Talker } from './talker.ts';
 
@@ -13,6 +15,8 @@ export interface LoginsOptions {
   readonly lines: number;
   /** Their accounts have no passwords, so nothing keeps them from being there all at one moment. */
   readonly open: boolean;
+  /** All log in at the first node, as if only its address were published. */
+  readonly oneNode?: boolean;
   /** The file `bin/conclave.js` of another release. */
   readonly program?: string;
   readonly say: (line: string) => void;
@@ -22,6 +26,14 @@ export interface LoginsOptions {
 export interface LoginsStage {
   readonly name: string;
   readonly messageMs: readonly number[];
+  readonly nodes: readonly NodeWork[];
+}
+
+/** What one node did during a stage. */
+export interface NodeWork {
+  readonly processorMs: number;
+  /** NaN for a release that does not count them. */
+  readonly hashes: number;
 }
 
 export interface LoginsResult {
@@ -46,11 +58,12 @@ export async function runLogins({
   rooms,
   lines,
   open,
+  oneNode = false,
   say,
   ...other
 }: LoginsOptions): Promise<LoginsResult> {
   const notes = new PauseNotes();
-  const system = await ClusterSystem.start(other);
+  const system = await ClusterSystem.start({ ...other, peers: 'encrypted' });
   const watch = new PauseWatch(system, notes, 'made');
   const pages: Page[] = [];
   const talkers: Talker[] = [];
@@ -58,7 +71,7 @@ export async function runLogins({
     const { nodes } = system.config;
     const passwordOf = (name: string): string => (open ? '' : `the password of ${name}`);
     const names = Array.from({ length: people }, (_, at) => `p${at}`);
-    await makePeople(system, names, rooms, passwordOf);
+    await makePeople(oneNode ? nodes.slice(1) : nodes, names, rooms, passwordOf);
     await fillRooms(system, rooms, lines);
     say(`${people} people in ${rooms} rooms with ${lines} lines each`);
     for (const [at, { client }] of nodes.entries()) talkers.push(await Talker.at(client, `talker${at}`));
@@ -66,14 +79,20 @@ export async function runLogins({
     const stage = async (name: string, happen: () => Promise<unknown>): Promise<void> => {
       watch.begin(name);
       for (const talker of talkers) talker.take();
+      const before = await workOf(system);
       await happen();
-      stages.push({ name, messageMs: talkers.flatMap((talker) => talker.take()) });
+      const messageMs = talkers.flatMap((talker) => talker.take());
+      const work = (await workOf(system)).map(({ processorMs, hashes }, at) => ({
+        processorMs: processorMs - (before[at]?.processorMs ?? 0),
+        hashes: hashes - (before[at]?.hashes ?? 0),
+      }));
+      stages.push({ name, messageMs, nodes: work });
       say(name);
     };
     await stage('nothing else', () => sleep(QUIET_MS));
     for (const [at, name] of names.entries()) {
       // Another node than the one that has seen the password.
-      pages.push(new Page(nodeAt(nodes, at + 1), name, passwordOf(name)));
+      pages.push(new Page(nodeAt(nodes, oneNode ? 0 : at + 1), name, passwordOf(name)));
     }
     let times: Awaited<ReturnType<Page['signIn']>>[] = [];
     await stage('all log in', async () => (times = await Promise.all(pages.map((page) => page.signIn()))));
@@ -101,14 +120,26 @@ export async function runLogins({
   }
 }
 
+/** What each node has done since its start. */
+function workOf({ config, pids }: ClusterSystem): Promise<readonly NodeWork[]> {
+  const ofNode = async ({ http }: ClusterConfig['nodes'][number], at: number): Promise<NodeWork> => {
+    const metrics = await (await fetch(`http://${formatAddress(http)}/metrics`)).text();
+    const counts = [...metrics.matchAll(/^conclave_password_hashes_total\S* (\d+)$/gm)];
+    return {
+      processorMs: processorTimeUs(pids[at] ?? 0) / 1_000,
+      hashes: counts.reduce((sum, [, count]) => sum + Number(count), counts.length === 0 ? NaN : 0),
+    };
+  };
+  return Promise.all(config.nodes.map(ofNode));
+}
+
 /** Accounts with passwords, each made at one node and in some of the rooms. */
 async function makePeople(
-  system: ClusterSystem,
+  nodes: ClusterConfig['nodes'],
   names: readonly string[],
   rooms: number,
   passwordOf: (name: string) => string,
 ): Promise<void> {
-  const { nodes } = system.config;
   const owner = new Page(nodeAt(nodes, 0), 'owner', '');
   await owner.signUp();
   for (let room = 0; room < rooms; room += 1) await owner.ask(`create|#r${room}`);

@@ -81,6 +81,7 @@ export interface Facts {
   readonly raft: RaftCounts;
   readonly pipe: PipeCounts;
   readonly irc: IrcCounts;
+  readonly passwordHashes: ReadonlyMap<string, number>;
   /** Answered HTTP requests, by `2xx` and the like. */
   readonly http: ReadonlyMap<string, number>;
   readonly disk: DiskStatus | null;
@@ -306,6 +307,13 @@ const LISTENERS: readonly Definition[] = [
     read: ({ irc }) => irc.lines,
   },
   counter('conclave_irc_slowed_total', 'Times that an IRC client was throttled.', ({ irc }) => irc.slowed),
+  {
+    kind: 'labelled-counter',
+    name: 'conclave_password_hashes_total',
+    help: 'Password hashes that this node has computed, for its own clients (local) and for other nodes (peer).',
+    label: 'origin',
+    read: ({ passwordHashes }) => passwordHashes,
+  },
   counter(
     'conclave_pipe_connections_opened_total',
     'Connections that clients have opened.',
@@ -407,6 +415,7 @@ interface NodeMetricsParts {
   readonly raft: RaftCounts;
   readonly pipe: PipeCounts;
   readonly irc: IrcCounts;
+  readonly passwordHashes: ReadonlyMap<string, number>;
   readonly disk: Pick<DiskWatch, 'room' | 'folderBytes'>;
 }
 
@@ -420,13 +429,14 @@ export class NodeMetrics implements MetricsSource {
   }
 
   async scrape(): Promise<{ readonly type: string; readonly text: string }> {
-    const { status, raft, pipe, irc, disk } = this.#parts;
+    const { status, raft, pipe, irc, passwordHashes, disk } = this.#parts;
     const [process, folderBytes] = await Promise.all([processFacts(), disk.folderBytes()]);
     const facts = {
       status: status(),
       raft,
       pipe,
       irc,
+      passwordHashes,
       http: this.#http,
       disk: disk.room,
       folderBytes,

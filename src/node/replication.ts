@@ -17,6 +17,7 @@ import type { PeerNetwork } from '../raft/driver/peers.ts';
 import { PipeServer } from '../transport/pipe/pipe-server.ts';
 import type { FileService } from '../transport/pipe/files.ts';
 import { PipeService } from '../transport/pipe/pipe-service.ts';
+import { ScryptPool } from '../transport/pipe/scrypt-pool.ts';
 import { RaftLogLines, reportTo, type Alarms } from './operator-log.ts';
 import { ClockLog, CommonClock, sharedClock } from './clocks.ts';
 import { ClusterEvents } from './cluster-events.ts';
@@ -75,6 +76,7 @@ export class Replication {
   /** For web pages. */
   readonly events: ClusterEvents;
   readonly pipe: PipeServer;
+  readonly scrypt: ScryptPool;
   /** The clock by which messages are dated. */
   readonly clock: CommonClock;
   /** For metrics. */
@@ -109,7 +111,9 @@ export class Replication {
       ircAddress: ircAddressOf(self),
     });
     const options = optionsNow();
+    this.scrypt = new ScryptPool(options.passwordsAtOnce);
     this.pipe = new PipeServer({
+      scrypt: this.scrypt,
       closeWithinMs: CLOSE_WITHIN_MS,
       get maxConnections() {
         return options.maxConnections;

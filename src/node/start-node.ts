@@ -34,6 +34,7 @@ import { DiskWatch, EventLoopWatch, connectionBounds, openFilesLimit, ownUnit } 
 import { httpOf, knownMembers } from './members.ts';
 import { NodeMetrics } from './metrics.ts';
 import { diskAlarm, openRaftFolder, type RaftFolder } from '../raft/runtime/raft-folder.ts';
+import { sharePasswordHashing } from './peer-hashing.ts';
 import { NodeFiles } from './node-files.ts';
 import { listenForClients, listenHostsFor, openTlsListeners } from './listeners.ts';
 import { statusSource } from './node-status-source.ts';
@@ -184,6 +185,7 @@ async function openServices(
   });
   open.push(replication);
   const { node, pipe, service } = replication;
+  sharePasswordHashing(self.id, replication, files);
 
   const listenHosts = listenHostsFor(
     others.map(({ peer }) => peer.host),
@@ -271,6 +273,7 @@ async function openServices(
       raft: replication.raftCounts,
       pipe: service.counts,
       irc: ircContext.counts,
+      passwordHashes: replication.scrypt.counts,
       status: () => source.status(),
       disk,
     }),

@@ -11,6 +11,7 @@ import { getHeapStatistics } from 'node:v8';
 import { pipeline } from 'node:stream/promises';
 import { once } from 'node:events';
 import type { Readable } from 'node:stream';
+import { TLSSocket } from 'node:tls';
 import {
   FileFolderError,
   isFileId,
@@ -34,6 +35,7 @@ const CHECKSUM_HEADER = 'conclave-checksum';
 const HEAP_PATH = '/heap';
 const HEAP_HEADER = 'conclave-heap';
 const HEAP_WITHIN_MS = 3_000;
+const CONFIDENTIAL_WITHIN_MS = 3_000;
 /** The client that uploads the file to another node may pause for a while. */
 const PEER_SILENCE_MS = 60_000;
 
@@ -49,6 +51,8 @@ export class PeerFilesServer {
   readonly #server: Server;
   /** What takes other texts of the nodes, by their paths. It must not throw. */
   readonly takers = new Map<string, (body: string) => void>();
+  /** Handlers of requests that must be encrypted, by their paths. Each resolves with the body of the response. */
+  readonly confidential = new Map<string, (body: string) => Promise<string>>();
 
   constructor(store: FileStore, clusterId: () => string | null) {
     this.#store = store;
@@ -82,6 +86,12 @@ export class PeerFilesServer {
       if (body === null) return end(response, 413);
       taker(body);
       return end(response, 204);
+    }
+    const handler = request.method === 'POST' ? this.confidential.get(request.url ?? '') : undefined;
+    if (handler !== undefined) {
+      if (!(request.socket instanceof TLSSocket)) return end(response, 403);
+      const body = await bodyOf(request);
+      return body === null ? end(response, 413) : void response.end(await handler(body));
     }
     if (!isFileId(id)) return end(response, 404);
     switch (request.method) {
@@ -234,8 +244,24 @@ export class HttpPeers implements FilePeers {
     if (statusCode !== 204) throw new Error(`answered ${statusCode}`);
   }
 
-  async #ask(node: NodeId, method: string, id: string): Promise<ClientRequest> {
-    const socket = await this.#connect(node);
+  /** Resolves with the response of the `confidential` handler there. Never uses a plain connection, and rejects if there is no other. */
+  async askConfidentially(to: NodeId, path: string, text: string): Promise<string> {
+    const ways = this.#options.ways().filter(({ kind }) => kind !== 'plain');
+    if (ways.length === 0) throw new Error('the cluster has no secret');
+    const request = await this.#ask(to, 'POST', path.slice(1), ways);
+    const deadline = setTimeout(() => request.destroy(new Error('timed out')), CONFIDENTIAL_WITHIN_MS);
+    try {
+      const answer = await answerOf(request.end(text));
+      const body = await bodyOf(answer);
+      if (answer.statusCode !== 200 || body === null) throw new Error(`answered ${answer.statusCode}`);
+      return body;
+    } finally {
+      clearTimeout(deadline);
+    }
+  }
+
+  async #ask(node: NodeId, method: string, id: string, ways = this.#options.ways()): Promise<ClientRequest> {
+    const socket = await this.#connect(node, ways);
     const request = httpRequest({
       method,
       path: `/${id}`,
@@ -247,12 +273,12 @@ export class HttpPeers implements FilePeers {
     return request.setTimeout(PEER_SILENCE_MS, () => request.destroy(new Error('fell silent')));
   }
 
-  async #connect(node: NodeId): Promise<Socket> {
+  async #connect(node: NodeId, ways: readonly Way[]): Promise<Socket> {
     const address = parseAddress(this.#options.addressOf(node) ?? '');
     if (address === undefined) throw new Error(`the address of ${node} is not known`);
     if (this.#state === 'closed') throw new Error('this node stops');
     let why: unknown;
-    for (const way of this.#options.ways()) {
+    for (const way of ways) {
       const tcp = connect({ ...address, noDelay: true });
       this.#sockets.add(tcp);
       tcp.once('close', () => this.#sockets.delete(tcp));

@@ -1,22 +1,24 @@
-import { createHmac, randomBytes, scrypt, timingSafeEqual, type ScryptOptions } from 'node:crypto';
+import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import { withFewMarks } from '../../chat/text/search-terms.ts';
 import { RecentMap } from '../../base/memory.ts';
 import type { PasswordAnswer } from './pipe-context.ts';
+import { ScryptPool, type ScryptJob } from './scrypt-pool.ts';
 
 /** The minimum that OWASP recommends for scrypt: 32 MiB, and about a fifth of a second a password. The parameters stand in each hash, so they can grow. */
 const LOG2_N = 15;
 const R = 8;
 const P = 3;
+export const SCRYPT_COST: ScryptJob['cost'] = { N: 2 ** LOG2_N, r: R, p: P };
 const SALT_BYTES = 16;
-const HASH_BYTES = 32;
-/** The most memory for one hash. A stored hash chooses its own parameters. */
-const MAX_MEMORY_BYTES = 256 << 20;
+export const HASH_BYTES = 32;
+/** After a failed check, an account's passwords are not sent to other nodes for this long. */
+const GUESSES_STAY_LOCAL_MS = 15 * 60_000;
 
 const STORED =
   /^\$scrypt\$ln=([0-9]{1,2}),r=([0-9]{1,2}),p=([0-9]{1,2})\$([A-Za-z0-9+/]{1,88})\$([A-Za-z0-9+/]{1,88})$/;
 
 interface StoredHash {
-  readonly options: ScryptOptions;
+  readonly cost: ScryptJob['cost'];
   /** Whether the password was normalized before it was hashed. */
   readonly ofForm: 'normalised' | 'as-typed';
   readonly salt: Buffer;
@@ -34,18 +36,26 @@ type Answer = (answer: PasswordAnswer) => void;
 /** Hashes passwords off the event loop. Each takes a place of the thread pool, so few should be asked for at once. */
 export class PasswordHasher {
   readonly #proven: ProvenPasswords;
+  readonly #pool: ScryptPool;
+  readonly #nowMs: () => number;
+  /** When the last check against a stored hash began, unless it succeeded. */
+  readonly #guessedAtMs = new RecentMap<string, number>(MOST);
 
-  constructor(nowMs: () => number = () => performance.now()) {
+  constructor(nowMs: () => number = () => performance.now(), pool = new ScryptPool()) {
+    this.#pool = pool;
+    this.#nowMs = nowMs;
     this.#proven = new ProvenPasswords(nowMs);
   }
 
   /** Answers with `$scrypt$ln=15,r=8,p=3$salt$hash` under a fresh salt. Never throws, and never answers before it returns. */
   hash(password: string, answer: Answer): void {
     const salt = randomBytes(SALT_BYTES);
-    scryptOf(composed(password), salt, HASH_BYTES, optionsFor(LOG2_N, R, P), answer, (hash) => {
+    const job = { password: composed(password), salt, keyBytes: HASH_BYTES, cost: SCRYPT_COST };
+    this.#pool.run(job, true, (hash) => {
+      if (hash === null) return answer(FAILED);
       const passwordHash = `$scrypt$ln=${LOG2_N},r=${R},p=${P}$${base64(salt)}$${base64(hash)}`;
       this.#proven.add(password, passwordHash);
-      return { kind: 'hashed', passwordHash };
+      answer({ kind: 'hashed', passwordHash });
     });
   }
 
@@ -68,9 +78,27 @@ export class PasswordHasher {
       setImmediate(answer, UNREADABLE);
       return;
     }
-    checkForms(formsOf(password, stored), stored, (result) => {
-      if (result.kind === 'checked' && result.matches) this.#proven.add(password, passwordHash);
+    // Only the first attempt at an account may run on another node, so that guessing gets no faster.
+    const nowMs = this.#nowMs();
+    const isFirst = nowMs - (this.#guessedAtMs.get(passwordHash) ?? -Infinity) >= GUESSES_STAY_LOCAL_MS;
+    this.#guessedAtMs.set(passwordHash, nowMs);
+    this.#checkForms(formsOf(password, stored), stored, isFirst, (result) => {
+      if (result.kind === 'checked' && result.matches) {
+        this.#guessedAtMs.delete(passwordHash);
+        this.#proven.add(password, passwordHash);
+      }
       answer(result);
+    });
+  }
+
+  #checkForms(forms: readonly string[], stored: StoredHash, mayDelegate: boolean, answer: Answer): void {
+    const [password = '', ...others] = forms;
+    const { salt, hash, cost } = stored;
+    this.#pool.run({ password, salt, keyBytes: hash.length, cost }, mayDelegate, (key) => {
+      if (key === null) return answer(FAILED);
+      const matches = timingSafeEqual(key, hash);
+      if (matches || others.length === 0) answer({ kind: 'checked', matches });
+      else this.#checkForms(others, stored, mayDelegate, answer);
     });
   }
 }
@@ -87,50 +115,15 @@ const formsOf = (password: string, { ofForm }: StoredHash): readonly string[] =>
   return ofForm === 'normalised' ? [typed] : [...new Set([typed, password, decomposed(password)])];
 };
 
-const checkForms = ([form = '', ...others]: readonly string[], stored: StoredHash, answer: Answer): void => {
-  const next: Answer = (result) => {
-    const isOver = result.kind !== 'checked' || result.matches || others.length === 0;
-    if (isOver) answer(result);
-    else checkForms(others, stored, answer);
-  };
-  scryptOf(form, stored.salt, stored.hash.length, stored.options, next, (hash) => ({
-    kind: 'checked',
-    matches: timingSafeEqual(hash, stored.hash),
-  }));
-};
-
-const scryptOf = (
-  password: string,
-  salt: Buffer,
-  bytes: number,
-  options: ScryptOptions,
-  answer: Answer,
-  toAnswer: (hash: Buffer) => PasswordAnswer,
-): void => {
-  try {
-    scrypt(password, salt, bytes, options, (error, hash) => answer(error === null ? toAnswer(hash) : FAILED));
-  } catch {
-    // scrypt throws at once for invalid parameters.
-    setImmediate(answer, FAILED);
-  }
-};
-
 const parseStored = (text: string): StoredHash | null => {
   const match = STORED.exec(text);
   const [, log2N, r, p, salt, hash] = match ?? [];
   if (salt === undefined || hash === undefined) return null;
-  const options = optionsFor(Number(log2N), Number(r), Number(p));
+  const cost = { N: 2 ** Number(log2N), r: Number(r), p: Number(p) };
   // Version 0.1.0 hashed passwords as they were typed, and always with p=1.
-  const ofForm = options.p === 1 ? 'as-typed' : 'normalised';
-  return { options, ofForm, salt: Buffer.from(salt, 'base64'), hash: Buffer.from(hash, 'base64') };
+  const ofForm = cost.p === 1 ? 'as-typed' : 'normalised';
+  return { cost, ofForm, salt: Buffer.from(salt, 'base64'), hash: Buffer.from(hash, 'base64') };
 };
-
-const optionsFor = (log2N: number, r: number, p: number): ScryptOptions => ({
-  N: 2 ** log2N,
-  r,
-  p,
-  maxmem: MAX_MEMORY_BYTES,
-});
 
 const base64 = (bytes: Buffer): string => bytes.toString('base64').replaceAll('=', '');
 

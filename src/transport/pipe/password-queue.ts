@@ -73,9 +73,7 @@ export class PasswordJobs {
   #tellPlace(connection: Connection, place: number): void {
     if (!connection.wantsPlace || connection.phase.kind !== 'open' || connection.isMidReply) return;
     connection.toldPlace = Math.min(connection.toldPlace, place);
-    const seconds = Math.ceil(
-      (place * this.#takesMs) / this.#service.context.options.passwordsAtOnce / 1_000,
-    );
+    const seconds = Math.ceil((place * this.#takesMs) / this.#threads / 1_000);
     this.#service.writes.write(connection, placeNotice(connection.toldPlace, seconds));
   }
 
@@ -111,8 +109,15 @@ export class PasswordJobs {
       this.#turns.add(question.item.connection, job);
   }
 
+  /** How many jobs can run at the same time. Other nodes are asked only while this node's threads are not enough. */
+  get #threads(): number {
+    const { options, output } = this.#service.context;
+    const isBusy = this.#open.size > options.passwordsAtOnce;
+    return options.passwordsAtOnce + (isBusy ? (output.remotePasswordThreads?.() ?? 0) : 0);
+  }
+
   #startNext(): void {
-    while (this.#running.size < this.#service.context.options.passwordsAtOnce) {
+    while (this.#running.size < this.#threads) {
       const job = this.#turns.next();
       const question = job === undefined ? undefined : this.#open.get(job);
       if (job === undefined || question === undefined) return;

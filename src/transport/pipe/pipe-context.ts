@@ -94,12 +94,14 @@ export interface PipeOutput {
   destroy(socket: SocketId): void;
   pauseReading(socket: SocketId): void;
   resumeReading(socket: SocketId): void;
-  /** Hashes a new password. At most `passwordsAtOnce` jobs run at the same time. Answered by `passwordAnswered` with `hashed`, or `refused`. */
+  /** Hashes a new password. At most `passwordsAtOnce` jobs run at the same time, plus `remotePasswordThreads`. Answered by `passwordAnswered` with `hashed`, or `refused`. */
   hashPassword(job: PasswordJobId, password: string): void;
   /** Compares a password with a stored hash. Answered by `passwordAnswered` with `checked`, or `refused`. */
   checkPassword(job: PasswordJobId, password: string, passwordHash: string): void;
   /** Would `checkPassword` answer at once that it is right, as it has been not long ago? */
   knowsPassword(password: string, passwordHash: string): boolean;
+  /** How many more jobs can run at the same time, on other nodes. Only called while this node's threads are busy. */
+  remotePasswordThreads?(): number;
   /** Asks for a call of `flush`. Called once until then. */
   wake(): void;
 }

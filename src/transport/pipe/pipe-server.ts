@@ -13,6 +13,7 @@ import {
   type SocketId,
 } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
+import type { ScryptPool } from './scrypt-pool.ts';
 import { closeDeadConnections } from './tcp-table.ts';
 
 const TICK_EVERY_MS = 10;
@@ -31,6 +32,8 @@ interface PipeServerOptions {
   readonly closeWithinMs: number;
   /** The most connections of the service, which may change. Some more are refused with a message, and further ones are closed at once. */
   readonly maxConnections: number;
+  /** Where passwords are hashed. Unless given, on this node's threads. */
+  readonly scrypt?: ScryptPool;
 }
 
 /** A connection that has come in. */
@@ -56,7 +59,7 @@ interface Served {
  */
 export class PipeServer implements PipeOutput {
   readonly #options: PipeServerOptions;
-  readonly #hasher = new PasswordHasher();
+  readonly #hasher: PasswordHasher;
   readonly #sockets = new Map<SocketId, Served>();
   readonly #servers: Server[] = [];
   #service: PipeService | null = null;
@@ -76,6 +79,7 @@ export class PipeServer implements PipeOutput {
 
   constructor(options: PipeServerOptions) {
     this.#options = options;
+    this.#hasher = new PasswordHasher(undefined, options.scrypt);
   }
 
   /** Connects the service. Call this once, before `listen`. */
@@ -187,6 +191,10 @@ export class PipeServer implements PipeOutput {
 
   knowsPassword(password: string, passwordHash: string): boolean {
     return this.#hasher.knows(password, passwordHash);
+  }
+
+  remotePasswordThreads(): number {
+    return this.#options.scrypt?.remote?.count() ?? 0;
   }
 
   wake(): void {

@@ -1,0 +1,119 @@
+/*
+ * A node with a queue of passwords borrows idle threads of the other nodes. It sends a password and a salt, and gets the derived key back. The comparison,
+ * the throttle and the login stay with the node that the client is connected to. Requests only travel on encrypted connections.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { z } from 'zod';
+import type { NodeId } from '../base/ordered-log.ts';
+import { HASH_BYTES, SCRYPT_COST } from '../transport/pipe/password-hasher.ts';
+import type { OnKey, RemoteThreads, ScryptJob, ScryptPool } from '../transport/pipe/scrypt-pool.ts';
+import type { NodeFiles } from './node-files.ts';
+import type { Replication } from './replication.ts';
+
+/** At the port for nodes. */
+const SCRYPT_PATH = '/scrypt';
+
+/** A node is sent passwords only for this long after it has offered threads. */
+const OFFER_VALID_MS = 5_000;
+/** The time between two requests for an offer. */
+const PROBE_EVERY_MS = 1_000;
+const MAX_OFFERED_THREADS = 64;
+
+/** Without a job, it only asks for an offer. */
+const Request = z.object({
+  job: z.object({ password: z.string(), salt: z.base64(), cost: z.unknown() }).optional(),
+});
+/** `key` is missing if the job was declined. */
+const Response = z.object({ threads: z.int().min(0), key: z.base64().optional() });
+type Response = z.infer<typeof Response>;
+
+/** Offers this node's idle threads to the other nodes, and lets it use theirs. */
+export function sharePasswordHashing(self: NodeId, { node, scrypt }: Replication, files: NodeFiles): void {
+  files.peerServer.confidential.set(SCRYPT_PATH, (body) => hashForPeer(scrypt, body));
+  scrypt.remote = new PeerThreads({
+    others: () => node.snapshot().members.flatMap(({ id }) => (id === self ? [] : id)),
+    ask: (to, body) => files.peers.askConfidentially(to, SCRYPT_PATH, body),
+    nowMs: () => performance.now(),
+  });
+}
+
+/** Answers another node's request. Declines costs other than this version's, which bounds the time and memory of a job. Rejects if it is malformed. */
+export async function hashForPeer(pool: ScryptPool, body: string): Promise<string> {
+  const { job } = Request.parse(JSON.parse(body));
+  const key = await new Promise<Buffer | null>((resolve) => {
+    if (job === undefined || !isDeepStrictEqual(job.cost, SCRYPT_COST)) return resolve(null);
+    const salt = Buffer.from(job.salt, 'base64');
+    if (!pool.runForPeer({ password: job.password, salt, keyBytes: HASH_BYTES, cost: SCRYPT_COST }, resolve))
+      resolve(null);
+  });
+  return JSON.stringify({ threads: pool.spareThreads, key: key?.toString('base64') } satisfies Response);
+}
+
+interface PeerThreadsOptions {
+  readonly others: () => readonly NodeId[];
+  /** Resolves with the result of `hashForPeer` there. Rejects within seconds if the node is down, is too old, or has no encrypted connection. */
+  readonly ask: (node: NodeId, body: string) => Promise<string>;
+  readonly nowMs: () => number;
+}
+
+interface Peer {
+  readonly id: NodeId;
+  offered: number;
+  heardAtMs: number;
+  /** Requests that are not answered yet. */
+  pending: number;
+}
+
+/** The threads that other nodes offer. Sends nothing while no password waits. */
+export class PeerThreads implements RemoteThreads {
+  readonly #options: PeerThreadsOptions;
+  #peers: readonly Peer[] = [];
+  #probedAtMs = -Infinity;
+
+  constructor(options: PeerThreadsOptions) {
+    this.#options = options;
+  }
+
+  count(): number {
+    this.#probe();
+    return this.#peers.reduce((sum, peer) => sum + this.#threadsOf(peer), 0);
+  }
+
+  run({ password, salt, keyBytes, cost }: ScryptJob, done: OnKey): boolean {
+    if (keyBytes !== HASH_BYTES || !isDeepStrictEqual(cost, SCRYPT_COST)) return false;
+    const peer = this.#peers.find((it) => it.pending < this.#threadsOf(it));
+    if (peer === undefined) return false;
+    void this.#ask(peer, { job: { password, salt: salt.toString('base64'), cost } }).then(done);
+    return true;
+  }
+
+  #threadsOf({ offered, heardAtMs }: Peer): number {
+    return this.#options.nowMs() - heardAtMs < OFFER_VALID_MS ? offered : 0;
+  }
+
+  #probe(): void {
+    const nowMs = this.#options.nowMs();
+    if (nowMs - this.#probedAtMs < PROBE_EVERY_MS) return;
+    this.#probedAtMs = nowMs;
+    this.#peers = this.#options
+      .others()
+      .map((id) => this.#peers.find((it) => it.id === id) ?? { id, offered: 0, heardAtMs: 0, pending: 0 });
+    for (const peer of this.#peers)
+      if (peer.pending === 0 && this.#threadsOf(peer) === 0) void this.#ask(peer, {});
+  }
+
+  /** Resolves with the key, or with null. A node that fails or declines a job gets no other until it makes a new offer. */
+  async #ask(peer: Peer, request: z.infer<typeof Request>): Promise<Buffer | null> {
+    peer.pending += 1;
+    const response = await this.#options
+      .ask(peer.id, JSON.stringify(request))
+      .then((text) => Response.parse(JSON.parse(text)))
+      .catch((): Response => ({ threads: 0 }));
+    const key = Buffer.from(response.key ?? '', 'base64');
+    const hasKey = key.length === HASH_BYTES;
+    peer.pending -= 1;
+    peer.heardAtMs = this.#options.nowMs();
+    peer.offered = hasKey || request.job === undefined ? Math.min(response.threads, MAX_OFFERED_THREADS) : 0;
+    return hasKey ? key : null;
+  }
+}

@@ -1,0 +1,101 @@
+import { scrypt } from 'node:crypto';
+
+/** The most memory for one hash. A stored hash chooses its own parameters. */
+const MAX_MEMORY_BYTES = 256 << 20;
+
+export interface ScryptJob {
+  readonly password: string;
+  readonly salt: Buffer;
+  readonly keyBytes: number;
+  readonly cost: { readonly N: number; readonly r: number; readonly p: number };
+}
+
+/** Called with the derived key, or with null if it could not be computed. */
+export type OnKey = (key: Buffer | null) => void;
+
+/** Threads of other nodes. */
+export interface RemoteThreads {
+  /** How many there are, busy or not. Only called while passwords wait, so it may start to look for more. */
+  count(): number;
+  /** Starts the job on one of them. Returns false, and does not call back, if none is free. */
+  run(job: ScryptJob, done: OnKey): boolean;
+}
+
+interface Waiting {
+  readonly job: ScryptJob;
+  readonly mayDelegate: boolean;
+  readonly done: OnKey;
+}
+
+/** Runs scrypt on a limited number of this node's threads, and on other nodes while those are busy. Never calls back before it returns. */
+export class ScryptPool {
+  /** Hashes computed here, by `local` and `peer`: whose client sent the password. */
+  readonly counts = new Map([
+    ['local', 0],
+    ['peer', 0],
+  ]);
+  remote: RemoteThreads | null = null;
+  readonly #threads: number;
+  readonly #running = { local: 0, peer: 0 };
+  #waiting: readonly Waiting[] = [];
+
+  constructor(threads = Infinity) {
+    this.#threads = threads;
+  }
+
+  /** The threads that this node's own clients do not need. */
+  get spareThreads(): number {
+    return Math.max(0, this.#threads - this.#running.local - this.#waiting.length);
+  }
+
+  /** The caller bounds the number of jobs. One that another node fails to finish runs here. */
+  run(job: ScryptJob, mayDelegate: boolean, done: OnKey): void {
+    this.#waiting = [...this.#waiting, { job, mayDelegate, done }];
+    this.#startWaiting();
+  }
+
+  /** Runs another node's job if a thread is idle. Otherwise returns false, and does not call back. */
+  runForPeer(job: ScryptJob, done: OnKey): boolean {
+    if (!this.#hasIdleThread) return false;
+    this.#compute(job, 'peer', done);
+    return true;
+  }
+
+  get #hasIdleThread(): boolean {
+    return this.#running.local + this.#running.peer < this.#threads;
+  }
+
+  #startWaiting(): void {
+    this.#waiting = this.#waiting.filter((it) => !this.#start(it));
+  }
+
+  #start({ job, mayDelegate, done }: Waiting): boolean {
+    if (this.#hasIdleThread) {
+      this.#compute(job, 'local', done);
+      return true;
+    }
+    if (!mayDelegate || this.remote === null) return false;
+    return this.remote.run(job, (key) => {
+      if (key === null) this.#waiting = [{ job, mayDelegate: false, done }, ...this.#waiting];
+      this.#startWaiting();
+      if (key !== null) done(key);
+    });
+  }
+
+  #compute({ password, salt, keyBytes, cost }: ScryptJob, origin: 'local' | 'peer', done: OnKey): void {
+    const finish: OnKey = (key) => {
+      this.#running[origin] -= 1;
+      this.counts.set(origin, (this.counts.get(origin) ?? 0) + 1);
+      this.#startWaiting();
+      done(key);
+    };
+    this.#running[origin] += 1;
+    try {
+      const options = { ...cost, maxmem: MAX_MEMORY_BYTES };
+      scrypt(password, salt, keyBytes, options, (error, key) => finish(error === null ? key : null));
+    } catch {
+      // scrypt throws at once for invalid parameters.
+      setImmediate(finish, null);
+    }
+  }
+}

@@ -1,0 +1,173 @@
+import { once } from 'node:events';
+import { createServer, type AddressInfo } from 'node:net';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { nodeId } from '../../src/base/ordered-log.ts';
+import { formatAddress } from '../../src/config/address.ts';
+import type { FileStore } from '../../src/file-store/file-store.ts';
+import { PLAIN, newSecret, peerKey, waysBy } from '../../src/keys/cluster-keys.ts';
+import { PeerThreads, hashForPeer } from '../../src/node/peer-hashing.ts';
+import { HttpPeers, PeerFilesServer } from '../../src/transport/http/peer-files.ts';
+import { PasswordHasher, SCRYPT_COST } from '../../src/transport/pipe/password-hasher.ts';
+import type { PasswordAnswer } from '../../src/transport/pipe/pipe-context.ts';
+import { ScryptPool } from '../../src/transport/pipe/scrypt-pool.ts';
+import { IS_DEEP } from '../support/random-runs.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+import { until } from '../support/until.ts';
+
+const n2 = nodeId('n2');
+const RIGHT = { kind: 'checked', matches: true };
+const WRONG = { kind: 'checked', matches: false };
+const CHEAP_JOB = { password: '', salt: Buffer.alloc(0), keyBytes: 1, cost: { N: 2, r: 1, p: 1 } };
+
+/** A node with one thread, and a peer with two. */
+class TwoNodes {
+  nowMs = 0;
+  readonly sent: string[] = [];
+  readonly pool = new ScryptPool(1);
+  readonly peerPool = new ScryptPool(2);
+  readonly hasher = new PasswordHasher(() => this.nowMs, this.pool);
+  respond = (body: string): Promise<string> => hashForPeer(this.peerPool, body);
+  readonly remote = new PeerThreads({
+    others: () => [n2],
+    ask: (_node, body) => (this.sent.push(body), this.respond(body)),
+    nowMs: () => this.nowMs,
+  });
+
+  static async withOffer(): Promise<TwoNodes> {
+    const nodes = new TwoNodes();
+    nodes.pool.remote = nodes.remote;
+    await until('the peer has offered threads', () => nodes.remote.count() === 2);
+    return nodes;
+  }
+
+  /** Takes the only thread for the rest of this turn. */
+  occupy(): this {
+    this.pool.run(CHEAP_JOB, false, () => undefined);
+    return this;
+  }
+
+  hash(password: string): Promise<string> {
+    return new Promise((resolve) =>
+      this.hasher.hash(password, (it) => resolve(it.kind === 'hashed' ? it.passwordHash : '')),
+    );
+  }
+
+  check(password: string, stored: string): Promise<PasswordAnswer> {
+    return new Promise((resolve) => this.hasher.check(password, stored, resolve));
+  }
+
+  get delegated(): number | undefined {
+    return this.peerPool.counts.get('peer');
+  }
+}
+
+/** A hash of no known password. */
+const stored = (cost = 'ln=15,r=8,p=3'): string => `$scrypt$${cost}$${'A'.repeat(22)}$${'A'.repeat(43)}`;
+
+describe('hashing passwords on other nodes', () => {
+  it('creates and checks the same hashes as the node itself', async () => {
+    const [first, second] = await Promise.all([TwoNodes.withOffer(), TwoNodes.withOffer()]);
+    const [local, remote] = await Promise.all([first.hash('grüße'), first.hash('other')]);
+    expect(await Promise.all([second.check('other', remote), second.check('grüße', local)])).toEqual([
+      RIGHT,
+      RIGHT,
+    ]);
+    expect([first.delegated, second.delegated]).toEqual([1, 1]);
+  });
+
+  it('checks only the first guess at an account there', async () => {
+    const nodes = await TwoNodes.withOffer();
+    const guesses = [nodes.occupy().check('a', stored()), nodes.check('b', stored())];
+    expect(await Promise.all(guesses)).toEqual([WRONG, WRONG]);
+    expect(await nodes.occupy().check('c', stored())).toEqual(WRONG);
+    expect(nodes.delegated).toBe(1);
+  });
+
+  it('sends no hash with other parameters', async () => {
+    const nodes = await TwoNodes.withOffer();
+    expect(await nodes.occupy().check('a', stored('ln=4,r=8,p=3'))).toEqual(WRONG);
+    expect(nodes.sent).toEqual(['{}']);
+  });
+
+  it.each([
+    ['fails', () => Promise.reject(new Error('timed out'))],
+    ['is busy', () => Promise.resolve('{"threads":2}')],
+    ['returns half a key', () => Promise.resolve('{"threads":2,"key":"AAAA"}')],
+  ])('hashes locally if the peer %s, and waits for a new offer', async (_what, respond) => {
+    const nodes = await TwoNodes.withOffer();
+    nodes.respond = respond;
+    expect(await nodes.occupy().check('a', stored())).toEqual(WRONG);
+    expect([nodes.sent.length, nodes.remote.count()]).toEqual([2, 0]);
+    nodes.respond = (body) => hashForPeer(nodes.peerPool, body);
+    nodes.nowMs += 1_000;
+    await until('the peer has offered threads again', () => nodes.remote.count() === 2);
+  });
+
+  it('sends no password to a node without a recent offer, such as one of an older version', async () => {
+    const nodes = await TwoNodes.withOffer();
+    nodes.respond = () => Promise.reject(new Error('answered 404'));
+    nodes.nowMs += 5_000;
+    expect(nodes.remote.count()).toBe(0);
+    expect(await nodes.occupy().check('a', stored())).toEqual(WRONG);
+    expect(nodes.sent).toEqual(['{}', '{}']);
+  });
+
+  it('declines jobs while its own clients need the threads, and jobs of another cost', async () => {
+    const pool = new ScryptPool(1);
+    const request = (cost: object): string => JSON.stringify({ job: { password: 'a', salt: 'AAAA', cost } });
+    expect(await hashForPeer(pool, request({ ...SCRYPT_COST, p: 99 }))).toBe('{"threads":1}');
+    pool.run(CHEAP_JOB, true, () => undefined);
+    expect(await hashForPeer(pool, request(SCRYPT_COST))).toBe('{"threads":0}');
+    await expect(hashForPeer(pool, '{"job":1}')).rejects.toThrow('expected object');
+  });
+});
+
+describe('a confidential request', () => {
+  /** A node without a secret. `received`: how its connections began. */
+  async function plainNode(): Promise<{ readonly address: string; readonly received: string[] }> {
+    const peerServer = new PeerFilesServer({} as FileStore, () => 'cluster');
+    peerServer.confidential.set('/echo', async (body) => body);
+    const received: string[] = [];
+    const server = createServer((socket) => {
+      peerServer.serve(socket);
+      socket.on('data', (bytes) => received.push(bytes.toString('latin1')));
+    }).listen(0, '127.0.0.1');
+    onTestFinished(() => peerServer.close().then(() => void server.close()));
+    await once(server, 'listening');
+    return { address: `127.0.0.1:${(server.address() as AddressInfo).port}`, received };
+  }
+
+  it.each([
+    ['has no secret', PLAIN],
+    ['still accepts plain connections', waysBy([peerKey(newSecret())], 'taken')],
+  ])('is not sent in plain text by a node that %s', async (_what, ways) => {
+    const { address, received } = await plainNode();
+    const peers = new HttpPeers({ addressOf: () => address, ways: () => ways, clusterId: () => 'cluster' });
+    await expect(peers.askConfidentially(n2, '/echo', 'hunter2')).rejects.toBeInstanceOf(Error);
+    expect(received.join('')).not.toMatch(/POST|hunter2/);
+  });
+
+  it('is refused on a plain connection', async () => {
+    const { address } = await plainNode();
+    const headers = { 'conclave-cluster': 'cluster', connection: 'close' };
+    expect((await fetch(`http://${address}/echo`, { method: 'POST', headers, body: 'a' })).status).toBe(403);
+  });
+});
+
+describe.runIf(IS_DEEP)('a cluster with a secret', () => {
+  it('hashes the passwords of one busy node on the others', async () => {
+    const cluster = await RealCluster.raise({ secret: newSecret(), timings: { commandTimeoutMs: 120_000 } });
+    onTestFinished(() => cluster.remove());
+    const hashesForPeers = async (id: string): Promise<number> => {
+      const metrics = await (await fetch(`http://${formatAddress(cluster.node(id).http)}/metrics`)).text();
+      return Number(/^conclave_password_hashes_total\{origin="peer"\} (\d+)$/m.exec(metrics)?.[1]);
+    };
+    const names = Array.from({ length: 12 }, (_, at) => `user${at}x`);
+    const askAll = (id: string, line: (name: string) => string): Promise<string[]> =>
+      Promise.all(names.map(async (name) => (await cluster.connect(id)).ask(line(name))));
+    await askAll('n1', (name) => `1|${name}|the password of ${name}`);
+    const replies = await askAll('n2', (name) => `0|${name}123|the password of ${name}`);
+    expect(replies).toEqual(names.map((name) => `user : ${name} is now logged in`));
+    expect(await hashesForPeers('n3')).toBeGreaterThan(0);
+  });
+});
