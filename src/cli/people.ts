@@ -6,7 +6,7 @@ import { administer, whomToAsk, type AdminRequest } from './admin-request.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 import type { WebhookSummary } from '../chat/views/people-views.ts';
 import type { Deed } from '../chat/state/people.ts';
-import type { ExportPage, shown } from '../transport/http/people-routes.ts';
+import type { ExportPage, shown } from '../transport/http/person-export.ts';
 import { RESTORED, WEBHOOKS_OFF, botOf } from '../chat/state/settings-and-hooks.ts';
 import type { OrderKind } from '../chat/orders/order.ts';
 import type { AdminReply } from '../transport/http/admin-answers.ts';

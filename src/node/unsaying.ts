@@ -1,4 +1,5 @@
-import { setImmediate as othersHadTheirTurn, setTimeout as sleep } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { runView } from '../base/run-view.ts';
 import type { Order } from '../chat/orders/index.ts';
 import type { Written } from '../chat/views/people-views.ts';
 import { messageId, type AccountIndex, type MessageId } from '../chat/ids.ts';
@@ -70,15 +71,7 @@ const asked = (ask: (done: TaskDone) => void): Promise<Outcome> =>
 
 async function find({ machine }: Parts, { name, room, sinceMs }: Unsay): Promise<readonly Written[]> {
   const search = machine.people()?.writtenBy({ name, room, sinceMs });
-  if (search === undefined) return [];
-  for (;;) {
-    const step = search.next();
-    if (step.done === true) return step.value;
-    await new Promise<void>((resolve) =>
-      step.value === undefined ? resolve() : step.value.whenDone(resolve),
-    );
-    await othersHadTheirTurn();
-  }
+  return search === undefined ? [] : runView(search);
 }
 
 /**

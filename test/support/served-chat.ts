@@ -1,5 +1,6 @@
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { encodeGenesis } from '../../src/chat/command-codec.ts';
+import type { ColdStore } from '../../src/base/cold-store.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { DEFAULT_PIPE_OPTIONS } from '../../src/transport/pipe/pipe-context.ts';
 import { PipeServer } from '../../src/transport/pipe/pipe-server.ts';
@@ -22,8 +23,12 @@ export interface ServedChat {
 }
 
 /** @param version of the chat's rules; the newest that is released unless given. */
-export async function serveChat(version?: number, maxConnections = 100): Promise<ServedChat> {
-  const machine = new ChatMachine(version === NEXT ? { rules: NEXT_RULES } : {});
+export async function serveChat(
+  version?: number,
+  maxConnections = 100,
+  cold?: ColdStore,
+): Promise<ServedChat> {
+  const machine = new ChatMachine({ ...(version === NEXT && { rules: NEXT_RULES }), ...(cold && { cold }) });
   machine.genesis(encodeGenesis(LIMITS));
   machine.behaviourChanged(version ?? machine.newestBehaviour);
   const log = new LocalCluster(machine).join(nodeId('n1'));

@@ -1,5 +1,6 @@
 import { PendingReads, type ColdStore, type Pause } from '../../base/cold-store.ts';
 import type { MessageId } from '../ids.ts';
+import { CacheMiss, withoutBlocking } from './cold-reads.ts';
 import type { MessageHeap } from './message-heap.ts';
 import { placeOf, slabOf, type MessageIndex } from './message-index.ts';
 import type { MessageSlab } from './message-slab.ts';
@@ -10,6 +11,10 @@ const PAGES_OF_SLAB = 16;
 /** One shortlist covers at most this many lines, and reads about this many pages. Each takes a millisecond or two. */
 const SHORTLIST_LINES = 8_000;
 const SHORTLIST_PAGES = 128;
+
+/** A view is repeated for each page that it lacks. One that needs more pages, or more reads of cold messages, blocks instead. */
+const MAX_ATTEMPTS = 256;
+const MAX_HITS = 10_000;
 
 /** The lines of a range that may match a search. */
 export interface Shortlist {
@@ -67,6 +72,24 @@ export class ColdMessages {
       yield pending;
     }
     return true;
+  }
+
+  /**
+   * Returns the result of `view`, from the same turn. Yields instead of blocking, and then runs the view again, so it must have no side effects.
+   * @param likely the messages that it probably reads. They are loaded together, which saves attempts.
+   */
+  *read<Result>(view: () => Result, likely?: () => readonly MessageId[]): Generator<Pause, Result> {
+    for (let attempt = 0, hits = -1; !this.isEmpty && attempt < MAX_ATTEMPTS; attempt++) {
+      const result = withoutBlocking(view);
+      if (!(result instanceof CacheMiss)) return result;
+      // Without progress, the cache has dropped what the view read before.
+      if (result.hits <= hits || result.hits > MAX_HITS) break;
+      ({ hits } = result);
+      yield result.reads;
+      if (!result.reads.isDone) break;
+      if (attempt === 0 && likely !== undefined) yield* this.load(likely());
+    }
+    return view();
   }
 
   /**

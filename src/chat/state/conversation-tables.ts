@@ -41,6 +41,7 @@ export const conversationLimitsFact = factOf(
 /** Below the first, two account indexes fit into a small integer, which is the quickest key; below the second, into one number. */
 const TINY = 2 ** 15;
 const SMALL = 2 ** 26;
+const LONG_LIST = 1_024;
 const NONE: readonly never[] = [];
 
 /** What there is once for all conversations. */
@@ -106,6 +107,8 @@ export class ConversationTables implements ConversationScalars {
   /** How many rooms, and how many talks, each account is a member of. */
   readonly #memberships = { rooms: new Map<AccountIndex, number>(), talks: new Map<AccountIndex, number>() };
   readonly #ofAccount = new Map<AccountIndex, ConversationIndex[]>();
+  /** Where each conversation is in those lists, for long ones that have lost one. Leaving them all would take quadratic time otherwise. */
+  readonly #positions = new Map<AccountIndex, Map<ConversationIndex, number>>();
   /** Conversations that nobody can read any more, ascending. Their lines are removed step by step. */
   ended: readonly ConversationIndex[] = [];
 
@@ -254,17 +257,29 @@ export class ConversationTables implements ConversationScalars {
   /** The account has become a participant of this conversation. */
   joined(account: AccountIndex, conversation: ConversationIndex): void {
     const before = this.#ofAccount.get(account);
-    if (before === undefined) this.#ofAccount.set(account, [conversation]);
-    else before.push(conversation);
+    if (before === undefined) return void this.#ofAccount.set(account, [conversation]);
+    this.#positions.get(account)?.set(conversation, before.length);
+    before.push(conversation);
   }
 
   parted(account: AccountIndex, conversation: ConversationIndex): void {
     const before = this.#ofAccount.get(account);
-    const place = before?.indexOf(conversation) ?? -1;
-    if (before === undefined || place === -1) return;
+    if (before === undefined) return;
+    if (before.length > LONG_LIST && !this.#positions.has(account))
+      this.#positions.set(account, new Map(before.map((it, place) => [it, place])));
+    const positions = this.#positions.get(account);
+    const place =
+      positions === undefined ? before.indexOf(conversation) : (positions.get(conversation) ?? -1);
+    if (place === -1) return;
     const last = before.pop();
-    if (before.length === 0) this.#ofAccount.delete(account);
-    else if (last !== undefined && place < before.length) before[place] = last;
+    positions?.delete(conversation);
+    if (before.length === 0) {
+      this.#ofAccount.delete(account);
+      this.#positions.delete(account);
+    } else if (last !== undefined && place < before.length) {
+      before[place] = last;
+      positions?.set(last, place);
+    }
   }
 
   freeze(): FrozenConversations {

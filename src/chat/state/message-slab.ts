@@ -10,6 +10,7 @@ import {
   type BytesInPlace,
   type TextInPlace,
 } from '../bytes/byte-writer.ts';
+import { windowOf } from './cold-reads.ts';
 import { putLineHead, type LineHead } from './message-codec.ts';
 import { messageFactBytes, messageFactCopied } from './records.ts';
 import type { Fact, FactDigest } from '../declare/state-hash.ts';
@@ -149,7 +150,7 @@ export class MessageSlab {
   /** The fact of the message that lies here, to be used at once. */
   fact(at: number): Fact {
     if (this.#cold === null) return factAt(this.#view, at);
-    const { view, start } = this.#cold.window(at, HEAD_BYTES);
+    const { view, start } = windowOf(this.#cold, at, HEAD_BYTES);
     return factAt(view, start);
   }
 
@@ -158,7 +159,7 @@ export class MessageSlab {
     const length = this.#lengthAt(at);
     if (this.#cold === null)
       return { view: this.#view, start: at + HEAD_BYTES, end: at + HEAD_BYTES + length };
-    const { view, start } = this.#cold.window(at + HEAD_BYTES, length);
+    const { view, start } = windowOf(this.#cold, at + HEAD_BYTES, length);
     return { view, start, end: start + length };
   }
 
@@ -227,7 +228,7 @@ export class MessageSlab {
 
   #lengthAt(at: number): number {
     if (this.#cold === null) return lengthAt(this.#view, at);
-    const { view, start } = this.#cold.window(at, HEAD_BYTES);
+    const { view, start } = windowOf(this.#cold, at, HEAD_BYTES);
     return lengthAt(view, start);
   }
 

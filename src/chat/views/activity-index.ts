@@ -1,3 +1,4 @@
+import type { Pause } from '../../base/cold-store.ts';
 import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { IdList } from '../state/containers/message-lists.ts';
@@ -62,6 +63,16 @@ export class ActivityIndex {
       looked += isInRoom ? this.#take(state, id, head) : 1;
     }
     return 'more';
+  }
+
+  /** Like `readOn`, but yields while it reads the lines from the disk. */
+  *load(state: ChatState, looks: number): Generator<Pause, 'more' | 'done'> {
+    const { messages } = state;
+    if (!messages.cold.isEmpty && this.#upTo < messages.length) {
+      const first = messages.passGone(messageId(this.#upTo + 1));
+      yield* messages.cold.load(Array.from({ length: looks }, (_, at) => messageId(first + at)));
+    }
+    return this.readOn(state, looks);
   }
 
   /** All that may concern an account, and more. */

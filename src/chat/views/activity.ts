@@ -1,3 +1,4 @@
+import type { Pause } from '../../base/cold-store.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { callsOf } from '../text/links.ts';
@@ -32,8 +33,8 @@ export function* activityOf(
   { edits, activity }: Remembered,
   account: AccountIndex,
   below: number,
-): Generator<undefined, Activity> {
-  while (activity.readOn(state, LOOKS) === 'more') yield;
+): Generator<Pause, Activity> {
+  while ((yield* activity.load(state, LOOKS)) === 'more') yield;
   const isCalled = callsOf(state.accounts.get(account)?.name ?? '', state.people.personOf(account).isBot);
   const lists = activity.listsFor(account).map((list) => idsFrom(list, below, 'before'));
   const lines: Line[] = [];
@@ -45,7 +46,8 @@ export function* activityOf(
     if (id === last) continue;
     last = id;
     const why = activity.concerns(account, id);
-    const line = why === 'no' ? null : textOfOther(state, edits, account, id);
+    const line =
+      why === 'no' ? null : yield* state.messages.cold.read(() => textOfOther(state, edits, account, id));
     if (line !== null && (why === 'answer' || isCalled(line.text))) lines.push(line);
     looked += looksFor(line?.text ?? '');
     if (lines.length === MAX_LINES || looked >= MAX_LOOKS) return { lines, below: id };
@@ -63,11 +65,11 @@ export function* withOlderMentions(
   account: AccountIndex,
   room: ConversationIndex,
   chat: ChatSummary,
-): Generator<undefined, ChatSummary> {
+): Generator<Pause, ChatSummary> {
   const { rings, unread, unreadFrom, readUpTo } = chat;
   if (rings === null || unread < COUNTED || rings.mentions >= COUNTED) return chat;
   if (state.conversations.table.get(room)?.kind !== 'room') return chat;
-  for (let turn = 0; activity.readOn(state, LOOKS) === 'more'; turn += 1) {
+  for (let turn = 0; (yield* activity.load(state, LOOKS)) === 'more'; turn += 1) {
     if (turn === MAX_INDEX_TURNS) return chat;
     yield;
   }
@@ -82,8 +84,8 @@ export function* withOlderMentions(
     if (id === last) continue;
     last = id;
     checked += 1;
-    const line = textOfOther(state, edits, account, id);
-    if (line !== null) mentions += countMentions(state, account, [id]);
+    const line = yield* state.messages.cold.read(() => textOfOther(state, edits, account, id));
+    if (line !== null) mentions += yield* state.messages.cold.read(() => countMentions(state, account, [id]));
     looked += looksFor(line?.text ?? '');
     if (looked < LOOKS_FOR_NAME) continue;
     looked = 0;

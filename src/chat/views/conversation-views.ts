@@ -43,6 +43,7 @@ import {
   reactionsIn,
   reactionsTo,
   roomFor,
+  roomCountFor,
   roomsFor,
   roomNamesOf,
   shareRoom,
@@ -108,8 +109,18 @@ export class ConversationViews {
     return this.#linesOf(account).after(after, query);
   }
 
+  /** Like `nextLines`, but yields while it reads from the disk. */
+  loadLines(account: AccountIndex, after: number, query: LinesQuery): Generator<Pause, NextLines> {
+    return this.#linesOf(account).load(after, query);
+  }
+
+  /** Runs other views of this class, and yields while they need the disk. `view` may run several times. */
+  read<Result>(view: () => Result): Generator<Pause, Result> {
+    return this.#state.messages.cold.read(view);
+  }
+
   /** Whether it is more than `max` lines behind, or five times as many with those that it may not see. */
-  isBehind(account: AccountIndex, after: number, max: number): boolean {
+  isBehind(account: AccountIndex, after: number, max: number): Generator<Pause, boolean> {
     return this.#linesOf(account).isBehind(after, max);
   }
 
@@ -156,10 +167,12 @@ export class ConversationViews {
     account: AccountIndex,
     conversation: ConversationIndex,
     counts: 'unread' | 'unseen' = 'unread',
-  ): Generator<undefined, ChatSummary | null> {
-    const it = this.#state.conversations.table.get(conversation);
+  ): Generator<Pause, ChatSummary | null> {
     const summarize = counts === 'unread' ? summaryOf : unseenSummaryOf;
-    const chat = it === undefined ? null : summarize(this.#state, this.#remembered, account, it);
+    const chat = yield* this.read(() => {
+      const it = this.#state.conversations.table.get(conversation);
+      return it === undefined ? null : summarize(this.#state, this.#remembered, account, it);
+    });
     return chat && (yield* withOlderMentions(this.#state, this.#remembered, account, conversation, chat));
   }
 
@@ -177,6 +190,10 @@ export class ConversationViews {
   /** Open rooms, and others in which the account has a place, in the order of their names. */
   rooms(account: AccountIndex): readonly RoomSummary[] {
     return roomsFor(this.#state, account);
+  }
+
+  roomCount(account: AccountIndex): number {
+    return roomCountFor(this.#state, account);
   }
 
   /** The names of the rooms that the account is a member of, in no particular order. */
@@ -239,7 +256,7 @@ export class ConversationViews {
   }
 
   /** What concerns the account in all its rooms, below this message. Yields about every millisecond. */
-  activity(account: AccountIndex, below: number): Generator<undefined, Activity> {
+  activity(account: AccountIndex, below: number): Generator<Pause, Activity> {
     return activityOf(this.#state, this.#remembered, account, below);
   }
 

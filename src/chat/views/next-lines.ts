@@ -1,3 +1,4 @@
+import type { Pause } from '../../base/cold-store.ts';
 import type { AccountIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Line } from './conversation-types.ts';
@@ -22,6 +23,8 @@ export interface NextLines {
 }
 
 const LOOKS_FOR_A_LINE = 5;
+/** Lines that are read from the disk together. */
+const LOADED = 256;
 
 /** The lines that an account is sent without asking for them, over all its conversations. */
 export class AccountLines {
@@ -49,23 +52,39 @@ export class AccountLines {
     return { lines, upTo: Math.max(after, this.#state.messages.length) };
   }
 
+  /** Like `after`, but yields while it reads from the disk. */
+  load(after: number, query: LinesQuery): Generator<Pause, NextLines> {
+    return this.#state.messages.cold.read(
+      () => this.after(after, query),
+      () => this.#idsAfter(after, query.of, Math.min(query.max, LOADED)),
+    );
+  }
+
   /** Decodes no texts: a thousand long ones would take a whole turn. */
-  isBehind(after: number, max: number): boolean {
+  *isBehind(after: number, max: number): Generator<Pause, boolean> {
     const { messages } = this.#state;
     if (messages.length - after <= max) return false;
-    let [shown, looked] = [0, 0];
-    for (const id of idsAfter(this.#state, this.#account, after, 'all')) {
-      if (this.#isShown(id)) shown += 1;
-      looked += 1;
-      if (shown > max || looked > LOOKS_FOR_A_LINE * max) return true;
+    const ids = this.#idsAfter(after, 'all', LOOKS_FOR_A_LINE * max + 1);
+    if (ids.length <= max || ids.length > LOOKS_FOR_A_LINE * max) return ids.length > max;
+    let shown = 0;
+    for (let at = 0; at < ids.length && shown <= max; at += LOADED) {
+      const some = ids.slice(at, at + LOADED);
+      yield* messages.cold.load(some);
+      shown += some.filter((id) => this.#isShown(id)).length;
     }
-    return false;
+    return shown > max;
   }
 
   read(id: MessageId): Line | null {
     if (id < this.#state.conversations.firstLine) return readOldMail(this.#state, id);
     const viewer = this.#viewerOf(id);
     return viewer === null ? null : seen(viewer, id);
+  }
+
+  #idsAfter(after: number, of: LinesQuery['of'], max: number): readonly MessageId[] {
+    const ids: MessageId[] = [];
+    for (const id of idsAfter(this.#state, this.#account, after, of)) if (ids.push(id) >= max) break;
+    return ids;
   }
 
   #isShown(id: MessageId): boolean {

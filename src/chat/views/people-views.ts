@@ -27,7 +27,7 @@ import {
   type Registration,
 } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
-import { NO_PASSWORD, type Subscription } from '../state/settings-and-hooks.ts';
+import { NO_PASSWORD, type Hook, type Subscription } from '../state/settings-and-hooks.ts';
 import type { HookSummary } from './conversation-types.ts';
 import { hookSummary } from './room-views.ts';
 import { folded } from '../text/search-terms.ts';
@@ -93,9 +93,19 @@ export class PeopleViews {
 
   /** All webhooks, by their rooms. */
   get webhooks(): readonly WebhookSummary[] {
-    const { hooks, conversations, people, accounts } = this.#state;
+    return this.#summaries(this.#state.hooks.ascending());
+  }
+
+  /** The webhooks that the member with this name has created. */
+  webhooksBy(name: string): readonly WebhookSummary[] {
+    return this.#summaries(
+      this.#state.hooks.ascending().filter(({ by, maker }) => maker !== 0 && by === name),
+    );
+  }
+
+  #summaries(hooks: readonly Hook[]): readonly WebhookSummary[] {
+    const { conversations, people, accounts } = this.#state;
     return hooks
-      .ascending()
       .flatMap((hook): WebhookSummary[] => {
         const room = conversations.table.get(hook.room);
         if (room?.kind !== 'room') return [];

@@ -33,6 +33,16 @@ export function roomsFor(state: ChatState, account: AccountIndex): readonly Room
   return rooms.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
+/** How many rooms `roomsFor` lists. */
+export function roomCountFor({ conversations }: ChatState, account: AccountIndex): number {
+  let count = 0;
+  for (const index of conversations.roomIndexes()) {
+    const room = conversations.table.get(index);
+    if (room?.kind === 'room' && (room.entry !== 'invited' || roleIn(room, account) !== 'none')) count += 1;
+  }
+  return count;
+}
+
 /** The names of the rooms that the account is in, in no particular order. */
 export function roomNamesOf({ conversations }: ChatState, account: AccountIndex): readonly string[] {
   const names: string[] = [];

@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import type { CommandBody } from '../../chat/commands/index.ts';
-import { accountIndex } from '../../chat/ids.ts';
+import { accountIndex, type AccountIndex } from '../../chat/ids.ts';
 import { TOPIC_SETTERS, WRITERS } from '../../chat/state/conversation.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
 import { nameFault, profileFault } from '../../chat/text/visible-text.ts';
@@ -47,6 +47,12 @@ const MAX_BODY_BYTES = 2 ** 20;
 
 const whole = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
 const account = whole.transform(accountIndex);
+/** Checked by hand, because a schema for each element is slow, and one request can name 100,000 accounts. */
+const accounts = (max: number) =>
+  z.custom<AccountIndex[]>(
+    (it) => Array.isArray(it) && it.length <= max && it.every((one) => Number.isSafeInteger(one) && one >= 0),
+    `must be a list of at most ${max} account numbers`,
+  );
 const short = z.string().max(1_000);
 const fileId = z.string().regex(/^[0-9a-f]{32}$/);
 /** Nobody can take a name that ends like this. */
@@ -80,9 +86,7 @@ const BatchBody = z.strictObject({
         answersBeforeMs: whole,
         kind: z.enum(['text', 'edited', 'notice']),
         text: z.string().max(8_192),
-        reactions: z
-          .array(z.strictObject({ emoji: z.string().min(1).max(32), by: z.array(account).max(1_000) }))
-          .max(20),
+        reactions: z.array(z.strictObject({ emoji: z.string().min(1).max(32), by: accounts(1_000) })).max(20),
         file: z
           .strictObject({ id: fileId, name: short, type: short, bytes: whole, checksum: short })
           .nullable(),

@@ -1,4 +1,4 @@
-import { RecentMap } from '../../base/memory.ts';
+import { runView } from '../../base/run-view.ts';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { randomBytes, randomInt } from 'node:crypto';
@@ -26,9 +26,9 @@ import { timeOf as timeIn } from '../../chat/text/search-terms.ts';
 import { nameFault } from '../../chat/text/visible-text.ts';
 import { hookKeyOf, invitationKeyOf } from '../pipe/client-identity.ts';
 import { addressesIn } from '../../chat/state/login-and-mail.ts';
+import { ExportPages, exportPage, shown, type ExportPage } from './person-export.ts';
 import { ADDRESS_LIST } from './address-list.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
-import type { ConversationViews } from '../../chat/views/conversation-views.ts';
 import type { Deed } from '../../chat/state/people.ts';
 import { hashed } from '../pipe/password-hasher.ts';
 
@@ -98,8 +98,8 @@ export function addPeopleRoutes(
   app.post<Named>('/people/:name/export', admits('operators'), async (request, reply) => {
     const { name } = request.params;
     const { operator } = request;
-    const give = (subject: string, after: number): PeopleDone & ExportPage => {
-      const page = pageOf(subject, after);
+    const give = async (subject: string, after: number): Promise<PeopleDone & ExportPage> => {
+      const page = await pageOf(subject, after);
       pages.gave(operator, name, page.next);
       return page;
     };
@@ -115,13 +115,13 @@ export function addPeopleRoutes(
     );
   });
 
-  function pageOf(name: string, after: number): PeopleDone & ExportPage {
+  async function pageOf(name: string, after: number): Promise<PeopleDone & ExportPage> {
     const person = source.views()?.called(name) ?? null;
     const conversations = source.conversations();
     const page =
       person === null || conversations === null
         ? { records: [], next: null }
-        : exportPage(person, conversations, requests.webhooksOf(person.name), after);
+        : await runView(exportPage(person, conversations, requests.webhooksOf(person.name), after));
     return { ...done(`All data stored about ${name}.`), ...page };
   }
 }
@@ -275,7 +275,7 @@ export class PeopleRequests {
     reply: FastifyReply,
     schema: z.ZodType<Body>,
     orderOf: (body: Body) => Order | Promise<Order>,
-    say: (ordered: Ordered, body: Body) => PeopleDone,
+    say: (ordered: Ordered, body: Body) => PeopleDone | Promise<PeopleDone>,
   ): Promise<FastifyReply> {
     const views = this.#views(reply);
     if (views === null) return reply;
@@ -298,14 +298,13 @@ export class PeopleRequests {
         ? await withSignsOfLife(reply, () => this.order(operator, order))
         : { code: 'refused', message: `Nothing was done: ${why}.` };
     if ('code' in result) send(reply, result);
-    else void reply.code(200).send(say(result, body.data));
+    else void reply.code(200).send(await say(result, body.data));
     return reply;
   }
 
   /** The webhooks that an account has made: its owner knows their codes. */
   webhooksOf(name: string): readonly WebhookSummary[] {
-    const webhooks = this.#source.views()?.webhooks ?? [];
-    return webhooks.filter(({ by, madeBy }) => madeBy !== 'operator' && by === name);
+    return this.#source.views()?.webhooksBy(name) ?? [];
   }
 
   /** Mails an invitation to whom it is for. @returns the end of what the operator is told. */
@@ -352,106 +351,6 @@ const ListQuery = z.strictObject({
   after: z.coerce.number().int().min(0).default(0),
   max: z.coerce.number().int().min(1).max(1_000).default(100),
   name: z.string().max(64).default(''),
-});
-
-/** With more operators reading at the same time, an export may be noted more than once. */
-const MOST = 100;
-
-/** Remembers how far each operator has read an export. Only the next page of the same export is read without another note in the journal. */
-class ExportPages {
-  readonly #next = new RecentMap<string, number>(MOST);
-
-  /** Whether this page follows the one that this operator read last. */
-  goesOn(operator: string, name: string, after: number): boolean {
-    return after > 0 && this.#next.get(keyOf(operator, name)) === after;
-  }
-
-  /** @param next where the next page begins; null if that was the last one. */
-  gave(operator: string, name: string, next: number | null): void {
-    const key = keyOf(operator, name);
-    if (next === null) this.#next.delete(key);
-    else this.#next.set(key, next);
-  }
-}
-
-const keyOf = (operator: string, name: string): string => `${operator} ${name}`;
-
-/** Messages of one page: more would block the node for others. */
-const LINES_OF_PAGE = 200;
-
-export interface ExportPage {
-  readonly records: readonly object[];
-  /** Where the next page begins; null: this was the last one. */
-  readonly next: number | null;
-}
-
-/**
- * Everything that the cluster stores about one person. The first page has the account, its blocks, rooms, browsers and webhooks. Then follows every message
- * that the account may read.
- */
-function exportPage(
-  person: PersonSummary,
-  conversations: ConversationViews,
-  webhooks: readonly WebhookSummary[],
-  after: number,
-): ExportPage {
-  const { account } = person;
-  const about = after > 0 ? [] : [...aboutPerson(person, conversations), ...outside(person, webhooks)];
-  const lines = conversations.linesAfter(account, after, LINES_OF_PAGE, 'all');
-  const messages = lines.map(({ kind: type, wallTimeMs, ...message }) => ({
-    kind: 'message',
-    ...message,
-    type,
-    at: new Date(wallTimeMs).toISOString(),
-  }));
-  const last = lines.length < LINES_OF_PAGE ? undefined : lines.at(-1);
-  return { records: [...about, ...messages], next: last?.id ?? null };
-}
-
-/** The person's push subscriptions and webhooks. */
-const outside = ({ browsers }: PersonSummary, webhooks: readonly WebhookSummary[]): readonly object[] => [
-  ...browsers.map(({ address, renewedMs }) => ({
-    kind: 'browser',
-    address,
-    renewed: new Date(renewedMs).toISOString(),
-  })),
-  ...webhooks.map(({ room, name, createdMs }) => ({
-    kind: 'webhook',
-    room,
-    name,
-    created: new Date(createdMs).toISOString(),
-  })),
-];
-
-function aboutPerson(person: PersonSummary, conversations: ConversationViews): readonly object[] {
-  const rooms = conversations
-    .rooms(person.account)
-    .filter(({ role }) => role === 'owner' || role === 'member')
-    .map((room) => ({ kind: 'room', ...room }));
-  return [
-    { kind: 'account', ...shown(person) },
-    { kind: 'blocked', names: conversations.blocked(person.account) },
-    ...rooms,
-  ];
-}
-
-const timeOf = (ms: number): string | null => (ms === 0 ? null : new Date(ms).toISOString());
-
-/** A person, in the form that operators and their programs get. */
-export const shown = (person: PersonSummary) => ({
-  name: person.name,
-  id: `${person.name}123`,
-  created: timeOf(person.createdMs),
-  lastLogin: timeOf(person.loginMs),
-  online: person.isOnline,
-  logins: person.logins,
-  password: person.password,
-  banned: person.ban,
-  mail: person.mail === '' ? null : person.mail,
-  companyLogin: timeOf(person.companyMs),
-  kept: person.kept,
-  unreadByOthers: person.unreadByOthers,
-  unreadBytes: person.unreadBytes,
 });
 
 /** A mark that no operator's name can contain. */

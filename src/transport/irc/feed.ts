@@ -4,7 +4,7 @@ import type { MessageId } from '../../chat/ids.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
 import { awayText, cardOf, conversationLines } from './conversation-lines.ts';
 import type { ServerLine } from './irc-line.ts';
-import type { Steps } from './commands/command.ts';
+import { read, type Steps } from './commands/command.ts';
 import { Receipts } from './receipts.ts';
 import type { IrcSession } from './session.ts';
 
@@ -270,13 +270,13 @@ export class Feed {
     // The receipt removes messages from the mailbox, so none of these may be left out.
     const unreceived = new Set(views.unreceived(account));
     for (const id of unreceived) {
-      const line = id > seen && id <= start ? this.#find(id) : null;
+      const line = id > seen && id <= start ? yield* read(session, () => this.#find(id)) : null;
       if (line === null) continue;
       add(line.conversation, id);
       yield;
     }
     for (let from = start; from < upTo; yield) {
-      const lines = views.linesAfter(account, from, PAGE, 'all');
+      const { lines } = yield* views.loadLines(account, from, { max: PAGE, of: 'all', looks: Infinity });
       session.looked(LOOKS_AT_A_LINE * lines.length);
       for (const { id, conversation, kind, about } of lines)
         if (id <= upTo && kind === 'invitation') invitations.push(id);
@@ -292,7 +292,7 @@ export class Feed {
       if (batch !== null)
         session.write({ command: 'BATCH', params: [`+${batch}`, 'chathistory', conversation] });
       for (const id of shown) {
-        const line = this.#own.delete(id) ? null : this.#find(id);
+        const line = this.#own.delete(id) ? null : yield* read(session, () => this.#find(id));
         for (const it of line === null ? [] : this.#linesOf(line))
           session.write(batch === null ? it : { ...it, tags: { batch, ...it.tags } });
         yield;

@@ -296,6 +296,10 @@ class IrcConnection implements SessionOutput {
 
   // ---- what the session asks for ----
 
+  wake(): void {
+    this.#steer();
+  }
+
   get isFull(): boolean {
     return this.#stream.writableLength > MAX_WAITING_BYTES;
   }

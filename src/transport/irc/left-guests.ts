@@ -15,12 +15,12 @@ export function guestId({ chat, newId }: Pick<IrcContext, 'chat' | 'newId'>, nic
   return ids[Number.parseInt(clientKeyOf(other).slice(0, 8), 16) % Math.max(1, ids.length)] ?? other;
 }
 
-export const POLL_EVERY_MS = 5_000;
+export const POLL_EVERY_MS = 1_000;
 /** Their own node, or the next client with this nick, may see to them first. */
 const LEFT_FOR_MS = 10_000;
-/** Accounts in one look, and those among them for which it takes some calculation. */
-const MAX_NAMES = 5_000;
-const MAX_WITHOUT_PASSWORD = 40;
+/** Accounts in one look, and those among them for which it takes a millisecond of hashing. */
+const MAX_NAMES = 1_000;
+const MAX_WITHOUT_PASSWORD = 8;
 /** Deleted at a time. */
 const MAX_AT_ONCE = 50;
 

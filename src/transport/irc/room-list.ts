@@ -3,7 +3,7 @@ import { NO_REASON, accountOf, awayText, cardOf, realNameOf } from './conversati
 import { isSameName, timeTag } from './irc-context.ts';
 import { actions } from './guest-list.ts';
 import { inLines, type ServerLine } from './irc-line.ts';
-import type { Steps } from './commands/command.ts';
+import { read, type Steps } from './commands/command.ts';
 import type { IrcSession } from './session.ts';
 
 /** Bytes of names in one line of `NAMES`. */
@@ -185,7 +185,8 @@ export class RoomList {
     yield;
     if (room.topic !== '') this.topic(room);
     yield;
-    if (capabilities.has('draft/read-marker')) this.mark(room.name);
+    if (capabilities.has('draft/read-marker'))
+      session.answer(yield* read(session, () => this.#markOf(room.name)));
     if (!capabilities.has('no-implicit-names') && !capabilities.has('draft/no-implicit-names'))
       yield* this.names(room.name);
   }

@@ -45,6 +45,8 @@ export interface SessionOutput {
   readonly openChat: OpenChat;
   /** Closes the client's connection once it has taken what was written. */
   end(): void;
+  /** The session has work again. */
+  wake?(): void;
   /** Whether the client reads more slowly than lines arrive. */
   readonly isFull: boolean;
   /** Whether accounts without a password may be created here. */
@@ -207,6 +209,7 @@ export class IrcSession {
     if (this.state === 'ended') return false;
     // A client that reads nothing must not keep a node from stopping.
     if (this.#output.isFull) return this.links.hasEnded;
+    if (this.#jobs.areLoading) return false;
     return !this.#jobs.areDone || this.links.hasLine || this.links.hasEnded || this.#mayTakeCommand;
   }
 
@@ -238,7 +241,7 @@ export class IrcSession {
 
   #step(): void {
     if (this.#output.isFull) this.#loseLink();
-    else if (!this.#jobs.areDone) this.#jobs.step();
+    else if (!this.#jobs.areDone) this.#jobs.step(() => this.#output.wake?.());
     else if (this.links.hasLine) this.links.takeLine();
     else if (this.links.hasEnded) this.#loseLink();
     else if (this.state === 'open' && this.#postponed.length > 0) this.#carryOut(this.#postponed.shift());

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import type { Pause } from '../../base/cold-store.ts';
 import type { AccountIndex, MessageId } from '../../chat/ids.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';
@@ -32,6 +33,7 @@ const MAX_UNDER_WAY = 2;
 const MAX_QUEUED = 10;
 /** Steps in a turn. Most accounts take one step. */
 const A_TURN = 50;
+const CONVERSATIONS_A_STEP = 10;
 /** Between one round and the next. */
 const ROUND_MS = 60_000;
 /** Conversations that a letter names. */
@@ -62,7 +64,7 @@ export class MissedMail {
   readonly #lanes = Array.from({ length: MAX_UNDER_WAY }, (): (() => Promise<void>)[] => []);
   #round: readonly AccountIndex[] = [];
   /** The account that is being looked at, if that takes more than one step. */
-  #steps: Generator<undefined, void> | null = null;
+  #steps: Generator<Pause, void> | null = null;
   #nextRoundMs = 0;
   #lookedAtMs = Number.POSITIVE_INFINITY;
 
@@ -100,7 +102,13 @@ export class MissedMail {
         taken += 1;
         this.#steps = this.#consider(account, conversations, people);
       }
-      if (this.#steps.next().done === true) this.#steps = null;
+      const steps = this.#steps;
+      const { done, value: reads } = steps.next();
+      if (done === true) this.#steps = null;
+      else if (reads?.isDone === false) {
+        reads.whenDone(() => this.#steps === steps && this.look());
+        break;
+      }
     }
     this.#round = this.#round.slice(taken);
   }
@@ -109,13 +117,14 @@ export class MissedMail {
     account: AccountIndex,
     conversations: ConversationViews,
     people: PeopleViews,
-  ): Generator<undefined, void> {
+  ): Generator<Pause, void> {
     const { endOf, site, nowMs } = this.#parts;
     if (people.at(account)?.isOnline !== false) return;
     const chats: ChatSummary[] = [];
-    for (const conversation of conversations.conversationsOf(account)) {
+    for (const [at, conversation] of conversations.conversationsOf(account).entries()) {
       const chat = yield* conversations.fullChat(account, conversation, 'unseen');
-      if (chat !== null) chats.push(chat);
+      if (chat !== null && chat.unread > 0) chats.push(chat);
+      if ((at + 1) % CONVERSATIONS_A_STEP === 0) yield;
     }
     // The user may have returned meanwhile.
     const person = people.at(account);
@@ -204,9 +213,6 @@ function missedBy(
   people: PeopleViews,
 ): Missed | null {
   const shown = (name: string): string => calledIn(people.called(name), name);
-  const open = new Set(
-    conversations.roomNamesOf(account).filter((name) => conversations.room(account, name)?.entry === 'open'),
-  );
   const lines: string[] = [];
   let [count, elsewhere, upTo] = [0, 0, 0 as MessageId | 0];
   for (const { name, unread, rings, last, talk } of chats) {
@@ -216,7 +222,7 @@ function missedBy(
     if (missed === 0) continue;
     count += missed;
     if (last > upTo) upTo = last;
-    if (isRoom && !open.has(name)) elsewhere += missed;
+    if (isRoom && conversations.room(account, name)?.entry !== 'open') elsewhere += missed;
     else if (lines.length >= MAX_NAMED) elsewhere += missed;
     else if (isRoom) lines.push(`You were mentioned ${times(missed)} in ${linkless(name)}`);
     else if (talk === null) lines.push(`${shown(name)} wrote to you ${times(missed)}`);

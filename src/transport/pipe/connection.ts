@@ -8,7 +8,7 @@ import type { ChatResult } from '../../chat/state/result.ts';
 import type { ReadId, SubmissionId } from '../../base/ordered-log.ts';
 import { Outbox } from './outbox.ts';
 import type { PasswordJobId, PipeListener, SocketId } from './pipe-context.ts';
-import type { Feed } from './pushes.ts';
+import type { Feed } from './feeds.ts';
 import { TokenBucket, placeOf, type Pace, type Quota } from './rate-limits.ts';
 import { isCostly } from './request-traits.ts';
 

@@ -4,7 +4,6 @@ import {
   REPLACED_NOTICE,
   clientLoggedOutNotice,
   clientPushLine,
-  gapNotice,
   historyNotice,
   loggedOutNotice,
   marksNotices,
@@ -21,23 +20,18 @@ import type { Request } from '../../chat/pipe/requests.ts';
 import type { News } from '../../chat/state/presence.ts';
 import type { ConnectionView, InFlight } from '../../chat/views/chat-views.ts';
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';
-import type { Line } from '../../chat/views/conversation-types.ts';
-import { devicePushLine, roomPushLine } from '../../chat/views/lines.ts';
 import type { Connection } from './connection.ts';
+import { Feeds } from './feeds.ts';
 import { readable } from './files.ts';
 import type { PipeService } from './pipe-service.ts';
 import { TurnShare } from './request-flow.ts';
 
 /** How many messages are read from the state at a time. */
 const BATCH = 64;
-/** Fewer, if they are long. */
-const BATCH_CHARACTERS = 16_384;
 
 /** What messages and notices may take of a turn: 500 people who hear a line, or come back at one moment, must not keep all others waiting. */
 const TURN_MS = 5;
 const CONNECTIONS_PER_TURN = 256;
-/** How many batches of lines one connection gets in a turn. */
-const BATCHES_PER_TURN = 4;
 
 /**
  * Sends each connection what the state has for it: messages in flight, and notices that it was logged out or replaced. Looks at the state and never at the
@@ -127,8 +121,8 @@ export class Pushes {
     if (view.client === 'replaced') return 'replaced';
     this.#noticeLogout(connection, view);
     this.#push(connection, view);
-    let outcome = this.#feeds.show(connection, view);
-    if (lines === 'all') while (outcome === 'more') outcome = this.#feeds.show(connection, view);
+    let outcome = this.#feeds.show(connection, view, lines === 'all');
+    if (lines === 'all') while (outcome === 'more') outcome = this.#feeds.show(connection, view, true);
     if (outcome === 'held') this.#heldBack.add(connection);
     if (outcome === 'more') this.stale(connection);
     return 'current';
@@ -193,131 +187,6 @@ const mayBeGone = ({ phase, role }: Connection): boolean =>
 /** Whether a reply has carried it already. True only once. */
 const isCarried = (connection: Connection, item: InFlight): boolean =>
   item.by === 'collect' && connection.carriedByReply.delete(item.message.id);
-
-/** How far a connection has been sent its account's lines. */
-export interface Feed {
-  readonly account: number;
-  upTo: number;
-  /** After a long absence, only messages that no device has received are sent, up to `end`. */
-  gap: { from: number; readonly end: number } | null;
-}
-
-/**
- * Sends devices all lines of their account in the order of IDs, and people on plain connections what is said in their rooms. The position is what was
- * written, not what was applied, so nothing is left out when a replica loads a snapshot.
- */
-class Feeds {
-  readonly #service: PipeService;
-
-  constructor(service: PipeService) {
-    this.#service = service;
-  }
-
-  /** Writes what is available. `held`: its socket must take something before more is written. `more`: others have their turn first. */
-  show(connection: Connection, view: ConnectionView): 'done' | 'held' | 'more' {
-    const views = this.#service.context.views.conversations();
-    if (views === null || view.account === null) {
-      connection.feed = null;
-      if (views !== null && connection.readsRoomsFrom !== null) connection.readsRoomsFrom = views.last;
-      return 'done';
-    }
-    if (view.receivedUpTo !== null) return this.#showDevice(connection, view, view.receivedUpTo, views);
-    const from = connection.readsRoomsFrom;
-    return from === null ? 'done' : this.#showRooms(connection, view, from, views);
-  }
-
-  #showDevice(
-    connection: Connection,
-    { account }: ConnectionView,
-    receivedUpTo: number,
-    views: ConversationViews,
-  ): 'done' | 'held' | 'more' {
-    if (account === null) return 'done';
-    let { feed } = connection;
-    if (feed?.account !== account.index) {
-      feed = { account: account.index, upTo: receivedUpTo, gap: null };
-      connection.feed = feed;
-      this.#service.writes.write(connection, historyNotice(views.limits));
-      const { mostLinesBehind } = this.#service.context.options;
-      if (!connection.wantsAllLines && views.isBehind(account.index, receivedUpTo, mostLinesBehind)) {
-        feed.gap = { from: receivedUpTo, end: views.last };
-        this.#service.writes.write(connection, gapNotice(receivedUpTo, views.last));
-      }
-    }
-    for (let { gap } = feed; gap !== null; gap = feed.gap) {
-      if (this.#isFull(connection)) return 'held';
-      const max = batchFor(connection);
-      const lines = views.waiting(account.index, gap.from, gap.end, max);
-      this.#writeAll(connection, lines, this.#forDevice);
-      gap.from = lines.at(-1)?.id ?? gap.end;
-      if (lines.length === max) continue;
-      feed.gap = null;
-      feed.upTo = gap.end;
-    }
-    return this.#goOn(connection, feed, views, 'all', this.#forDevice);
-  }
-
-  #showRooms(
-    connection: Connection,
-    { account }: ConnectionView,
-    from: number,
-    views: ConversationViews,
-  ): 'done' | 'held' | 'more' {
-    if (account === null) return 'done';
-    const before = connection.feed;
-    const feed: Feed =
-      before?.account === account.index
-        ? before
-        : { account: account.index, upTo: before === null ? from : views.last, gap: null };
-    connection.feed = feed;
-    // The reply has already told people about their own actions.
-    return this.#goOn(connection, feed, views, 'rooms', (line) =>
-      line.from === account.name || (line.kind === 'left' && line.text === account.name)
-        ? ''
-        : roomPushLine(readable(line, this.#service.context.files, 'person')),
-    );
-  }
-
-  readonly #forDevice = (line: Line): string =>
-    devicePushLine(readable(line, this.#service.context.files, 'program'));
-
-  #goOn(
-    connection: Connection,
-    feed: Feed,
-    views: ConversationViews,
-    of: 'all' | 'rooms',
-    format: (line: Line) => string,
-  ): 'done' | 'held' | 'more' {
-    const account = feed.account as AccountIndex;
-    for (let batches = 0; feed.upTo < views.last; batches += 1) {
-      if (this.#isFull(connection)) return 'held';
-      if (batches === BATCHES_PER_TURN) return 'more';
-      const max = batchFor(connection);
-      const { lines, upTo } = views.nextLines(account, feed.upTo, {
-        max,
-        of,
-        looks: 4 * BATCH,
-        characters: BATCH_CHARACTERS,
-      });
-      this.#writeAll(connection, lines, format);
-      feed.upTo = upTo;
-    }
-    return 'done';
-  }
-
-  #writeAll(connection: Connection, lines: readonly Line[], format: (line: Line) => string): void {
-    let text = '';
-    for (const line of lines) text += format(line);
-    if (connection.lineCredit !== null) connection.lineCredit -= lines.length;
-    if (text !== '') this.#service.writes.write(connection, text);
-  }
-
-  #isFull({ outbox, lineCredit }: Connection): boolean {
-    return lineCredit === 0 || outbox.bufferedBytes >= this.#service.context.options.maxBufferedBytes;
-  }
-}
-
-const batchFor = ({ lineCredit }: Connection): number => Math.min(BATCH, lineCredit ?? BATCH);
 
 /** How many notices wait for a connection. A slower one must ask again for what it shows. */
 const MAX_MISSED = 100;

@@ -134,7 +134,7 @@ describe('what a question looks at', () => {
     chat.person('zoe').says('3|bob|see you');
     const account = machine.credentialById('bob123')!.account;
     const lines = vi.spyOn(MessageStore.prototype, 'line');
-    expect(machine.conversations()!.isBehind(account, from, 1_000)).toBe(true);
+    expect(machine.conversations()!.isBehind(account, from, 1_000).next().value).toBe(true);
     expect(lines.mock.calls.length).toBeLessThanOrEqual(5_000);
     lines.mockClear();
     const query = { max: 64, of: 'all', looks: 256 } as const;

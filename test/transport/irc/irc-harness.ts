@@ -1,4 +1,5 @@
 import { connect, type Socket } from 'node:net';
+import type { ColdStore } from '../../../src/base/cold-store.ts';
 import { IrcCounts } from '../../../src/transport/irc/irc-counts.ts';
 import { LocalClients } from '../../../src/transport/irc/local-clients.ts';
 import { TopicSetters } from '../../../src/transport/irc/topic-setters.ts';
@@ -25,8 +26,8 @@ export class IrcChat {
   }
 
   /** @param version of the chat's rules; the newest that is released unless given. */
-  static async start(version?: number): Promise<IrcChat> {
-    const chat = await serveChat(version);
+  static async start(version?: number, cold?: ColdStore): Promise<IrcChat> {
+    const chat = await serveChat(version, undefined, cold);
     /** So far the door's clock is ahead of others. */
     const ahead = { ms: 0 };
     const door = new IrcServer({

@@ -1,7 +1,34 @@
 import { describe, expect, it } from 'vitest';
 import { RULES } from '../../../src/chat/rules.ts';
+import { exportPage } from '../../../src/transport/http/person-export.ts';
 import { SmallHistory } from '../../support/history-in-file.ts';
 import { PipeHarness } from './pipe-harness.ts';
+
+const PHONE = 'phone'.padEnd(22, 'x');
+const LINES = Array.from({ length: 300 }, (_, at) => `@bob line ${at}`);
+
+/** A room whose 300 lines are in the history file. Each mentions bob, who has read none. */
+function coldChat(cachedPages = 512) {
+  const history = new SmallHistory({ slabBytes: 2_000, cachedPages });
+  const chat = new PipeHarness({ commandBurst: 10_000 }, {}, RULES, undefined, [], {}, history.file);
+  const [ann, bob] = [chat.person('ann'), chat.person('bob')];
+  ann.says('create|#tea');
+  bob.says('join|#tea');
+  const phone = chat.connect();
+  phone.says(`hello|${PHONE}|1|device`, '#1|0|bob123');
+  phone.vanishes();
+  bob.vanishes();
+  ann.vanishes();
+  chat.connect().says('0|ann123', ...LINES.map((text) => `3|#tea|${text}`));
+  history.idle(chat.cluster.machine);
+  const finish = (): void => {
+    for (let turn = 0; turn < 300; turn++) {
+      history.raw.settle();
+      chat.settle();
+    }
+  };
+  return { history, chat, finish };
+}
 
 describe('a question about messages in the history file', () => {
   it.each([
@@ -32,6 +59,17 @@ describe('a question about messages in the history file', () => {
     expect(history.file.status.blockingReads).toBe(blockingReads);
   });
 
+  it.each(['chats', 'activity'])('%s never blocks on the disk', (question) => {
+    const { history, chat, finish } = coldChat();
+    const bob = chat.connect();
+    bob.says('0|bob123');
+    const { blockingReads } = history.file.status;
+    const early = bob.says(`#q|${question}`);
+    finish();
+    expect([early, bob.read().at(-1)]).toEqual([[], expect.stringMatching(/^#q\|ok\|/)]);
+    expect(history.file.status.blockingReads).toBe(blockingReads);
+  });
+
   it.each([
     ['search', () => 'search|nothing'],
     ['thread', (first: number) => `thread|${first}`],
@@ -49,5 +87,39 @@ describe('a question about messages in the history file', () => {
       history.raw.settle();
     }
     expect(ann.read().at(-1)).toMatch(/^#q\|ok\|more\|\d+$/);
+  });
+});
+
+describe('missed lines in the history file', () => {
+  const textsIn = (lines: readonly string[]): readonly string[] =>
+    lines.flatMap((line) => /\|text\|0\|(.*)$/.exec(line)?.[1] ?? []);
+
+  it('are pushed to a device in order, without blocking on the disk', () => {
+    const { history, chat, finish } = coldChat();
+    const { blockingReads } = history.file.status;
+    const phone = chat.connect();
+    expect(textsIn(phone.says(`hello|${PHONE}|2|device`))).toEqual([]);
+    finish();
+    expect(textsIn(phone.read())).toEqual(LINES);
+    expect(history.file.status.blockingReads).toBe(blockingReads);
+  });
+
+  it('arrive even if the cache is too small for one batch', () => {
+    const { chat, finish } = coldChat(2);
+    const phone = chat.connect();
+    const early = phone.says(`hello|${PHONE}|2|device`);
+    finish();
+    expect(textsIn([...early, ...phone.read()])).toEqual(LINES);
+  });
+
+  it('are exported without blocking on the disk', () => {
+    const { history, chat } = coldChat();
+    const { blockingReads } = history.file.status;
+    const { machine } = chat.cluster;
+    const page = history.finish(
+      exportPage(machine.people()!.called('bob')!, machine.conversations()!, [], 0),
+    );
+    expect(page.records).toContainEqual(expect.objectContaining({ text: LINES[100] }));
+    expect(history.file.status.blockingReads).toBe(blockingReads);
   });
 });

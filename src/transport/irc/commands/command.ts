@@ -1,3 +1,5 @@
+import type { Pause, PendingReads } from '../../../base/cold-store.ts';
+import type { ConversationViews } from '../../../chat/views/conversation-views.ts';
 import type { IrcSession } from '../session.ts';
 
 /** A command of IRC. */
@@ -60,13 +62,20 @@ export function matcherOf(mask: string): (text: string) => boolean {
 }
 
 /** Work that may be long: every step does a little of it, such as one line of an answer. */
-export type Steps = Generator<undefined, void, undefined>;
+export type Steps = Generator<Pause, void, undefined>;
+
+/** Runs a view, which may be repeated, and yields while it needs the disk. */
+export const read = <Result>(
+  session: IrcSession,
+  view: (views: ConversationViews) => Result,
+): Generator<Pause, Result, undefined> => session.views.read(() => view(session.views));
 
 /** What one client has begun and takes several steps. The last that was begun goes first, with all that it begins itself. */
 export class Jobs {
   #open: Steps[] = [];
   /** Begun since the last step, in this order. */
   #begun: Steps[] = [];
+  #awaited: PendingReads | undefined;
 
   begin(steps: Steps): void {
     this.#begun.push(steps);
@@ -76,11 +85,19 @@ export class Jobs {
     return this.#open.length === 0 && this.#begun.length === 0;
   }
 
-  /** Goes on with the first one, if there is any. */
-  step(): void {
+  /** Whether the last step has begun reads of the history file that have not finished. */
+  get areLoading(): boolean {
+    return this.#awaited?.isDone === false;
+  }
+
+  /** Goes on with the first one, if there is any. Calls `onLoaded` when the reads of this step have finished. */
+  step(onLoaded: () => void): void {
     this.#open.unshift(...this.#begun.splice(0));
     const [first] = this.#open;
-    if (first?.next().done === true) this.#open.shift();
+    const step = first?.next();
+    if (step?.done === true) this.#open.shift();
+    this.#awaited = step?.value ?? undefined;
+    if (this.areLoading) this.#awaited?.whenDone(onLoaded);
   }
 
   drop(): void {

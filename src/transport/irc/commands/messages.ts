@@ -1,3 +1,4 @@
+import type { Pause } from '../../../base/cold-store.ts';
 import { isService } from '../../../chat/pipe/names-and-passwords.ts';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import { awayText, cardOf, conversationLines } from '../conversation-lines.ts';
@@ -8,7 +9,7 @@ import { whyNot } from '../chat-link.ts';
 import type { IrcSession } from '../session.ts';
 import { MAX_HISTORY, MAX_TARGETS } from './server.ts';
 import { serviceCalled, tellService } from './services.ts';
-import { listOf, type Commands, type Steps } from './command.ts';
+import { read, listOf, type Commands, type Steps } from './command.ts';
 import type { Line, PageQuery } from '../../../chat/views/conversation-types.ts';
 import type { MessageId } from '../../../chat/ids.ts';
 
@@ -186,7 +187,7 @@ const LOOKS_AT_A_LINE = 10;
 /** Where in a conversation: between the messages before this ID and those from it on. */
 type Place = { readonly before: number; readonly after: number };
 
-type Found = Generator<undefined, readonly MessageId[], undefined>;
+type Found = Generator<Pause, readonly MessageId[], undefined>;
 
 /** Finds lines of one conversation, as its reader sees them. */
 class Shelf {
@@ -214,11 +215,13 @@ class Shelf {
     max: number,
     isWanted: (line: Line) => boolean,
   ): Found {
-    const { views, account } = this.#session;
+    const { account } = this.#session;
     const found: MessageId[] = [];
     let at = from;
     while (found.length < max) {
-      const page = views.page(account, this.#name, { direction, from: at, max: MAX_HISTORY });
+      const query = { direction, from: at, max: MAX_HISTORY };
+      yield* this.#session.views.loadPage(account, this.#name, query);
+      const page = yield* read(this.#session, (views) => views.page(account, this.#name, query));
       if (typeof page === 'string' || page.lines.length === 0) break;
       this.#session.looked(LOOKS_AT_A_LINE * page.lines.length);
       const inOrder = direction === 'after' ? page.lines : page.lines.toReversed();
@@ -278,11 +281,14 @@ function* history(session: IrcSession, params: readonly string[]): Steps {
   }
   const shelf = new Shelf(session, target);
   // A direct conversation without messages has an empty history, which is not an error.
-  if (!shelf.exists && (target.startsWith('#') || cardOf(session, target) === null)) {
+  if (
+    !(yield* read(session, () => shelf.exists)) &&
+    (target.startsWith('#') || cardOf(session, target) === null)
+  ) {
     session.fail('CHATHISTORY', 'INVALID_TARGET', word, target, 'There is no such conversation');
     return;
   }
-  const places = rest.slice(0, -1).map((it) => placeOf(shelf, it));
+  const places = yield* read(session, () => rest.slice(0, -1).map((it) => placeOf(shelf, it)));
   const [first, second] = places;
   if (first === undefined || places.includes(null) || first === null) {
     session.fail('CHATHISTORY', 'INVALID_MSGREFTYPE', word, target, 'Use msgid=NUMBER or timestamp=TIME');
@@ -352,7 +358,7 @@ function* inBatch<Item>(
   const batch = capabilities.has('batch') ? responses.newBatch() : null;
   if (batch !== null) responses.beginBatch({ command: 'BATCH', params: [`+${batch}`, ...kind] });
   for (const item of items) {
-    for (const line of linesOf(item))
+    for (const line of yield* read(session, () => linesOf(item)))
       session.answer(batch === null ? line : { ...line, tags: { batch, ...line.tags } });
     yield;
   }
@@ -360,19 +366,15 @@ function* inBatch<Item>(
 }
 
 /** When the last text was written that history shows; 0: never. */
-function* lastSaid(
-  session: IrcSession,
-  name: string,
-  last: MessageId,
-): Generator<undefined, number, undefined> {
-  const { views, account } = session;
+function* lastSaid(session: IrcSession, name: string, last: MessageId): Generator<Pause, number, undefined> {
+  const { account } = session;
   const isWanted = wantedBy(session);
-  const line = views.line(account, last);
+  const line = yield* read(session, (views) => views.line(account, last));
   session.looked(1);
   yield;
   if (line !== null && isWanted(line)) return line.wallTimeMs;
   const [said] = yield* new Shelf(session, name).take('before', last, 0, 1, isWanted);
-  return said === undefined ? 0 : (views.line(account, said)?.wallTimeMs ?? 0);
+  return said === undefined ? 0 : (session.views.line(account, said)?.wallTimeMs ?? 0);
 }
 
 /** Conversations in which something was said between two times. */
@@ -386,7 +388,8 @@ function* targets(session: IrcSession, [from = '', to = '', count = '']: readonl
   }
   const found: { readonly name: string; readonly lastMs: number }[] = [];
   for (const conversation of session.views.conversationsOf(session.account)) {
-    const { name = '', last = 0, lastMs = 0 } = session.views.chat(session.account, conversation) ?? {};
+    const chat = yield* read(session, (views) => views.chat(session.account, conversation));
+    const { name = '', last = 0, lastMs = 0 } = chat ?? {};
     yield;
     // Nothing in it is later than its last line, which may only say that somebody joined.
     const saidMs = last === 0 || lastMs <= low ? 0 : yield* lastSaid(session, name, last);

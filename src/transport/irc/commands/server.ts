@@ -188,7 +188,7 @@ function userCounts(session: IrcSession): void {
   const { views, account } = session;
   const { counts } = session.context;
   const { onlineCount: online } = views;
-  const rooms = views.rooms(account).length;
+  const rooms = views.roomCount(account);
   session.looked(rooms);
   session.reply('251', `There are ${online} users and 0 invisible on 1 servers`);
   session.reply('252', '0', 'operator(s) online');

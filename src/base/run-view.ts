@@ -1,0 +1,12 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { Pause } from './cold-store.ts';
+
+/** Runs a long view to its end, one step in each turn of the event loop. */
+export async function runView<Result>(view: Generator<Pause, Result>): Promise<Result> {
+  for (;;) {
+    const { done, value } = view.next();
+    if (done === true) return value;
+    if (value !== undefined) await new Promise<void>((resolve) => value.whenDone(resolve));
+    await nextTurn();
+  }
+}

@@ -1,0 +1,119 @@
+/* What operators read about one user: the summary, and the pages of an export. */
+
+import type { Pause } from '../../base/cold-store.ts';
+import { RecentMap } from '../../base/memory.ts';
+import type { ConversationViews } from '../../chat/views/conversation-views.ts';
+import type { PersonSummary, WebhookSummary } from '../../chat/views/people-views.ts';
+
+/** With more operators reading at the same time, an export may be noted more than once. */
+const MOST = 100;
+
+/** Remembers how far each operator has read an export. Only the next page of the same export is read without another note in the journal. */
+export class ExportPages {
+  readonly #next = new RecentMap<string, number>(MOST);
+
+  /** Whether this page follows the one that this operator read last. */
+  goesOn(operator: string, name: string, after: number): boolean {
+    return after > 0 && this.#next.get(keyOf(operator, name)) === after;
+  }
+
+  /** @param next where the next page begins; null if that was the last one. */
+  gave(operator: string, name: string, next: number | null): void {
+    const key = keyOf(operator, name);
+    if (next === null) this.#next.delete(key);
+    else this.#next.set(key, next);
+  }
+}
+
+const keyOf = (operator: string, name: string): string => `${operator} ${name}`;
+
+/** Messages of one page: more would block the node for others. */
+const LINES_OF_PAGE = 200;
+const ROOMS_A_TURN = 200;
+
+export interface ExportPage {
+  readonly records: readonly object[];
+  /** Where the next page begins; null: this was the last one. */
+  readonly next: number | null;
+}
+
+/**
+ * Everything that the cluster stores about one person. The first page has the account, its blocks, rooms, browsers and webhooks. Then follows every message
+ * that the account may read.
+ */
+export function* exportPage(
+  person: PersonSummary,
+  conversations: ConversationViews,
+  webhooks: readonly WebhookSummary[],
+  after: number,
+): Generator<Pause, ExportPage> {
+  const { account } = person;
+  const about =
+    after > 0 ? [] : [...(yield* aboutPerson(person, conversations)), ...outside(person, webhooks)];
+  const { lines } = yield* conversations.loadLines(account, after, {
+    max: LINES_OF_PAGE,
+    of: 'all',
+    looks: Infinity,
+  });
+  const messages = lines.map(({ kind: type, wallTimeMs, ...message }) => ({
+    kind: 'message',
+    ...message,
+    type,
+    at: new Date(wallTimeMs).toISOString(),
+  }));
+  const last = lines.length < LINES_OF_PAGE ? undefined : lines.at(-1);
+  yield;
+  return { records: [...about, ...messages], next: last?.id ?? null };
+}
+
+/** The person's push subscriptions and webhooks. */
+const outside = ({ browsers }: PersonSummary, webhooks: readonly WebhookSummary[]): readonly object[] => [
+  ...browsers.map(({ address, renewedMs }) => ({
+    kind: 'browser',
+    address,
+    renewed: new Date(renewedMs).toISOString(),
+  })),
+  ...webhooks.map(({ room, name, createdMs }) => ({
+    kind: 'webhook',
+    room,
+    name,
+    created: new Date(createdMs).toISOString(),
+  })),
+];
+
+function* aboutPerson(
+  person: PersonSummary,
+  conversations: ConversationViews,
+): Generator<Pause, readonly object[]> {
+  const rooms: object[] = [];
+  for (const [at, name] of conversations.roomNamesOf(person.account).toSorted().entries()) {
+    if (at % ROOMS_A_TURN === 0) yield;
+    const room = conversations.room(person.account, name);
+    if (room?.role === 'owner' || room?.role === 'member') rooms.push({ kind: 'room', ...room });
+  }
+  yield;
+  return [
+    { kind: 'account', ...shown(person) },
+    { kind: 'blocked', names: conversations.blocked(person.account) },
+    ...rooms,
+  ];
+}
+
+const timeOf = (ms: number): string | null => (ms === 0 ? null : new Date(ms).toISOString());
+
+/** A person, in the form that operators and their programs get. */
+export const shown = (person: PersonSummary) => ({
+  name: person.name,
+  id: `${person.name}123`,
+  created: timeOf(person.createdMs),
+  lastLogin: timeOf(person.loginMs),
+  online: person.isOnline,
+  logins: person.logins,
+  password: person.password,
+  banned: person.ban,
+  mail: person.mail === '' ? null : person.mail,
+  companyLogin: timeOf(person.companyMs),
+  kept: person.kept,
+  unreadByOthers: person.unreadByOthers,
+  unreadBytes: person.unreadBytes,
+});

@@ -1,0 +1,194 @@
+import type { Pause, PendingReads } from '../../base/cold-store.ts';
+import type { AccountIndex } from '../../chat/ids.ts';
+import { gapNotice, historyNotice } from '../../chat/pipe/replies.ts';
+import type { ConnectionView } from '../../chat/views/chat-views.ts';
+import type { Line } from '../../chat/views/conversation-types.ts';
+import type { ConversationViews } from '../../chat/views/conversation-views.ts';
+import { devicePushLine, roomPushLine } from '../../chat/views/lines.ts';
+import type { Connection } from './connection.ts';
+import { readable } from './files.ts';
+import type { PipeService } from './pipe-service.ts';
+
+/** How many lines are read from the state at a time. */
+const BATCH = 64;
+/** Fewer, if they are long. */
+const BATCH_CHARACTERS = 16_384;
+/** How many batches of lines one connection gets in a turn. */
+const BATCHES_PER_TURN = 4;
+
+/** `held`: its socket must take something before more is written. `more`: others have their turn first. `loading`: it goes on when the disk has answered. */
+type Outcome = 'done' | 'held' | 'more' | 'loading';
+
+/** How far a connection has been sent its account's lines. */
+export interface Feed {
+  readonly account: number;
+  upTo: number;
+  /** After a long absence, only messages that no device has received are sent, up to `end`. */
+  gap: { from: number; readonly end: number } | null;
+  /** Whether it is still to be decided if there is a gap. */
+  mayHaveGap: boolean;
+  /** The view that waits for the history file. Nothing above changes until it has finished. */
+  loading: {
+    readonly views: ConversationViews;
+    readonly view: Generator<Pause, unknown>;
+    readonly reads: PendingReads;
+  } | null;
+}
+
+const feedFrom = (account: number, upTo: number, mayHaveGap: boolean): Feed => ({
+  account,
+  upTo,
+  gap: null,
+  mayHaveGap,
+  loading: null,
+});
+
+/**
+ * Sends devices all lines of their account in the order of IDs, and people on plain connections what is said in their rooms. The position is what was
+ * written, not what was applied, so nothing is left out when a replica loads a snapshot.
+ */
+export class Feeds {
+  readonly #service: PipeService;
+  #mayBlock = false;
+
+  constructor(service: PipeService) {
+    this.#service = service;
+  }
+
+  /** Writes what is available. `mayBlock`: the connection cannot wait for the disk, because it is about to end. */
+  show(connection: Connection, view: ConnectionView, mayBlock: boolean): Outcome {
+    this.#mayBlock = mayBlock;
+    const views = this.#service.context.views.conversations();
+    if (views === null || view.account === null) {
+      connection.feed = null;
+      if (views !== null && connection.readsRoomsFrom !== null) connection.readsRoomsFrom = views.last;
+      return 'done';
+    }
+    if (view.receivedUpTo !== null) return this.#showDevice(connection, view, view.receivedUpTo, views);
+    const from = connection.readsRoomsFrom;
+    return from === null ? 'done' : this.#showRooms(connection, view, from, views);
+  }
+
+  #showDevice(
+    connection: Connection,
+    { account }: ConnectionView,
+    receivedUpTo: number,
+    views: ConversationViews,
+  ): Outcome {
+    if (account === null) return 'done';
+    let { feed } = connection;
+    if (feed?.account !== account.index) {
+      feed = feedFrom(account.index, receivedUpTo, !connection.wantsAllLines);
+      connection.feed = feed;
+      this.#service.writes.write(connection, historyNotice(views.limits));
+    }
+    if (feed.mayHaveGap) {
+      const { upTo } = feed;
+      const { mostLinesBehind } = this.#service.context.options;
+      const isBehind = this.#read(connection, feed, views, () =>
+        views.isBehind(account.index, upTo, mostLinesBehind),
+      );
+      if (isBehind === null) return 'loading';
+      feed.mayHaveGap = false;
+      if (isBehind) {
+        feed.gap = { from: upTo, end: views.last };
+        this.#service.writes.write(connection, gapNotice(upTo, views.last));
+      }
+    }
+    for (let { gap } = feed; gap !== null; gap = feed.gap) {
+      if (this.#isFull(connection)) return 'held';
+      const lines = this.#read(connection, feed, views, () =>
+        views.read(() => views.waiting(account.index, gap.from, gap.end, batchFor(connection))),
+      );
+      if (lines === null) return 'loading';
+      const max = batchFor(connection);
+      this.#writeAll(connection, lines, this.#forDevice);
+      gap.from = lines.at(-1)?.id ?? gap.end;
+      if (lines.length === max) continue;
+      feed.gap = null;
+      feed.upTo = gap.end;
+    }
+    return this.#goOn(connection, feed, views, 'all', this.#forDevice);
+  }
+
+  #showRooms(
+    connection: Connection,
+    { account }: ConnectionView,
+    from: number,
+    views: ConversationViews,
+  ): Outcome {
+    if (account === null) return 'done';
+    const before = connection.feed;
+    const feed: Feed =
+      before?.account === account.index
+        ? before
+        : feedFrom(account.index, before === null ? from : views.last, false);
+    connection.feed = feed;
+    // The reply has already told people about their own actions.
+    return this.#goOn(connection, feed, views, 'rooms', (line) =>
+      line.from === account.name || (line.kind === 'left' && line.text === account.name)
+        ? ''
+        : roomPushLine(readable(line, this.#service.context.files, 'person')),
+    );
+  }
+
+  readonly #forDevice = (line: Line): string =>
+    devicePushLine(readable(line, this.#service.context.files, 'program'));
+
+  #goOn(
+    connection: Connection,
+    feed: Feed,
+    views: ConversationViews,
+    of: 'all' | 'rooms',
+    format: (line: Line) => string,
+  ): Outcome {
+    const account = feed.account as AccountIndex;
+    for (let batches = 0; feed.upTo < views.last; batches += 1) {
+      if (this.#isFull(connection)) return 'held';
+      if (batches === BATCHES_PER_TURN) return 'more';
+      const query = { max: batchFor(connection), of, looks: 4 * BATCH, characters: BATCH_CHARACTERS };
+      const next = this.#read(connection, feed, views, () => views.loadLines(account, feed.upTo, query));
+      if (next === null) return 'loading';
+      // The credit may have been limited while the disk was reading.
+      if (next.lines.length > batchFor(connection)) continue;
+      this.#writeAll(connection, next.lines, format);
+      feed.upTo = next.upTo;
+    }
+    return 'done';
+  }
+
+  /** Begins a view, or resumes the one that the same call began before. Null while it waits for the disk. */
+  #read<Result>(
+    connection: Connection,
+    feed: Feed,
+    views: ConversationViews,
+    begin: () => Generator<Pause, Result>,
+  ): Result | null {
+    // A snapshot may have replaced the state.
+    const loading = feed.loading?.views === views ? feed.loading : null;
+    if (loading?.reads.isDone === false && !this.#mayBlock) return null;
+    const view = (loading?.view as Generator<Pause, Result> | undefined) ?? begin();
+    feed.loading = null;
+    for (;;) {
+      const { done, value } = view.next();
+      if (done === true) return value;
+      if (value === undefined || value.isDone || this.#mayBlock) continue;
+      feed.loading = { views, view, reads: value };
+      value.whenDone(() => this.#service.pushes.stale(connection));
+      return null;
+    }
+  }
+
+  #writeAll(connection: Connection, lines: readonly Line[], format: (line: Line) => string): void {
+    let text = '';
+    for (const line of lines) text += format(line);
+    if (connection.lineCredit !== null) connection.lineCredit -= lines.length;
+    if (text !== '') this.#service.writes.write(connection, text);
+  }
+
+  #isFull({ outbox, lineCredit }: Connection): boolean {
+    return lineCredit === 0 || outbox.bufferedBytes >= this.#service.context.options.maxBufferedBytes;
+  }
+}
+
+const batchFor = ({ lineCredit }: Connection): number => Math.min(BATCH, lineCredit ?? BATCH);

@@ -1,0 +1,30 @@
+import { expect, it, onTestFinished } from 'vitest';
+import { HistoryFile } from '../../../src/files/history-file.ts';
+import { LineClient } from '../../support/line-client.ts';
+import { MemoryFile } from '../../support/memory-file.ts';
+import { until } from '../../support/until.ts';
+import { IrcChat } from './irc-harness.ts';
+
+it('CHATHISTORY reads the history file without blocking', async () => {
+  const sizes = { slabBytes: 2_000, warmBytes: 0, pageBytes: 128, cachedPages: 512 };
+  const file = new HistoryFile(new MemoryFile(setImmediate), (error) => expect.fail(error.message), sizes);
+  const chat = await IrcChat.start(undefined, file);
+  onTestFinished(() => chat.stop());
+  const ann = await LineClient.connect({ host: '127.0.0.1', port: chat.pipePort });
+  onTestFinished(() => ann.destroy());
+  for (const line of ['1|ann', 'create|#tea', ...Array.from({ length: 200 }, (_, at) => `3|#tea|line ${at}`)])
+    await ann.ask(line);
+  await until('the messages are in the file', () => file.status.unwrittenBytes === 0);
+  const bob = await chat.enter('bob', { capabilities: 'batch server-time draft/chathistory' });
+  bob.say('JOIN #tea');
+  await bob.until(/ 366 /);
+  const before = file.status;
+
+  bob.say('CHATHISTORY AFTER #tea timestamp=1970-01-01T00:00:01.000Z 50');
+  await bob.until(/BATCH -/);
+  expect(bob.lines.flatMap((line) => /PRIVMSG #tea :line (\d+)/.exec(line)?.[1] ?? []).map(Number)).toEqual(
+    Array.from({ length: 50 }, (_, at) => at),
+  );
+  expect(file.status.reads).toBeGreaterThan(before.reads);
+  expect(file.status.blockingReads).toBe(before.blockingReads);
+});
