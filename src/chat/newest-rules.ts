@@ -12,3 +12,5 @@ export const VERSION_WITH_IMPORTS = 5;
 export const VERSION_WITH_HISTORY_ON_DISK = 6;
 /** From this version on, replies can stay in their thread. It also brings the rest of docs/decisions/0008-version-6-of-the-rules.md. */
 export const VERSION_WITH_COMMENTS = 6;
+/** From this version on, deleting an account or its unread messages takes several short commands. */
+export const VERSION_WITH_DEPARTURES = 6;

@@ -217,7 +217,7 @@ function requestOf({ method, path, given = {} }: OrderKind, typed: Typed): Admin
   };
 }
 
-/** One order removes some thousand messages, so it is given until nothing is left. */
+/** One order removes a limited number of messages, so it is given until nothing is left. */
 async function clearMail(
   request: AdminRequest,
   { name, mail }: Typed,

@@ -352,6 +352,7 @@ export class Replication {
     if (nowMs - this.#noticesAtMs < NOTICES_EVERY_MS) return;
     this.#noticesAtMs = nowMs;
     if (!this.#isLeaving) this.#pushNotices.look();
+    if (!this.#isLeaving) this.#service.nodeCommands.continueDepartures();
     this.#parts.files.look();
     if (nowMs - this.#lookedAtMs < POLL_EVERY_MS) return;
     this.#lookedAtMs = nowMs;

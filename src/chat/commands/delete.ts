@@ -1,6 +1,6 @@
+import { leavingSome } from '../decide/departures.ts';
 import { changeNothing, command, mayUse, type Decision, type Origin } from '../decide/command.ts';
 import { refuseApp, unlessBanned } from '../decide/logins.ts';
-import { leavingAll } from '../decide/rooms.ts';
 import { text } from '../declare/field.ts';
 import type { InFlightEntry } from '../state/containers/message-lists.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -38,7 +38,10 @@ function deleteOwn(state: ChatState, from: Origin, { id }: { readonly id: string
     return changeNothing({ kind: 'mailbox-not-empty' });
   return {
     result: { kind: 'deleted' },
-    changes: [...leavingAll(state, account), { kind: 'delete-account', account: account.index, by: from.at }],
+    changes: [
+      ...leavingSome(state, account),
+      { kind: 'delete-account', account: account.index, by: from.at },
+    ],
   };
 }
 

@@ -67,6 +67,7 @@ import { signUploads } from './sign-uploads.ts';
 import { talk } from './talk.ts';
 import { thread } from './thread.ts';
 import { topic } from './topic.ts';
+import { depart } from './depart.ts';
 import { trim } from './trim.ts';
 import { unblock } from './unblock.ts';
 import { unbring } from './unbring.ts';
@@ -176,6 +177,7 @@ const INTERNAL = [
   mailed,
   clock,
   trim,
+  depart,
   configure,
   operate,
   limitFiles,

@@ -15,19 +15,6 @@ import { TALKS_FOR_A_ROOM, noSpace } from './limits.ts';
 
 type Someone = Readonly<Account>;
 
-/** What changes when an account leaves all rooms, because it is deleted. */
-export function leavingAll(state: ChatState, by: Someone): readonly Change[] {
-  // Sorted, because each departure adds a line and all replicas must agree on their order.
-  const rooms = state.conversations.of(by.index).toSorted((a, b) => a - b);
-  return rooms.flatMap((index) => {
-    const room = state.conversations.table.get(index);
-    if (room?.kind !== 'room') return [];
-    return memberOf(room, by.index) === null
-      ? [{ kind: 'set-place' as const, room: index, account: by.index, place: null }]
-      : leaving(state, room, by, null, null);
-  });
-}
-
 export const latestIn = ({ conversations }: ChatState, { index }: Readonly<Room>): number =>
   conversations.lines.latestMs(index);
 
@@ -78,7 +65,7 @@ export const takesPlace = (
 export function leaving(
   state: ChatState,
   room: Readonly<Room>,
-  who: Someone,
+  who: Pick<Account, 'index' | 'name'>,
   place: Extract<Change, { readonly kind: 'set-place' }>['place'],
   by: string | null,
 ): readonly Change[] {
@@ -86,10 +73,7 @@ export function leaving(
     roomLine(room.index, who, 'left', by ?? ''),
     { kind: 'set-place', room: room.index, account: who.index, place },
   ];
-  const heir =
-    room.owner === who.index
-      ? (longestThere(state, room, who.index, 'operator') ?? longestThere(state, room, who.index, 'member'))
-      : null;
+  const heir = room.owner === who.index ? heirOf(state, room) : null;
   if (heir !== null) changes.push({ kind: 'set-owner', room: room.index, owner: heir });
   const bots = state.hooksIn.of(room.index).filter(({ account }) => account !== who.index);
   if (bots.length === room.members - 1)
@@ -128,16 +112,26 @@ export const puttingOut = (
 export const onlyPosts = (state: ChatState, { index, name }: Someone): Decision<never> | null =>
   state.hooks.has(index) ? refuse('only-posts', name) : null;
 
+/** A deleted account holds a room only if no user is left, so that it can pass it to one who joins before it has gone. */
+function heirOf(state: ChatState, room: Readonly<Room>): AccountIndex | null {
+  const isDeleted = (account: AccountIndex): boolean => state.people.departures.has(account);
+  return (
+    longestThere(state, room, (account, rank) => rank === 'operator' && !isDeleted(account)) ??
+    longestThere(state, room, (account) => !isDeleted(account)) ??
+    longestThere(state, room, isDeleted)
+  );
+}
+
+/** Never the owner, or a webhook. */
 function longestThere(
   state: ChatState,
   room: Readonly<Room>,
-  but: AccountIndex,
-  rank: Rank,
+  qualifies: (account: AccountIndex, rank: Rank) => boolean,
 ): AccountIndex | null {
   let found: { readonly account: AccountIndex; readonly since: MessageId } | null = null;
   for (const [account, place] of room.places) {
-    if (place.kind !== 'member' || place.rank !== rank || account === but || state.hooks.has(account))
-      continue;
+    if (place.kind !== 'member' || account === room.owner || state.hooks.has(account)) continue;
+    if (!qualifies(account, place.rank)) continue;
     if (found === null || place.since < found.since) found = { account, since: place.since };
   }
   return found?.account ?? null;

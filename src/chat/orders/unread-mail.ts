@@ -1,5 +1,6 @@
 import { otherSide } from '../state/conversation.ts';
 import type { ConversationIndex } from '../ids.ts';
+import { VERSION_WITH_DEPARTURES } from '../newest-rules.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Account } from '../state/records.ts';
 import type { KeptMail } from '../state/change-mail.ts';
@@ -9,6 +10,7 @@ export type UnreadMail = (typeof UNREAD_MAIL)[number];
 
 /** The most that one command removes, and looks at to find it. Repeat the order to remove more. */
 export const MAX_CLEARED = 5_000;
+const MAX_CLEARED_IN_STEPS = 500;
 const MAX_LOOKS = 50_000;
 const LINES_AT_A_TIME = 256;
 
@@ -18,16 +20,17 @@ export function unreadOf(
   account: Readonly<Account>,
   which: UnreadMail,
 ): readonly KeptMail[] {
+  const max = state.rules < VERSION_WITH_DEPARTURES ? MAX_CLEARED : MAX_CLEARED_IN_STEPS;
   if (which === 'kept')
-    return account.mailbox.after(0, MAX_CLEARED).map((message) => ({ account: account.index, message }));
+    return account.mailbox.after(0, max).map((message) => ({ account: account.index, message }));
   const mail: KeptMail[] = [];
   let looks = 0;
   // Sorted, so that all replicas agree.
   for (const index of state.conversations.of(account.index).toSorted((a, b) => a - b)) {
     looks += 1 + gather(state, account, index, mail);
-    if (mail.length >= MAX_CLEARED || looks >= MAX_LOOKS) break;
+    if (mail.length >= max || looks >= MAX_LOOKS) break;
   }
-  return mail.slice(0, MAX_CLEARED);
+  return mail.slice(0, max);
 }
 
 /** Adds the account's messages there that are still unread. Returns how many lines it looked at. */

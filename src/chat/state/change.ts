@@ -92,6 +92,10 @@ const CHANGES = {
   /** What is in flight to the connection that asked for it counts as read. */
   'delete-account': (state: ChatState, it: Has<{ account: AccountIndex; by: ConnectionRef }>) =>
     deleteAccount(state, it.account, it.by),
+  'begin-departure': (state: ChatState, it: Has<{ account: AccountIndex; name: string }>) =>
+    state.people.departures.set({ account: it.account, name: it.name }),
+  'end-departure': (state: ChatState, it: Has<{ account: AccountIndex }>) =>
+    state.people.departures.delete(it.account),
   'set-password': (state: ChatState, it: Has<{ account: AccountIndex; passwordHash: string }>) =>
     state.alterAccount(it.account, (account) => {
       account.passwordHash = it.passwordHash;

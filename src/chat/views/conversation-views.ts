@@ -89,6 +89,11 @@ export class ConversationViews {
     return needsTrimming(this.#state);
   }
 
+  /** Whether the leader should submit a `depart` command. */
+  get hasDepartures(): boolean {
+    return this.#state.people.departures.size > 0;
+  }
+
   /** The newest message of all. */
   get last(): MessageId {
     return messageId(this.#state.messages.length);

@@ -164,7 +164,7 @@ export class WholeViews {
       return isOperatorOf(room, account) ? 1 : 2;
     };
     return [...room.places.keys()]
-      .filter((account) => memberOf(room, account) !== null)
+      .filter((account) => memberOf(room, account) !== null && !this.#state.people.departures.has(account))
       .sort((a, b) => rankOf(a) - rankOf(b) || a - b);
   }
 

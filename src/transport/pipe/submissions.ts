@@ -117,7 +117,9 @@ export class Logouts {
 type NodeCommand =
   | Extract<
       CommandBody,
-      { readonly kind: 'clock' | 'trim' | 'configure' | 'operate' | 'sign-uploads' | 'limit-files' }
+      {
+        readonly kind: 'clock' | 'trim' | 'depart' | 'configure' | 'operate' | 'sign-uploads' | 'limit-files';
+      }
     >
   | OutsideCommand;
 
@@ -149,6 +151,7 @@ const EVERY_MS = 1_000;
 const CLOCK_WAS_SET_MS = 1_000;
 /** History also expires when there are no new messages. */
 const TRIM_EVERY_MS = 600_000;
+const DEPART_EVERY_MS = 100;
 
 /**
  * The commands of a node that come from no connection: those of operators, webhooks and push services; and its own, by which it reports its clock, and the
@@ -157,6 +160,7 @@ const TRIM_EVERY_MS = 600_000;
 export class NodeCommands {
   readonly #service: PipeService;
   #dueAtMs = Number.NEGATIVE_INFINITY;
+  #departedAtMs = Number.NEGATIVE_INFINITY;
   #trimmedAtMs = Number.NEGATIVE_INFINITY;
   /** How far the clock was ahead of the monotonic one when it was last reported; null: not reported yet. */
   #toldAheadMs: number | null = null;
@@ -211,7 +215,17 @@ export class NodeCommands {
     this.sayClock();
   }
 
+  /** The leader takes deleted accounts out of some more of their rooms. Also to be called without connections, when there are no ticks. */
+  continueDepartures(): void {
+    const { clock, views, log, node } = this.#service.context;
+    if (views.conversations()?.hasDepartures !== true || log.leader() !== node) return;
+    if (clock.nowMs() - this.#departedAtMs < DEPART_EVERY_MS) return;
+    this.#departedAtMs = clock.nowMs();
+    this.#submit({ kind: 'depart' });
+  }
+
   tick(): void {
+    this.continueDepartures();
     const { clock, views, log, node, files } = this.#service.context;
     const nowMs = clock.nowMs();
     if (nowMs < this.#dueAtMs) return;

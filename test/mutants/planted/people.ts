@@ -1,6 +1,7 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
 const OPERATORS = 'test/chat/people/operators.test.ts';
+const DEPARTURES = 'test/chat/people/departures.test.ts';
 const GUESSES = 'test/transport/pipe/login-throttle.test.ts';
 const UNSAYING = 'test/node/unsaying.test.ts';
 
@@ -14,6 +15,23 @@ export const peopleBugs: readonly Mutant[] = [
     find: "return ban === null ? rule(state, from, body) : refuse('banned', ban);",
     replace: "return ban === undefined ? refuse('banned', '') : rule(state, from, body);",
     heldBy: 'test/chat/people/operators.test.ts',
+  },
+  {
+    name: 'departure-is-forgotten',
+    origin: plantedByUs,
+    breaks: 'A deleted account stays forever in the rooms that the first command did not leave.',
+    file: 'src/chat/decide/departures.ts',
+    find: "return [...changes, { kind: 'begin-departure', account: who.index, name: who.name }];",
+    replace: 'return changes;',
+  },
+  {
+    name: 'deleted-account-inherits-a-room',
+    origin: plantedByUs,
+    breaks: 'A room has no owner until a deleted account has left it.',
+    file: 'src/chat/decide/rooms.ts',
+    find: '(account) => !isDeleted(account))',
+    replace: '() => true)',
+    heldBy: DEPARTURES,
   },
   {
     name: 'reset-leaves-devices-logged-in',

@@ -15,6 +15,7 @@ const SINCE = {
   ...since(5, ['unread', 'unsay', 'limit-chat', 'talk', 'answer']),
   ...since(5, ['app', 'unapp', 'log-in-app', 'vouch', 'renew-password']),
   ...since(5, ['bring', 'bring-people', 'unbring', 'rest']),
+  ...since(6, ['depart']),
 };
 type Known = Extract<CommandBody, { readonly kind: keyof typeof SINCE }>;
 
@@ -28,6 +29,7 @@ const OF_NODES = [
   'bring-people',
   'unbring',
   'rest',
+  'depart',
 ] as const;
 export type OfNode = Extract<Known, { readonly kind: (typeof OF_NODES)[number] }>;
 

@@ -13,7 +13,7 @@ import { changeApps, letIn, rest } from './reference-logins.ts';
 import { executeMargins } from './reference-margins.ts';
 import { noteReaders } from './reference-reading.ts';
 import { discreetly, executeRanks } from './reference-ranks.ts';
-import { endPairs, executeTalk, isFull, leaveAllRooms } from './reference-rooms.ts';
+import { depart, endPairs, executeTalk, isFull, leaveAllRooms } from './reference-rooms.ts';
 import {
   clientOf,
   connectionAt,
@@ -82,6 +82,12 @@ export class ReferenceChat {
     state.talk.hasMargins = true;
   }
 
+  /** Version 6: deleted accounts leave their rooms in steps. */
+  beginDepartures(): void {
+    const { talk } = this.state;
+    if (talk !== null) talk.departing ??= new Map();
+  }
+
   /** Version 5: who writes in a room. */
   beginOrder(): void {
     const { talk } = this.state;
@@ -128,6 +134,8 @@ export class ReferenceChat {
         return bringPeople(state, body);
       case 'unbring':
         return unbring(talk, body);
+      case 'depart':
+        return depart(talk);
       case 'rest':
         return rest(state, said);
       default:
@@ -154,6 +162,7 @@ export class ReferenceChat {
     const { talk, people } = this.state;
     if (talk === null) return 1;
     if (people === null) return 2;
+    if (talk.departing !== null) return 6;
     return talk.hasOrder ? 5 : talk.hasMargins ? 4 : 3;
   }
 

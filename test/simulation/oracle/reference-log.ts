@@ -152,6 +152,7 @@ export class ReferenceLog {
       if (behaviour > 2) this.chat?.beginPeople();
       if (behaviour > 3) this.chat?.beginMargins();
       if (behaviour > 4) this.chat?.beginOrder();
+      if (behaviour > 5) this.chat?.beginDepartures();
     }
     this.#machine.behaviourChanged(behaviour);
     const { index } = entry;

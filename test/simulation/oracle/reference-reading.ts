@@ -238,6 +238,7 @@ function rankIn({ owner, places }: RefRoom, account: number): RoomSummary['rank'
 export function membersOf(state: ReferenceState, room: RefRoom): readonly RefMember[] {
   return [...room.places].flatMap(([account, place]): RefMember[] => {
     const { kind } = place;
+    if (state.talk?.departing?.has(account) === true) return [];
     const { name } = state.accounts.get(account)!;
     const role = room.owner === account ? 'owner' : 'member';
     const isOperator = rankIn(room, account) === 'operator';

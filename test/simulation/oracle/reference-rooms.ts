@@ -145,10 +145,21 @@ export const isBlockedBy = (talk: ReferenceTalk, account: number, who: number): 
 
 /** The account is deleted: it leaves its rooms, and what it had with others who are gone ends. */
 export function leaveAllRooms(talk: ReferenceTalk, who: RefAccount): void {
-  for (const room of talk.rooms) {
+  const rooms = talk.rooms.filter(({ places }) => places.has(who.index));
+  const most = talk.departing === null ? Infinity : Math.min(100, Math.ceil(talk.limits.roomsOfAccount / 5));
+  for (const room of rooms.slice(0, most)) {
     if (room.places.get(who.index)?.kind === 'member') leaveRoom(talk, room, who, null, '');
     else room.places.delete(who.index);
   }
+  if (rooms.length > most) talk.departing?.set(who.index, who);
+  else talk.departing?.delete(who.index);
+}
+
+/** The oldest deleted account that is still in rooms leaves some more. */
+export function depart(talk: ReferenceTalk): ChatResult {
+  const [first] = [...(talk.departing?.values() ?? [])].sort((a, b) => a.index - b.index);
+  if (first !== undefined) leaveAllRooms(talk, first);
+  return { kind: 'noted' };
 }
 
 export function endPairs(state: ReferenceState, talk: ReferenceTalk): void {
@@ -328,7 +339,8 @@ export function leaveRoom(
   const byAge = membersOf(room)
     .filter(({ account }) => !bots.some(({ bot }) => bot.index === account))
     .sort((a, b) => a.since - b.since);
-  const heir = byAge.find(({ rank }) => rank === 'operator') ?? byAge[0];
+  const users = byAge.filter(({ account }) => talk.departing?.has(account) !== true);
+  const heir = users.find(({ rank }) => rank === 'operator') ?? users[0] ?? byAge[0];
   if (heir === undefined) {
     for (const hook of bots) if (hook.bot !== who) talk.hooks.end(hook);
     talk.end(room);

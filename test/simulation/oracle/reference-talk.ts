@@ -1,7 +1,7 @@
 import type { ConversationLimits } from '../../../src/chat/state/conversation.ts';
 import type { MessageId } from '../../../src/chat/ids.ts';
 import { ReferenceHooks } from './reference-hooks.ts';
-import type { ReferenceState } from './reference-state.ts';
+import type { RefAccount, ReferenceState } from './reference-state.ts';
 
 /** Rooms, history and clocks as the model keeps them from version 2 of the rules on: all that was ever said, in one list. */
 
@@ -99,6 +99,8 @@ export class ReferenceTalk {
   hasMargins = false;
   /** From version 5 on. */
   hasOrder = false;
+  /** Deleted accounts that are still in rooms; null before version 6. */
+  departing: Map<number, RefAccount> | null = null;
   /** By message, the line that changed it last since then. */
   readonly lastEdits = new Map<number, number>();
   /** All pinned messages, the last one pinned last. */

@@ -134,7 +134,8 @@ export class Operator {
       this.#world.in(stream.below(this.#world.plan.forMs) * MS, () =>
         this.#leader?.act(({ service }) =>
           service.nodeCommands.limitConversations(
-            { ...FIRST_CONVERSATION_LIMITS, historyLines },
+            // With five rooms for each account, a deleted one leaves one room a command.
+            { ...FIRST_CONVERSATION_LIMITS, historyLines, roomsOfAccount: 5 },
             () => undefined,
           ),
         ),

@@ -12,7 +12,12 @@ it('CHATHISTORY reads the history file without blocking', async () => {
   onTestFinished(() => chat.stop());
   const ann = await LineClient.connect({ host: '127.0.0.1', port: chat.pipePort });
   onTestFinished(() => ann.destroy());
-  for (const line of ['1|ann', 'create|#tea', ...Array.from({ length: 200 }, (_, at) => `3|#tea|line ${at}`)])
+  for (const line of [
+    '1|ann',
+    'create|#tea',
+    'room|#tea|shows|all',
+    ...Array.from({ length: 200 }, (_, at) => `3|#tea|line ${at}`),
+  ])
     await ann.ask(line);
   await until('the messages are in the file', () => file.status.unwrittenBytes === 0);
   const bob = await chat.enter('bob', { capabilities: 'batch server-time draft/chathistory' });

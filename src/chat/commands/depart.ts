@@ -1,0 +1,16 @@
+import { internalCommand } from '../decide/command.ts';
+import { leavingSome } from '../decide/departures.ts';
+import { VERSION_WITH_DEPARTURES } from '../newest-rules.ts';
+
+/** The oldest deleted account that is still in rooms leaves some more of them. The leader submits it until there is none. */
+export const depart = internalCommand('depart', {
+  code: 95,
+  fields: {},
+  by: 'node',
+  since: VERSION_WITH_DEPARTURES,
+  decide(state) {
+    const [first] = state.people.departures.ascending();
+    const changes = first === undefined ? [] : leavingSome(state, { index: first.account, name: first.name });
+    return { result: { kind: 'noted' }, changes };
+  },
+});

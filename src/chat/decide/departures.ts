@@ -1,0 +1,33 @@
+/* A deleted account leaves its rooms. */
+
+import { VERSION_WITH_DEPARTURES } from '../newest-rules.ts';
+import type { Change } from '../state/change.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import { memberOf } from '../state/conversation.ts';
+import type { Account } from '../state/records.ts';
+import { leaving } from './rooms.ts';
+
+type Leaver = Pick<Account, 'index' | 'name'>;
+
+/** One command leaves a fifth of the rooms that an account may join, and at most this many. */
+const MAX_ROOMS_A_STEP = 100;
+const STEPS_FOR_ALL_ROOMS = 5;
+
+/** Leaves the first rooms, and records whether any remain. Before version 6, one command leaves them all. */
+export function leavingSome(state: ChatState, who: Leaver): readonly Change[] {
+  const { conversations } = state;
+  const share = Math.max(1, Math.ceil(conversations.limits.roomsOfAccount / STEPS_FOR_ALL_ROOMS));
+  let left = state.rules < VERSION_WITH_DEPARTURES ? Infinity : Math.min(MAX_ROOMS_A_STEP, share);
+  const changes: Change[] = [];
+  // Sorted, because each departure adds a line and all replicas must agree on their order.
+  for (const index of conversations.of(who.index).toSorted((a, b) => a - b)) {
+    const room = conversations.table.get(index);
+    if (room?.kind !== 'room') continue;
+    if (left === 0) return [...changes, { kind: 'begin-departure', account: who.index, name: who.name }];
+    left -= 1;
+    if (memberOf(room, who.index) !== null) changes.push(...leaving(state, room, who, null, null));
+    else changes.push({ kind: 'set-place', room: index, account: who.index, place: null });
+  }
+  if (state.people.departures.has(who.index)) changes.push({ kind: 'end-departure', account: who.index });
+  return changes;
+}
