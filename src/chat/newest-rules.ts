@@ -14,3 +14,5 @@ export const VERSION_WITH_HISTORY_ON_DISK = 6;
 export const VERSION_WITH_COMMENTS = 6;
 /** From this version on, deleting an account or its unread messages takes several short commands. */
 export const VERSION_WITH_DEPARTURES = 6;
+/** From this version on, the log has the settings that all nodes share. */
+export const VERSION_WITH_SHARED_SETTINGS = 6;

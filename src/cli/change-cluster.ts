@@ -5,9 +5,12 @@
  * 3. Build its text in a pure function such as `renderStatus`, and document it in docs/running.md.
  */
 import { existsSync } from 'node:fs';
+import { NEWEST, VERSION_WITH_SHARED_SETTINGS } from '../chat/newest-rules.ts';
 import { formatAddress } from '../config/address.ts';
 import type { NodeConfig } from '../config/cluster-config.ts';
 import { configFilePath, loadConfig } from '../config/load-config.ts';
+import { isShared } from '../config/shared-settings.ts';
+import { differentSettings, settingsOfNodes } from './compare-settings.ts';
 import {
   CliError,
   EXIT,
@@ -157,11 +160,21 @@ export function transferCommand(id: string | undefined, options: ClusterOptions)
 
 /** `conclave upgrade`: the cluster writes, from now on, the newest version that all of its nodes read. There is no way back. */
 export async function upgradeCommand(options: ClusterOptions): Promise<number> {
+  if (VERSION_WITH_SHARED_SETTINGS <= NEWEST) await refuseDifferentFiles(options);
   const exitCode = await runRequest(options, { method: 'POST', path: '/upgrade' }, beforeUpgrade);
   if (exitCode !== EXIT.ok) return exitCode;
   const { answers } = await askCluster(options);
   for (const line of historyReport(answers, 'deletions')) say(line);
   return exitCode;
+}
+
+/** The upgrade moves the shared settings of the leader's file into the log, which must not change what another node does. */
+async function refuseDifferentFiles(options: ClusterOptions): Promise<void> {
+  const different = differentSettings(await settingsOfNodes(await askCluster(options), null), [], isShared);
+  if (different.length > 0)
+    throw new CliError(
+      `nothing was done, because the cluster stores these settings after the upgrade, and the files disagree.\n${different.join('\n')}`,
+    );
 }
 
 /** What to do first, a line for each way: nodes that are down have to answer or to go, and older programs to be replaced. Pure. */

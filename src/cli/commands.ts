@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { Argument, Command, InvalidArgumentError } from 'commander';
-import { NEWEST } from '../chat/newest-rules.ts';
+import { NEWEST, VERSION_WITH_SHARED_SETTINGS } from '../chat/newest-rules.ts';
 import type { ReplayOptions } from './replay.ts';
 import type { OrderKind } from '../chat/orders/order.ts';
 import { programFile } from '../config/folders.ts';
@@ -154,6 +154,13 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
       .option(...CONFIG_OPTION)
       .option(...NODES_DATA_OPTION)
       .option(...ASK_OPTION);
+  if (VERSION_WITH_SHARED_SETTINGS <= NEWEST)
+    withCluster(program.command('settings'))
+      .description('show or change the settings of all nodes: public URL, proxies, limits for clients')
+      .argument('[changes...]', 'NAME=VALUE pairs; NAME= resets a setting; omit them to show all settings')
+      .action(async (changes: string[], options: ClusterOptions) =>
+        ends((await import('./settings.ts')).settingsCommand(changes, options)),
+      );
   addPeople(program, ends, withCluster, orders);
   program
     .command('demo')
@@ -401,7 +408,7 @@ function addPeople(
   add('show', 'show the details of an account')
     .argument('<name>')
     .action(async (name: string, options) => ends((await show()).showPerson(name, options)));
-  for (const order of orders) if (order.since <= NEWEST) addOrder(order, add, ends);
+  for (const order of orders) if (order.since <= NEWEST && order.words !== '') addOrder(order, add, ends);
   add('invitations', 'list valid invitations').action(async (options) =>
     ends((await show()).showInvitations(options)),
   );

@@ -1,6 +1,12 @@
+import { dialAddress, formatAddress, parseAddress } from '../config/address.ts';
+import type { ClusterConfig } from '../config/cluster-config.ts';
 import { KEEP_HISTORY } from '../config/limits-schema.ts';
 import { ADVERTISED } from '../config/load-config.ts';
+import { ignoredWords, type IgnoredSetting } from '../config/shared-settings.ts';
+import { inWords } from '../node/in-words.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
+import type { ClusterAnswers } from './ask-cluster.ts';
+import { askHttp } from './ask-node.ts';
 
 export interface SettingsOf {
   /** A node, or the file of a configuration. */
@@ -8,8 +14,8 @@ export interface SettingsOf {
   readonly settings: unknown;
 }
 
-/** How much each node logs is its own business. */
-const OWN = new Set(['log']);
+/** How much each node logs is its own business. The other two are about the settings in the log. */
+const OWN = new Set(['log', 'shared', 'ignored']);
 /** Their defaults differ between releases, and they have no effect once the cluster is founded. */
 const CHANGED_DEFAULTS = new Set(Object.keys(KEEP_HISTORY).map((name) => `limits.${name}`));
 const NOT_SET = 'not set';
@@ -18,7 +24,11 @@ const NOT_SET = 'not set';
  * Names each setting that differs between nodes, with each node's value. Settings that a node does not know are left out: it runs another version. So are those that wait for a
  * restart: that is told already. Pure.
  */
-export function differentSettings(all: readonly SettingsOf[], up: readonly NodeStatus[]): readonly string[] {
+export function differentSettings(
+  all: readonly SettingsOf[],
+  up: readonly NodeStatus[],
+  counts: (key: string) => boolean = () => true,
+): readonly string[] {
   const waiting = new Set(up.flatMap(({ waitingSettings = [] }) => waitingSettings.map(({ key }) => key)));
   const reports = all.map(({ of, settings }) => ({ of, values: new Map(leavesOf(settings, '')) }));
   return [...new Set(reports.flatMap(({ values }) => [...values.keys()]))].flatMap((path) => {
@@ -29,10 +39,62 @@ export function differentSettings(all: readonly SettingsOf[], up: readonly NodeS
     }
     const [group = '', node] = path.split('.');
     const key = isAdvertised(group) ? `${node}.${group}` : path;
-    if (byValue.size < 2 || waiting.has(key) || CHANGED_DEFAULTS.has(key)) return [];
+    if (byValue.size < 2 || waiting.has(key) || CHANGED_DEFAULTS.has(key) || !counts(key)) return [];
     const who = [...byValue].map(([value, names]) => `${value} (${names.join(', ')})`);
     return `${key} differs between nodes: ${who.join(', ')}. Set the same value in all files`;
   });
+}
+
+/** The shared settings that files still have: `toDo` if the value is not the one in force, else `known`. Pure. */
+export function ignoredSettings(
+  all: readonly SettingsOf[],
+): Readonly<Record<'toDo' | 'known', readonly string[]>> {
+  const nodesBySetting = new Map<string, { readonly setting: IgnoredSetting; readonly nodes: string[] }>();
+  for (const { of, settings } of all)
+    for (const setting of (settings as { readonly ignored?: readonly IgnoredSetting[] }).ignored ?? []) {
+      const key = JSON.stringify(setting);
+      nodesBySetting.set(key, { setting, nodes: [...(nodesBySetting.get(key)?.nodes ?? []), of] });
+    }
+  const filesOf = (nodes: readonly string[]): string =>
+    `the ${nodes.length === 1 ? 'file' : 'files'} of ${inWords(nodes)}`;
+  const found = [...nodesBySetting.values()];
+  const equal = found.filter(({ setting }) => setting.inFile === setting.inForce);
+  const names = [...new Set(equal.map(({ setting }) => setting.name))];
+  const where = filesOf([...new Set(equal.flatMap(({ nodes }) => nodes))]);
+  return {
+    toDo: found
+      .filter((it) => !equal.includes(it))
+      .map(({ setting, nodes }) => ignoredWords(setting, filesOf(nodes))),
+    known:
+      names.length === 0
+        ? []
+        : [
+            `You can remove ${inWords(names)} from ${where}. The cluster stores these settings, and npx --no conclave settings changes them`,
+          ],
+  };
+}
+
+const TIMEOUT_MS = 1_000;
+
+/** What each node that is up answers at `/settings`. */
+export async function settingsOfNodes(
+  { answers, members, ways }: ClusterAnswers,
+  config: ClusterConfig | null,
+): Promise<readonly SettingsOf[]> {
+  const asked = answers.map(async ({ kind, node }) => {
+    const member = members.find(({ id }) => id === node)?.http ?? '';
+    const http = parseAddress(member) ?? config?.nodes.find(({ id }) => id === node)?.http;
+    if (kind === 'down' || http === undefined) return [];
+    try {
+      const at = formatAddress(dialAddress(http));
+      const reply = await askHttp(at, '/settings', { timeoutMs: TIMEOUT_MS, ways });
+      return reply.status === 200 ? [{ of: node, settings: reply.json() }] : [];
+    } catch {
+      // It answered a moment ago: what is wrong with it is told by the others.
+      return [];
+    }
+  });
+  return (await Promise.all(asked)).flat();
 }
 
 const isAdvertised = (group: string): boolean => (ADVERTISED as readonly string[]).includes(group);

@@ -1,13 +1,12 @@
 import type { WebhookSummary } from '../chat/views/people-views.ts';
 import type { ClusterConfig } from '../config/cluster-config.ts';
-import { dialAddress, formatAddress, parseAddress } from '../config/address.ts';
 import type { ConfigError } from '../config/config-error.ts';
 import { loadToAsk } from '../config/last-valid.ts';
 import { comparedSettings, configFilePath } from '../config/load-config.ts';
 import { EXIT, coloursFor, commandToStart, say, sizeWords, type Colours } from './output.ts';
 import { askCluster, type ClusterAnswers, type ClusterOptions } from './ask-cluster.ts';
 import { nodeJsAdvice } from './node-js-support.ts';
-import { differentSettings, type SettingsOf } from './compare-settings.ts';
+import { differentSettings, ignoredSettings, settingsOfNodes, type SettingsOf } from './compare-settings.ts';
 import { historyFull, historyRetention, historySize } from './history.ts';
 import { read } from './people.ts';
 import { askHttp, type NodeAnswer } from './ask-node.ts';
@@ -27,7 +26,6 @@ import {
 import { filesText, lackingText } from '../transport/http/stream-message.ts';
 import { inWords } from '../node/in-words.ts';
 
-const TIMEOUT_MS = 1_000;
 /** The node waits for others itself. */
 const OUTSIDE_TIMEOUT_MS = 30_000;
 
@@ -111,26 +109,6 @@ async function webhooksOf(options: ClusterOptions): Promise<readonly WebhookSumm
   }
 }
 
-async function settingsOfNodes(
-  { answers, members, ways }: ClusterAnswers,
-  config: ClusterConfig | null,
-): Promise<readonly SettingsOf[]> {
-  const asked = answers.map(async ({ kind, node }) => {
-    const member = members.find(({ id }) => id === node)?.http ?? '';
-    const http = parseAddress(member) ?? config?.nodes.find(({ id }) => id === node)?.http;
-    if (kind === 'down' || http === undefined) return [];
-    try {
-      const at = formatAddress(dialAddress(http));
-      const reply = await askHttp(at, '/settings', { timeoutMs: TIMEOUT_MS, ways });
-      return reply.status === 200 ? [{ of: node, settings: reply.json() }] : [];
-    } catch {
-      // It answered a moment ago: what is wrong with it is told by the others.
-      return [];
-    }
-  });
-  return (await Promise.all(asked)).flat();
-}
-
 /** What `conclave doctor` has found out before it judges. */
 export interface Examination {
   readonly answers: readonly NodeAnswer[];
@@ -167,7 +145,12 @@ export function examine(examination: Examination): Findings {
   const { answers, settings } = examination;
   const up = upIn(examination);
   const verdict = judgeCluster(answers);
-  const parts = [disks(up), files(up, verdict), backups(up, examination.nowMs)];
+  const parts = [
+    disks(up),
+    files(up, verdict),
+    backups(up, examination.nowMs),
+    { ...ignoredSettings(settings), unknown: [] },
+  ];
   const known = [
     ...parts.flatMap((part) => part.known ?? []),
     ...historySize(up),

@@ -278,7 +278,7 @@ type PeopleAnswer = AdminReply & { readonly count?: number } & Partial<ExportPag
  * Has something done about people. Any node can do it, but each takes orders only from where it trusts them, and may run an earlier program: so they are asked in
  * turn until one does.
  */
-async function ask(options: ClusterOptions, request: AdminRequest): Promise<PeopleAnswer> {
+export async function ask(options: ClusterOptions, request: AdminRequest): Promise<PeopleAnswer> {
   const ways = operatorWays(options);
   const [first = '', ...others] = await nodesToAsk(options, ways);
   let answer = await administer(first, request, ways);
@@ -296,7 +296,7 @@ const EARLIER_PROGRAM =
 const isUnknown = ({ code }: { readonly code: string }): boolean => code === 'not-found';
 
 /** Prints what came of it. @returns the exit code: 0 if it was done, else 1. */
-function tell({ code, message }: PeopleAnswer): number {
+export function tell({ code, message }: PeopleAnswer): number {
   if (code === 'done') say(message);
   else complain(`conclave: ${message}`);
   return code === 'done' ? EXIT.ok : EXIT.failed;

@@ -28,6 +28,8 @@ export interface ClusterConfig {
   readonly origin: 'file' | 'joined';
   /** The text that it was resolved from. */
   readonly text?: string;
+  /** The settings of the log, if they have replaced those of the file. */
+  readonly shared?: Readonly<Record<string, unknown>> | undefined;
   /** The error in the file, if these are the last valid settings instead of what the file says. */
   readonly fault?: string;
 }

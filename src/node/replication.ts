@@ -33,11 +33,13 @@ import { PushSender, PushNotices, mayPushTo } from '../transport/push-notices.ts
 import type { FilesStatus } from '../transport/http/stream-message.ts';
 import type { ResetPeers } from '../transport/logins/pending-resets.ts';
 import type { SettingsFile } from './settings-file.ts';
+import { settingsReplica, type SharedSettings } from './shared-settings.ts';
 import { chatLimits, conversationLimits, pipeOptions, raftSettings } from './settings.ts';
 import { Ticker, Turns } from '../raft/runtime/ticks-and-turns.ts';
 
 interface ReplicationParts {
   readonly settings: Pick<SettingsFile, 'inForce' | 'whenChanged'>;
+  readonly shared: Pick<SharedSettings, 'look'>;
   readonly self: NodeConfig;
   readonly folder: RaftFolder;
   readonly folderPath: string;
@@ -354,6 +356,7 @@ export class Replication {
     if (!this.#isLeaving) this.#pushNotices.look();
     if (!this.#isLeaving) this.#service.nodeCommands.continueDepartures();
     this.#parts.files.look();
+    this.#parts.shared.look(settingsReplica(this), nowMs);
     if (nowMs - this.#lookedAtMs < POLL_EVERY_MS) return;
     this.#lookedAtMs = nowMs;
     this.#parts.folder.tend();

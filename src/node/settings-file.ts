@@ -7,6 +7,7 @@ import { longestFrame } from '../config/check-cluster.ts';
 import { missingNodeError } from '../config/config-error.ts';
 import { saveSettings, savedSettingsFile } from '../config/last-valid.ts';
 import { readAgain, settingsOf } from '../config/load-config.ts';
+import { ignoredIn, ignoredWords, withShared, type SharedValues } from '../config/shared-settings.ts';
 import { WatchedFiles } from '../files/durable-files.ts';
 import type { NodeId } from '../base/ordered-log.ts';
 import type { WaitingSetting } from '../transport/http/node-status.ts';
@@ -32,6 +33,8 @@ export class SettingsFile {
   readonly #watched: WatchedFiles | null;
   readonly #listeners: ((changed: ReadonlySet<string>) => void)[] = [];
   #waiting: readonly WaitingSetting[] = [];
+  #written: ClusterConfig;
+  #shared: SharedValues | null = null;
   #failures = 0;
   #lastValid: string | undefined;
   #timer: NodeJS.Timeout | undefined;
@@ -44,6 +47,7 @@ export class SettingsFile {
 
   constructor(config: ClusterConfig, self: NodeId, logger: Logger, alarms: Pick<Alarms, 'file' | 'restart'>) {
     this.started = config;
+    this.#written = config;
     this.inForce = { ...config };
     this.#self = self;
     this.#logger = logger;
@@ -64,6 +68,19 @@ export class SettingsFile {
   /** What waits for a restart of this node. */
   get waiting(): readonly WaitingSetting[] {
     return this.#waiting;
+  }
+
+  /** The last valid contents of the file. */
+  get written(): ClusterConfig {
+    return this.#written;
+  }
+
+  /** The settings of the log replace those of the file. Null: the log has none. */
+  share(shared: SharedValues | null, how?: 'silently'): void {
+    if (shared === null && this.#shared === null) return;
+    this.#shared = shared;
+    if (how === 'silently') Object.assign(this.inForce, withShared(this.#written, shared));
+    else this.#take(withShared(this.#written, shared));
   }
 
   /** `listener` is told which settings have changed, by their keys, when they are in force. */
@@ -129,9 +146,19 @@ export class SettingsFile {
       this.#lastValid = written.text;
       this.#save();
     }
-    this.#take(written);
+    this.#warnOfIgnored(written);
+    this.#written = written;
+    this.#take(withShared(written, this.#shared));
     this.#next = this.#waiting.length > 0 ? written : null;
     if (this.#timer !== undefined) this.#checkRestart();
+  }
+
+  #warnOfIgnored(written: ClusterConfig): void {
+    if (this.#shared === null) return;
+    const before = new Map(ignoredIn(this.#written, this.#shared).map((it) => [it.name, it.inFile]));
+    for (const it of ignoredIn(written, this.#shared))
+      if (it.inFile !== it.inForce && it.inFile !== before.get(it.name))
+        this.#logger.warn({ setting: it.name }, ignoredWords(it, written.file));
   }
 
   #take(written: ClusterConfig): void {
@@ -191,10 +218,19 @@ function followed(now: ClusterConfig, written: ClusterConfig, self: NodeId): Clu
   const ofNow = Object.fromEntries(AMONG_NODES.map((key) => [key, now.limits[key]]));
   const limits = { ...written.limits, ...ofNow };
   if (longestFrame(limits) > limits.peerFrameBytes) limits.lineBytes = now.limits.lineBytes;
-  const { openAccounts, strangers, log } = written;
+  const { openAccounts, strangers, log, shared } = written;
   // The ports that need the first certificate are opened when a node starts.
   const tls = now.tls && written.tls ? written.tls : (now.tls ?? null);
-  return { ...now, nodes: followedNodes(now, written, self), openAccounts, strangers, log, limits, tls };
+  return {
+    ...now,
+    nodes: followedNodes(now, written, self),
+    openAccounts,
+    strangers,
+    log,
+    limits,
+    tls,
+    shared,
+  };
 }
 
 /**

@@ -6,7 +6,6 @@ import type { Logger } from 'pino';
 import { formatAddress, type Address } from '../config/address.ts';
 import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../config/cluster-config.ts';
 import { Certificate } from '../keys/certificate.ts';
-import { comparedSettings } from '../config/load-config.ts';
 import type { NodeId } from '../base/ordered-log.ts';
 import { seededRandom } from '../raft/core/random.ts';
 import { PEER_PROTOCOL } from '../raft/driver/cluster-node.ts';
@@ -40,6 +39,7 @@ import { listenForClients, listenHostsFor, openTlsListeners } from './listeners.
 import { statusSource } from './node-status-source.ts';
 import { SettingsFile } from './settings-file.ts';
 import { limitsToType, memoryObjection } from './settings.ts';
+import { SharedSettings, settingsSource } from './shared-settings.ts';
 import type { Release } from './release.ts';
 import { unsay } from './unsaying.ts';
 import type { ImportSource } from '../transport/http/import-routes.ts';
@@ -124,6 +124,8 @@ async function openServices(
 ): Promise<RunningNode> {
   const settings = new SettingsFile(read, self.id, logger, alarms);
   open.push(settings);
+  const folderPath = nodeDataDir(read, self.id);
+  const shared = new SharedSettings({ node: self.id, folder: folderPath, file: settings, logger });
   // Whatever is read from it when it is needed follows the file.
   const config = settings.inForce;
   const keys = openNodeKeys(config, logger, alarms);
@@ -145,7 +147,6 @@ async function openServices(
     if (changed.has('strangers.httpProxies')) alarms.proxiesChanged();
     if (keys === null) warnIfOpen(config, alarms);
   });
-  const folderPath = nodeDataDir(config, self.id);
   const files = new NodeFiles({ self: self.id, folderPath, logger, ways: () => keys?.ways ?? PLAIN });
   open.push(files);
   const links = new PeerLinks({
@@ -168,6 +169,7 @@ async function openServices(
   });
   const replication: Replication = new Replication({
     settings,
+    shared,
     self,
     folder,
     folderPath,
@@ -237,10 +239,13 @@ async function openServices(
       history: replication.history.status,
     }),
   });
-  const nodesOfSite = (): readonly SiteNode[] =>
-    siteNodes(knownMembers(node.snapshot().members, config), publicUrls(config));
+  const nodesOfSite = (): readonly SiteNode[] => {
+    const members = knownMembers(node.snapshot().members, config);
+    return siteNodes(members, publicUrls(config, members));
+  };
   const ownSite = (): string | null => nodesOfSite().find(({ id }) => id === self.id)?.url ?? null;
   const parts: NodeParts = {
+    settings,
     config,
     self: self.id,
     logger,
@@ -366,6 +371,7 @@ async function openServices(
 
 /** What several services need of the node. */
 interface NodeParts {
+  readonly settings: SettingsFile;
   readonly config: ClusterConfig;
   readonly self: NodeId;
   readonly logger: Logger;
@@ -399,7 +405,7 @@ function adminSource(parts: NodeParts, openBackup: NonNullable<AdminSource['open
         members: node.snapshot().members,
         heapOf: (id) => files.peers.heapOf(id),
       }),
-    settings: () => comparedSettings(config),
+    ...settingsSource(parts.settings, replication, parts.release),
     checkOutside: (mailTo) => replication.loginsAndMail.check(mailTo),
     signInProblems: () => replication.loginsAndMail.logins.recentProblems(),
     openBackup,

@@ -396,6 +396,7 @@ export class AllCommands {
         password: '',
       }),
       address: () => ({ ...named(), mail: of('', this.#address()) }),
+      settings: () => ({ values: [{ name: of('movedFrom', 'publicUrl'), value: of(null, '"n1"') }] }),
     };
   }
 }

@@ -27,7 +27,7 @@ export const operate = internalCommand('operate', {
   code: 29,
   fields: { by: text, order },
   by: 'node',
-  since: 5,
+  since: 6,
   decide: notForAll(decideOrder),
-  earlier: { 3: knownTo(3), 4: notForAll(knownTo(4)) },
+  earlier: { 3: knownTo(3), 4: notForAll(knownTo(4)), 5: notForAll(knownTo(5)) },
 });

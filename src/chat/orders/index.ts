@@ -23,6 +23,7 @@ import { push } from './push.ts';
 import { registration } from './registration.ts';
 import { reset } from './reset.ts';
 import { revoke } from './revoke.ts';
+import { settings } from './settings.ts';
 import { unban } from './unban.ts';
 import { unhook } from './unhook.ts';
 import { unsay } from './unsay.ts';
@@ -50,6 +51,7 @@ export const ORDERS = {
   login,
   mail,
   address,
+  settings,
 } as const satisfies { readonly [Kind in DeedKind]: OrderKind<Kind> };
 
 type Orders = typeof ORDERS;

@@ -74,7 +74,7 @@ interface Declared<F extends Codecs, Path extends string, G extends Givens> {
   readonly method: 'POST' | 'DELETE';
   /** Over HTTP. */
   readonly path: Path;
-  /** As it is given to `conclave people`. What is given and not named here is an option. */
+  /** As it is given to `conclave people`. What is given and not named here is an option. Empty: it has a command and a route of its own. */
   readonly words: string;
   /** What `conclave people` says of it. */
   readonly help: string;

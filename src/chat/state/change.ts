@@ -242,6 +242,7 @@ const CHANGES = {
     news.profile(it.account, Object.keys(it.to));
   },
   'set-setting': ({ settings }: ChatState, it: Has<{ setting: Setting }>) => settings.set(it.setting),
+  'drop-setting': ({ settings }: ChatState, it: Has<{ name: string }>) => settings.delete(it.name),
   'set-hook': ({ hooks }: ChatState, it: Has<{ hook: Hook }>) => hooks.set(it.hook),
   /** The bot leaves all rooms and is deleted. */
   'end-hook': (state: ChatState, it: Has<{ bot: AccountIndex }>) => endHook(state, it.bot),

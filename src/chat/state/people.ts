@@ -181,6 +181,7 @@ export const DEED_KINDS = [
   'login',
   'mail',
   'address',
+  'settings',
 ] as const;
 export type DeedKind = (typeof DEED_KINDS)[number];
 

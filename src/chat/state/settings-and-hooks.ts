@@ -25,6 +25,22 @@ const wordsOf = ({ settings }: WithSettings, name: string): readonly string[] | 
 export const welcomeRooms = (state: WithSettings): readonly string[] =>
   wordsOf(state, WELCOME) ?? FIRST_ROOMS;
 
+/** What precedes the name of a setting that all nodes share. */
+export const SHARED = 'shared.';
+/** The shared setting that names the node whose file gave the first values. Nodes use their files until it is stored. */
+export const MOVED_FROM = 'movedFrom';
+export const MAX_SHARED = 64;
+/** Of a name and its value together. */
+export const MAX_SHARED_CHARACTERS = 4_096;
+
+/** The shared settings by name, each as JSON. In no particular order. */
+export const sharedSettings = ({ settings }: WithSettings): ReadonlyMap<string, string> =>
+  new Map(
+    [...settings.values()].flatMap(({ name, value }) =>
+      name.startsWith(SHARED) ? [[name.slice(SHARED.length), value]] : [],
+    ),
+  );
+
 /* What the cluster has decided on push notices. Settings, as only operators and nodes change them. */
 
 export const PUSH = 'push';

@@ -1,3 +1,4 @@
+import { VERSION_WITH_SHARED_SETTINGS } from '../newest-rules.ts';
 import type { Pause } from '../../base/cold-store.ts';
 import { logOut } from '../decide/logins.ts';
 import {
@@ -27,7 +28,7 @@ import {
   type Registration,
 } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
-import { NO_PASSWORD, type Hook, type Subscription } from '../state/settings-and-hooks.ts';
+import { NO_PASSWORD, sharedSettings, type Hook, type Subscription } from '../state/settings-and-hooks.ts';
 import type { HookSummary } from './conversation-types.ts';
 import { hookSummary } from './room-views.ts';
 import { folded } from '../text/search-terms.ts';
@@ -69,6 +70,11 @@ export class PeopleViews {
   /** The version of the rules that the cluster goes by. */
   get rules(): number {
     return this.#state.rules;
+  }
+
+  /** Null before the version of the rules that has them. */
+  get sharedSettings(): ReadonlyMap<string, string> | null {
+    return this.rules < VERSION_WITH_SHARED_SETTINGS ? null : sharedSettings(this.#state);
   }
 
   get registration(): Registration {

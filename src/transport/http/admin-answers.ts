@@ -1,3 +1,4 @@
+import type { SharedValues } from '../../config/shared-settings.ts';
 import type { FastifyReply } from 'fastify';
 import { z } from 'zod';
 import type { FileLimits } from '../../chat/state/margins.ts';
@@ -52,6 +53,8 @@ export interface AdminSource {
   note(operator: string, request: string): void;
   /** Timings, limits and the like of this node's own configuration: a joining node uses them unless it has its own. */
   settings(): Readonly<Record<string, unknown>>;
+  /** The shared settings in the log, null while the files have them, and the IDs of the members. Missing in a release without them. */
+  sharedSettings?(): { readonly stored: SharedValues | null; readonly nodes: readonly string[] };
 }
 
 /** Answers of the commands that change something. All have a sentence for people; programs go by the status and the code. */

@@ -2,7 +2,8 @@ import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import proxyAddr from '@fastify/proxy-addr';
 import { formatAddress } from '../../config/address.ts';
-import type { NodeConfig } from '../../config/cluster-config.ts';
+import type { ClusterConfig } from '../../config/cluster-config.ts';
+import { publicUrlIn } from '../../config/shared-settings.ts';
 import type { MemberStatus } from './node-status.ts';
 import { Networks } from '../../config/limits-schema.ts';
 import { isLoopback, isThroughProxy } from './admin-guard.ts';
@@ -104,14 +105,14 @@ export const siteNodes = (
     return http === '' ? [] : [{ id, url: `http://${http}` }];
   });
 
-/** The configured public addresses of nodes, by the nodes' names. */
-export const publicUrls = ({
-  nodes,
-}: {
-  readonly nodes: readonly NodeConfig[];
-}): ReadonlyMap<string, string> =>
+/** The configured public addresses of nodes, by the nodes' names. Shared settings also cover `members` that the file lacks. */
+export const publicUrls = (
+  { nodes, shared = {} }: Pick<ClusterConfig, 'nodes' | 'shared'>,
+  members: readonly { readonly id: string }[] = [],
+): ReadonlyMap<string, string> =>
   new Map(
-    nodes.flatMap(({ id, publicUrl, https }) => {
+    [...members, ...nodes].flatMap(({ id }) => {
+      const { publicUrl = publicUrlIn(shared, id), https } = nodes.find((it) => it.id === id) ?? {};
       const url = publicUrl ?? (https && `https://${formatAddress(https)}`);
       return url === undefined ? [] : [[id, url]];
     }),

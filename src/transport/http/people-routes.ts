@@ -130,7 +130,8 @@ export function addPeopleRoutes(
 function addOrderRoutes(app: FastifyInstance, requests: PeopleRequests, source: PeopleSource): void {
   for (const order of Object.values(ORDERS) as readonly OrderKind[])
     // An export answers in pages, and has a route of its own.
-    if (order.kind !== 'export' && order.since <= NEWEST) addOrderRoute(app, requests, order, source);
+    if (order.kind !== 'export' && order.words !== '' && order.since <= NEWEST)
+      addOrderRoute(app, requests, order, source);
 }
 
 function addOrderRoute(

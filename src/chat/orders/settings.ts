@@ -1,0 +1,52 @@
+import { changeNothing } from '../decide/command.ts';
+import { list, optional, text } from '../declare/field.ts';
+import { group } from '../declare/group.ts';
+import { VERSION_WITH_SHARED_SETTINGS } from '../newest-rules.ts';
+import type { Change } from '../state/change.ts';
+import {
+  MAX_SHARED,
+  MAX_SHARED_CHARACTERS,
+  MOVED_FROM,
+  SHARED,
+  sharedSettings,
+} from '../state/settings-and-hooks.ts';
+import { order } from './order.ts';
+
+const MAX_NOTE = 500;
+
+/** Stores settings that all nodes share, or deletes those without a value. Only nodes know what they mean, and `transport/http/settings-routes.ts` checks them. */
+export const settings = order('settings', {
+  since: VERSION_WITH_SHARED_SETTINGS,
+  fields: { values: list(group('sharedSetting', { name: text, value: optional(text) })) },
+  decide(state, { values }) {
+    const after = new Map(sharedSettings(state));
+    const isMove = values.some(({ name }) => name === MOVED_FROM);
+    // A late or repeated move must not overwrite what an operator has changed since.
+    if (isMove && after.has(MOVED_FROM)) return changeNothing({ kind: 'ordered', subject: '', count: 0 });
+    for (const { name, value } of values)
+      if (value === null) after.delete(name);
+      else after.set(name, value);
+    const isTooLong = values.some(({ name, value }) => (name + (value ?? '')).length > MAX_SHARED_CHARACTERS);
+    if (isTooLong || Math.max(values.length, after.size) > MAX_SHARED)
+      return changeNothing({ kind: 'unreadable' });
+    const note = values.map(({ name, value }) => `${name}=${value ?? ''}`).join(' ');
+    return {
+      subject: 'cluster',
+      count: values.length,
+      note: Array.from(note).slice(0, MAX_NOTE).join(''),
+      changes: values.map(({ name, value }): Change =>
+        value === null
+          ? { kind: 'drop-setting', name: SHARED + name }
+          : { kind: 'set-setting', setting: { name: SHARED + name, value } },
+      ),
+    };
+  },
+
+  // It has a route and a command of its own.
+  method: 'POST',
+  path: '/settings',
+  words: '',
+  help: '',
+  from: () => ({ values: [] }),
+  says: () => '',
+});

@@ -1,0 +1,31 @@
+import { valueOfText, valueText, withDefaults, type SharedValues } from '../config/shared-settings.ts';
+import type { ClusterOptions } from './ask-cluster.ts';
+import { CliError, EXIT, say } from './output.ts';
+import { ask, read, tell } from './people.ts';
+
+/** `conclave settings`: prints the settings that all nodes share, or changes them. */
+export async function settingsCommand(changes: readonly string[], options: ClusterOptions): Promise<number> {
+  if (changes.length > 0)
+    return tell(await ask(options, { method: 'POST', path: '/settings', body: parseChanges(changes) }));
+  const { shared } = await read<{ readonly shared?: SharedValues }>(options, '/settings');
+  if (shared === undefined)
+    throw new CliError(
+      'the nodes still take these settings from their files. Once all nodes run this version, run npx --no conclave upgrade.',
+    );
+  say(...Object.entries(withDefaults(shared)).map(([name, value]) => `${name}=${valueText(value)}`));
+  return EXIT.ok;
+}
+
+export function parseChanges(changes: readonly string[]): SharedValues {
+  const values = new Map<string, unknown>();
+  for (const change of changes) {
+    const [, name, text = ''] = /^([^=]+)=(.*)$/s.exec(change) ?? [];
+    if (name === undefined)
+      throw new CliError(
+        `${change}: expected NAME=VALUE without spaces, such as strangers.httpProxies=10.0.0.5,10.0.0.6.`,
+      );
+    if (values.has(name)) throw new CliError(`${name} is given twice. Separate a list with commas.`);
+    values.set(name, valueOfText(name, text));
+  }
+  return Object.fromEntries(values);
+}

@@ -1,0 +1,194 @@
+/* The settings that all nodes must agree on. From version 6 of the chat's rules on, the log has them, and their keys in the files have no effect. */
+
+import { parse } from 'jsonc-parser';
+import type { z } from 'zod';
+import { MAX_SHARED_CHARACTERS } from '../chat/state/settings-and-hooks.ts';
+import { longestFrame, nearestKey } from './check-cluster.ts';
+import type { ClusterConfig } from './cluster-config.ts';
+import { ClusterFileSchema, NODE_ID_PATTERN, NodeSchema, OpenAccountsSchema } from './cluster-schema.ts';
+import { LimitsSchema, StrangersSchema } from './limits-schema.ts';
+
+/** By name: the key in the file, such as `strangers.httpProxies`. A setting that is missing has its default. */
+export type SharedValues = Readonly<Record<string, unknown>>;
+
+const ClientLimitsSchema = LimitsSchema.pick({
+  lineBytes: true,
+  connections: true,
+  connectionsPerAddress: true,
+  pipelinedPerConnection: true,
+  commandsPerSecond: true,
+  outputBytesPerConnection: true,
+});
+
+/** For all nodes. `n1.publicUrl` overrides it for one. */
+const PUBLIC_URL = 'publicUrl';
+
+const inGroup = <Value>(group: string, values: Readonly<Record<string, Value>>): [string, Value][] =>
+  Object.entries(values).map(([key, value]) => [`${group}.${key}`, value]);
+
+const SCHEMAS: ReadonlyMap<string, z.ZodType> = new Map<string, z.ZodType>([
+  [PUBLIC_URL, NodeSchema.shape.publicUrl],
+  ['openAccounts', OpenAccountsSchema],
+  ...inGroup<z.ZodType>('strangers', StrangersSchema.shape),
+  ...inGroup<z.ZodType>('limits', ClientLimitsSchema.shape),
+]);
+
+/** The node in a name such as `n1.publicUrl`. */
+export function nodeIn(name: string): string | null {
+  const node = name.slice(0, -`.${PUBLIC_URL}`.length);
+  return name === `${node}.${PUBLIC_URL}` && NODE_ID_PATTERN.test(node) ? node : null;
+}
+
+const schemaOf = (name: string): z.ZodType | undefined =>
+  SCHEMAS.get(nodeIn(name) === null ? name : PUBLIC_URL);
+
+export const isShared = (name: string): boolean => schemaOf(name) !== undefined;
+
+const defaultOf = (name: string): unknown => schemaOf(name)?.parse(undefined);
+
+/** A value as `conclave settings` shows and takes it. */
+export const valueText = (value: unknown): string =>
+  value === undefined || value === null ? '' : [value].flat().map(String).join(',');
+
+/** The value that an operator means by this text. Null resets the setting. */
+export function valueOfText(name: string, text: string): unknown {
+  if (text === '') return null;
+  if (schemaOf(name)?.safeParse([]).success === true) return text.split(',').map((it) => it.trim());
+  return /^-?\d{1,15}$/.test(text) ? Number(text) : text;
+}
+
+/** All settings with their values, including defaults. */
+export const withDefaults = (values: SharedValues): SharedValues => ({
+  ...Object.fromEntries([...SCHEMAS.keys()].map((name) => [name, defaultOf(name)])),
+  ...values,
+});
+
+/** Only the values that this release accepts. A later one may store others. */
+export const validOnly = (values: SharedValues): SharedValues =>
+  Object.fromEntries(
+    Object.entries(values).filter(([name, value]) => schemaOf(name)?.safeParse(value).success === true),
+  );
+
+export const publicUrlIn = (shared: SharedValues, node: string): string | undefined =>
+  (shared[`${node}.${PUBLIC_URL}`] ?? shared[PUBLIC_URL]) as string | undefined;
+
+/** The configuration with the shared settings in the place of its own. Null: the cluster has none yet. Pure. */
+export function withShared(config: ClusterConfig, shared: SharedValues | null): ClusterConfig {
+  if (shared === null) return config;
+  const all = withDefaults(shared);
+  const groupOf = (group: string, { shape }: z.ZodObject): object =>
+    Object.fromEntries(Object.keys(shape).map((key) => [key, all[`${group}.${key}`]]));
+  const limits = { ...config.limits, ...groupOf('limits', ClientLimitsSchema) };
+  if (longestFrame(limits) > limits.peerFrameBytes) limits.lineBytes = config.limits.lineBytes;
+  return {
+    ...config,
+    shared,
+    limits,
+    openAccounts: OpenAccountsSchema.parse(all['openAccounts']),
+    strangers: StrangersSchema.parse(groupOf('strangers', StrangersSchema)),
+    nodes: config.nodes.map((written) => {
+      const { publicUrl: _, ...node } = written;
+      const publicUrl = publicUrlIn(shared, node.id);
+      return publicUrl === undefined ? node : { ...node, publicUrl };
+    }),
+  };
+}
+
+function valuesIn({ nodes, openAccounts, strangers, limits }: ClusterConfig): readonly [string, unknown][] {
+  const urls = nodes.map(({ id, publicUrl }): [string, unknown] => [`${id}.${PUBLIC_URL}`, publicUrl]);
+  const isOneUrl = new Set(nodes.map(({ publicUrl }) => publicUrl)).size === 1;
+  const all: [string, unknown][] = [
+    ...(isOneUrl ? [[PUBLIC_URL, nodes[0]?.publicUrl] satisfies [string, unknown]] : urls),
+    ['openAccounts', openAccounts],
+    ...inGroup('strangers', strangers),
+    ...inGroup('limits', limits),
+  ];
+  return all.filter(([name]) => isShared(name));
+}
+
+const isDefault = (name: string, value: unknown): boolean => valueText(value) === valueText(defaultOf(name));
+
+/** What a file has of the shared settings, where that is not the default. */
+export const sharedIn = (config: ClusterConfig): SharedValues =>
+  Object.fromEntries(valuesIn(config).filter(([name, value]) => !isDefault(name, value)));
+
+/** A shared setting that a file still has. */
+export interface IgnoredSetting {
+  readonly name: string;
+  /** Both as `valueText` writes them. */
+  readonly inFile: string;
+  readonly inForce: string;
+}
+
+/** The keys of a file that have no effect. `joined.json` lists every default, so only its other values count. Pure. */
+export function ignoredIn(config: ClusterConfig, shared: SharedValues): readonly IgnoredSetting[] {
+  const written: unknown = config.origin === 'file' ? parse(config.text ?? '{}') : {};
+  const isWritten = (name: string): boolean =>
+    name.split('.').reduce((it, key) => Object(it)[key], written) !== undefined;
+  const all = withDefaults(shared);
+  return valuesIn(config).flatMap(([name, value]) => {
+    const node = nodeIn(name);
+    const urls = new Set(config.nodes.map(({ id }) => publicUrlIn(shared, id)));
+    const forAll = name === PUBLIC_URL ? [...urls] : all[name];
+    const [inFile, inForce] = [
+      valueText(value),
+      valueText(node === null ? forAll : publicUrlIn(shared, node)),
+    ];
+    return !isDefault(name, value) || (isWritten(name) && inFile !== inForce)
+      ? { name, inFile, inForce }
+      : [];
+  });
+}
+
+/** For a key whose value is not in force. @param where the file, or the nodes whose files have it. */
+export const ignoredWords = ({ name, inFile, inForce }: IgnoredSetting, where: string): string =>
+  `${name} in ${where} has no effect, because the cluster stores this setting (${inForce || 'not set'}). ` +
+  `Remove it from the file. To apply its value, run npx --no conclave ${settingsArguments([[name, inFile]])}`;
+
+/** The arguments that set these values. A shell would expand the brackets of an IPv6 address. */
+export const settingsArguments = (values: readonly (readonly [name: string, text: string])[]): string =>
+  [
+    'settings',
+    ...values.map(([name, text]) => (text.includes('[') ? `'${name}=${text}'` : `${name}=${text}`)),
+  ].join(' ');
+
+/** What a node reports at `/settings` once the log has the shared ones. A node that joins copies none of them into its file. */
+export function reportWithShared(settings: object, written: ClusterConfig, shared: SharedValues): object {
+  const own = Object.entries(settings)
+    .filter(([group]) => !isShared(group))
+    .map(([group, values]: [string, object]) => [
+      group,
+      Object.fromEntries(Object.entries(values).filter(([key]) => !isShared(`${group}.${key}`))),
+    ]);
+  return { ...Object.fromEntries(own), shared, ignored: ignoredIn(written, shared) };
+}
+
+/** Why an operator cannot give a setting this value, as a sentence; null if they can. A value of null resets it. */
+export function settingError(name: string, value: unknown): string | null {
+  const schema = schemaOf(name);
+  if (schema === undefined) return unknownSetting(name);
+  const [issue] = value === null ? [] : (schema.safeParse(value).error?.issues ?? []);
+  if (issue !== undefined) {
+    const [at] = issue.path;
+    const which = Array.isArray(value) && typeof at === 'number' ? `: ${JSON.stringify(value[at])}` : '';
+    return `${name}${which} ${issue.message}.`;
+  }
+  return (name + JSON.stringify(value)).length > MAX_SHARED_CHARACTERS
+    ? `${name} is longer than ${MAX_SHARED_CHARACTERS} characters. Name networks instead of single addresses.`
+    : null;
+}
+
+function unknownSetting(name: string): string {
+  const [group = '', key = group] = name.split('.');
+  if (Object.hasOwn(LimitsSchema.shape, key) && group !== 'strangers' && !SCHEMAS.has(`limits.${key}`))
+    return `${name} is not a shared setting. Change the chat's limits with npx --no conclave limits, and a node's in its file.`;
+  if (!['limits', 'strangers'].includes(group) && Object.hasOwn(ClusterFileSchema.shape, group))
+    return `${name} is not a shared setting. Change it in the configuration file of each node.`;
+  const names = [...SCHEMAS.keys()];
+  const lastOf = (it: string): string => it.split('.').at(-1) ?? '';
+  const near = nearestKey(lastOf(name).slice(0, 100), names.map(lastOf));
+  const meant = names.filter((it) => lastOf(it) === near);
+  return meant.length > 0
+    ? `Unknown setting ${name}. Did you mean ${meant.join(' or ')}?`
+    : `Unknown setting ${name}. The settings are ${names.join(', ')}.`;
+}

@@ -1,0 +1,166 @@
+import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { Logger } from 'pino';
+import { z } from 'zod';
+import { VERSION_WITH_SHARED_SETTINGS } from '../chat/newest-rules.ts';
+import type { Order } from '../chat/orders/index.ts';
+import { MOVED_FROM } from '../chat/state/settings-and-hooks.ts';
+import { comparedSettings } from '../config/load-config.ts';
+import { reportWithShared, sharedIn, validOnly, type SharedValues } from '../config/shared-settings.ts';
+import { NOTES_FOLDER } from '../files/disk.ts';
+import { adoptPath, replaceFile } from '../files/durable-files.ts';
+import type { AdminSource } from '../transport/http/admin-answers.ts';
+import type { TaskDone } from '../transport/pipe/submissions.ts';
+import type { Release } from './release.ts';
+import type { Replication } from './replication.ts';
+import type { SettingsFile } from './settings-file.ts';
+
+const MOVE_AGAIN_MS = 1_000;
+/** A file with settings that the log refuses has to be edited first. */
+const AFTER_REFUSAL_MS = 60_000;
+const SAVE_AGAIN_MS = 5_000;
+
+const Saved = z.record(z.string(), z.unknown());
+
+interface SharedSettingsParts {
+  readonly node: string;
+  /** The node's data folder. */
+  readonly folder: string;
+  readonly file: Pick<SettingsFile, 'written' | 'share'>;
+  readonly logger: Logger;
+}
+
+/** What the node's replica says. */
+export interface SettingsReplica {
+  /** The shared settings as JSON texts; null before version 6 of the rules. */
+  readonly stored: ReadonlyMap<string, string> | null;
+  /** Whether it has applied all that was committed before this process started. */
+  readonly hasCaughtUp: () => boolean;
+  readonly isLeader: boolean;
+  readonly operate: (by: string, order: Order, done: TaskDone) => void;
+}
+
+export const settingsReplica = ({ machine, node, service }: Replication): SettingsReplica => ({
+  stored: machine.people()?.sharedSettings ?? null,
+  hasCaughtUp: () => node.snapshot().incarnation !== null,
+  isLeader: node.core?.role === 'leader',
+  operate: (by, order, done) => service.nodeCommands.operate(by, order, done),
+});
+
+/** The two parts of `AdminSource` about settings. They read the replica, which may be ahead of what is in force by a moment. */
+export function settingsSource(
+  file: Pick<SettingsFile, 'inForce' | 'written'>,
+  replication: Replication,
+  { rules }: Release,
+): Pick<AdminSource, 'settings' | 'sharedSettings'> {
+  const stored = (): SharedValues | null => {
+    const replica = settingsReplica(replication);
+    return replica.hasCaughtUp() ? valuesOfStored(replica.stored) : (file.inForce.shared ?? null);
+  };
+  return {
+    settings() {
+      const [settings, shared] = [comparedSettings(file.inForce), stored()];
+      return { ...(shared === null ? settings : reportWithShared(settings, file.written, shared)) };
+    },
+    ...(rules.length >= VERSION_WITH_SHARED_SETTINGS && {
+      sharedSettings: () => ({
+        stored: stored(),
+        nodes: replication.node.snapshot().members.map(({ id }) => id),
+      }),
+    }),
+  };
+}
+
+/** The stored texts as values; null while the files still decide. */
+function valuesOfStored(stored: SettingsReplica['stored']): SharedValues | null {
+  if (stored?.has(MOVED_FROM) !== true) return null;
+  const texts = [...stored].toSorted(([a], [b]) => (a < b ? -1 : 1));
+  return validOnly(Object.fromEntries(texts.map(([name, text]) => [name, jsonIn(text)])));
+}
+
+function jsonIn(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return null;
+  }
+}
+
+/**
+ * Puts the settings of the log in force, and moves those of the leader's file there when a cluster has none. A copy in the data folder bridges a start: until the
+ * node has caught up, its log has older values or none, and they might open what the newest have closed.
+ */
+export class SharedSettings {
+  readonly #parts: SharedSettingsParts;
+  readonly #path: string;
+  /** The stored texts that are in force. Null until the node has caught up. */
+  #seen: string | null = null;
+  #values: SharedValues | null;
+  #saveAtMs = Infinity;
+  #moveAtMs = 0;
+
+  constructor(parts: SharedSettingsParts) {
+    this.#parts = parts;
+    this.#path = join(parts.folder, NOTES_FOLDER, 'shared-settings.json');
+    this.#values = this.#load();
+    parts.file.share(this.#values, 'silently');
+  }
+
+  /** To be called several times a second. */
+  look(replica: SettingsReplica, nowMs: number): void {
+    if (this.#seen === null && !replica.hasCaughtUp()) return;
+    const { stored, isLeader } = replica;
+    if (isLeader && stored?.has(MOVED_FROM) === false && nowMs >= this.#moveAtMs) this.#move(replica, nowMs);
+    const seen = JSON.stringify([...(stored ?? [])]);
+    if (seen !== this.#seen) {
+      this.#seen = seen;
+      this.#values = valuesOfStored(stored);
+      this.#parts.file.share(this.#values);
+      this.#saveAtMs = nowMs;
+    }
+    if (nowMs >= this.#saveAtMs) this.#saveAtMs = this.#save() ? Infinity : nowMs + SAVE_AGAIN_MS;
+  }
+
+  #move({ operate }: SettingsReplica, nowMs: number): void {
+    const { node, file, logger } = this.#parts;
+    const values = Object.entries({ ...sharedIn(file.written), [MOVED_FROM]: node }).map(([name, value]) => ({
+      name,
+      value: JSON.stringify(value),
+    }));
+    this.#moveAtMs = Infinity;
+    operate(node, { kind: 'settings', values }, (outcome, result) => {
+      const isRefused = outcome === 'done' && result?.kind !== 'ordered';
+      this.#moveAtMs = nowMs + (isRefused ? AFTER_REFUSAL_MS : MOVE_AGAIN_MS);
+      if (isRefused)
+        logger.warn(
+          `the lists of proxies in ${file.written.file} are too long for the log, so each node still uses its own file. Name networks instead of single addresses`,
+        );
+    });
+  }
+
+  #load(): SharedValues | null {
+    try {
+      return validOnly(Saved.parse(JSON.parse(readFileSync(this.#path, 'utf8'))));
+    } catch {
+      return null;
+    }
+  }
+
+  /** False if the disk refuses, which has its own alarm. */
+  #save(): boolean {
+    try {
+      if (this.#values === null) rmSync(this.#path, { force: true });
+      else {
+        if (!existsSync(dirname(this.#path))) {
+          // Not recursive: a data folder that is gone must stay gone.
+          mkdirSync(dirname(this.#path), { mode: 0o700 });
+          adoptPath(dirname(this.#path));
+        }
+        replaceFile(this.#path, `${JSON.stringify(this.#values, null, 2)}\n`);
+      }
+      return true;
+    } catch {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,104 @@
+import { expect, it } from 'vitest';
+import { parseChanges } from '../../src/cli/settings.ts';
+import { resolveConfig } from '../../src/config/load-config.ts';
+import {
+  ignoredIn,
+  settingError,
+  sharedIn,
+  validOnly,
+  withShared,
+} from '../../src/config/shared-settings.ts';
+import { publicUrls } from '../../src/transport/http/http-gate.ts';
+import { Typed } from '../chat/conversations/typed.ts';
+
+function configWith(more: object, ...urls: readonly (string | undefined)[]) {
+  const nodes = [1, 2].map((n) => ({
+    id: `n${n}`,
+    peer: `192.0.2.${n}:7001`,
+    client: `192.0.2.${n}:6666`,
+    http: `192.0.2.${n}:8001`,
+    publicUrl: urls[n - 1],
+  }));
+  return resolveConfig(JSON.stringify({ nodes, ...more }), '/x/cluster.config.json');
+}
+
+const errorOf = (change: string): string | null =>
+  Object.entries(parseChanges([change])).map(([name, value]) => settingError(name, value))[0] ?? null;
+
+it.each([
+  ['publicURL=https://a.example', 'Did you mean publicUrl?'],
+  ['httpProxies=10.0.0.5', 'Did you mean strangers.httpProxies?'],
+  ['stranger.trustedProxy=10.0.0.5', 'Did you mean strangers.trustedProxies?'],
+  ['commandsPerSecond=5', 'strangers.commandsPerSecond or limits.commandsPerSecond?'],
+  ['colour=red', 'The settings are publicUrl, openAccounts,'],
+  ['__proto__=1', 'Unknown setting __proto__.'],
+  ['historyDays=30', 'npx --no conclave limits'],
+  ['timings.tickMs=5', 'in the configuration file of each node'],
+  ['publicUrl=chat.example.com', 'such as "https://chat.example.com"'],
+  ['n1.publicUrl=https://a.example/chat', 'without a path: "https://a.example"'],
+  ['openAccounts=nowere', 'must be one of "loopback"'],
+  ['strangers.httpProxies=10.0.0.5,10.0.0.300', '"10.0.0.300" must be an IP address'],
+  ['strangers.trustedProxies=10.0.0.0/33', 'must be an IP address or a network'],
+  ['limits.connections=0', 'from 1 to 1000000'],
+  ['limits.connections=1O0', 'must be a whole number'],
+  [`strangers.httpProxies=${Array.from({ length: 500 }, () => '10.0.0.5').join()}`, 'is longer than'],
+])('refuses %.50s', (change, advice) => {
+  expect(errorOf(change)).toContain(advice);
+});
+
+it('reads numbers, lists and resets, and refuses a name that is given twice', () => {
+  const changes = ['limits.connections=5', 'strangers.httpProxies=::1, 10.0.0.0/8', 'publicUrl='];
+  expect(changes.map(errorOf)).toEqual([null, null, null]);
+  expect(Object.values(parseChanges(changes))).toEqual([5, ['::1', '10.0.0.0/8'], null]);
+  expect(() => parseChanges(['publicUrl', 'https://a.example'])).toThrow('expected NAME=VALUE');
+  expect(() => parseChanges(['openAccounts=nowhere', 'openAccounts='])).toThrow('given twice');
+});
+
+it('gives a node the same settings after the move, whatever its own file says', () => {
+  const more = { openAccounts: 'nowhere', strangers: { wrongPasswords: 9 }, limits: { lineBytes: 999 } };
+  const file = configWith(more, undefined, 'https://b.example');
+  const other = configWith({ limits: { connections: 5 } }, 'https://a.example');
+  const { nodes, openAccounts, strangers, limits } = file;
+  expect(withShared(other, sharedIn(file))).toEqual(
+    expect.objectContaining({ nodes, openAccounts, strangers, limits }),
+  );
+});
+
+it('gives the public URL to members that the file lacks, unless they have their own', () => {
+  const shared = { publicUrl: 'https://a.example', 'n2.publicUrl': 'https://b.example' };
+  expect(Object.fromEntries(publicUrls(withShared(configWith({}), shared), [{ id: 'n4' }]))).toEqual({
+    n1: 'https://a.example',
+    n2: 'https://b.example',
+    n4: 'https://a.example',
+  });
+});
+
+it('skips stored values that this release does not accept', () => {
+  expect(validOnly({ later: 1, 'limits.connections': 'many', openAccounts: 'nowhere' })).toEqual({
+    openAccounts: 'nowhere',
+  });
+});
+
+it('reports a default in the file only if it is written there and overridden', () => {
+  const shared = { openAccounts: 'nowhere', 'limits.connections': 5, publicUrl: 'https://a.example' };
+  expect(ignoredIn(configWith({ openAccounts: 'loopback', limits: { lineBytes: 8_192 } }), shared)).toEqual([
+    { name: 'openAccounts', inFile: 'loopback', inForce: 'nowhere' },
+  ]);
+});
+
+it('applies only the first move, and no order beyond the limits', () => {
+  const talk = new Typed().upgraded();
+  const order = (values: Record<string, string | null>): string =>
+    talk.order({
+      kind: 'settings',
+      values: Object.entries(values).map(([name, value]) => ({ name, value })),
+    });
+  order({ movedFrom: '"n1"', a: '1', b: '1' });
+  order({ a: '2', b: null });
+  order({ movedFrom: '"n2"', a: '3' });
+  expect(order({ c: 'x'.repeat(4_096) })).toBe('unreadable');
+  expect(order(Object.fromEntries(Array.from({ length: 63 }, (_, at) => [at, '1'])))).toBe('unreadable');
+  const { machine } = talk.chat;
+  expect(Object.fromEntries(machine.people()?.sharedSettings ?? [])).toEqual({ movedFrom: '"n1"', a: '2' });
+  expect(machine.recomputeHash()).toBe(machine.stateHash());
+});

@@ -1,0 +1,165 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { request } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import pino from 'pino';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { nodeId } from '../../src/base/ordered-log.ts';
+import { askCluster } from '../../src/cli/ask-cluster.ts';
+import { differentSettings, ignoredSettings, settingsOfNodes } from '../../src/cli/compare-settings.ts';
+import { ask } from '../../src/cli/people.ts';
+import { findFreePorts } from '../../src/cli/preflight.ts';
+import { parseChanges } from '../../src/cli/settings.ts';
+import { loadConfig } from '../../src/config/load-config.ts';
+import { THIS_RELEASE } from '../../src/node/release.ts';
+import { startNode, type RunningNode } from '../../src/node/start-node.ts';
+import { NEXT, NEXT_RULES } from '../support/next-rules.ts';
+import { until } from '../support/until.ts';
+
+const IDS = ['n1', 'n2', 'n3'];
+const release = {
+  ...THIS_RELEASE,
+  program: { ...THIS_RELEASE.program, reads: { lowest: 1, highest: NEXT }, behaviour: NEXT },
+  rules: NEXT_RULES,
+};
+
+let folder: string;
+let config: string;
+let ports: readonly number[];
+const running = new Map<string, RunningNode>();
+const warnings: string[] = [];
+
+function writeConfig(ofNodes: object, more: object): void {
+  const nodes = IDS.map((id, at) => {
+    const [peer, client, http] = ports.slice(3 * at).map((port) => `127.0.0.1:${port}`);
+    return { id, peer, client, http, ...ofNodes };
+  });
+  writeFileSync(config, JSON.stringify({ nodes, dataDir: folder, ...more }));
+}
+
+async function start(id: string): Promise<void> {
+  const logger = pino({ level: 'warn' }, { write: (line) => warnings.push(line) });
+  running.set(id, await startNode({ config: loadConfig(config), nodeId: nodeId(id), logger, release }));
+}
+
+async function stopAll(): Promise<void> {
+  await Promise.all([...running.values()].map((node) => node.stop()));
+  running.clear();
+}
+
+/** Whether a node answers browsers under this host name. */
+const answersTo = (id: string, host: string): Promise<boolean> =>
+  new Promise((resolve, reject) => {
+    const { port } = running.get(id)!.addresses.http;
+    request({ host: '127.0.0.1', port, path: '/healthz', headers: { host }, agent: false }, (reply) =>
+      resolve(reply.resume().statusCode === 200),
+    )
+      .on('error', reject)
+      .end();
+  });
+
+const allAnswerTo = (host: string): Promise<true> =>
+  until(`all nodes answer to ${host}`, async () =>
+    (await Promise.all(IDS.map((id) => answersTo(id, host)))).every(Boolean),
+  );
+
+/** A busy machine may be in an election. Repeating a change is harmless. */
+async function change(...changes: readonly string[]) {
+  let answer = { code: '', message: '' };
+  await until('the cluster answers', async () => {
+    answer = await ask({ config }, { method: 'POST', path: '/settings', body: parseChanges(changes) });
+    return answer.code === 'done' || answer.code === 'bad-request';
+  });
+  return answer;
+}
+
+async function reports(isReady: (settings: Record<string, unknown>) => boolean) {
+  let all: Awaited<ReturnType<typeof settingsOfNodes>> = [];
+  await until('all nodes report it', async () => {
+    all = await settingsOfNodes(await askCluster({ config }), null);
+    return all.length === IDS.length && all.every(({ settings }) => isReady(settings as never));
+  });
+  return all;
+}
+
+beforeAll(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'conclave-shared-settings-'));
+  config = join(folder, 'cluster.config.json');
+  ports = await findFreePorts(9);
+  writeConfig({ publicUrl: 'https://old.example' }, { strangers: { httpProxies: ['10.0.0.5'] } });
+  await Promise.all(IDS.map(start));
+});
+
+afterAll(async () => {
+  await stopAll();
+  rmSync(folder, { recursive: true });
+});
+
+it('moves the shared settings of the files into the log', async () => {
+  const all = await reports(({ shared }) => shared !== undefined);
+  expect(all[0]?.settings).toMatchObject({
+    shared: { publicUrl: 'https://old.example', 'strangers.httpProxies': ['10.0.0.5'] },
+  });
+  expect(all[0]?.settings, 'a node that joins copies none').toHaveProperty('strangers', {});
+  expect(differentSettings(all, [])).toEqual([]);
+  expect(ignoredSettings(all)).toEqual({
+    toDo: [],
+    known: [
+      expect.stringContaining('remove publicUrl and strangers.httpProxies from the files of n1, n2 and n3'),
+    ],
+  });
+  await allAnswerTo('old.example');
+});
+
+it('applies a change on all nodes without a restart, and reports the files that it overrides', async () => {
+  expect((await change('publicUrl=https://new.example')).message).toMatch(
+    /^Set publicUrl to https:\/\/new\.example\.\nTo undo: .* settings publicUrl=https:/,
+  );
+  await allAnswerTo('new.example');
+  expect(await answersTo('n2', 'old.example')).toBe(false);
+  expect(ignoredSettings(await reports(() => true)).toDo).toEqual([
+    expect.stringMatching(
+      /^publicUrl in the files of n1, n2 and n3 has no effect.*\(https:\/\/new\.example\)/,
+    ),
+  ]);
+});
+
+it('changes nothing if one of several values is wrong', async () => {
+  expect(await change('openAccounts=nowhere', 'n9.publicUrl=https://a.example')).toEqual({
+    code: 'bad-request',
+    message: 'Unknown node n9 (nodes: n1, n2, n3).',
+  });
+  const [first] = await reports(() => true);
+  expect(first?.settings).not.toHaveProperty('shared.openAccounts');
+});
+
+it('still takes commands of operators under the strictest settings', async () => {
+  const strictest = [
+    'limits.connections=1',
+    'limits.connectionsPerAddress=1',
+    'limits.commandsPerSecond=1',
+    'limits.lineBytes=256',
+    'strangers.commandsPerSecond=1',
+    'strangers.trustedProxies=0.0.0.0/0',
+    'strangers.httpProxies=127.0.0.1,0.0.0.0/0',
+  ];
+  await change(...strictest, 'publicUrl=http://127.0.0.1', 'n1.publicUrl=https://strict.example');
+  await until('they are in force', () => answersTo('n1', 'strict.example'));
+  const reset = strictest.map((it) => it.replace(/=.*/, '='));
+  expect((await change(...reset, 'publicUrl=https://new.example', 'n1.publicUrl=')).code).toBe('done');
+  await allAnswerTo('new.example');
+});
+
+it('ignores an edit of the file, and logs what to run', async () => {
+  writeConfig({}, { openAccounts: 'everywhere' });
+  await until('a node has read the file', () =>
+    warnings.some((line) => line.includes('settings openAccounts=everywhere')),
+  );
+  await allAnswerTo('new.example');
+});
+
+it('starts with the last shared settings while there is no majority', async () => {
+  await stopAll();
+  await start('n3');
+  expect(await answersTo('n3', 'new.example')).toBe(true);
+});
