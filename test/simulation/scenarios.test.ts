@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 import { calmBut, live } from './calm.ts';
+import { drawPlan } from './faults/draw-plan.ts';
 import type { Fault } from './faults/plan.ts';
 
 const [n1, n2, n3] = [nodeId('n1'), nodeId('n2'), nodeId('n3')];
@@ -151,6 +152,18 @@ describe('three nodes in calm weather', () => {
     },
   );
 
+  it.each([
+    ['keep a leader whose backlog moves', false, 1],
+    ['replace a leader whose backlog has stalled', true, 2],
+  ] as const)('%s', (_, stalls, expected) => {
+    const backlog: Fault = { id: 1, atMs: 300, kind: 'backlog', node: 'leader', stalls, forMs: 500 };
+    let leaders = 0;
+    live(calmBut(1, 'within', [backlog]), ({ happening }) => {
+      if (happening.kind === 'role' && happening.role === 'leader') leaders += 1;
+    });
+    expect(leaders).toBe(expected);
+  });
+
   it.each(SEEDS)('are upgraded one by one, and then write the next version, seed %i', (seed) => {
     const counts = live(calmBut(seed, 'within', [{ id: 1, atMs: 400, kind: 'roll', everyMs: 150 }]));
     expect(counts['raised']).toBeGreaterThanOrEqual(3);
@@ -164,4 +177,17 @@ describe('three nodes in calm weather', () => {
       expect(counts['short']).toBeGreaterThan(0);
     },
   );
+});
+
+describe('five nodes', () => {
+  it.runIf(IS_DEEP).each([1, 2])('shrink to one voter and grow to five again, seed %i', (seed) => {
+    const drawn = drawPlan(seed, { nodes: null, steps: null, budget: 'within', theme: 'shrunk to one' });
+    const counts = live({
+      ...drawn,
+      forMs: 1_200,
+      faults: [{ id: 1, atMs: 200, kind: 'shrink', luck: seed }],
+    });
+    expect(counts['removed']).toBeGreaterThanOrEqual(4);
+    expect(counts['promoted']).toBeGreaterThanOrEqual(4);
+  });
 });

@@ -31,7 +31,8 @@ interface Options {
 const FAULTS_HELP = `
 Faults:
   network    messages lost, delayed, repeated or reordered, also from an earlier
-             process; one-way and two-way partitions; connection resets
+             process; one-way and two-way partitions; connection resets;
+             long frames that heartbeats overtake, or that stall
   processes  killed at any moment, also during a snapshot; paused; clocks at
              different rates; too little time for a turn, also on one node only
   power      lost on any number of nodes, with any part of the unsynced writes
@@ -43,7 +44,8 @@ Faults:
   history    files that fill up, fail, or return wrong bytes; logs purged
   clients    slow, disconnected, or restarted with what they had saved
   operators  nodes added, removed, replaced, or returned with their old folder;
-             rolling upgrades and downgrades
+             five voters shrunk to one and grown again; rolling upgrades and
+             downgrades
 
 Most runs inject faults at random. A theme repeats one kind in a calm cluster,
 because some bugs need several events in a row.

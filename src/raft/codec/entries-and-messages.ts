@@ -136,6 +136,9 @@ const KIND = {
   'timeout-now': 12,
 } as const satisfies Readonly<Record<Message['kind'], number>>;
 
+/** Whether a message that starts with this byte is an AppendEntries. */
+export const isAppendEntries = (kind: number | undefined): boolean => kind === KIND['append-entries'];
+
 const SMALL_MESSAGE_BYTES = 40;
 /** Entries are let go in their order, when the log drops them. */
 const receivedEntries = new SlabCutter();

@@ -29,7 +29,7 @@ import {
   type Admission,
 } from './founding.ts';
 import { LostMajorityWatch, noteForgotten, whyRecovering } from './node-core.ts';
-import { encodeFrame } from './frames.ts';
+import { encodeFrame, mayOvertake } from './frames.ts';
 import { makeReplica, type ClusterNodeParts, type ReplicaInput, type ReplicaStart } from './make-replica.ts';
 import { emptySnapshot, snapshotOf, type NodeSnapshot } from './node-status.ts';
 import { PassedTicks } from './passed-ticks.ts';
@@ -233,6 +233,8 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     this.#arriving.add(from);
     this.#give({ kind: 'arriving', from });
   }
+
+  readonly mayOvertake = mayOvertake;
 
   /** A tick has passed; or, if the length of a tick is known, the time of `nextTickMs` has come. */
   tick(): void {

@@ -15,6 +15,9 @@ import type { Replica } from './replica.ts';
 /** A majority usually answers several times sooner. */
 const TIMEOUT_MS = 1;
 
+/** Copying this many bytes can take 10 ms. */
+const LONG_COPY_BYTES = 8 * 1024 * 1024;
+
 type Persist = Extract<Effect, { kind: 'persist' }>;
 
 /** What a core asks for that concerns more than the disk and the network. */
@@ -59,6 +62,12 @@ export class CoreRunner<Result> {
 
   flush(): void {
     this.#outbox.flush(this.#parts.network);
+  }
+
+  /** A large command is copied several times within one turn, and no tick passes meanwhile. A leader sends heartbeats between the copies. */
+  betweenCopies(bytes: number): void {
+    const { core, network } = this.#parts;
+    if (bytes >= LONG_COPY_BYTES && core.role === 'leader') this.#outbox.repeatHeartbeats(network, core.term);
   }
 
   /** Drops what waits for this peer: it may be another server by now. */
@@ -152,6 +161,7 @@ export class CoreRunner<Result> {
       case 'persist':
         this.#parts.observer(withNode(effect));
         this.#gathering.add(effect);
+        for (const { bytes } of effect.entries) this.betweenCopies(bytes.byteLength);
         return;
       case 'commit':
         // Applied in this turn's one pass.

@@ -1,7 +1,7 @@
 import type { Cutter } from '../../base/memory.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import { ByteReader, ByteWriter, CodecError } from '../codec/bytes.ts';
-import { decodeMessage, roomFor, writeMessage } from '../codec/entries-and-messages.ts';
+import { decodeMessage, isAppendEntries, roomFor, writeMessage } from '../codec/entries-and-messages.ts';
 import type { Message } from '../core/messages.ts';
 import {
   PROGRAM,
@@ -114,6 +114,10 @@ export function encodeFrame(frame: Frame): Uint8Array {
       return frame satisfies never;
   }
 }
+
+/** All of Raft's messages but AppendEntries are short, and none depends on the arrival of an earlier one. */
+export const mayOvertake = (frame: Uint8Array): boolean =>
+  frame[0] === TAGS.raft && !isAppendEntries(frame[1]);
 
 function decodeRefusal(body: Uint8Array): Refusal {
   const bytes = Buffer.from(body.buffer, body.byteOffset, body.byteLength);
@@ -300,6 +304,12 @@ export class Outbox {
   release(network: PeerNetwork, to: NodeId): void {
     const frames = this.#frames.get(to);
     if (frames !== undefined) this.#send(network, to, frames);
+  }
+
+  /** Sends the last heartbeat of this term again, at once. To Raft this is a duplicate made by the network. */
+  repeatHeartbeats(network: PeerNetwork, currentTerm: Term): void {
+    for (const [to, message] of this.#told)
+      if (message.term === currentTerm) network.send(to, [encodeFrame({ kind: 'raft', message })]);
   }
 
   /** Drops what waits for this peer. */

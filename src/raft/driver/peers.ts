@@ -67,7 +67,7 @@ export interface PeerAddress {
  * - Call `accepted` when a peer has connected. From then on, deliver only what arrives on that peer's newest connection: an older one may
  *   belong to a former process with another folder.
  * - Call `connected` when frames can be sent to a peer, and `disconnected` when they no longer can. `unreachable` is an optional hint.
- * - Never call the listener from within `send` or `setPeers`. Frames may be kept until they are written, but not changed.
+ * - Never call the listener from within `send` or `setPeers`, except for `mayOvertake`. Frames may be kept until they are written, but not changed.
  *
  * A frame has about 1 MiB at most, unless a single entry is larger: see `ReplicaNetwork.maxCommandBytes`.
  */
@@ -102,10 +102,15 @@ export interface PeerNetworkListener {
    * more: told a few milliseconds (by chance) after the refusal, and not at all if the peer was reached again before.
    */
   unreachable(peer: NodeId): void;
-  /** Frames of this peer, in the order in which it sent them; some may be missing. */
+  /** Frames of this peer, usually in the order in which it sent them. Some may be missing or repeated. */
   received(from: NodeId, frames: readonly Uint8Array[]): void;
   /** Bytes of an unfinished frame have arrived. Without this sign of life, a frame that takes longer than an election timeout causes an election. */
   arriving?(from: NodeId): void;
+  /**
+   * Whether this outgoing frame is short and urgent, like a heartbeat. A network may send a copy ahead of its backlog, and may ask from within `send`.
+   * It must drop such copies while the backlog does not move, or a leader that cannot replicate stays in office.
+   */
+  mayOvertake?(frame: Uint8Array): boolean;
 }
 
 /** What this process knows of the other nodes besides what the log says: who is connected, and what each one said of itself. */

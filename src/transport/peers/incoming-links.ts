@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { createServer, type Server, type Socket } from 'node:net';
 import { formatAddress, type Address } from '../../config/address.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
@@ -13,6 +14,7 @@ import {
   encodeOpening,
   encodeReceipt,
   judgeGreeting,
+  type HeartbeatOpening,
 } from './protocol.ts';
 import { PLAIN, demandProof, keyIn, nameOfWay, type Way } from '../../keys/cluster-keys.ts';
 
@@ -141,6 +143,11 @@ export class IncomingLinks {
     const connection: IncomingConnection = new IncomingConnection(socket, this.#options, {
       tooLate: (peer) => (this.#isOpen(way) ? this.#tooLate(peer, place) : WAY_IS_CLOSED),
       admitted: (greeting) => this.#admitted(greeting, { connection, place, way }),
+      mainOf: ({ from }) => {
+        this.#strangers.delete(connection);
+        const main = this.#peers.get(from);
+        return main?.way === way ? main.connection : undefined;
+      },
       ended: (peer, why) => {
         this.#strangers.delete(connection);
         if (why !== null) this.#options.observe({ kind: 'closed-incoming', peer, remote, why });
@@ -186,6 +193,8 @@ interface IncomingConnectionEvents {
   tooLate(peer: NodeId): string | null;
   /** The other end is an admitted peer: frames will follow. */
   admitted(greeting: Greeting): void;
+  /** This is a heartbeat connection. Returns its peer's main connection, if both were secured in the same way. */
+  mainOf(opening: HeartbeatOpening): IncomingConnection | undefined;
   /** Called exactly once. `why` is null if the other end closed the connection. */
   ended(peer: NodeId | null, why: string | null): void;
 }
@@ -195,9 +204,12 @@ type State =
   /** It was refused, and has some time to read the reason. */
   | { readonly kind: 'refused' }
   | { readonly kind: 'peer'; readonly id: NodeId }
+  | { readonly kind: 'heartbeats'; readonly main: IncomingConnection }
   | { readonly kind: 'over' };
 
 const CLOCK_MS = 10_000;
+/** Longer than TCP takes to retransmit a lost packet. */
+const STALLED_MS = 500;
 /** A receipt waits so many of its shortest intervals for something that comes in. */
 const LATEST_RECEIPT = 1.5;
 
@@ -213,6 +225,10 @@ class IncomingConnection {
   #receiptAtMs = 0;
   /** Sends our clock to the peer, even while it sends nothing. */
   #clockTimer: NodeJS.Timeout | undefined;
+  /** Ties a heartbeat connection to this one, and so to the process and the folder that greeted here. */
+  #heartbeatToken: string | undefined;
+  #heartbeats: IncomingConnection | undefined;
+  #readAtMs = -Infinity;
 
   constructor(socket: Socket, options: PeerLinksOptions, events: IncomingConnectionEvents) {
     this.#socket = socket;
@@ -234,6 +250,7 @@ class IncomingConnection {
     this.#state = { kind: 'over' };
     clearTimeout(this.#timer);
     clearInterval(this.#clockTimer);
+    this.#heartbeats?.close(null);
     this.#socket.destroy();
     this.#events.ended(peer, why);
   }
@@ -249,11 +266,31 @@ class IncomingConnection {
     const parsed = this.#parser.push(chunk);
     if (parsed.kind === 'broken') return this.close(`sent ${parsed.why}`);
     const frames = this.#state.kind === 'stranger' ? this.#readOpening(parsed.frames) : parsed.frames;
+    if (this.#state.kind === 'heartbeats') return this.#state.main.#takeCopies(frames);
     if (this.#state.kind !== 'peer') return;
+    this.#readAtMs = performance.now();
     this.#oweReceipt();
     const { id } = this.#state;
     if (frames.length > 0) this.#options.listener.received(id, frames);
     if (this.#parser.isMidFrame) this.#options.listener.arriving?.(id);
+  }
+
+  /** Copies count only while this connection delivers bytes. Otherwise a leader whose entries cannot arrive would stay in office. */
+  #takeCopies(frames: readonly Uint8Array[]): void {
+    const isStalled = performance.now() - this.#readAtMs > (this.#timeouts.stalledMs ?? STALLED_MS);
+    if (this.#state.kind === 'peer' && !isStalled && frames.length > 0)
+      this.#options.listener.received(this.#state.id, frames);
+  }
+
+  /** Makes this the heartbeat connection of the main one that issued the token. */
+  #accompany(opening: HeartbeatOpening): void {
+    const main = this.#events.mainOf(opening);
+    if (main === undefined || main.#heartbeatToken !== opening.token)
+      return this.close('sent the heartbeat token of no open connection');
+    clearTimeout(this.#timer);
+    main.#heartbeats?.close(null);
+    main.#heartbeats = this;
+    this.#state = { kind: 'heartbeats', main };
   }
 
   /** This is another kind of connection. Hands it over, from its first byte. */
@@ -273,6 +310,10 @@ class IncomingConnection {
   #readOpening([first, ...rest]: readonly Uint8Array[]): readonly Uint8Array[] {
     if (first === undefined) return [];
     const opening = decodeOpening(first);
+    if (opening?.kind === 'heartbeats') {
+      this.#accompany(opening);
+      return rest;
+    }
     if (opening?.kind !== 'greeting') {
       this.close('sent something other than a greeting');
       return [];
@@ -295,7 +336,13 @@ class IncomingConnection {
     this.#state = { kind: 'peer', id: greeting.from };
     const answer = listener.greetingFor(greeting.from);
     const { clocks } = this.#options;
-    const opening = encodeOpening({ kind: 'greeting', greeting: answer, clockMs: clocks?.ownMs() });
+    this.#heartbeatToken = randomBytes(16).toString('hex');
+    const opening = encodeOpening({
+      kind: 'greeting',
+      greeting: answer,
+      clockMs: clocks?.ownMs(),
+      heartbeatToken: this.#heartbeatToken,
+    });
     this.#socket.write(encodeFrames([opening]));
     if (clocks !== undefined)
       this.#clockTimer = setInterval(() => this.#writeReceipt(), this.#timeouts.clockMs ?? CLOCK_MS);
@@ -312,7 +359,7 @@ class IncomingConnection {
   /** Where something comes in all the time, receipts need no timer: no process wakes up for one alone. */
   #oweReceipt(): void {
     const { receiptMs } = this.#timeouts;
-    if (performance.now() - this.#receiptAtMs >= receiptMs) this.#writeReceipt();
+    if (this.#readAtMs - this.#receiptAtMs >= receiptMs) this.#writeReceipt();
     else this.#timer ??= setTimeout(() => this.#writeReceipt(), LATEST_RECEIPT * receiptMs);
   }
 

@@ -16,6 +16,7 @@ import {
   wireBytes,
   wirePieces,
 } from './protocol.ts';
+import { HeartbeatConnection } from './heartbeat-connection.ts';
 import type { PeerLinksOptions } from './peer-links.ts';
 
 export interface ConnectionEnd {
@@ -63,6 +64,8 @@ export class OutgoingConnection {
   #state: 'opening' | 'open' | 'over' = 'opening';
   /** The timeout for opening, and later for unread data. */
   #deadline: NodeJS.Timeout | undefined;
+  /** Null if the peer accepts none. */
+  #heartbeats: HeartbeatConnection | null = null;
   #toldQueueFull = false;
   #at: string;
   #addresses = 1;
@@ -93,7 +96,9 @@ export class OutgoingConnection {
   send(frames: readonly Uint8Array[]): void {
     if (this.#state !== 'open' || frames.length === 0) return;
     const waiting = this.#socket.writableLength;
-    if (waiting > 0 && waiting + wireBytes(frames) > this.#options.maxQueueBytes) return this.#dropped();
+    const queued = waiting + wireBytes(frames);
+    this.#heartbeats?.copy(frames, queued, this.#mayOvertake);
+    if (waiting > 0 && queued > this.#options.maxQueueBytes) return this.#dropped();
     const pieces = wirePieces(frames);
     // Corked, several pieces are still one write to the system.
     if (pieces.length > 1) this.#socket.cork();
@@ -105,10 +110,14 @@ export class OutgoingConnection {
     }
   }
 
+  readonly #mayOvertake = (frame: Uint8Array): boolean =>
+    this.#options.listener.mayOvertake?.(frame) === true;
+
   /** Ends the connection without calling the events. */
   close(): void {
     this.#state = 'over';
     clearTimeout(this.#deadline);
+    this.#heartbeats?.close();
     this.#socket.destroy();
   }
 
@@ -215,7 +224,7 @@ export class OutgoingConnection {
     const [frame] = parsed.frames;
     if (frame === undefined) return;
     const opening = decodeOpening(frame);
-    if (opening === null)
+    if (opening === null || opening.kind === 'heartbeats')
       return this.#end(
         'answered with something other than a greeting, so it is not a Conclave node',
         'refused',
@@ -224,7 +233,7 @@ export class OutgoingConnection {
       case 'refusal':
         return this.#end(opening.why, 'refused-by');
       case 'greeting':
-        return this.#judge(opening.greeting, opening.clockMs);
+        return this.#judge(opening.greeting, opening.clockMs, opening.heartbeatToken);
       default:
         return opening satisfies never;
     }
@@ -238,13 +247,19 @@ export class OutgoingConnection {
     if (clockMs !== undefined) clocks.heard(this.#peer, clockMs, 'receipt');
   }
 
-  #judge(greeting: Greeting, clockMs: number | undefined): void {
+  #judge(greeting: Greeting, clockMs: number | undefined, token: string | undefined): void {
     const { self, versions, listener, clocks } = this.#options;
     const fits = judgeGreeting(greeting, { self, from: this.#peer, versions });
     const judgement = fits.kind === 'admitted' ? listener.admit(greeting) : fits;
     if (judgement.kind === 'refused') return this.#end(judgement.why, 'refused');
     this.#clearDeadline();
     this.#state = 'open';
+    if (token !== undefined)
+      this.#heartbeats = new HeartbeatConnection(this.#socket, this.#way, {
+        kind: 'heartbeats',
+        from: self,
+        token,
+      });
     if (clockMs !== undefined) clocks?.heard(this.#peer, clockMs, 'greeting');
     this.#events.opened(greeting);
   }

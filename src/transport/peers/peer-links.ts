@@ -19,7 +19,7 @@ const MAX_GUESTS = 8;
 /**
  * The peer network over TCP. Each node dials every other one: what a node sends goes over the connection that it
  * dialled, what it receives comes over those that it accepted. A new connection begins with a greeting of either
- * side; then come length-prefixed frames.
+ * side; then come length-prefixed frames. While it is backlogged, a `HeartbeatConnection` accompanies it.
  *
  * A node that came in and was admitted, but is not in the list, is a guest: it is dialled at the address that it greets with,
  * for as long as it stays. So a node whose log does not name a new leader yet can answer it.

@@ -125,9 +125,19 @@ type Opening =
       readonly greeting: Greeting;
       /** The sender's clock; undefined if it does not send it. */
       readonly clockMs?: number | undefined;
+      /** In an answer: the sender accepts a heartbeat connection that presents this token. Releases up to 0.5.3 send none, and get none. */
+      readonly heartbeatToken?: string | undefined;
     }
+  | HeartbeatOpening
   /** Instead of a greeting, and then the connection is closed. */
   | { readonly kind: 'refusal'; readonly why: string };
+
+/** Instead of a greeting: this connection accompanies the main connection that was answered with the token. It gets no answer. */
+export interface HeartbeatOpening {
+  readonly kind: 'heartbeats';
+  readonly from: NodeId;
+  readonly token: string;
+}
 
 const NAME = /^[\x21-\x7e]{1,64}$/;
 const HEX_32 = /^[0-9a-f]{32}$/;
@@ -141,9 +151,13 @@ const encoder = new TextEncoder();
 /** One frame's worth of bytes. */
 export function encodeOpening(opening: Opening): Uint8Array {
   switch (opening.kind) {
-    case 'greeting':
+    case 'greeting': {
+      const { greeting, clockMs, heartbeatToken } = opening;
+      return encoder.encode(JSON.stringify({ conclave: 'greeting', ...greeting, clockMs, heartbeatToken }));
+    }
+    case 'heartbeats':
       return encoder.encode(
-        JSON.stringify({ conclave: 'greeting', ...opening.greeting, clockMs: opening.clockMs }),
+        JSON.stringify({ conclave: 'heartbeats', from: opening.from, token: opening.token }),
       );
     case 'refusal':
       return encoder.encode(JSON.stringify({ conclave: 'refusal', why: opening.why.slice(0, 1_000) }));
@@ -155,17 +169,26 @@ export function encodeOpening(opening: Opening): Uint8Array {
 /** Whether a node can greet by this name. */
 export const isPeerName = (name: unknown): name is string => typeof name === 'string' && NAME.test(name);
 
-/** Reads one frame; null if it is neither a greeting nor a refusal, so the sender is not a node. */
+/** Reads one frame; null if it is no opening, so the sender is not a node. */
 export function decodeOpening(frame: Uint8Array): Opening | null {
   const said = fieldsOf(parseJson(frame));
   switch (said['conclave']) {
     case 'greeting': {
       const greeting = greetingIn(said);
-      const { clockMs } = said;
+      const { clockMs, heartbeatToken } = said;
       // Nothing depends on the clock, so a value that is none is as good as no value.
       return greeting === null
         ? null
-        : { kind: 'greeting', greeting, clockMs: isClock(clockMs) ? clockMs : undefined };
+        : {
+            kind: 'greeting',
+            greeting,
+            clockMs: isClock(clockMs) ? clockMs : undefined,
+            heartbeatToken: isHex32(heartbeatToken) ? heartbeatToken : undefined,
+          };
+    }
+    case 'heartbeats': {
+      const { from, token } = said;
+      return isPeerName(from) && isHex32(token) ? { kind: 'heartbeats', from: nodeId(from), token } : null;
     }
     case 'refusal': {
       const { why } = said;
@@ -310,6 +333,8 @@ export interface PeerTimeouts {
   readonly receiptMs: number;
   /** The longest interval between them, for its clock; ten seconds unless given. */
   readonly clockMs?: number;
+  /** How long the main connection may deliver no bytes before its heartbeat connection is ignored; half a second unless given. */
+  readonly stalledMs?: number;
 }
 
 export const PEER_TIMEOUTS: PeerTimeouts = { openingMs: 1_500, unreadMs: 2_000, receiptMs: 750 };

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { decodeFrame } from '../../../src/raft/driver/frames.ts';
+import { decodeFrame, mayOvertake } from '../../../src/raft/driver/frames.ts';
 import { LAB_SETTINGS, bornLab, type LabNode, type NodeLab } from './support/node-lab.ts';
 
 const TICKS = 5 * LAB_SETTINGS.electionTicks;
@@ -50,6 +50,30 @@ describe('a frame that takes longer than an election timeout', () => {
       lab.pass(1);
     }
     expect(lab.leader).toBeDefined();
+  });
+
+  it('holds up no read if copies of the short frames overtake it', () => {
+    const { lab, leader, followers } = threeNodes();
+    lab.carries = ({ bytes }) => mayOvertake(bytes);
+    lab.submit(leader, new Uint8Array(100));
+    for (const { node } of lab.nodes) node.read();
+    lab.pass(2);
+    expect([leader, ...followers].map(({ notes }) => notes.safe.length)).toEqual([1, 1, 1]);
+    expect(leader.node.core!.commitIndex).toBeLessThan(leader.node.core!.log.lastIndex);
+  });
+
+  it('is preceded by heartbeats while the leader copies its command', () => {
+    const { lab, leader, followers } = threeNodes();
+    lab.pass(LAB_SETTINGS.heartbeatTicks);
+    const kinds: string[] = [];
+    lab.carries = ({ to, bytes }) => {
+      const frame = decodeFrame(bytes);
+      if (to === followers[0]!.id && frame.kind === 'raft') kinds.push(frame.message.kind);
+      return false;
+    };
+    lab.submit(leader, new Uint8Array(8 << 20));
+    lab.settle();
+    expect(kinds).toEqual(['heartbeat', 'heartbeat', 'append-entries']);
   });
 
   it('is not sent again at each election timeout, but in the end', () => {

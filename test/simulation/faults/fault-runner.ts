@@ -102,6 +102,14 @@ export class FaultRunner {
       case 'flap':
         this.#flap(fault);
         return;
+      case 'backlog': {
+        const node = fault.node === 'leader' ? this.#world.operator.leader?.id : fault.node;
+        if (node !== undefined) mesh.backlog(node, fault);
+        return;
+      }
+      case 'shrink':
+        this.#world.operator.shrink(fault.luck);
+        return;
       case 'reset-link':
         mesh.reset(fault.a, fault.b);
         return;

@@ -148,6 +148,18 @@ export type Fault = Timed &
         readonly everyMs: number;
         readonly forMs: number;
       }
+    /**
+     * A long frame blocks this node's connections, or the leader's. Heartbeats overtake it, and arrive again behind it. `stalls`: no bytes
+     * arrive any more, so the copies soon stop counting, and the connections are reset in the end.
+     */
+    | {
+        readonly kind: 'backlog';
+        readonly node: NodeId | 'leader';
+        readonly stalls: boolean;
+        readonly forMs: number;
+      }
+    /** The operator removes all members but one, and then adds them again. */
+    | { readonly kind: 'shrink'; readonly luck: number }
     | { readonly kind: 'reset-link'; readonly a: NodeId; readonly b: NodeId }
     | { readonly kind: 'slow-disk'; readonly node: NodeId; readonly factor: number; readonly forMs: number }
     /** Its turns are too short for what is committed: it has one every so often, and applies one entry in it. */

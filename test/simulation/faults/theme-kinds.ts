@@ -14,6 +14,15 @@ export const always = (name: Kind['name']): Kind => ({ ...kindOf(name), inRuns: 
 
 export const joined = kind('members', 4, (s) => ({ kind: 'members', change: 'add', luck: s.below(1_000) }));
 
+export const backlog = kind('backlog', 3, (s, ids) => ({
+  kind: 'backlog',
+  node: s.chance(0.6) ? 'leader' : s.pick(ids),
+  stalls: s.chance(0.3),
+  forMs: s.between(20, 400),
+}));
+
+export const shrunk = kind('shrink', 0.1, (s) => ({ kind: 'shrink', luck: s.below(1_000) }));
+
 /** A follower hears nothing for a while, and its clients go on to ask it: their commands are done, and it does not know. */
 export const deaf = kind('cut', 3, (s, ids) => {
   const node = s.pick(ids);

@@ -182,6 +182,7 @@ export class History {
     if (input.kind === 'tick') record.ticked();
     // By somebody, or by a leader that is of no use to itself: it may ask again in the turn in which the core gave up.
     if (input.kind === 'transfer') record.askedToHandOverAtTick = record.ticks;
+    if (input.kind === 'arriving') record.heardAtTick.set(input.from, record.ticks);
     if (input.kind === 'receive') {
       record.received(input.from, record.speaking.get(input.from) ?? null, input.message);
       for (const invariant of INVARIANTS) invariant.hears?.(this, record, input.from, input.message);

@@ -15,6 +15,8 @@ const AGAIN_MS = 25;
 const INSISTS_MS = 600;
 /** A machine that was removed goes on for a while, and may disturb, before it is taken out of service. */
 const LINGERS_MS = 700;
+/** A cluster that was shrunk has one member for at most so long. */
+const ALONE_MS = 200;
 const LOOKS_EVERY_MS = 50;
 
 /** The person who runs the cluster: changes who belongs to it, installs programs, and mends what no program can. */
@@ -67,7 +69,7 @@ export class Operator {
 
   changeMembers({ change, luck }: Pick<Extract<Fault, { kind: 'members' }>, 'change' | 'luck'>): void {
     const voters = this.#members.filter(({ role }) => role === 'voter').map(({ id }) => id);
-    const leader = this.#leader?.id;
+    const leader = this.leader?.id;
     const byLuck = <T>(list: readonly T[]): T | undefined => list[luck % Math.max(1, list.length)];
     const leaves = change.endsWith('leader') ? leader : byLuck(voters);
     switch (change) {
@@ -90,6 +92,23 @@ export class Operator {
       default:
         change satisfies never;
     }
+  }
+
+  /** Removes one member after the other, the leader included, until one is left. Then adds the founders again. */
+  shrink(luck: number): void {
+    if (!this.#works) return;
+    const members = this.memberIds;
+    if (members.length === 1) {
+      this.#tell('has one member left');
+      for (const id of this.#world.ids)
+        if (!members.includes(id))
+          this.#world.in((luck % ALONE_MS) * MS, () => this.#works && this.#add(this.#world.host(id), null));
+      return;
+    }
+    const id = members[luck % members.length];
+    if (id !== undefined)
+      this.leader?.act(({ node }) => node.administer({ kind: 'remove-member', id }, () => undefined));
+    this.#world.in(AGAIN_MS * MS, () => this.shrink(luck));
   }
 
   /** Everybody who stands by, or was removed, is to be taken in; returns who that is. */
@@ -132,7 +151,7 @@ export class Operator {
     if (stream.chance(0.5)) return;
     for (const historyLines of [stream.between(3, 20), 1_000])
       this.#world.in(stream.below(this.#world.plan.forMs) * MS, () =>
-        this.#leader?.act(({ service }) =>
+        this.leader?.act(({ service }) =>
           service.nodeCommands.limitConversations(
             // With five rooms for each account, a deleted one leaves one room a command.
             { ...FIRST_CONVERSATION_LIMITS, historyLines, roomsOfAccount: 5 },
@@ -149,7 +168,7 @@ export class Operator {
       ({ isInUse, release }) => isInUse && release !== this.#world.nextRelease,
     );
     if (behind !== undefined) this.install(behind, 'next', 5);
-    else this.#leader?.act(({ node }) => node.administer({ kind: 'raise-version' }, () => undefined));
+    else this.leader?.act(({ node }) => node.administer({ kind: 'raise-version' }, () => undefined));
     return false;
   }
 
@@ -238,7 +257,7 @@ export class Operator {
     this.#insist(old === null ? { kind: 'add-member', member } : { kind: 'replace-member', old, member });
   }
 
-  get #leader(): NodeHost | undefined {
+  get leader(): NodeHost | undefined {
     return this.#world.hosts
       .filter(({ process }) => process?.node.core?.role === 'leader')
       .toSorted((a, b) => (b.process?.node.core?.term ?? 0) - (a.process?.node.core?.term ?? 0))[0];
@@ -260,7 +279,7 @@ export class Operator {
       const isRaised = this.#world.checker.reference.behaviour > 1;
       answered = answer.kind === 'done' && (wish.kind !== 'raise-version' || isRaised);
     };
-    const leader = this.#leader;
+    const leader = this.leader;
     if (leader !== undefined) {
       this.#tell(`asks ${leader.id}: ${JSON.stringify(wish)}`);
       leader.act(({ node }) => node.administer(wish, hear));

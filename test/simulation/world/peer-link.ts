@@ -23,6 +23,10 @@ export interface Link {
   /** Cuts that lie on it. */
   cuts: number;
   lastArrivalUs: number;
+  /** Until then, frames wait behind a long one. */
+  blockedUntilUs: number;
+  /** Until then, copies of short frames overtake the others. */
+  overtakesUntilUs: number;
 }
 
 export function newLink(from: NodeId, to: NodeId, dice: Dice): Link {
@@ -40,5 +44,7 @@ export function newLink(from: NodeId, to: NodeId, dice: Dice): Link {
     remembered: [],
     cuts: 0,
     lastArrivalUs: 0,
+    blockedUntilUs: 0,
+    overtakesUntilUs: 0,
   };
 }

@@ -1,5 +1,5 @@
 import type { NodeId } from '../../../src/base/ordered-log.ts';
-import { decodeFrame, type Frame } from '../../../src/raft/driver/frames.ts';
+import { decodeFrame, mayOvertake, type Frame } from '../../../src/raft/driver/frames.ts';
 import type { PeerNetwork } from '../../../src/raft/driver/peers.ts';
 import type { Weather } from '../faults/plan.ts';
 import type { NodeHost } from './node-host.ts';
@@ -13,6 +13,9 @@ const REMEMBERED = 16;
 const GHOSTS_WITHIN_MS = 200;
 /** Events that the network has for a node come to it in a moment of their own. */
 const SOON_US = 10;
+/** The bytes of a long frame arrive this often. Without any, copies that overtake it count for `STALLED_MS`. */
+const ARRIVING_EVERY_MS = 5;
+const STALLED_MS = 60;
 
 /** A network without troubles. */
 export const CALM: Weather = {
@@ -78,6 +81,29 @@ export class PeerMesh {
   isolate(node: NodeId, change: 1 | -1): void {
     for (const link of this.#links.values())
       if (link.from === node || link.to === node) this.cut(link.from, link.to, change);
+  }
+
+  /** See the fault `backlog`. */
+  backlog(from: NodeId, { stalls, forMs }: { readonly stalls: boolean; readonly forMs: number }): void {
+    const endUs = this.#world.nowUs + forMs * MS;
+    for (const link of this.#links.values()) {
+      if (link.from !== from || link.state !== 'open' || link.blockedUntilUs > this.#world.nowUs) continue;
+      const { epoch } = link;
+      link.blockedUntilUs = endUs;
+      link.overtakesUntilUs = stalls ? this.#world.nowUs + STALLED_MS * MS : endUs;
+      if (stalls)
+        this.#world.at(
+          endUs - 1,
+          () => link.epoch === epoch && this.#close(link, 'the other end reads nothing'),
+        );
+      else
+        for (let ms = 0; ms < forMs; ms += ARRIVING_EVERY_MS)
+          this.#world.in(ms * MS, () => this.#bytesArrive(link, epoch));
+    }
+  }
+
+  #bytesArrive({ from, to, epoch, cuts }: Link, sentIn: number): void {
+    if (epoch === sentIn && cuts === 0) this.#world.host(to).act(({ node }) => node.arriving(from));
   }
 
   reset(a: NodeId, b: NodeId): void {
@@ -195,6 +221,8 @@ export class PeerMesh {
     }
     link.state = 'open';
     link.epoch += 1;
+    link.blockedUntilUs = 0;
+    link.overtakesUntilUs = 0;
     link.refusal = null;
     link.suspicion = 'none';
     const folders = `${hello.folderId}>${answer.folderId}`;
@@ -281,7 +309,12 @@ export class PeerMesh {
     const travelUs = 50 + fate.below(latencyMs * MS);
     const extraUs = fate.below(Math.max(1, stragglerMs) * MS);
     const lateUs = fate.skewed(4_000 * MS);
-    if (isLost < loss) this.#world.tell({ kind: 'frame-lost', id, from: host.id, to, why: 'lost' });
+    const { nowUs } = this.#world;
+    if (nowUs < link.overtakesUntilUs && mayOvertake(bytes))
+      this.#world.in(travelUs, () => this.#arrive(link, id, bytes, epoch, folders));
+    if (nowUs < link.blockedUntilUs)
+      this.#world.at(link.blockedUntilUs, () => this.#arrive(link, id, bytes, epoch, folders));
+    else if (isLost < loss) this.#world.tell({ kind: 'frame-lost', id, from: host.id, to, why: 'lost' });
     else if (straggles < straggler * often)
       this.#world.in(travelUs + extraUs, () => this.#arrive(link, id, bytes, epoch, folders));
     else {

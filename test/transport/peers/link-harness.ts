@@ -33,6 +33,11 @@ export class Endpoint implements PeerNetworkListener {
     this.unfinished.add(from);
   }
 
+  /** Texts that start with `!` are urgent. */
+  mayOvertake(frame: Uint8Array): boolean {
+    return frame[0] === '!'.codePointAt(0);
+  }
+
   async open(
     peers: Readonly<Record<string, Address>>,
     { listenHosts, ...changes }: Partial<PeerLinksOptions> & { listenHosts?: readonly string[] } = {},

@@ -1,0 +1,82 @@
+import { connect, type Socket } from 'node:net';
+import { giveProof, type Way } from '../../keys/cluster-keys.ts';
+import { encodeFrames, encodeOpening, type HeartbeatOpening } from './protocol.ts';
+
+/** The main connection counts as backlogged once this much is queued on it: 20 ms at 100 Mbit/s. */
+export const BACKLOG_BYTES = 256 * 1024;
+/** It stays backlogged this much longer, because the kernel's buffers hold bytes that Node no longer counts. */
+const BACKLOG_MS = 3_000;
+const REDIAL_MS = 1_000;
+
+/**
+ * A second connection to a peer, which exists only while the main one is backlogged. It carries copies of heartbeats and other short frames,
+ * so that they overtake the backlog. Every frame also goes over the main connection, so a failure here loses nothing and is not reported.
+ */
+export class HeartbeatConnection {
+  readonly #main: Socket;
+  readonly #way: Way;
+  readonly #opening: HeartbeatOpening;
+  #socket: Socket | null = null;
+  #isOpen = false;
+  #dialledAtMs = -Infinity;
+  #backlogEnd: NodeJS.Timeout | null = null;
+
+  /** `main` is open, and was secured in this `way`. */
+  constructor(main: Socket, way: Way, opening: HeartbeatOpening) {
+    this.#main = main;
+    this.#way = way;
+    this.#opening = opening;
+  }
+
+  /** Call this before frames are written to the main connection. `queuedBytes` includes them. */
+  copy(
+    frames: readonly Uint8Array[],
+    queuedBytes: number,
+    mayOvertake: (frame: Uint8Array) => boolean,
+  ): void {
+    if (queuedBytes >= BACKLOG_BYTES)
+      this.#backlogEnd = this.#backlogEnd?.refresh() ?? setTimeout(() => this.close(), BACKLOG_MS);
+    if (this.#backlogEnd === null) return;
+    if (this.#socket === null) return this.#dial();
+    if (!this.#isOpen || this.#socket.writableNeedDrain) return;
+    const copies = frames.filter(mayOvertake);
+    if (copies.length > 0) this.#socket.write(encodeFrames(copies));
+  }
+
+  /** Closes the connection until the next backlog. */
+  close(): void {
+    clearTimeout(this.#backlogEnd ?? undefined);
+    this.#backlogEnd = null;
+    this.#socket?.destroy();
+  }
+
+  #dial(): void {
+    const { remoteAddress: host, remotePort: port } = this.#main;
+    if (host === undefined || port === undefined || performance.now() - this.#dialledAtMs < REDIAL_MS) return;
+    this.#dialledAtMs = performance.now();
+    const way = this.#way;
+    const socket = this.#use(connect({ host, port, noDelay: true }));
+    socket.once('connect', () => {
+      if (way.kind === 'plain') this.#open();
+      else this.#use(giveProof(socket, way.key)).once('secureConnect', () => this.#open());
+    });
+  }
+
+  #use(socket: Socket): Socket {
+    this.#socket = socket;
+    return socket
+      .on('error', () => socket.destroy())
+      .once('close', () => {
+        if (this.#socket !== socket) return;
+        this.#socket = null;
+        this.#isOpen = false;
+      });
+  }
+
+  #open(): void {
+    // `giveProof` destroys the socket if the peer has no key.
+    if (this.#socket?.destroyed !== false) return;
+    this.#isOpen = true;
+    this.#socket.resume().write(encodeFrames([encodeOpening(this.#opening)]));
+  }
+}

@@ -1,0 +1,141 @@
+import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
+import { afterEach, describe, expect, it } from 'vitest';
+import { nodeId } from '../../../src/base/ordered-log.ts';
+import type { Address } from '../../../src/config/address.ts';
+import { PLAIN, newSecret, peerKey, type Way } from '../../../src/keys/cluster-keys.ts';
+import { BACKLOG_BYTES } from '../../../src/transport/peers/heartbeat-connection.ts';
+import { decodeOpening, encodeFrames, encodeOpening } from '../../../src/transport/peers/protocol.ts';
+import { until, within } from '../../support/until.ts';
+import { greetingOf } from './greetings.ts';
+import { Endpoint, Stranger } from './link-harness.ts';
+
+const NEVER_MS = 3_600_000;
+const LONG = 'x'.repeat(BACKLOG_BYTES);
+const TIMEOUTS = { openingMs: NEVER_MS, unreadMs: NEVER_MS, receiptMs: 750, stalledMs: NEVER_MS };
+const cleanUps: (() => unknown)[] = [];
+
+afterEach(async () => {
+  for (const cleanUp of cleanUps.splice(0)) await cleanUp();
+});
+
+async function open(id: string, peers: Record<string, Address>, ways = PLAIN, stalledMs = NEVER_MS) {
+  const end = new Endpoint(id);
+  cleanUps.push(() => end.close());
+  return { end, at: await end.open(peers, { ways: () => ways, timeouts: { ...TIMEOUTS, stalledMs } }) };
+}
+
+/** A server that returns the connections it has accepted. */
+async function serve(accept: (socket: Socket) => void): Promise<{ at: Address; sockets: Socket[] }> {
+  const sockets: Socket[] = [];
+  const server = createServer((socket) => {
+    sockets.push(socket.on('error', () => undefined));
+    accept(socket);
+  });
+  cleanUps.push(() => {
+    for (const socket of sockets) socket.destroy();
+    server.close();
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  return { at: { host: '127.0.0.1', port: (server.address() as AddressInfo).port }, sockets };
+}
+
+/** n1 sends to n2 through a proxy, which holds back the main connection until it is resumed. */
+async function backlogged(ways: readonly Way[] = PLAIN) {
+  const { end: n2, at } = await open('n2', {}, ways);
+  const proxy = await serve((near) => {
+    const far = connect(at.port, at.host).on('error', () => undefined);
+    near.on('data', (bytes) => far.write(bytes)).on('close', () => far.destroy());
+    far.pipe(near);
+  });
+  const { end: n1 } = await open('n1', { n2: proxy.at }, ways);
+  await within('n1 is connected', n1.untilTold('connected n2 ab'));
+  const main = proxy.sockets[0]!.pause();
+  const overtake = (text: string) =>
+    until(`${text} has overtaken`, () => {
+      n1.send('n2', LONG, text);
+      return n2.texts.includes(text);
+    });
+  return { n1, n2, main, sockets: proxy.sockets, overtake };
+}
+
+/** Greets n2 as n1 by hand. `second` then opens a heartbeat connection that sends one frame and ends. */
+async function byHand(stalledMs?: number) {
+  const { end: n2, at } = await open('n2', {}, PLAIN, stalledMs);
+  const greet = async () => {
+    const { socket } = new Stranger(at);
+    socket.write(encodeFrames([encodeOpening({ kind: 'greeting', greeting: greetingOf('n1', 'n2') })]));
+    const answer = await within('n2 answers', new Promise<Buffer>((resolve) => socket.once('data', resolve)));
+    const opening = decodeOpening(answer.subarray(4, 4 + answer.readUInt32LE(0)));
+    return opening?.kind === 'greeting' ? opening.heartbeatToken! : '';
+  };
+  const second = async (token: string, text: string) => {
+    const { socket, ended } = new Stranger(at);
+    socket.end(
+      encodeFrames([encodeOpening({ kind: 'heartbeats', from: nodeId('n1'), token }), Buffer.from(text)]),
+    );
+    await within('n2 closes it', ended);
+  };
+  return { n2, greet, second };
+}
+
+describe('the heartbeat connection', () => {
+  it.each([
+    ['without a secret', PLAIN],
+    ['with a secret', [{ kind: 'proved', key: peerKey(newSecret()) }]],
+  ] as const)('carries only urgent frames past a backlog, %s', async (_, ways) => {
+    const { n1, n2, main, overtake } = await backlogged(ways);
+    n1.send('n2', 'first', '!first');
+    await overtake('!beat');
+    expect(new Set(n2.texts)).toEqual(new Set(['!beat']));
+    main.resume();
+    await until('the backlog has arrived', () => n2.texts.includes(LONG));
+    expect(n2.texts.filter((text) => text.endsWith('first'))).toEqual(['first', '!first']);
+  });
+
+  it('is dialled again when it breaks, and the listener is not told', async () => {
+    const { n1, n2, sockets, overtake } = await backlogged();
+    await overtake('!before');
+    sockets[1]!.destroy();
+    await overtake('!after');
+    expect(n1.told).toEqual(['connected n2 ab']);
+    expect(n2.events).toEqual([{ kind: 'accepted', peer: 'n1' }]);
+  });
+
+  it('ends with the main connection', async () => {
+    const { main, sockets, overtake } = await backlogged();
+    await overtake('!beat');
+    main.destroy();
+    await until('it has ended', () => sockets[1]!.destroyed);
+    expect(sockets[1]!.destroyed).toBe(true);
+  });
+
+  it('is ignored while the main connection delivers no bytes', async () => {
+    const { n2, greet, second } = await byHand(0);
+    await second(await greet(), '!beat');
+    expect(n2.texts).toEqual([]);
+    expect(n2.events).toEqual([{ kind: 'accepted', peer: 'n1' }]);
+  });
+
+  it('is refused with the token of a connection that was replaced', async () => {
+    const { n2, greet, second } = await byHand();
+    const [older, newer] = [await greet(), await greet()];
+    await second(older, '!of an earlier process');
+    await second(newer, '!of this process');
+    expect(n2.texts).toEqual(['!of this process']);
+  });
+
+  it('is not dialled to a release that sends no token', async () => {
+    let bytes = 0;
+    const old = await serve((socket) => {
+      socket.on('data', (chunk: Buffer) => (bytes += chunk.length));
+      socket.write(encodeFrames([encodeOpening({ kind: 'greeting', greeting: greetingOf('n2', 'n1') })]));
+    });
+    const { end: n1 } = await open('n1', { n2: old.at });
+    await within('n1 is connected', n1.untilTold('connected n2 ab'));
+    for (const round of [1, 2]) {
+      n1.send('n2', LONG, '!beat');
+      await until('it has arrived', () => bytes > round * LONG.length);
+    }
+    expect(old.sockets).toHaveLength(1);
+  });
+});
