@@ -97,11 +97,13 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
   program
     .command('replay')
     .description('write a page that shows the last election step by step')
-    .argument('[file]', 'where to write the page', 'replay.html')
+    .argument('[file]', 'where to write the page; - for standard output', 'replay.html')
     .option(
       '--from <files...>',
       "replay a node's recording-N.json or an earlier page, not the running cluster",
     )
+    .option('--link', 'print links that open the replay on the nodes, for 12 hours')
+    .option(...NODES_DATA_OPTION)
     .option(...CONFIG_OPTION)
     .option(...ASK_OPTION)
     .action(async (file: string, options: ReplayOptions) =>

@@ -1,5 +1,7 @@
+import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
-import type { ClusterOptions } from './ask-cluster.ts';
+import { askCluster, operatorWays, whyNone, type ClusterOptions } from './ask-cluster.ts';
+import { askHttp, reasonOf } from './ask-node.ts';
 import { CliError, EXIT, complain, say } from './output.ts';
 import { judge } from './replay/judge.ts';
 import { pageOf } from './replay/page.ts';
@@ -7,9 +9,13 @@ import { fetchRecordings, recordingsIn, type Recordings } from './replay/recordi
 import { runAgain } from './replay/run-again.ts';
 import { storyOf } from './replay/story.ts';
 
+const TIMEOUT_MS = 5_000;
+
 export interface ReplayOptions extends ClusterOptions {
   /** Files to replay instead of the running cluster. */
   readonly from?: readonly string[];
+  /** Print links for a browser instead of writing a page. */
+  readonly link?: boolean;
 }
 
 export interface Replay {
@@ -23,6 +29,9 @@ export interface Replay {
 
 /** `conclave replay`: writes a page that shows the last election step by step. */
 export async function replayCommand(file: string, options: ReplayOptions): Promise<number> {
+  if (options.link === true && options.from !== undefined)
+    throw new CliError('--link is for the running cluster, and cannot be combined with --from.');
+  if (options.link === true) return printLinks(options);
   const recordings = options.from?.flatMap((path) =>
     recordingsIn(
       onFile('read', path, () => readFileSync(path, 'utf8')),
@@ -32,10 +41,39 @@ export async function replayCommand(file: string, options: ReplayOptions): Promi
   const { page, title, warnings, violations } = replay(
     recordings === undefined ? await fetchRecordings(options) : { recordings, missing: [] },
   );
-  onFile('write', file, () => writeFileSync(file, page));
+  if (file === '-') await new Promise((written) => process.stdout.write(page, written));
+  else onFile('write', file, () => writeFileSync(file, page));
   for (const line of [...warnings, ...violations]) complain(printable(line));
-  say(printable(`${title} Open ${file} in a browser.`));
+  if (file !== '-') say(printable(`${title} Open ${file} in a browser.`));
   return violations.length === 0 ? EXIT.ok : EXIT.failed;
+}
+
+/** Registers one token on all nodes, so that a link also works through a proxy that picks any of them. */
+async function printLinks(options: ClusterOptions): Promise<number> {
+  const ways = operatorWays(options);
+  const { answers, members } = await askCluster(options, ways);
+  if (members.length === 0) throw new CliError(`${whyNone(answers)}.`);
+  const body = { token: randomBytes(16).toString('hex') };
+  const register = async (http: string): Promise<{ readonly link: string } | { readonly why: string }> => {
+    try {
+      const reply = await askHttp(http, '/replay/links', {
+        method: 'POST',
+        body,
+        timeoutMs: TIMEOUT_MS,
+        ways,
+      });
+      if (reply.status === 404) return { why: 'its release does not serve the replay' };
+      const { message } = reply.json() as { readonly message: string };
+      return reply.status === 200 ? { link: message } : { why: message.replace(/\.$/, '') };
+    } catch (error) {
+      return { why: `${http} ${reasonOf(error)}` };
+    }
+  };
+  const results = await Promise.all(members.map(async ({ id, http }) => ({ id, ...(await register(http)) })));
+  for (const result of results)
+    if ('link' in result) say(printable(`${result.id}  ${result.link}`));
+    else complain(printable(`No link for ${result.id}: ${result.why}.`));
+  return results.some((result) => 'link' in result) ? EXIT.ok : EXIT.failed;
 }
 
 /** The page for the running cluster. */

@@ -41,6 +41,7 @@ import { SettingsFile } from './settings-file.ts';
 import { limitsToType, memoryObjection } from './settings.ts';
 import { SharedSettings, settingsSource } from './shared-settings.ts';
 import type { Release } from './release.ts';
+import { replayPage } from './replay-page.ts';
 import { unsay } from './unsaying.ts';
 import type { ImportSource } from '../transport/http/import-routes.ts';
 
@@ -391,6 +392,7 @@ function adminSource(parts: NodeParts, openBackup: NonNullable<AdminSource['open
   return {
     administer: (wish, done) => node.administer(wish, done),
     recording: () => node.recording,
+    replayPage: () => replayPage(config),
     httpOf: (id) => httpOf(id, node.snapshot().members, config),
     conversationLimits: () => replication.machine.conversations()?.limits ?? null,
     limitConversations: (limits, done) => service.nodeCommands.limitConversations(limits, done),

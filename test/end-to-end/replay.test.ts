@@ -32,6 +32,12 @@ describe('conclave replay', () => {
     expect(read('replay.html')).toMatch(
       /has 2 of 3 votes[^]*at (\d+) of \1 checkpoints[^]*>(\d+) of \2 steps passed/,
     );
+    const links = await conclave('replay', '--link');
+    expect(links).toMatchObject({ code: 0, stderr: expect.stringContaining(`No link for ${old}`) });
+    const [one = '', other = ''] = links.stdout.match(/http\S+/g) ?? [];
+    const cookie = (await fetch(one, { redirect: 'manual' })).headers.get('set-cookie')!.split(';')[0]!;
+    const served = await fetch(new URL('/replay', other), { headers: { cookie } });
+    expect(await served.text()).toContain('has 2 of 3 votes');
     await cluster.killAll();
     const again = await conclave('replay', 'again.html', '--from', 'replay.html');
     expect(again).toMatchObject({ code: 0, stdout: result.stdout.replace('replay.html', 'again.html') });

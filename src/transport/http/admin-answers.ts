@@ -24,6 +24,8 @@ export interface AdminSource {
   administer(wish: AdminWish, done: AdminDone): void;
   /** What its Raft core was told last, as JSON; null before it belongs to a cluster. */
   recording(): string | null;
+  /** The page of `conclave replay`. Rejects with a message for the operator. */
+  replayPage(): Promise<string>;
   /** `host:port` of a member's HTTP server; null if it is unknown. */
   httpOf(node: string): string | null;
   /** The limits of conversations; null before version 2 of the rules. */

@@ -30,6 +30,7 @@ import { admits } from './admin-guard.ts';
 import { addImportRoutes } from './import-routes.ts';
 import { PeopleRequests, addPeopleRoutes, backupDeed } from './people-routes.ts';
 import { addSettingsRoute } from './settings-routes.ts';
+import { addReplayRoutes } from './replay-routes.ts';
 import type { SnapshotFile } from '../../raft/storage/stores.ts';
 import { CHAT_LIMITS, limitChat, shownChatLimits, type ChatLimitName } from '../../chat/commands/limits.ts';
 import { NEWEST } from '../../chat/newest-rules.ts';
@@ -77,6 +78,7 @@ export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void 
   addLimitsRoutes(app, source);
   if (source.sharedSettings !== undefined) addSettingsRoute(app, source);
   addBackupRoute(app, source);
+  addReplayRoutes(app, source);
   addPeopleRoutes(app, source.people, source);
   addImportRoutes(app, source.imports, source);
   app.post('/snapshot', admits('own-machine'), (request, reply) =>

@@ -292,6 +292,8 @@ export const HTTP_STEPS: Readonly<Record<string, Step>> = Object.fromEntries([
     (path) => get(path, DONE, 1),
   ),
   get('/people?name=nobody', DONE, 1),
+  get('/replay', REFUSED),
+  post('/replay/links', { token: 'a'.repeat(32) }),
   get('/backup', DONE, 1),
   get('/checks', /^\d/),
   ...['/login', '/login/done', '/mail/confirm', '/mail/end'].map((path) =>

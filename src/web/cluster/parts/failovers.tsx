@@ -12,7 +12,7 @@ interface FailoversProps {
   readonly playing: number | null;
   /** The present outage, if there is no leader. */
   readonly outage: JSX.Element | null;
-  /** The page of `conclave replay`; null unless this is the page of `conclave up`, which can break nodes. */
+  /** The page of `conclave replay` as `conclave up` serves it; null on the page of a node, which serves its own. */
   readonly stepsUrl: string | null;
   /** null: back to the present. */
   readonly onReplay: (failover: Failover | null) => void;
@@ -34,7 +34,8 @@ export function Failovers(props: FailoversProps): JSX.Element {
         <p class="card soft">
           No failover yet.
           {stepsUrl === null &&
-            ' To watch an election, run “conclave up” on your own machine. Its page has buttons that stop nodes.'}
+            ' To watch an election, run “conclave up” on your own machine. Its page has buttons that stop nodes.'}{' '}
+          <StepsLink url={stepsUrl}>Show the last election</StepsLink>
         </p>
       )}
       {last !== undefined && (
@@ -99,16 +100,22 @@ function FailoverCard({ failover, playing, stepsUrl, onReplay }: FailoverCardPro
       <button type="button" class="button" onClick={onReplay}>
         {playing ? 'Back to live' : 'Replay slowly'}
       </button>{' '}
-      {stepsUrl === null ? (
-        <span class="soft">
-          <code>conclave replay</code> shows every step.
-        </span>
-      ) : (
-        <a href={stepsUrl} target="_blank" rel="noreferrer">
-          Show every step
-        </a>
-      )}
+      <StepsLink url={stepsUrl}>Show every step</StepsLink>
     </article>
+  );
+}
+
+function StepsLink({
+  url,
+  children,
+}: {
+  readonly url: string | null;
+  readonly children: string;
+}): JSX.Element {
+  return (
+    <a href={url ?? '/replay'} target="_blank" rel="noreferrer">
+      {children}
+    </a>
   );
 }
 

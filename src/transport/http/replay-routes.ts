@@ -1,0 +1,74 @@
+import { createHash } from 'node:crypto';
+import type { FastifyInstance, FastifyReply } from 'fastify';
+import { z } from 'zod';
+import { misunderstood, send, type AdminSource } from './admin-answers.ts';
+import { admits } from './admin-guard.ts';
+
+const VALID_HOURS = 12;
+const VALID_MS = VALID_HOURS * 3_600_000;
+const MAX_TOKENS = 32;
+const COOKIE = 'conclave-replay';
+const IN_COOKIE = new RegExp(`(?:^|; )${COOKIE}=([^;]+)`);
+const LinkBody = z.object({ token: z.string().regex(/^[\da-f]{32}$/, 'must be 32 hex digits') });
+
+const NEEDS_LINK = `The replay is only for operators, because it shows when messages were sent.
+
+Run this command on a machine of the cluster, and open one of the links that it prints:
+
+    npx --no conclave replay --link
+
+"Show every step" then works in this browser for ${VALID_HOURS} hours, or until this node restarts.
+`;
+
+/** Tokens are looked up by their hash, so the time of a lookup reveals nothing about them. */
+const hashOf = (token: string): string => createHash('sha256').update(token).digest('hex');
+
+const sendText = (reply: FastifyReply, status: number, text: string): FastifyReply =>
+  reply.code(status).type('text/plain; charset=utf-8').send(text);
+
+/** Adds `GET /replay`, the page of `conclave replay`. A browser cannot present an operator key, so `POST /replay/links` registers a token for it. */
+export function addReplayRoutes(app: FastifyInstance, source: AdminSource, nowMs = Date.now): void {
+  const expiries = new Map<string, number>();
+  const isValid = (token: unknown): token is string =>
+    typeof token === 'string' && nowMs() < (expiries.get(hashOf(token)) ?? 0);
+  /** Concurrent requests share one run. */
+  let running: Promise<string> | null = null;
+
+  app.post('/replay/links', admits('operators'), (request, reply) => {
+    const body = LinkBody.safeParse(request.body ?? {});
+    if (!body.success) return send(reply, misunderstood(body.error));
+    source.note(request.operator, 'POST /replay/links');
+    expiries.set(hashOf(body.data.token), nowMs() + VALID_MS);
+    for (const hash of [...expiries.keys()].slice(0, -MAX_TOKENS)) expiries.delete(hash);
+    const site = source.people.page() ?? `http://${request.host}`;
+    return send(reply, { code: 'done', message: new URL(`/replay?token=${body.data.token}`, site).href });
+  });
+
+  app.get<{ Querystring: { readonly token?: unknown } }>(
+    '/replay',
+    admits('anyone'),
+    async (request, reply) => {
+      const { token } = request.query;
+      if (isValid(token)) {
+        // The redirect removes the token from the address bar.
+        const secure = source.people.page()?.startsWith('https:') === true ? '; Secure' : '';
+        const cookie = `${COOKIE}=${token}; Path=/replay; Max-Age=${VALID_MS / 1_000}; HttpOnly; SameSite=Lax${secure}`;
+        return reply.header('set-cookie', cookie).redirect('/replay', 303);
+      }
+      if (!isValid(IN_COOKIE.exec(request.headers.cookie ?? '')?.[1]))
+        return sendText(reply, 401, NEEDS_LINK);
+      // The run has its own time limit.
+      request.raw.socket.setTimeout?.(0);
+      try {
+        const page = await (running ??= source.replayPage().finally(() => (running = null)));
+        // The page carries the rest of its policy itself.
+        return await reply
+          .header('content-security-policy', "frame-ancestors 'none'")
+          .type('text/html; charset=utf-8')
+          .send(page);
+      } catch (error) {
+        return sendText(reply, 503, (error as Error).message);
+      }
+    },
+  );
+}
