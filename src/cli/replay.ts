@@ -105,7 +105,7 @@ export function replay({ recordings, missing }: Recordings): Replay {
   const same = segments - replays.flatMap(({ disagreements }) => disagreements).length;
   const notes = [
     `The Raft core ran again on ${steps} recorded inputs of ${replays.map(({ node }) => node).join(', ')}. It reached the recorded state at ${same} of ${segments} checkpoints.`,
-    `${judgement.legal.size} of ${steps} steps passed the rules of the Raft paper for elections, replication, snapshots and membership.`,
+    `${judgement.legal.size} of ${steps} steps passed the rules of the Raft paper for elections, replication, reads, snapshots and membership.`,
     ...story.notes,
     ...warnings,
   ];

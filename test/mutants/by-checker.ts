@@ -1,5 +1,5 @@
 /*
- * `npx tsx test/mutants/by-checker.ts`: plants each bug of Raft's core, runs random schedules with only the trace checker watching, and
+ * `npx tsx test/mutants/by-checker.ts [PREFIX]`: plants each bug of Raft's core, runs random schedules with only the trace checker watching, and
  * prints what caught the bug. It shows what `conclave replay` can see.
  */
 import { readFileSync } from 'node:fs';
@@ -78,5 +78,9 @@ function verdict({ ChangingSchedule, CHOICES }: typeof Schedules): string {
   return found;
 }
 
-for (const mutant of [null, ...MUTANTS.filter(({ file }) => file.startsWith('src/raft/core/'))])
+const isAsked = (name: string): boolean => name.startsWith(process.argv[2] ?? '');
+for (const mutant of [
+  null,
+  ...MUTANTS.filter(({ file, name }) => file.startsWith('src/raft/core/') && isAsked(name)),
+])
   console.log(`${mutant?.name ?? '(no bug)'}\t${verdict(await schedulesWith(mutant))}`);

@@ -74,6 +74,10 @@ export function startOf(core: Raft, age: 'new' | 'running'): CoreStart {
     ),
     match: Object.fromEntries([...core.peers, ...core.guests].map(({ id, matchIndex }) => [id, matchIndex])),
     votes: role.kind === 'candidate' ? [...role.votes] : [],
+    preVotes: role.kind === 'pre-candidate' ? [...role.votes].map((id) => `${id}@${role.nextTerm}`) : [],
+    reads: (role.kind === 'leader' ? role.reads.toJSON().pending : []).flatMap(({ reader }) =>
+      reader.kind === 'remote' ? `${reader.peer}/${reader.id}` : [],
+    ),
     writes: durability.open,
     voteTicket: durability.voteTicket > durability.confirmed ? durability.voteTicket : 0,
     granted: gate.flatMap(({ to, message }) => {

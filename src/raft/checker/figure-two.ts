@@ -6,8 +6,8 @@ import { TermLog } from './term-log.ts';
 import { reject, type TraceLine, type TraceStep } from './trace-file.ts';
 
 /**
- * Checks a trace step by step: by Figures 2, 3 and 13 of the Raft paper, and by §4 of the dissertation for changes of the membership.
- * It shares no code with the core. It checks no timers, reads, flow control or progress.
+ * Checks a trace step by step: by Figures 2, 3 and 13 of the Raft paper, and by the dissertation for membership, reads, pre-votes and transfers.
+ * It shares no code with the core. It checks no timers, flow control or progress.
  */
 export class TraceChecker {
   readonly #nodes = new Map<string, NodeModel>();
@@ -37,6 +37,8 @@ export class TraceChecker {
     const expected = receives(node, cause);
     if (cause.msg !== undefined && this.#isComplete && !this.#cluster.wasSent(cause.msg))
       reject(cause, 'nobody has sent that');
+    node.reads.takes(node, cause);
+    if (events.some(({ name }) => name === 'BecomeCandidate')) mayCampaign(node, cause);
     if (cause.name === 'Ready') node.confirms(cause.ticket ?? 0);
     if (leads && !ledBefore) this.#isElected(node, cause);
     this.#changesLog(node, step, expected);
@@ -45,6 +47,7 @@ export class TraceChecker {
       reject(cause, 'it still leads after its removal was committed (dissertation §4.2.2)');
     this.#compacts(node, cause);
     for (const event of events) {
+      node.reads.checks(node, event, cause, leads);
       if (event.msg === undefined) continue;
       sends(node, event, event.msg, leads);
       if (this.#isComplete) this.#cluster.sends(event.msg);
@@ -164,6 +167,13 @@ export class TraceChecker {
       reject(line, `its log began after entry ${node.base}, and now begins after ${base}`);
     node.base = base;
   }
+}
+
+/** An election needs a majority of pre-votes, or the leader's request (dissertation §9.6, §3.10). */
+function mayCampaign({ nid, voters, preVotes, term }: NodeModel, cause: TraceLine): void {
+  const { length } = voters.filter((voter) => voter === nid || preVotes.has(`${voter}@${term}`));
+  if (cause.name !== 'ReceiveTimeoutNow' && 2 * length <= voters.length)
+    reject(cause, `it campaigns with ${length} pre-votes of ${voters.length}`);
 }
 
 /** A snapshot replaces the whole log and its memberships (Figure 13, rules 7 and 8). */

@@ -1,3 +1,4 @@
+import { ReadModel } from './reads.ts';
 import { TermLog } from './term-log.ts';
 import type { TraceConf, TraceLine } from './trace-file.ts';
 
@@ -33,6 +34,9 @@ export class NodeModel {
   confs: readonly TraceConf[];
   /** Who has granted it a vote in `term`. */
   readonly votes: Set<string>;
+  /** Who has granted it a pre-vote, as `voter@term`. */
+  readonly preVotes: Set<string>;
+  reads: ReadModel;
   readonly match: Map<string, number>;
   /** How far its log is known to be that of the leader of `term`. */
   verified: number;
@@ -41,6 +45,8 @@ export class NodeModel {
   #disk: OnDisk | null;
   #writes: Write[];
   #voteTicket: number;
+  /** The first write of the current term: 0 once it is confirmed, null before it is requested. */
+  #termTicket: number | null = 0;
 
   /** From an `InitState`. */
   constructor(line: TraceLine) {
@@ -56,6 +62,8 @@ export class NodeModel {
     this.durable = durable;
     this.confs = confs;
     this.votes = new Set(resumes?.votes);
+    this.preVotes = new Set(resumes?.preVotes);
+    this.reads = new ReadModel(resumes?.reads);
     this.match = new Map(Object.entries(resumes?.match ?? {}));
     this.verified = resumes?.verified ?? 0;
     this.upToDate = new Set(resumes?.granted);
@@ -77,6 +85,10 @@ export class NodeModel {
     return this.#voteTicket === 0;
   }
 
+  get isTermDurable(): boolean {
+    return this.#termTicket === 0;
+  }
+
   /** What it may find after a crash: all confirmed writes, and any prefix of the others. Null stands for an unknown state. */
   get possibleDisks(): readonly (OnDisk | null)[] {
     return [this.#disk, ...this.#writes.map(({ disk }) => disk)];
@@ -86,6 +98,8 @@ export class NodeModel {
     this.votes.clear();
     this.match.clear();
     this.verified = 0;
+    this.reads = new ReadModel();
+    this.#termTicket = null;
   }
 
   /** Entries after `keep` are no longer durable, whatever the disk confirms. */
@@ -98,7 +112,9 @@ export class NodeModel {
   writes({ ticket = 0, hardState }: TraceLine, changesLog: boolean): void {
     const upTo = changesLog ? this.log.lastIndex : (this.#writes.at(-1)?.upTo ?? this.durable);
     this.#writes.push({ ticket, upTo, disk: this.#now });
-    if (hardState !== undefined) this.#voteTicket = ticket;
+    if (hardState === undefined) return;
+    this.#voteTicket = ticket;
+    this.#termTicket ??= ticket;
   }
 
   confirms(ticket: number): void {
@@ -108,6 +124,7 @@ export class NodeModel {
     this.#disk = last.disk;
     this.durable = Math.max(this.durable, last.upTo);
     if (this.#voteTicket <= ticket) this.#voteTicket = 0;
+    if ((this.#termTicket ?? Infinity) <= ticket) this.#termTicket = 0;
   }
 
   get #now(): OnDisk {

@@ -14,12 +14,20 @@ export function receives(node: NodeModel, line: TraceLine): TermLog | null {
   const { log } = node;
   const isCurrent = msg.term === node.term;
   const { index = 0, logTerm = 0 } = msg;
+  // A node that hears a leader ignores requests for votes (dissertation §4.2.3).
+  if (msg.term > node.term && !name.endsWith('VoteRequest'))
+    reject(line, `it ignores the later term ${msg.term} (§5.1)`);
   switch (name) {
     case 'ReceiveRequestVoteRequest':
     case 'ReceivePreVoteRequest':
-      if (logTerm > log.lastTerm || (logTerm === log.lastTerm && index >= log.lastIndex))
-        node.upToDate.add(`${msg.type}/${msg.from}@${msg.nextTerm ?? msg.term}`);
+      if (logTerm < log.lastTerm || (logTerm === log.lastTerm && index < log.lastIndex)) return log;
+      node.upToDate.add(`${msg.type}/${msg.from}@${msg.nextTerm ?? msg.term}`);
+      if (msg.type === 'request-vote' && isCurrent && node.vote === null && line.leader === null)
+        reject(line, 'it refuses its free vote to an up-to-date candidate (§5.2)');
       return log;
+    case 'ReceivePreVoteResponse':
+      if (msg.reject === false) node.preVotes.add(`${msg.from}@${msg.nextTerm}`);
+      return null;
     case 'ReceiveAppendEntriesRequest':
       return isCurrent ? appended(node, msg) : log;
     case 'ReceiveHeartbeatRequest':

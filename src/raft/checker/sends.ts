@@ -5,6 +5,7 @@ import { reject, type TraceLine, type TraceMessage } from './trace-file.ts';
 export function sends(node: NodeModel, line: TraceLine, msg: TraceMessage, leads: boolean): void {
   if (msg.from !== node.nid) reject(line, `it sends as ${msg.from}`);
   if (msg.term !== node.term) reject(line, `it sends for term ${msg.term}`);
+  if (!node.isTermDurable) reject(line, `term ${node.term} is not on its disk`);
   const { log } = node;
   const { index = 0, logTerm = 0, commit = 0 } = msg;
   switch (line.name) {
@@ -49,6 +50,12 @@ export function sends(node: NodeModel, line: TraceLine, msg: TraceMessage, leads
       if (!leads) reject(line, 'it does not lead');
       if (commit > Math.min(node.commit, node.match.get(msg.to) ?? 0))
         reject(line, `it announces commit index ${commit}, which ${msg.to} is not known to have`);
+      return;
+    case 'SendTimeoutNow':
+      if (!leads) reject(line, 'it does not lead');
+      // A leader that steps down after its removal takes the best successor that there is.
+      if (node.role === 'leader' && (node.match.get(msg.to) ?? 0) < log.lastIndex)
+        reject(line, `it transfers leadership to ${msg.to}, which lacks entries (dissertation §3.10)`);
       return;
     default:
       return;

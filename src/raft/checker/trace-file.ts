@@ -19,6 +19,8 @@ export interface TraceMessage {
   readonly entries?: readonly TraceEntry[];
   readonly commit?: number;
   readonly reject?: boolean;
+  readonly readSeq?: number;
+  readonly readId?: number;
 }
 
 /** The voters from this index on. */
@@ -33,6 +35,10 @@ export interface Resumed {
   readonly verified: number;
   readonly match: Readonly<Record<string, number>>;
   readonly votes: readonly string[];
+  /** As `voter@term`. */
+  readonly preVotes: readonly string[];
+  /** Other nodes' reads that wait for a round, as `node/id`. */
+  readonly reads: readonly string[];
   /** Unconfirmed writes, and how much of the log each makes durable. */
   readonly writes: readonly { readonly ticket: number; readonly upTo: number }[];
   /** The write that makes term and vote durable; 0 if they are. */
@@ -53,6 +59,7 @@ export interface TraceLine {
   readonly base: number;
   readonly conf: readonly [readonly string[], readonly string[]];
   readonly msg?: TraceMessage;
+  readonly readId?: number;
   /* Of `InitState`. */
   readonly server?: string;
   readonly terms?: readonly number[];

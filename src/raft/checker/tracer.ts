@@ -50,6 +50,9 @@ export class Tracer {
       if (effect.kind === 'persist') events.push(...this.#writes(effect, before, after));
     if (after.commit > before.commit) events.push({ name: 'Commit', from: before.commit, to: after.commit });
     for (const effect of effects) if (effect.kind === 'send') events.push(sendOf(nid, effect));
+    for (const effect of effects)
+      if (effect.kind === 'read-ready')
+        events.push({ name: 'ReadReady', readId: effect.id, index: effect.index });
     if (events.length === 0 && !ALWAYS_TRACED.has(input.kind) && isSame(before, after)) return null;
     const voters = input.kind === 'snapshot-received' ? this.#voters(input.meta.members) : {};
     return this.#step(nid, after, { ...causeOf(nid, input), ...voters }, events);
@@ -99,7 +102,13 @@ export class Tracer {
   }
 }
 
-const ALWAYS_TRACED = new Set<Input['kind']>(['receive', 'persisted', 'snapshot-taken', 'snapshot-received']);
+const ALWAYS_TRACED = new Set<Input['kind']>([
+  'receive',
+  'read',
+  'persisted',
+  'snapshot-taken',
+  'snapshot-received',
+]);
 
 const isSame = (a: CoreFacts, b: CoreFacts): boolean =>
   a.term === b.term && a.vote === b.vote && a.commit === b.commit && a.role === b.role && a.log === b.log;
@@ -121,7 +130,7 @@ function causeOf(node: string, input: Input): TraceEvent {
     case 'persisted':
       return { name: 'Ready', ticket: input.ticket };
     case 'read':
-      return { name: 'ReadRequest' };
+      return { name: 'ReadRequest', readId: input.id };
     case 'transfer':
       return { name: 'TransferRequest', to: input.to };
     case 'change-members':

@@ -177,4 +177,13 @@ export const electionBugs: readonly Mutant[] = [
     find: '    matchIndex: NO_INDEX,\n    nextIndex,',
     replace: '    matchIndex: logIndex(nextIndex - 1),\n    nextIndex,',
   },
+  {
+    name: 'timer-reset-by-refused-vote',
+    origin: shippedBy('dotNext', '#89'),
+    breaks: 'A later term resets the election timer, so an outdated candidate keeps a better one waiting.',
+    file: 'src/raft/core/role-change.ts',
+    find: "state.role.kind === 'leader' ? drawElectionTimer(state.options) : state.role.timer;",
+    replace: 'drawElectionTimer(state.options);',
+    heldBy: 'test/raft/core/figure-2.test.ts',
+  },
 ];

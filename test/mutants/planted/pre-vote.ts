@@ -78,4 +78,13 @@ export const preVoteBugs: readonly Mutant[] = [
     find: '  if (diskStalls(state)) {',
     replace: '  if (diskStalls(state) && state.membership.others.length === 0) {',
   },
+  {
+    name: 'pre-vote-of-earlier-term-ignored',
+    origin: shippedBy('canonical/raft', '#279'),
+    breaks: 'A pre-vote does not count if the node that grants it is still in an earlier term.',
+    file: 'src/raft/core/stale-term.ts',
+    find: "      if (state.role.kind === 'pre-candidate') onPreVoteResponse(state, state.role, from, message);\n",
+    replace: '',
+    heldBy: 'test/raft/core/slow-disk.test.ts',
+  },
 ];

@@ -69,4 +69,23 @@ export const readBugs: readonly Mutant[] = [
     replace:
       "  if (state.commitIndex > 0) {\n    state.emit({ kind: 'read-ready', id, index: state.commitIndex });\n    return;\n  }\n  const number = state.takeReadRequestNumber();\n",
   },
+  {
+    name: 'read-of-learner-unanswered',
+    origin: shippedBy('etcd', '#10589; raft-rs #220'),
+    breaks: 'The only voter never answers the read of a learner.',
+    file: 'src/raft/core/reads.ts',
+    find: '  else answer(state, reader, readIndex);\n',
+    replace: '  else if (state.membership.otherVoters.length > 0) answer(state, reader, readIndex);\n',
+    heldBy: 'test/raft/core/reads.test.ts',
+  },
+  {
+    name: 'read-responses-overwritten',
+    origin: shippedBy('tikv', '#4071'),
+    breaks: "Of the followers' reads that one round confirms, only the last is answered.",
+    file: 'src/raft/core/reads.ts',
+    find: 'for (const pending of confirmed) serve(state, pending);',
+    replace:
+      "for (const pending of confirmed) if (pending.reader.kind === 'local' || pending === confirmed.findLast(({ reader }) => reader.kind === 'remote')) serve(state, pending);",
+    heldBy: 'test/raft/core/reads.test.ts',
+  },
 ];

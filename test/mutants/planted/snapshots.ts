@@ -217,4 +217,14 @@ export const snapshotBugs: readonly Mutant[] = [
     replace: 'return start === 0 && end === ids.length ? ids',
     heldBy: 'test/chat/state/containers.test.ts',
   },
+  {
+    name: 'snapshot-promotes-learner',
+    origin: shippedBy('dragonboat', '#94'),
+    breaks: 'A learner that restores a snapshot takes itself for a voter.',
+    file: 'src/raft/core/membership-tracker.ts',
+    find: 'this.#add(snapshot.index, this.#read(snapshot.members));',
+    replace:
+      "this.#add(snapshot.index, { members: this.#read(snapshot.members).members.map((one) => (one.id === this.#self ? { ...one, role: 'voter' as const } : one)) });",
+    heldBy: 'test/raft/core/learners.test.ts',
+  },
 ];

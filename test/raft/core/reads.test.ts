@@ -4,12 +4,14 @@ import { logIndex, term } from '../../../src/raft/core/ids.ts';
 import type { Message } from '../../../src/raft/core/messages.ts';
 import { seededRandom } from '../../../src/raft/core/random.ts';
 import { Cluster } from './support/cluster.ts';
+import { learner, snapshotOf, voter } from './support/memberships.ts';
 import { script } from './support/script.ts';
 import {
   accepted,
   effectsOf,
   ELECTION_TICKS,
   heartbeat,
+  heartbeatAnswer,
   leader,
   n1,
   n2,
@@ -105,6 +107,26 @@ describe('ReadIndex on the leader (dissertation §6.4)', () => {
     > read-ready id=3 index=1
     > n3: append-entries leaderCommit=1
   `);
+
+  it('answers every follower whose read a round confirms (tikv #4071)', () => {
+    const server = established();
+    server.read(1);
+    for (const follower of [n2, n3]) server.receive(follower, readRequest(server.core.term, 7));
+    server.receive(n2, heartbeatAnswer(server, 1));
+    const effects = server.receive(n2, heartbeatAnswer(server, 2));
+    const answers = effectsOf(effects, 'send').filter(
+      ({ message }) => message.kind === 'read-index-response',
+    );
+    expect(answers.map(({ to }) => to)).toEqual([n2, n3]);
+  });
+
+  it('the only voter answers the read of a learner at once (etcd #10589)', () => {
+    const { server } = leader({ members: [n1], snapshot: snapshotOf(0, 0, [voter(n1), learner(n2)]) });
+    server.disk();
+    const { term: current } = server.core;
+    const effects = effectsOf(server.receive(n2, readRequest(current, 7)), 'send');
+    expect(effects.map(({ message }) => message)).toContainEqual(readAnswer(current, 7, 1));
+  });
 
   it('if a round’s messages are lost the next heartbeat begins the next', () => script`
     ${ESTABLISHED}

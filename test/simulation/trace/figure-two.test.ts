@@ -107,6 +107,20 @@ describe('the trace of a run, read by a stranger who knows Figure 2', () => {
     expect(() => judge(doctored(isReady, (line) => ({ ...line, ticket: 0 })))).toThrow(TraceRejected);
   });
 
+  it('is rejected if a read is served without a confirmation', () => {
+    const without = lines.map((line) =>
+      line.msg?.type === 'heartbeat-response' ? { ...line, msg: { ...line.msg, readSeq: 0 } } : line,
+    );
+    expect(() => judge(without)).toThrow(/serves a read after 1 of/);
+  });
+
+  it('is rejected if a node campaigns without pre-votes', () => {
+    const without = lines.map((line) =>
+      line.msg?.type === 'pre-vote-response' ? { ...line, msg: { ...line.msg, reject: true } } : line,
+    );
+    expect(() => judge(without)).toThrow(/campaigns with 1 pre-votes/);
+  });
+
   it('is rejected if a node comes back with less than its disk had', () => {
     const restart = lines.filter(({ name, terms }) => name === 'InitState' && (terms?.length ?? 0) > 2)[0]!;
     const forgetful = doctored(
