@@ -1,5 +1,6 @@
 // A replicated key-value store, and a test of it under faults. Run it: node key-value-store.js
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { bodyOf } from 'conclave/raft';
 import { TestCluster } from 'conclave/raft/testing';
 
@@ -17,6 +18,13 @@ class Store {
     if (value === undefined) this.values.delete(key);
     else this.values.set(key, value);
     return before;
+  }
+
+  /** `settle` compares this between replicas. A large store would update its hash in `apply`. */
+  stateHash() {
+    return createHash('sha256')
+      .update(encode([...this.values]))
+      .digest('hex');
   }
 
   /** One piece for each key, from a copy: commands are applied while the pieces are written. */

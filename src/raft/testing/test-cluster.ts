@@ -48,6 +48,8 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   readonly #founders: readonly string[];
   readonly #disks = new Map<string, SimDisk>();
   readonly #running = new Map<string, Process<Machine>>();
+  /** Why each node that has run is down. */
+  readonly #whyDown = new Map<string, string>();
   #failure: Error | null = null;
 
   private constructor(options: TestClusterOptions<Machine>) {
@@ -100,7 +102,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   /** Cuts the node's power, if it runs. Each sector that was not synced is kept or lost at random. */
   async crash(id: string): Promise<void> {
     const process = this.#running.get(id);
-    this.#running.delete(id);
+    if (this.#running.delete(id)) this.#whyDown.set(id, 'it was crashed');
     this.disk(id).crash(() => this.random.below(2) === 0);
     await process?.replica.kill();
   }
@@ -127,9 +129,11 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
       network: (listener) => this.network.attach(id, listener),
     });
     this.#running.set(id, { replica, machine });
+    this.#whyDown.delete(id);
     void replica.failed.then((error) => {
       if (this.#running.get(id)?.replica !== replica) return;
       this.#running.delete(id);
+      this.#whyDown.set(id, `it failed: ${error.message}`);
       if (!(error instanceof DiskError)) this.#failure ??= error;
     });
   }
@@ -163,7 +167,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
     }
   }
 
-  /** Lets time pass until there is a leader, and all running members have applied its whole log. Throws if their `stateHash` then differs. */
+  /** Lets time pass until there is a leader, and all running members have applied its whole log. Throws if their `stateHash` then differs; machines without that method are not compared. */
   async settle(withinMs?: number): Promise<void> {
     let hashes: readonly string[] = [];
     await this.until(() => {
@@ -184,17 +188,22 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
 
   #process(id: string): Process<Machine> {
     const process = this.#running.get(id);
-    if (process === undefined) throw new Error(`${id} does not run (running: ${this.running.join(', ')}).`);
-    return process;
+    if (process !== undefined) return process;
+    const why = this.#whyDown.get(id) ?? 'it was never started';
+    throw new Error(
+      `${id} does not run (running: ${this.running.join(', ')}), because ${why}. Call restart('${id}').`,
+    );
   }
 
   #describe(): string {
     const states = this.running.map((id) => this.replica(id).snapshot());
+    const down = [...this.#whyDown.keys()].map((id) => `${id}: down.`);
     return states
       .map(
         ({ node, role, term, appliedIndex, lastIndex, waitingFor }) =>
           `${node}: ${role} in term ${term}, applied ${appliedIndex} of ${lastIndex}${waitingFor === null ? '' : `, waits for ${waitingFor}`}.`,
       )
+      .concat(down)
       .join(' ');
   }
 

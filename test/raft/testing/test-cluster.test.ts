@@ -89,6 +89,8 @@ describe('a test cluster', () => {
       .propose(Uint8Array.of(2))
       .catch(() => undefined);
     expect(await cluster.until(cluster.replica('n1').failed)).toBeInstanceOf(DiskError);
+    expect(() => cluster.replica('n1')).toThrow(/because it failed: .*restart\('n1'\)/);
+    await expect(cluster.settle(10)).rejects.toThrow('n1: down.');
   });
 
   it('fails the test if a machine throws, or is not deterministic', async () => {
