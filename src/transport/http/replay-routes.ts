@@ -40,7 +40,7 @@ export function addReplayRoutes(app: FastifyInstance, source: AdminSource, nowMs
     source.note(request.operator, 'POST /replay/links');
     expiries.set(hashOf(body.data.token), nowMs() + VALID_MS);
     for (const hash of [...expiries.keys()].slice(0, -MAX_TOKENS)) expiries.delete(hash);
-    const site = source.people.page() ?? `http://${request.host}`;
+    const site = source.people.page?.() ?? `http://${request.host}`;
     return send(reply, { code: 'done', message: new URL(`/replay?token=${body.data.token}`, site).href });
   });
 
@@ -51,7 +51,7 @@ export function addReplayRoutes(app: FastifyInstance, source: AdminSource, nowMs
       const { token } = request.query;
       if (isValid(token)) {
         // The redirect removes the token from the address bar.
-        const secure = source.people.page()?.startsWith('https:') === true ? '; Secure' : '';
+        const secure = source.people.page?.()?.startsWith('https:') === true ? '; Secure' : '';
         const cookie = `${COOKIE}=${token}; Path=/replay; Max-Age=${VALID_MS / 1_000}; HttpOnly; SameSite=Lax${secure}`;
         return reply.header('set-cookie', cookie).redirect('/replay', 303);
       }
