@@ -49,7 +49,7 @@ export function foundingStanding(
   const nodes = self.nodes.map(({ id }) => id);
   const [refusal] = refusals;
   if (refusal !== undefined)
-    return { kind: 'wait', for: `${refusal[0]} to admit this node; the answer was: ${refusal[1]}` };
+    return { kind: 'wait', for: `${refusal[0]} to admit this node, which was refused: ${refusal[1]}` };
   if (self.joining) return { kind: 'wait', for: 'the cluster to admit it' };
   if (self.forgotCluster) return { kind: 'wait', for: `its cluster to admit it: ${whyNoFounder(self)}` };
   const others = nodes.filter((node) => node !== self.id);

@@ -283,10 +283,10 @@ function changeFor(wish: MembersWish, now: MembersPayload): MembersChange {
 function wordsFor(wish: MembersWish): string {
   switch (wish.kind) {
     case 'add-member':
-      if (wish.voter === false) return `${wish.member.id} is a member without a vote now`;
-      return `${wish.member.id} is a learner of this cluster now; it votes once it has caught up`;
+      if (wish.voter === false) return `${wish.member.id} is now a non-voting member`;
+      return `${wish.member.id} is now a learner; it becomes a voter once it has caught up`;
     case 'replace-member':
-      return `${wish.member.id} is a learner of this cluster now; once it votes, ${wish.old} is removed`;
+      return `${wish.member.id} is now a learner; once it becomes a voter, ${wish.old} is removed`;
     case 'remove-member':
       return `${wish.id} is no longer a member of this cluster`;
     default:
@@ -314,7 +314,7 @@ function addition(
   promote = true,
 ): MembersChange {
   if (now.members.some(({ id }) => id === member.id)) {
-    return { kind: 'refused', why: `${member.id} is a member already; choose another name for a new node` };
+    return { kind: 'refused', why: `${member.id} is already a member; choose another name for the new node` };
   }
   // The one that it replaces may have given its place away.
   const there = now.members.find(({ id, peer }) => id !== replaces && peer !== '' && peer === member.peer);

@@ -319,7 +319,7 @@ function assertSame(log: LogView, term: Term, leader: NodeId): void {
 
 function ledTwice(term: Term, known: NodeId, other: NodeId): never {
   differentHistory(
-    `term ${term} was led by ${known}, whose entries this node has, and by ${other}, whose entries the others have: another node's disk has forgotten its vote`,
+    `term ${term} was led by ${known}, whose entries this node has, and by ${other}, whose entries the others have: another node's disk has lost its vote`,
   );
 }
 
@@ -374,7 +374,7 @@ export function whyRecovering(
   if (standing === 'voting' || neverVotes) return null;
   if (isRemoved) return WHY_REMOVED;
   const unsaid = joining
-    ? 'it is new to this cluster, or its data folder is'
+    ? 'it is new to this cluster, or has a new data folder'
     : 'its data folder is new, outdated or damaged';
   // What was found says it already.
   return found ?? `${unsaid}; ${TAKES_PART}`;
@@ -384,10 +384,10 @@ const WHY_DISKS_FORGET =
   'That happens with unsafe write caches, or when an old copy of a folder is restored.';
 const START_AGAIN =
   'Start the node again: it will copy what is missing from the others before it votes. ' +
-  `And check the disk: it lost data that it had confirmed. ${WHY_DISKS_FORGET}`;
+  `Also check the disk: it lost data that it had confirmed. ${WHY_DISKS_FORGET}`;
 const START_EMPTY =
   'Start the node again: it will set its log aside, and copy everything from the others before it votes. ' +
-  `And check the disks of all nodes: one has lost data that it had confirmed. ${WHY_DISKS_FORGET}`;
+  `Also check the disks of all nodes: one has lost data that it had confirmed. ${WHY_DISKS_FORGET}`;
 
 /**
  * Others have proved that this node's disk forgot something. Unless that is noted the next start vouches for the disk again, and as soon as those who know

@@ -122,7 +122,7 @@ export class Submitter {
     const item = this.#window.at(0);
     if (item === undefined || seq !== this.#appliedSeq + 1) {
       throw new Error(
-        `command ${seq} of ${this.#node} was applied, but the window stands at ${this.#appliedSeq} with ${this.#window.length} in it`,
+        `command ${seq} of ${this.#node} was applied, but the window starts at ${this.#appliedSeq} with ${this.#window.length} in it`,
       );
     }
     this.#window.shift();

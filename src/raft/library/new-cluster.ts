@@ -93,7 +93,7 @@ export async function foundCluster<Result>(options: RecoverOptions<Result>): Pro
   assertReplicaFolder(folder);
   assertReplicaMachine(machine);
   if (existsSync(folder))
-    throw new ReplicaOptionsError(`${folder} exists already. A new cluster needs a new folder.`);
+    throw new ReplicaOptionsError(`${folder} already exists. A new cluster needs a new folder.`);
   mkdirSync(dirname(folder), { recursive: true });
   // A snapshot ends with an entry.
   const first = sealEntry(term(1), logIndex(1), {

@@ -259,7 +259,7 @@ function refuseCommand(command: unknown, maxBytes: number): ProposalError | null
     if (command.byteLength <= maxBytes) return null;
     return new ProposalError(
       'BAD_ARGUMENT',
-      `Over this network a command may have at most ${maxBytes} bytes, not ${command.byteLength}.`,
+      `This network limits a command to ${maxBytes} bytes, not ${command.byteLength}.`,
     );
   }
   const advice = typeof command === 'string' ? '; encode it with new TextEncoder().encode(…)' : '';

@@ -88,7 +88,7 @@ export function assertReplicaOptions<Result>(options: ReplicaOptions<Result>): v
     throw new ReplicaOptionsError(`genesis must be a Uint8Array, not ${nameValue(genesis)}.`);
   if (typeof options.network !== 'function')
     throw new ReplicaOptionsError(
-      `network must be a function that makes the network, as tcpNetwork(…) of conclave/raft/tcp is, not ${nameValue(options.network)}.`,
+      `network must be a function that creates the network, such as tcpNetwork(…) from conclave/raft/tcp, not ${nameValue(options.network)}.`,
     );
   for (const name of ['observer', 'onDiskAlarm', 'onLeaderChanged', 'onWarning'] as const)
     if (options[name] !== undefined && typeof options[name] !== 'function')

@@ -172,7 +172,7 @@ function walk(
     const sequence = run[start] ?? 0;
     const isVoteLost = start === 0 && found.end.batch > 0 && !found.hasHardState;
     if (base.index > snapshotIndex || isVoteLost) {
-      const what = `${segmentFileName(sequence)} goes on after entry ${base.index} and the newest snapshot reaches entry ${snapshotIndex}`;
+      const what = `${segmentFileName(sequence)} continues after entry ${base.index} and the newest snapshot reaches entry ${snapshotIndex}`;
       return {
         kind: 'broken',
         problem: missingSegment(disk, Math.max(1, sequence - 1), what),
@@ -342,7 +342,7 @@ class LogWalk {
     if (endOfData(bytes, SECTOR_BYTES) > SECTOR_BYTES)
       throw new LogDamagedError(at, `${why}, though more records follow`);
     if (this.#current?.mark?.sealed === true) {
-      throw new LogDamagedError(at, `${why}, though the segment before it says that the log goes on here`);
+      throw new LogDamagedError(at, `${why}, though the segment before it says that the log continues here`);
     }
     this.#spare = { sequence, bytes: bytes.byteLength };
   }
@@ -355,7 +355,7 @@ class LogWalk {
     if (header.sequence !== sequence) {
       throw new LogDamagedError(
         { file, offset: 0 },
-        `it was made as ${segmentFileName(header.sequence)} and has been renamed`,
+        `it was created as ${segmentFileName(header.sequence)} and has been renamed`,
       );
     }
     if (this.#current === null) this.#begin(header);
@@ -365,14 +365,14 @@ class LogWalk {
       const why = before?.reading.why ?? 'nothing precedes the first segment';
       throw new LogDamagedError(
         at,
-        `${why}, though the next segment was begun after batch ${header.previousBatch}`,
+        `${why}, though the next segment was started after batch ${header.previousBatch}`,
       );
     }
     if (header.previousBatch < this.#lastBatch || header.firstIndex !== this.#replay.terms.lastIndex + 1) {
       const found = `batch ${this.#lastBatch} and entry ${this.#replay.terms.lastIndex}`;
       throw new LogDamagedError(
         { file, offset: 0 },
-        `it was begun after batch ${header.previousBatch} and before entry ${header.firstIndex}, but follows ${found}`,
+        `it was started after batch ${header.previousBatch} and before entry ${header.firstIndex}, but follows ${found}`,
       );
     }
   }
@@ -421,13 +421,13 @@ class LogWalk {
       const { batch, offset } = reading.later;
       throw new LogDamagedError(
         this.#place(name, reading.end),
-        `${reading.why}, though a record of the later batch ${batch} lies at byte ${offset}`,
+        `${reading.why}, though a record of the later batch ${batch} is at byte ${offset}`,
       );
     }
     if (mark !== null && mark.position <= reading.end && !agreed) {
       throw new LogDamagedError(
         this.#place(name, markOffset(mark.counter)),
-        `the mark names byte ${mark.position} and entry ${mark.index} of term ${mark.term}, and the log has no such place`,
+        `the mark names byte ${mark.position} and entry ${mark.index} of term ${mark.term}, and the log has no such position`,
       );
     }
     if ((mark?.batch ?? 0) < marked) {
@@ -473,7 +473,7 @@ class LogWalk {
       const file = this.#disk.pathOf(segmentFileName(segment.sequence + 1));
       throw new LogDamagedError(
         { file, offset: 0 },
-        `the file is missing, though ${segment.name} says that the log goes on in it`,
+        `the file is missing, though ${segment.name} says that the log continues in it`,
       );
     }
     if (mark !== null && mark.position > reading.end) {

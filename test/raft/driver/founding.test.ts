@@ -70,7 +70,7 @@ describe('the birth of a cluster', () => {
     const refusals = new Map([[n2, 'n1 came with an empty data folder']]);
     expect(foundingStanding(self(n1), new Map(), refusals)).toEqual({
       kind: 'wait',
-      for: 'n2 to admit this node; the answer was: n1 came with an empty data folder',
+      for: 'n2 to admit this node, which was refused: n1 came with an empty data folder',
     });
   });
 

@@ -78,7 +78,7 @@ describe('a node that is added', () => {
       { kind: 'refused', why: `n2 already uses the peer address ${peer}; give n4 another one` },
     ]);
     expect(twice).toMatchObject([
-      { kind: 'refused', why: expect.stringContaining('n2 is a member already') },
+      { kind: 'refused', why: expect.stringContaining('n2 is already a member') },
     ]);
     expect(astray).toEqual([{ kind: 'not-leader', leader: lab.leader!.id }]);
   });

@@ -179,7 +179,7 @@ describe('a damaged log', () => {
     flip(lab, end - 10);
     expect(errorOf(lab)).toMatchObject({ code: 'LOG_DAMAGED', file: `/sim/${FIRST}` });
     lab.disk.overwrite(FIRST, end - 2000, new Uint8Array(2000));
-    expect(String(errorOf(lab))).toMatch(/though the next segment was begun after batch/);
+    expect(String(errorOf(lab))).toMatch(/though the next segment was started after batch/);
   });
 
   it.each([FIRST, SECOND])('is told when %s, in the middle, is missing', (name) => {
@@ -202,7 +202,7 @@ describe('a damaged log', () => {
     const [spare = '', last = ''] = lab.disk.list().toReversed();
     lab.disk.destroy(spare);
     lab.disk.replaceFile(last, new Uint8Array(8192));
-    expect(String(errorOf(lab))).toMatch(/says that the log goes on here/);
+    expect(String(errorOf(lab))).toMatch(/says that the log continues here/);
   });
 
   it('is told when a header is gone and its records are not', () => {
@@ -220,7 +220,7 @@ describe('a damaged log', () => {
   it('is told when a segment has another name than it was made with', () => {
     const lab = long();
     lab.disk.replaceFile(SECOND, lab.disk.readFile(THIRD));
-    expect(String(errorOf(lab))).toMatch(/was made as log-0000000003\.seg/);
+    expect(String(errorOf(lab))).toMatch(/was created as log-0000000003\.seg/);
   });
 
   it('is told when both marks are gone', () => {

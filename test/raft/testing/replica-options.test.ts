@@ -162,6 +162,6 @@ describe('foundCluster', () => {
     await replica.propose(ONE);
     await replica.stop();
     expect(list.items).toEqual([7, 8, 1]);
-    await expect(foundCluster({ ...options, machine: list })).rejects.toThrow('exists already');
+    await expect(foundCluster({ ...options, machine: list })).rejects.toThrow('already exists');
   });
 });

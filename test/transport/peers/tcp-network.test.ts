@@ -128,7 +128,7 @@ describe('the network of replicas over TCP', () => {
     const command = new Uint8Array(128 * 1024 * 1024);
     await expect(replica!.propose(command, { signal: AbortSignal.timeout(5_000) })).rejects.toMatchObject({
       code: 'BAD_ARGUMENT',
-      message: expect.stringContaining('at most 134152192 bytes, not 134217728') as string,
+      message: expect.stringContaining('limits a command to 134152192 bytes, not 134217728') as string,
     });
     expect(await within('the next one is applied', replica!.propose(Uint8Array.of(1)))).toBe(1);
   });
