@@ -1,6 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { askCluster, operatorWays, whyNone, type ClusterOptions } from './ask-cluster.ts';
+import { askCluster, type ClusterOptions } from './ask-cluster.ts';
+import { whyNone } from './admin-request.ts';
+import { operatorWays } from './credentials.ts';
 import { askHttp, reasonOf } from './ask-node.ts';
 import { CliError, EXIT, complain, say } from './output.ts';
 import { judge } from './replay/judge.ts';
