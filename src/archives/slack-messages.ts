@@ -1,4 +1,4 @@
-import { isObject, referenceIn, said, slackText, unescaped } from '../transport/http/slack-text.ts';
+import { BOLD, isObject, referenceIn, said, slackText, unescaped } from '../transport/http/slack-text.ts';
 import {
   MAX_CHARACTERS,
   addMessage,
@@ -25,7 +25,6 @@ import { SLACKBOT } from './slack-people.ts';
 /* The messages of a Slack export: a folder for each room, with a file for each day. */
 
 const LINK = /<([^<>\n]{1,8000})>/g;
-const BOLD = /(?<![\w*])\*(?=[^\s*])([^*\n]{1,2000})(?<=\S)\*(?![\w*])/g;
 const STRUCK = /(?<![\w~])~(?=[^\s~])([^~\n]{1,2000})(?<=\S)~(?![\w~])/g;
 const EMOJI = /:([a-z0-9_+'-]{1,100}(?:::skin-tone-[2-6](?:-[2-6])?)?):/g;
 

@@ -262,7 +262,7 @@ class SlackReader {
   *#words(value: unknown, links?: Set<string>): Lines {
     const text = this.#read(value);
     if (this.#context !== undefined) yield* linesIn(this.#context.convert(text));
-    else for (const line of linesIn(text)) yield plainLine(line, links);
+    else for (const line of linesIn(withBold(text))) yield plainLine(line, links);
   }
 
   #richWords(element: Fields): string {
@@ -331,6 +331,15 @@ const MAX_LINKS = 20;
 const SIGNS =
   /<((?:[@#](?=\w)|!(?=(?:here|channel|everyone|group|subteam|date)\b)|[a-z][a-z0-9+.-]{0,20}:\/\/|mailto:|tel:)[^<>\n]*)>|&(?:lt|gt|amp);/gi;
 const ENTITIES: Readonly<Record<string, string>> = { '&lt;': '<', '&gt;': '>', '&amp;': '&' };
+
+/** Slack's `*bold*`, which would be italic here. */
+export const BOLD = /(?<![\w*])\*(?=[^\s*])([^*\n]{1,2000})(?<=\S)\*(?![\w*])/g;
+const VERBATIM = /```[^]*?```|`[^`\n]*`|https?:\/\/[^\s|>]*/;
+const BOLD_OR_VERBATIM = new RegExp(`${VERBATIM.source}|${BOLD.source}`, 'g');
+
+/** Converts `*bold*` to `**bold**`, except in code and URLs. */
+const withBold = (text: string): string =>
+  text.replace(BOLD_OR_VERBATIM, (all, bold?: string) => (bold === undefined ? all : `**${bold}**`));
 
 /** A line without Slack's marks, followed by the addresses of its links. @param all collects some of these addresses. */
 function plainLine(line: string, all: Set<string> | undefined): string {

@@ -120,6 +120,19 @@ describe('what a program posts', () => {
     if (typeof body !== 'string') expect(postedText(JSON.stringify(body), 'application/json')).toBe(text);
   });
 
+  it.each([
+    ['*db1* is *down now*.', '**db1** is **down now**.'],
+    ['*<https://a.example/1|Build 1>* failed', '**Build 1** failed https://a.example/1'],
+    ...[
+      '**bold**, 2*3*4, */5 * * * *, *.log and *.txt',
+      '`*code*` https://a.example/?q=*all*',
+      '```\n*code*\n```',
+    ].map((text) => [text, text]),
+  ])("has Slack's bold as bold: %j", (text, posted) => {
+    expect(postedText({ text })).toBe(posted);
+    expect(postedText(text)).toBe(text);
+  });
+
   it('keeps what only looks like a mark of Slack', () => {
     const text = 'a < b, List<Item>, <b>bold</b>, <!DOCTYPE html>, <- here, 3 > 2 &copy; <# 1> <a@b>';
     expect(postedText({ text })).toBe(text);

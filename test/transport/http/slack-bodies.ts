@@ -116,7 +116,7 @@ export const SLACK_BODIES: readonly (readonly [program: string, body: unknown, t
         },
       ],
     },
-    'Build failed :x:\nBuild of *acme/shop* failed\nLog https://github.com/acme/shop/actions/runs/77\n*Branch:* main\n*Commit:* 1a2b3c https://github.com/acme/shop/commit/1a2b3c\npushed by ann 3 minutes ago',
+    'Build failed :x:\nBuild of **acme/shop** failed\nLog https://github.com/acme/shop/actions/runs/77\n**Branch:** main\n**Commit:** 1a2b3c https://github.com/acme/shop/commit/1a2b3c\npushed by ann 3 minutes ago',
   ],
   [
     'Flux',
@@ -193,7 +193,7 @@ export const SLACK_BODIES: readonly (readonly [program: string, body: unknown, t
         },
       ],
     },
-    'Uptime Kuma Alert\n[shop] [🔴 Down] timeout of 48000ms exceeded @all\n*Message* [shop] [🔴 Down] timeout of 48000ms exceeded @all\n*Time (UTC)* 2026-12-21 21:00:00.123\nVisit Uptime Kuma https://up.example/dashboard/7',
+    'Uptime Kuma Alert\n[shop] [🔴 Down] timeout of 48000ms exceeded @all\n**Message** [shop] [🔴 Down] timeout of 48000ms exceeded @all\n**Time (UTC)** 2026-12-21 21:00:00.123\nVisit Uptime Kuma https://up.example/dashboard/7',
   ],
   [
     'Jenkins, in a form',
