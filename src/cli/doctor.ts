@@ -139,6 +139,8 @@ const DAY_MS = 24 * 3_600_000;
 const CERTIFICATE_DAYS = { alarm: 7, doctor: 21 } as const;
 const SLOW_SYNC_MS = 250;
 const FEW_CLIENTS = 1_000;
+const PUSH_UNDECIDED =
+  'Phones and closed pages get no notifications until you run: npx --no conclave people push on --contact you@example.com ("push off" hides this line)';
 
 /** Judges a cluster by what its nodes and its configuration say. Pure. */
 export function examine(examination: Examination): Findings {
@@ -156,6 +158,8 @@ export function examine(examination: Examination): Findings {
     ...historySize(up),
     // Some companies must delete messages.
     ...historyRetention(up),
+    // A node that lags behind may not have the decision yet.
+    ...(up.length > 0 && up.every(({ pushUndecided }) => pushUndecided) ? [PUSH_UNDECIDED] : []),
     // Not a thing to do: the exit code of a script must not change with the date.
     ...saidBy(up, ({ nodeJs = '' }) => nodeJsAdvice(nodeJs, examination.nowMs)),
   ];

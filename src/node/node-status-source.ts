@@ -117,6 +117,7 @@ function statusOf(parts: StatusParts): NodeStatus {
     waitingFor: snapshot.waitingFor,
     setAside: parts.folder.aside(),
     keys: parts.keys(),
+    ...(parts.views.outside()?.isPushDecided === false && { pushUndecided: true }),
     ...parts.health?.(),
     waitingSettings: parts.settings?.waiting ?? [],
     alarms: [

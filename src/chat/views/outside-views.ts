@@ -1,6 +1,7 @@
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import {
+  PUSH,
   isPushOn,
   pushContact,
   pushKey,
@@ -32,6 +33,11 @@ export class OutsideViews {
 
   get isOn(): boolean {
     return isPushOn(this.#state);
+  }
+
+  /** Whether an operator has ever turned push notifications on or off. */
+  get isPushDecided(): boolean {
+    return this.#state.settings.get(PUSH) !== undefined;
   }
 
   /** What an operator has to decide on since the chat was restored. */

@@ -86,6 +86,8 @@ export interface NodeStatus {
   readonly certificateDoubt?: string | null;
   /** How many files it may have open (null: no limit, or unknown), and how many connections of clients it takes because of that. */
   readonly openFiles?: { readonly limit: number | null; readonly clients: number };
+  /** No operator has turned push notifications on or off yet. */
+  readonly pushUndecided?: true;
   /** When this node last sent a whole backup, ISO 8601. Null if it does not know of any. */
   readonly backupAt?: string | null;
   /** Since when it would know, ISO 8601. Earlier releases know it since their start. */

@@ -57,6 +57,18 @@ describe('the doctor', () => {
     );
   });
 
+  it('suggests push notifications until an operator decides, without failing', () => {
+    const undecided = IDS.map((id) =>
+      up(id, { ...WELL, role: id === 'n2' ? 'leader' : 'follower', pushUndecided: true }),
+    );
+    expect(examined({ answers: undecided })).toEqual({
+      toDo: [],
+      unknown: [],
+      known: [expect.stringContaining('people push on')],
+    });
+    expect(examined({ answers: nodes({ pushUndecided: true }) }).known).toBeUndefined();
+  });
+
   it('passes on what the nodes raise alarms about: clocks, files that were set aside, and more', () => {
     expect(toDo({ alarms: ['the clock of n2 is 3 days ahead. Set it right'] })).toEqual([
       'n1: the clock of n2 is 3 days ahead. Set it right',
