@@ -120,7 +120,7 @@ describe.runIf(IS_DEEP)('a day in every browser', () => {
         await ann.reads(`#Team-${name}`, '.talk header');
         await ann.use('About this room');
         await ann.use('People');
-        await ann.enter('Invite a person');
+        await ann.enter('Invite people');
         await ann.hands.type(`ben yilmaz ${other}`);
         await ann.hands.press('Enter');
         await ann.reads('Done.', 'dialog');

@@ -67,7 +67,7 @@ export class Person {
     await this.page.evaluate((hash) => {
       location.hash = hash;
     }, encodeURIComponent(talk));
-    await this.page.getByRole('region', { name: `Conversation with ${talk}` }).waitFor();
+    await this.page.locator(`[data-talk="${talk}" i]`).waitFor();
   }
 
   async say(text: string): Promise<void> {

@@ -48,7 +48,7 @@ async function takeLanguage(
     await card.waitFor({ state: 'detached' });
   };
   await shoot(page, `${name}-2-list`);
-  await open(page.locator('.search button'), '3-find');
+  await open(page.locator('.search .round'), '3-find');
   await open(list.first().locator('.round').first(), '4-rooms');
   await open(list.nth(1).locator('.round').last(), '5-new-message');
   await open(page.locator('.account'), '6-settings');

@@ -47,6 +47,10 @@ describe.skipIf(file === null)(
       await page.keyboard.type('Ben Yılmaz');
       await page.getByRole('dialog').getByRole('button', { name: 'Remove Zoë Quinn' }).waitFor();
       await page.getByRole('button', { name: 'Write', exact: true }).click();
+      await page.getByRole('button', { name: 'Remove Ben Yılmaz' }).waitFor();
+      expect(JSON.stringify(await ben.ask('rooms'))).not.toContain('~');
+      await page.getByLabel('Your first message').fill('Hello');
+      await page.getByRole('dialog').getByRole('button', { name: 'Send' }).click();
       await page.getByRole('heading', { name: 'Ben Yılmaz and Zoë Quinn' }).waitFor();
       const talk = decodeURIComponent(await page.evaluate(() => location.hash.slice(1)));
       // Its own name is for programs.
@@ -145,6 +149,8 @@ describe.skipIf(file === null)(
         await page.getByRole('button', { name: 'Mark as unread' }).click();
         const entry = page.getByRole('link', { name: /^Ben Yılmaz.* 2 unread/ });
         await entry.waitFor();
+        await page.locator('.day.unread + .message', { hasText: 'two' }).waitFor();
+        await dora.turnTo('#general');
         await page.reload();
         await entry.click();
         await until('the line New stands above it', () =>

@@ -157,15 +157,6 @@ describe.skipIf(file === null || !IS_DEEP)('writing on the chat page (needs Chro
     await saved(gus, 'message.txt').waitFor();
   });
 
-  it('Ctrl+K replaces the previous search', async () => {
-    const { page } = await come('hal');
-    for (const word of ['coffee', 'diet']) {
-      await page.keyboard.press('Control+k');
-      await page.keyboard.type(word);
-    }
-    expect(await page.getByRole('searchbox').inputValue()).toBe('diet');
-  });
-
   it('an edit shows after the browser has translated the page', async () => {
     const ida = await come('ida');
     await ida.say('lunch at 12');

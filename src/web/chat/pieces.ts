@@ -20,7 +20,9 @@ export {
   moveAmongMessages,
   rowOf,
 } from './view/message-menu.tsx';
-export { Directory, JoinRoom, SearchResults, ReadOnlyNotice, Suggestions } from './finding/directory.tsx';
+export { Directory, SearchResults, Suggestions } from './finding/directory.tsx';
+export { JoinRoom, ReadOnlyNotice } from './finding/join-room.tsx';
+export { ShortcutList, Switcher, SwitcherButton } from './finding/switcher.tsx';
 export { ActivityEntry, ActivityView } from './finding/activity.tsx';
 export { EmojiPicker } from './view/emoji.tsx';
 export { NewRoomDialog, PersonDialog, RoomDialog } from './view/talk-dialogs.tsx';

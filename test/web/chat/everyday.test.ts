@@ -3,7 +3,10 @@ import type { ConversationLine } from '../../../src/client/server-line.ts';
 import { pasteFiles } from '../../../src/web/chat/files/file-field.tsx';
 import { prepare } from '../../../src/web/chat/files/attachments.ts';
 import { findNames, personMeant } from '../../../src/web/chat/model/names.ts';
-import { runsOf, spokenText } from '../../../src/web/chat/view/text.tsx';
+import { withHistory, withLine } from '../../../src/web/chat/model/history.ts';
+import { newTalk } from '../../../src/web/chat/model/talk.ts';
+import { hasTrace, runsOf, sharesQuote } from '../../../src/web/chat/model/rows.ts';
+import { spokenText } from '../../../src/web/chat/view/text.tsx';
 
 describe('a person is found by the names that people read', () => {
   const people = [
@@ -86,6 +89,44 @@ describe('pictures that one person sent stand together', () => {
     expect(runs([line(1), line(2, { kind: 'deleted', text: '' }), line(3)])).toEqual([[1], [2], [3]]);
     expect(runs([line(1), line(2, { time: '2026-01-31T12:06:00.000Z' })])).toEqual([[1], [2]]);
     expect(runs([])).toEqual([]);
+  });
+
+  it('as do files of any type that were sent as one message, even if others wrote in between', () => {
+    const pdf = (id: number, more: Partial<ConversationLine> = {}): ConversationLine => {
+      const { file, ...rest } = line(id, more);
+      return { ...rest, ...(file && { file: { ...file, type: 'application/pdf', width: null } }) };
+    };
+    const later = { time: '2026-01-31T12:01:00.000Z' };
+    const ben = line(2, { from: 'ben' });
+    expect(runs([line(1, {}, 'the hut'), ben, pdf(3), line(4)])).toEqual([[1, 3, 4], [2]]);
+    expect(runs([line(1), ben, line(3, later)])).toEqual([[1], [2], [3]]);
+    expect(runs([line(1), ben, line(3)], 2)).toEqual([[1], [2], [3]]);
+    expect(runs([pdf(1), pdf(2, later)])).toEqual([[1], [2]]);
+  });
+
+  it('on one page, whether they arrive or are loaded', () => {
+    const lines = Array.from({ length: 83 }, (_, at) => line(at + 1, {}, at >= 39 && at < 45 ? '' : 'words'));
+    const arrived = lines.reduce(withLine, newTalk('#den'));
+    for (const { pages } of [arrived, withHistory(newTalk('#den'), lines, 'nothing')])
+      expect(pages.flatMap((page) => runs(page.lines)).filter((run) => run.length > 1)).toEqual([
+        [39, 40, 41, 42, 43, 44, 45],
+      ]);
+  });
+
+  it('and consecutive replies to one message share a quote', () => {
+    expect(sharesQuote(line(2, { about: 1 }), 1)).toBe(true);
+    expect(sharesQuote(line(3, { about: 2 }), 1)).toBe(false);
+    expect(sharesQuote(line(2, { about: 1, kind: 'deleted' }), 1)).toBe(false);
+    expect(sharesQuote(line(2), 0)).toBe(false);
+  });
+
+  it('and a deleted message stays only for its thread, or for a day if an operator deleted it', () => {
+    const own = line(1, { kind: 'deleted' });
+    const sentMs = Date.parse(own.time);
+    expect(hasTrace(own, new Map(), sentMs)).toBe(false);
+    expect(hasTrace(own, new Map([[1, { count: 2, time: own.time }]]), sentMs)).toBe(true);
+    expect(hasTrace({ ...own, text: 'ben' }, new Map(), sentMs + 3_600_000)).toBe(true);
+    expect(hasTrace({ ...own, text: 'ben' }, new Map(), sentMs + 25 * 3_600_000)).toBe(false);
   });
 });
 

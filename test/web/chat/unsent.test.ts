@@ -3,6 +3,7 @@ import type { ClientReply } from '../../../src/client/client-types.ts';
 import type { Attachment } from '../../../src/web/chat/files/files.tsx';
 import { Attachments, type Waiting } from '../../../src/web/chat/files/attachments.ts';
 import { outgoingOf, refusedBy, sendLine } from '../../../src/web/chat/model/chat-state.ts';
+import { sentence } from '../../../src/web/chat/model/talk.ts';
 import { Drafts, MemoryStorage } from '../../../src/web/chat/session/device-storage.ts';
 import { Store } from '../../../src/web/chat/session/store.ts';
 import { until } from '../../support/until.ts';
@@ -35,6 +36,7 @@ class Desk {
         this.posted.push(line);
         return this.refusal === '' ? reply(line, 'ok') : reply(line, 'denied', this.refusal);
       },
+      explain: sentence,
       drafts: () => this.drafts,
     },
     {
@@ -70,6 +72,43 @@ class Desk {
     return until(states.join(), async () => this.states.join() === states.join());
   }
 }
+
+describe('the files of one message', () => {
+  async function afterFailedUpload(): Promise<Desk> {
+    const desk = new Desk();
+    desk.attach('one', 'two', 'three');
+    desk.files.send('ben', 'all');
+    for (const [place, name] of ['one', 'two', 'three'].entries()) {
+      await until(`${name} is on its way`, async () => desk.uploads.length > place);
+      if (name === 'two') desk.uploads[place]?.fail(new Error('The connection was lost.'));
+      else desk.uploads[place]?.done(name);
+    }
+    await desk.until(['one uploaded all', 'two failed', 'three uploaded']);
+    expect(desk.posted).toEqual([]);
+    return desk;
+  }
+
+  it('are posted in order after the last upload, also if that is a retry', async () => {
+    const desk = await afterFailedUpload();
+    desk.files.again('ben', desk.attached[1] as Attachment);
+    await until('it is on its way again', async () => desk.uploads.length === 4);
+    desk.uploads[3]?.done('two');
+    await desk.until([]);
+    expect(desk.posted).toEqual(['file|ben|one|all', 'file|ben|two|', 'file|ben|three|']);
+  });
+
+  it('are posted without a failed one that the user removes', async () => {
+    const desk = await afterFailedUpload();
+    desk.files.remove('ben', desk.attached[1] as Attachment);
+    expect(desk.posted).toEqual(['file|ben|one|all', 'file|ben|three|']);
+  });
+
+  it('are not posted for the next account that signs in', async () => {
+    const desk = await afterFailedUpload();
+    desk.files.forget();
+    expect([desk.posted, desk.states]).toEqual([[], []]);
+  });
+});
 
 describe('words that go with files', () => {
   it('go with the files of their own message only', async () => {

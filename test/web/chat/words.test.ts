@@ -88,6 +88,12 @@ it("a refusal is shown by its reason, and an unknown one in the node's words", (
   expect(sentence('[the moon is full]')).toBe('The moon is full.');
 });
 
+it('a refusal names people by their display names, and repeats other names as they were typed', () => {
+  const shown = (): string => 'Ben Yılmaz';
+  expect(sentence('[ben has blocked you, nothing was sent]', shown)).toBe('Ben Yılmaz has blocked you.');
+  expect(sentence('[ben is the name of another account]', shown)).toBe('ben is the name of another account.');
+});
+
 it.each([[['en-US@posix']], [['C', 'de-AT']], [[]], [['x', 'i-klingon', '*']]])(
   'a browser may say anything of its languages: %j',
   async (languages) => {

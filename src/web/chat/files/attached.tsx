@@ -54,7 +54,7 @@ export function Attached({ talk, files, attachments }: AttachedProps): JSX.Eleme
   );
 }
 
-const isSent = ({ state }: Attachment): boolean => state.kind === 'waiting' || state.kind === 'on-its-way';
+const isSent = ({ state }: Attachment): boolean => ['waiting', 'on-its-way', 'uploaded'].includes(state.kind);
 
 interface AttachmentStateProps {
   readonly talk: string;
@@ -75,6 +75,7 @@ function AttachmentState(props: AttachmentStateProps): JSX.Element {
         </progress>
       );
     case 'waiting':
+    case 'uploaded':
       return <small>{say('waitingForTurn')}</small>;
     case 'being-saved':
       return <small>{say('beingSaved')}</small>;

@@ -1,6 +1,6 @@
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import type { ClientReply } from '../../../client/client-types.ts';
-import { keyOf, sentence } from '../model/talk.ts';
+import { keyOf } from '../model/talk.ts';
 import type { Drafts, Held } from '../session/device-storage.ts';
 import type { Store } from '../session/store.ts';
 import { contentOf, isAttached, type Answered, type Attachment } from './files.tsx';
@@ -13,6 +13,8 @@ import { say } from '../words/all.ts';
 export interface FileSession {
   /** @param answers what the file answers. */
   readonly ask: (line: string, answers?: Answered | null) => Promise<ClientReply>;
+  /** A refusal as a sentence for the user. */
+  readonly explain: (text: string) => string;
   /** The drafts of the present account. */
   readonly drafts: () => Drafts;
 }
@@ -33,6 +35,8 @@ export class Attachments {
   readonly #running = new Map<number, AbortController>();
   readonly #prepared = new Map<number, Promise<void>>();
   readonly #held = new Map<number, Held>();
+  /** For each file that is being sent: the keys of all files of its message. */
+  readonly #messages = new Map<number, readonly number[]>();
   /** For each conversation: resolves when what was sent there has been dealt with. */
   readonly #sent = new Map<string, Promise<void>>();
   #last = 0;
@@ -68,7 +72,10 @@ export class Attachments {
   remove(talk: string, { key }: Attachment): void {
     this.#running.get(key)?.abort();
     this.#returnWords(talk, key);
+    const keys = this.#messages.get(key) ?? [];
     this.#drop(key);
+    // The others may have waited only for this one.
+    this.#postIfUploaded(keys);
   }
 
   choose(talk: string, { key }: Attachment, sends: Attachment['sends']): void {
@@ -77,11 +84,15 @@ export class Attachments {
   }
 
   /**
-   * Sends what is attached, one after the other. The text goes with the first one. What is written next is another message.
+   * Uploads what is attached, and then posts all files together. The text goes with the first one. What is written next is another message.
    * @param answers what all of them answer.
    */
   send(talk: string, text: string, answers: Answered | null = null): void {
-    for (const [place, { key }] of this.#of(talk).filter(isAttached).entries()) {
+    const keys = this.#of(talk)
+      .filter(isAttached)
+      .map(({ key }) => key);
+    for (const [place, key] of keys.entries()) {
+      this.#messages.set(key, keys);
       const caption = place === 0 ? text : '';
       this.#change(key, { caption, answers, state: { kind: 'waiting' } });
       this.#holdWords(talk, key, caption);
@@ -97,6 +108,7 @@ export class Attachments {
 
   /** Another account has signed in. */
   forget(): void {
+    this.#messages.clear();
     for (const [talk, all] of this.#waiting.value) for (const file of all) this.remove(talk, file);
   }
 
@@ -112,13 +124,13 @@ export class Attachments {
     const before = this.#sent.get(keyOf(talk)) ?? Promise.resolve();
     this.#sent.set(
       keyOf(talk),
-      before.then(() => this.#sendOne(key)),
+      before.then(() => this.#upload(key)).then(() => this.#postIfUploaded(this.#messages.get(key) ?? [])),
     );
   }
 
-  async #sendOne(key: number): Promise<void> {
+  async #upload(key: number): Promise<void> {
     await this.#prepared.get(key);
-    const [talk, file] = this.#find(key);
+    const [, file] = this.#find(key);
     if (file?.state.kind !== 'waiting') return;
     const content = contentOf(file);
     const running = new AbortController();
@@ -135,17 +147,7 @@ export class Attachments {
           signal: running.signal,
         },
       );
-      if (running.signal.aborted) return;
-      tell({ kind: 'being-saved' });
-      const { answers } = file;
-      const where = answers === null ? `file|${this.#find(key)[0]}` : `answer|${answers.id}`;
-      const reply = this.#session.ask(`${where}|${id}|${escapeText(file.caption)}`, answers);
-      // From here on the client keeps the words.
-      this.#release(key);
-      const { code, text } = await reply;
-      if (code === 'ok') return this.#drop(key);
-      this.#holdWords(talk, key, file.caption);
-      throw new Error(sentence(text));
+      if (!running.signal.aborted) tell({ kind: 'uploaded', id });
     } catch (error) {
       if (!running.signal.aborted) tell({ kind: 'failed', why: (error as Error).message, isFinal: false });
     } finally {
@@ -153,9 +155,33 @@ export class Attachments {
     }
   }
 
+  /** Posts the files of a message once all are uploaded. A failed upload holds back the others until it is retried or removed. */
+  #postIfUploaded(keys: readonly number[]): void {
+    const files = keys.flatMap((key) => this.#find(key)[1] ?? []);
+    const isLost = ({ state }: Attachment): boolean => state.kind === 'failed' && state.isFinal;
+    if (!files.every((file) => file.state.kind === 'uploaded' || isLost(file))) return;
+    // All commands are queued at once, so that the user's next message follows them, and they survive a reload.
+    for (const file of files) if (file.state.kind === 'uploaded') void this.#post(file, file.state.id);
+  }
+
+  async #post({ key, answers, caption }: Attachment, id: string): Promise<void> {
+    const [talk] = this.#find(key);
+    this.#change(key, { state: { kind: 'being-saved' } });
+    // If it is refused, it is retried alone.
+    this.#messages.set(key, [key]);
+    const where = answers === null ? `file|${talk}` : `answer|${answers.id}`;
+    const reply = this.#session.ask(`${where}|${id}|${escapeText(caption)}`, answers);
+    // From here on the client keeps the words.
+    this.#release(key);
+    const { code, text } = await reply;
+    if (code === 'ok') return this.#drop(key);
+    this.#holdWords(talk, key, caption);
+    this.#change(key, { state: { kind: 'failed', why: this.#session.explain(text), isFinal: false } });
+  }
+
   async #ticket(bytes: number): Promise<string> {
     const { code, text } = await this.#session.ask(`upload|${bytes}`);
-    if (code !== 'ok') throw new Error(sentence(text));
+    if (code !== 'ok') throw new Error(this.#session.explain(text));
     return /[?&]ticket=([^&]*)/.exec(text)?.[1] ?? '';
   }
 
@@ -188,7 +214,7 @@ export class Attachments {
     const { code, text } = await this.#session.ask(`upload|${contentOf(file).size}`);
     const now = this.#find(key)[1];
     if (code !== 'ok' && now?.state.kind === 'ready' && now.sends === file.sends)
-      this.#refuse(key, sentence(text));
+      this.#refuse(key, this.#session.explain(text));
   }
 
   /** It cannot be sent as it is, so it takes no words along. */
@@ -216,6 +242,7 @@ export class Attachments {
     if (file === undefined) return;
     if (file.preview !== null) URL.revokeObjectURL(file.preview);
     this.#prepared.delete(key);
+    this.#messages.delete(key);
     this.#set(talk, (all) => all.filter((it) => it.key !== key));
   }
 

@@ -222,6 +222,8 @@ export interface Attachment {
     | { readonly kind: 'waiting' }
     /** `part`: from 0 to 1. */
     | { readonly kind: 'on-its-way'; readonly part: number }
+    /** It waits for the other files of its message. */
+    | { readonly kind: 'uploaded'; readonly id: string }
     /** All nodes have it, and the message is being saved: it cannot be cancelled any more. */
     | { readonly kind: 'being-saved' }
     /** `isFinal`: it will never be sent like this. */

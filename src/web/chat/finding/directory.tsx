@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import type { ChatState } from '../model/chat-state.ts';
 import {
   isOfPeople,
@@ -16,9 +16,9 @@ import { shortTime, spokenText } from '../view/text.tsx';
 import { search } from './search-dialog.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Avatar, Dialog } from '../view/elements.tsx';
+import { Lock } from '../view/sidebar.tsx';
 import type { Room } from '../../../client/rooms.ts';
 import { Button } from '../../shared/controls.tsx';
-import { RefusedMessages, type Refusals } from '../view/message-menu.tsx';
 import { say } from '../words/all.ts';
 import { sayWith } from '../words/say.ts';
 
@@ -89,10 +89,12 @@ const nameOf = ({ name, displayName }: { readonly name: string; readonly display
   displayName === '' ? name : displayName;
 
 function roomsOf(state: ChatState, sought: string, onOpen: () => void): readonly JSX.Element[] {
-  const isArchived = ({ writes }: Room): number => (writes === 'nobody' ? 1 : 0);
+  // The sidebar already lists the user's own rooms.
+  const rank = ({ writes, role }: Room): number =>
+    writes === 'nobody' ? 3 : role === 'invited' ? 0 : role === 'none' ? 1 : 2;
   const rooms = [...state.rooms.values()]
     .filter(({ name }) => !isOfPeople(state, name))
-    .sort((a, b) => isArchived(a) - isArchived(b) || a.name.localeCompare(b.name));
+    .sort((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name));
   return findNames(
     rooms.map((room) => ({ ...room, displayName: room.topic })),
     sought.trim(),
@@ -121,15 +123,38 @@ export function bestFirst(
   return names.toSorted((a, b) => rank(a) - rank(b));
 }
 
+/** Conversations and visible rooms with these letters in their names, the best match first. @param people accounts that are known to match. */
+export function talksMatching(
+  state: ChatState,
+  sought: string,
+  people: readonly string[],
+): readonly string[] {
+  const matches = (name: string): boolean =>
+    [name, talkName(state, name)].some((called) => folded(called).includes(folded(sought)));
+  const names = new Map(
+    [...listedTalks(state), ...state.rooms.values()]
+      .map(({ name }) => name)
+      .filter(matches)
+      .concat(people)
+      .filter((name) => keyOf(name) !== keyOf(state.account?.name ?? ''))
+      .map((name) => [keyOf(name), name]),
+  );
+  return bestFirst(state, [...names.values()], sought);
+}
+
 interface SearchResultsProps {
   readonly sought: string;
   readonly state: ChatState;
   readonly session: ChatSession;
+  /** The user has opened a message. The results are kept for the next one. */
+  readonly isHidden: boolean;
   readonly onOpen: () => void;
+  readonly onOpenMessage: () => void;
 }
 
 /** People, rooms and messages in which the words occur. */
-export function SearchResults({ sought, state, session, onOpen }: SearchResultsProps): JSX.Element {
+export function SearchResults(props: SearchResultsProps): JSX.Element {
+  const { sought, state, session, isHidden, onOpen, onOpenMessage } = props;
   const [people, setPeople] = useState<readonly string[]>([]);
   const lines = state.found?.filter(({ kind }) => kind !== 'deleted') ?? null;
   useEffect(() => {
@@ -148,19 +173,10 @@ export function SearchResults({ sought, state, session, onOpen }: SearchResultsP
   }, [sought, session]);
   useEffect(() => () => void search(session, ''), [session]);
 
-  const matches = (name: string): boolean =>
-    [name, talkName(state, name)].some((called) => folded(called).includes(folded(sought)));
-  const names = new Map(
-    [...listedTalks(state).map(({ name }) => name), ...[...state.rooms.values()].map(({ name }) => name)]
-      .filter(matches)
-      .concat(people)
-      .filter((name) => keyOf(name) !== keyOf(state.account?.name ?? ''))
-      .map((name) => [keyOf(name), name]),
-  );
   return (
-    <div class="list" role="region" aria-label={say('searchResults')}>
+    <div class="list" role="region" aria-label={say('searchResults')} hidden={isHidden}>
       <ul>
-        {bestFirst(state, [...names.values()], sought).map((name) => (
+        {talksMatching(state, sought, people).map((name) => (
           <li key={name}>
             <PersonEntry name={name} state={state} onOpen={onOpen} />
           </li>
@@ -172,7 +188,7 @@ export function SearchResults({ sought, state, session, onOpen }: SearchResultsP
       <ul>
         {(lines ?? []).map(({ id, conversation, from, text, time }) => (
           <li key={id}>
-            <a class="entry found" href={`./${lineAddress(conversation, id)}`}>
+            <a class="entry found" href={`./${lineAddress(conversation, id)}`} onClick={onOpenMessage}>
               <span class="about">
                 <span class="name">{talkName(state, conversation)}</span>
                 <span class="preview" dir="auto">
@@ -203,15 +219,17 @@ export function SearchResults({ sought, state, session, onOpen }: SearchResultsP
 
 /** What narrows a search down stands in no text. */
 const NO_WORD = /^(?:from|in|after|before|has):/;
+/** A quoted phrase, or a word. `folded` has replaced all kinds of quotation marks. */
+const TERM = /"([^"]+)"|\S+/g;
 const SPECIAL = /[\\^$.*+?()[\]{}|]/g;
 /** From here on, a text begins shortly before the first word that was found: only some lines of it are shown. */
 const FAR = 60;
 
 /** A text with the words marked that were looked for. */
 function Found({ text, sought }: { readonly text: string; readonly sought: string }): JSX.Element {
-  const words = folded(sought)
-    .split(/\s+/)
-    .filter((word) => word !== '' && !NO_WORD.test(word));
+  const words = Array.from(folded(sought).matchAll(TERM), ([word, phrase]) => phrase?.trim() ?? word).filter(
+    (word) => word !== '' && !NO_WORD.test(word),
+  );
   const plain = folded(text);
   // Where a letter has become two, nobody knows which is which.
   if (words.length === 0 || plain.length !== text.length) return <>{text}</>;
@@ -318,7 +336,7 @@ function RoomEntry({ room, onOpen }: { readonly room: Room; readonly onOpen?: ()
   const isIn = role === 'owner' || role === 'member';
   const about = [
     writes === 'nobody' ? say('archived') : '',
-    isIn ? say('youAreInIt') : '',
+    isIn ? say('youAreInIt') : role === 'invited' ? say('youAreInvited') : '',
     say('members', { n: members }),
     topic,
   ];
@@ -326,86 +344,14 @@ function RoomEntry({ room, onOpen }: { readonly room: Room; readonly onOpen?: ()
     <a class="entry" href={`./${talkAddress(name)}`} onClick={onOpen}>
       <Avatar name={name} />
       <span class="about">
-        <span class="name">{name}</span>
+        <span class="name">
+          {name}
+          {room.entry === 'invited' && <Lock />}
+        </span>
         <span class="preview" dir="auto">
           {about.filter(Boolean).join(' · ')}
         </span>
       </span>
     </a>
-  );
-}
-
-/** In place of the field where one may only read. What was typed before can be copied. */
-export function ReadOnlyNotice({
-  room,
-  draft,
-}: {
-  readonly room: Room;
-  readonly draft: string;
-}): JSX.Element {
-  return (
-    <div class="silence soft">
-      <p role="status">{say(room.writes === 'nobody' ? 'archivedHere' : 'fewWriteHere')}</p>
-      {draft !== '' && <Typed text={draft} />}
-    </div>
-  );
-}
-
-const Typed = ({ text }: { readonly text: string }): JSX.Element => (
-  <label class="field">
-    {say('typedHere')}
-    <textarea readOnly rows={3} value={text} />
-  </label>
-);
-
-interface JoinRoomProps {
-  readonly name: string;
-  readonly state: ChatState;
-  readonly session: ChatSession;
-  /** What the user wrote here, and what was only typed. It can be read and copied from outside, too. */
-  readonly refusals: Refusals;
-  readonly draft: string;
-}
-
-/** A room that the user is not in, reached through a link or an invitation. */
-export function JoinRoom({ name, state, session, refusals, draft }: JoinRoomProps): JSX.Element {
-  const [problem, setProblem] = useState('');
-  const [hasLooked, setHasLooked] = useState(false);
-  const [isJoining, setIsJoining] = useState(false);
-  // It may be newer than the list.
-  useEffect(() => void session.lists.load().then(() => setHasLooked(true)), [session, name]);
-  const room = state.rooms.get(keyOf(name));
-  const mayJoin = room?.rank !== 'banned' && (room?.entry === 'open' || room?.role === 'invited');
-  const element = useRef<HTMLDivElement>(null);
-  useEffect(() => element.current?.querySelector('button')?.focus(), [mayJoin]);
-  const join = async (): Promise<void> => {
-    setIsJoining(true);
-    const outcome = await session.command(`join|${name}`);
-    setIsJoining(false);
-    setProblem(outcome.kind === 'done' ? '' : outcome.why);
-  };
-  return (
-    <div class="doorstep" ref={element}>
-      <p>
-        {mayJoin
-          ? say('notInYet', { room: name })
-          : room?.rank === 'banned'
-            ? say('bannedFrom', { room: name })
-            : say(hasLooked ? 'noSuchRoom' : 'lookingFor', { room: name })}
-      </p>
-      {mayJoin && room?.topic !== '' && <p dir="auto">{room?.topic}</p>}
-      {mayJoin && (
-        <Button look="primary" disabled={isJoining} onClick={() => void join()}>
-          {isJoining ? say('oneMoment') : say('join', { room: name })}
-        </Button>
-      )}
-      <p class="problem" role="alert">
-        {problem}
-      </p>
-      <ol class="lines">
-        <RefusedMessages refusals={refusals} />
-      </ol>
-      {draft !== '' && <Typed text={draft} />}
-    </div>
   );
 }

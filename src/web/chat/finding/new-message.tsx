@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import { displayName } from '../model/names.ts';
-import { keyOf, sentence } from '../model/talk.ts';
+import { keyOf } from '../model/talk.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Drafts } from '../session/device-storage.ts';
 import { useEarlyText } from '../view/early-text.tsx';
@@ -15,13 +15,16 @@ interface NewMessageDialogProps {
   readonly state: ChatState;
   readonly session: ChatSession;
   readonly drafts: Drafts;
+  /** People who are chosen from the start. */
+  readonly members?: readonly string[];
   readonly onClose: () => void;
 }
 
 /** Chooses to whom one writes: one person, or several, who then have a talk of their own. Enter adds whoever is typed, and begins when the field is empty. */
-export function NewMessageDialog({ state, session, drafts, onClose }: NewMessageDialogProps): JSX.Element {
+export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
+  const { state, session, drafts, members = [], onClose } = props;
   const [typed, setTyped] = useState('');
-  const [chosen, setChosen] = useState<readonly string[]>([]);
+  const [chosen, setChosen] = useState(members);
   const [problem, setProblem] = useState('');
   const me = state.account?.name ?? '';
   const add = (name: string): readonly string[] => {
@@ -41,13 +44,15 @@ export function NewMessageDialog({ state, session, drafts, onClose }: NewMessage
     return named.kind === 'unclear' ? null : add(named.name);
   };
   const early = useEarlyText(session, drafts, onClose);
-  const prepare = async (): Promise<string | null> => {
+  const prepare = async (hasMessage: () => boolean): Promise<string | null> => {
     const all = await addTyped();
     const others = all?.filter((name) => keyOf(name) !== keyOf(me)) ?? [];
     if (others.length <= 1) return others[0] ?? all?.[0] ?? null;
+    // The others see a group conversation as soon as it exists, so it is created with its first message.
+    if (!hasMessage()) return groupOf(session.state.value, others);
     const { code, lines, text } = await session.ask(`talk|${others.join(',')}`);
     if (code !== 'ok') {
-      setProblem(sentence(text));
+      setProblem(session.explain(text));
       return null;
     }
     await session.lists.load();
@@ -60,6 +65,7 @@ export function NewMessageDialog({ state, session, drafts, onClose }: NewMessage
   return (
     <Dialog title={say('newMessage')} onClose={onClose}>
       <form class="stack" onSubmit={begin}>
+        {members.length > 0 && <p class="soft">{say('addingStartsAnew')}</p>}
         <div class="ask">
           <PersonField
             label={say('toWhom')}
@@ -73,7 +79,11 @@ export function NewMessageDialog({ state, session, drafts, onClose }: NewMessage
             onChoose={({ name }) => add(name)}
             onEnter={typed.trim() === '' ? undefined : () => void addTyped()}
           />
-          <Button look="primary" type="submit" disabled={chosen.length === 0 && typed.trim() === ''}>
+          <Button
+            look={early.field === null ? 'primary' : 'plain'}
+            type="submit"
+            disabled={chosen.length === 0 && typed.trim() === ''}
+          >
             {say('writeToThem')}
           </Button>
         </div>
@@ -97,7 +107,20 @@ export function NewMessageDialog({ state, session, drafts, onClose }: NewMessage
         <p class="problem" role="alert">
           {problem}
         </p>
+        {early.field !== null && (
+          <Button look="primary" type="submit" onClick={early.send}>
+            {say('send')}
+          </Button>
+        )}
       </form>
     </Dialog>
+  );
+}
+
+/** The user's group conversation with exactly these people; null: there is none. */
+function groupOf({ rooms }: ChatState, others: readonly string[]): string | null {
+  const keysOf = (names: readonly string[]): string => names.map(keyOf).sort().join();
+  return (
+    [...rooms.values()].find(({ talk }) => talk !== null && keysOf(talk) === keysOf(others))?.name ?? null
   );
 }

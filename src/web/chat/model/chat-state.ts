@@ -313,26 +313,26 @@ export const placesOf = (outgoing: readonly Outgoing[]): Places =>
   );
 
 /** The text that this reply refuses for good; null: there is none. */
-export function refusedBy(reply: ClientReply, places: Places): Refused | null {
+export function refusedBy(reply: ClientReply, places: Places, explain = sentence): Refused | null {
   const message = readSendLine(reply.line, places);
   // A closed client sends it the next time.
   if (reply.code === 'ok' || reply.code === 'kept' || message === undefined || message.text === '')
     return null;
-  return { ...message, why: whyNotSent(reply, message.to) };
+  return { ...message, why: whyNotSent(reply, message.to) ?? explain(reply.text) };
 }
 
-function whyNotSent({ code, line, text }: ClientReply, to: string): string {
+function whyNotSent({ code, line }: ClientReply, to: string): string | null {
   if (code === 'expired') return say('mayHaveArrived');
   if (code === 'not-found' && line.startsWith('3|')) return say('noSuchTalk', { name: to });
-  return sentence(text);
+  return null;
 }
 
 /** The account has joined or left a room. After leaving, it can no longer read the room's messages. */
 function withMembership(state: ChatState, name: string, role: 'member' | 'none'): ChatState {
   const key = keyOf(name);
   const room = state.rooms.get(key);
-  const rooms =
-    room === undefined ? state.rooms : new Map(state.rooms).set(key, { ...room, role, rank: role });
+  const mayWrite = role === 'member' && room?.writes === 'all';
+  const rooms = room ? new Map(state.rooms).set(key, { ...room, role, rank: role, mayWrite }) : state.rooms;
   if (role === 'member') return { ...state, rooms };
   const talks = new Map(state.talks);
   talks.delete(key);

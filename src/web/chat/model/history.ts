@@ -116,6 +116,10 @@ export interface Page {
 
 const LINES_A_PAGE = 40;
 
+/** Whether a page of this length can be split before the line. The files of one message stay on one page, up to twice its usual length. */
+const maySplit = (length: number, line: ConversationLine | undefined): boolean =>
+  length >= (line?.file?.caption === '' ? 2 : 1) * LINES_A_PAGE;
+
 /** Changes of other lines, and kinds that this version does not know, are no rows of their own. */
 export const hasRow = ({ kind }: Pick<ConversationLine, 'kind'>): boolean => ROWS.has(kind);
 const ROWS: ReadonlySet<string> = new Set([
@@ -139,7 +143,7 @@ function insert(pages: readonly Page[], line: ConversationLine): readonly Page[]
   const end = pages.length - 1;
   const page = pages[end];
   const newest = page?.lines.at(-1)?.id ?? 0;
-  if (page === undefined || (line.id > newest && page.lines.length >= LINES_A_PAGE))
+  if (page === undefined || (line.id > newest && maySplit(page.lines.length, line)))
     return [...pages, { key: line.id, lines: [line] }];
   if (line.id > newest) return pages.with(end, { ...page, lines: [...page.lines, line] });
   // A later line has arrived first. Inserts this one among the newest lines, unless it is there already.
@@ -186,9 +190,11 @@ function cut(history: readonly ConversationLine[]): readonly Page[] {
     .filter(hasRow)
     .map((line) => (line.kind === 'deleted' ? { ...line, text: by.get(line.id) ?? '' } : line));
   const pages: Page[] = [];
-  for (let end = lines.length; end > 0; end -= LINES_A_PAGE) {
-    const part = lines.slice(Math.max(0, end - LINES_A_PAGE), end);
-    pages.unshift({ key: part[0]?.id ?? 0, lines: part });
+  let end = lines.length;
+  for (let start = end - 1; start >= 0; start -= 1) {
+    if (start > 0 && !maySplit(end - start, lines[start])) continue;
+    pages.unshift({ key: lines[start]?.id ?? 0, lines: lines.slice(start, end) });
+    end = start;
   }
   return pages;
 }

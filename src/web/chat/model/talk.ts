@@ -147,10 +147,18 @@ export function readPlace(hash: string): Place {
   }
 }
 
-/** A node's refusal in the reader's language. For an unknown reason, the node's own words as a sentence. */
-export function sentence(text: string): string {
+/** Refusals whose subject is an existing person or conversation. In others, it is what the user typed. */
+const ABOUT_SOMEBODY =
+  /^(no-(member|place|conversation)|not-a-member|member-already|blocked-by|owns-the-room|banned-there|only-posts|unread-by|mailbox-full|in-too-many-talks)$/;
+
+/**
+ * A node's refusal in the reader's language. For an unknown reason, the node's own words as a sentence.
+ * @param shown the display name of a person or a group conversation.
+ */
+export function sentence(text: string, shown = (name: string): string => name): string {
   const refusal = refusalIn(text);
-  const own = refusal && answer(refusal.reason, { ...refusal });
+  const named = refusal && ABOUT_SOMEBODY.test(refusal.reason) && { subject: shown(refusal.subject ?? '') };
+  const own = refusal && answer(refusal.reason, { ...refusal, ...named });
   if (own !== null) return own;
   const plain = reasonText(text);
   return `${plain.charAt(0).toUpperCase()}${plain.slice(1)}${/[.!?]$/.test(plain) ? '' : '.'}`;

@@ -32,7 +32,7 @@ import {
   type Places,
   type Refused,
 } from '../model/chat-state.ts';
-import { findNames, type Nameable, type OwnName } from '../model/names.ts';
+import { findNames, talkName, type Nameable, type OwnName } from '../model/names.ts';
 import { readMember, readOutsider, type Member, type Outsider } from '../../../client/rooms.ts';
 import { isRoom, isText, keyOf, sentence, type Talk } from '../model/talk.ts';
 import { withGap } from '../model/history.ts';
@@ -89,6 +89,7 @@ export class ChatSession {
   readonly people: ProfileLoader;
   readonly files = new PendingFiles({
     ask: (line, answers) => this.#askForFile(line, answers ?? null),
+    explain: (text) => this.explain(text),
     drafts: () => this.#events.draftsOf(this.state.value.account?.name ?? ''),
   });
   /** What sends files that are still above the field. */
@@ -105,6 +106,9 @@ export class ChatSession {
   readonly marks: ReadMarks;
   /** The user has signed out: nothing is saved in the browser any more. */
   #isForgotten = false;
+
+  /** A node's refusal as a sentence for the user, with display names. */
+  readonly explain = (text: string): string => sentence(text, (name) => talkName(this.state.value, name));
 
   /** Resolves with the reply, or as a refusal if the client does not take the command. */
   readonly ask = async (line: string, signal?: AbortSignal): Promise<ClientReply> => {
@@ -302,7 +306,7 @@ export class ChatSession {
     const { code, text } = await this.ask(line);
     if (code === 'ok') this.state.change((state) => withDone(state, line));
     if (CHANGES_LISTS.test(line)) void this.lists.load();
-    return code === 'ok' ? { kind: 'done' } : { kind: 'refused', why: sentence(text) };
+    return code === 'ok' ? { kind: 'done' } : { kind: 'refused', why: this.explain(text) };
   }
 
   /** The lines of the cluster's answer; null: there is none. */
@@ -425,7 +429,7 @@ export class ChatSession {
 
   /** A message has its final reply. */
   #answered(reply: ClientReply): void {
-    const refused = refusedBy(reply, this.#places);
+    const refused = refusedBy(reply, this.#places, this.explain);
     if (refused !== null) return this.refuse(refused);
     const message = readSendLine(reply.line, this.#places);
     const { account } = this.state.value;

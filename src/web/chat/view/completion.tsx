@@ -312,18 +312,13 @@ export function pasteLink(event: ClipboardEvent & { readonly currentTarget: HTML
   typeInto(event.currentTarget, start, end, link);
 }
 
-/** What is typed goes to the message field. Ctrl+K leads to the search, Alt with the arrows to the next conversation, and with Shift to the next one with something new. */
+/** What is typed goes to the message field. Alt with the arrows leads to the next conversation, and with Shift to the next one with something new. */
 export const listenForShortcuts = (): void => addEventListener('keydown', press);
 
 function press(event: KeyboardEvent): void {
-  const { key, altKey, ctrlKey, metaKey, shiftKey } = event;
+  const { key, altKey, shiftKey } = event;
   if (document.querySelector('dialog[open]') !== null) return;
-  if ((ctrlKey || metaKey) && key.toLowerCase() === 'k') {
-    event.preventDefault();
-    const field = document.querySelector<HTMLInputElement>('.search input');
-    field?.focus();
-    field?.select();
-  } else if (altKey && (key === 'ArrowDown' || key === 'ArrowUp')) {
+  if (altKey && (key === 'ArrowDown' || key === 'ArrowUp')) {
     event.preventDefault();
     nextEntry(key === 'ArrowDown' ? 1 : -1, shiftKey ? '.unread' : '')?.click();
   } else if (isForField(event)) {
@@ -341,7 +336,9 @@ function isForField({ key, altKey, ctrlKey, metaKey, target }: KeyboardEvent): b
 
 function nextEntry(step: 1 | -1, which: string): HTMLElement | undefined {
   const entries = [
-    ...document.querySelectorAll<HTMLElement>(`.list .entry${which}, .list .entry[aria-current]`),
+    ...document.querySelectorAll<HTMLElement>(
+      `.list:not([hidden]) .entry${which}, .list .entry[aria-current]`,
+    ),
   ];
   const at = entries.findIndex((entry) => entry.hasAttribute('aria-current'));
   return entries.at((Math.max(at, step === 1 ? -1 : 0) + step) % entries.length);

@@ -66,6 +66,8 @@ interface AskProps {
   /** Whether an empty field is allowed. */
   readonly empty?: 'allowed' | 'not-sent';
   readonly maxLength?: number;
+  /** A note on the text while it is typed; empty: none. */
+  readonly hintFor?: (text: string) => string;
   readonly onAnswer: (text: string) => Promise<Outcome>;
   /** What else there is to choose: then the button below is what the dialog is for. */
   readonly children?: ComponentChildren;
@@ -79,6 +81,7 @@ export function Ask({
   about = '',
   empty = 'not-sent',
   maxLength,
+  hintFor,
   onAnswer,
   children,
 }: AskProps): JSX.Element {
@@ -102,9 +105,17 @@ export function Ask({
           value={text}
           maxLength={maxLength}
           autocapitalize="none"
-          onInput={({ currentTarget }) => setText(currentTarget.value)}
+          onInput={({ currentTarget }) => {
+            setText(currentTarget.value);
+            setOutcome(null);
+          }}
         />
       </label>
+      {hintFor !== undefined && (
+        <p class="soft name-hint" role="status">
+          {outcome === null ? hintFor(text) : ''}
+        </p>
+      )}
       {children}
       <Button look={children === undefined ? 'plain' : 'primary'} type="submit">
         {button}

@@ -3,37 +3,51 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { talkAddress } from '../model/talk.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Drafts } from '../session/device-storage.ts';
+import { useKept } from './dialog-parts.tsx';
 import { isOfInputMethod, isOfKeys } from './elements.tsx';
 import { say } from '../words/all.ts';
 
+/** Opens a conversation before the next key arrives. */
+export function openTalk(talk: string): void {
+  location.hash = talkAddress(talk);
+  // The browser's own event comes later, and a key pressed before it would go to the previous conversation.
+  dispatchEvent(new HashChangeEvent('hashchange'));
+}
+
 interface EarlyText {
-  /** The field; null until the user has to wait. */
+  /** The field; null until the user has to wait. Enter in it submits the form around it. */
   readonly field: JSX.Element | null;
+  /** What has been typed so far is a message, to be sent when the conversation opens. */
+  readonly send: () => void;
   /** Shows the field while `prepare` runs, and then opens the conversation that it returns. With null, the dialog stays open. */
-  readonly open: (prepare: () => Promise<string | null>) => Promise<void>;
+  readonly open: (prepare: (hasMessage: () => boolean) => Promise<string | null>) => Promise<void>;
 }
 
 /** For a dialog that leads to a conversation: the user can type the first message while the cluster still creates it. */
 export function useEarlyText(session: ChatSession, drafts: Drafts, onClose: () => void): EarlyText {
   const [round, setRound] = useState(0);
+  const [text, setText, forget] = useKept('first message', '');
   const element = useRef<HTMLTextAreaElement>(null);
-  const { current: early } = useRef({ text: '', sentLength: 0, isBusy: false });
+  const { current: early } = useRef({ text, sentLength: 0, isBusy: false });
   useLayoutEffect(() => element.current?.focus(), [round]);
+  const message = (): string => early.text.slice(0, early.sentLength).trim();
+  const send = (): void => {
+    early.sentLength = early.text.length;
+  };
   const open: EarlyText['open'] = async (prepare) => {
     if (early.isBusy) return;
     early.isBusy = true;
     setRound((now) => now + 1);
-    const talk = await prepare();
+    const talk = await prepare(() => message() !== '');
     early.isBusy = false;
-    const sent = talk === null ? '' : early.text.slice(0, early.sentLength);
+    const [sent, rest] = [message(), early.text.slice(early.sentLength)];
     early.sentLength = 0;
     if (talk === null) return;
-    if (sent.trim() !== '') session.send({ to: talk, text: sent.trim(), about: 0 });
-    drafts.giveBack(talk, early.text.slice(sent.length).trimStart());
+    if (sent !== '') session.send({ to: talk, text: sent, about: 0 });
+    drafts.giveBack(talk, rest.trimStart());
+    forget();
     onClose();
-    location.hash = talkAddress(talk);
-    // The browser's own event comes later, and a key pressed before it would go to the previous conversation.
-    dispatchEvent(new HashChangeEvent('hashchange'));
+    openTalk(talk);
   };
   const field = (
     <label class="field">
@@ -42,16 +56,19 @@ export function useEarlyText(session: ChatSession, drafts: Drafts, onClose: () =
         ref={element}
         rows={2}
         dir="auto"
+        value={text}
         onInput={({ currentTarget }) => {
           early.text = currentTarget.value;
+          setText(early.text);
         }}
         onKeyDown={(event) => {
-          const sends =
-            event.key === 'Enter' && !event.shiftKey && isOfKeys(event) && !isOfInputMethod(event);
-          if (sends && early.isBusy) early.sentLength = early.text.length;
+          if (event.key !== 'Enter' || event.shiftKey || !isOfKeys(event) || isOfInputMethod(event)) return;
+          if (early.text.trim() === '') return event.preventDefault();
+          send();
+          if (!early.isBusy) event.currentTarget.form?.requestSubmit();
         }}
       />
     </label>
   );
-  return { field: round === 0 ? null : field, open };
+  return { field: round === 0 ? null : field, send, open };
 }

@@ -1,5 +1,5 @@
-import type { ComponentChildren, JSX } from 'preact';
-import { useLayoutEffect, useRef } from 'preact/hooks';
+import { createContext, type ComponentChildren, type JSX } from 'preact';
+import { useContext, useLayoutEffect, useRef } from 'preact/hooks';
 import { letterOf } from '../model/names.ts';
 import { isRoom, keyOf } from '../model/talk.ts';
 import { say } from '../words/say.ts';
@@ -23,6 +23,7 @@ const PATHS = {
   copy: 'M9 9h10v11H9zM5 15V4h10',
   link: 'M10 14a4 4 0 0 0 6 0l3-3a4 4 0 0 0-6-6l-1 1M14 10a4 4 0 0 0-6 0l-3 3a4 4 0 0 0 6 6l1-1',
   pin: 'M9 4h6l-1 6 4 4H6l4-4zM12 14v6',
+  lock: 'M6 11h12v9H6zM8.5 11V8a3.5 3.5 0 0 1 7 0v3',
   bin: 'M5 7h14M9 7V4h6v3M7 7l1 13h8l1-13',
   fold: 'M5 9l7 7 7-7',
   close: 'M6 6l12 12M18 6L6 18',
@@ -64,10 +65,15 @@ interface AvatarProps {
   readonly presence?: 'online' | 'offline';
 }
 
-/** The first letter of a name on its colour. The name stands beside it. */
+/** Whether an account is a bot. */
+export const IsBotContext = createContext<(name: string) => boolean>(() => false);
+
+/** The first letter of a name on its colour: round for a person, square for a bot. The name stands beside it. */
 export function Avatar({ name, shown = name, letters = '', presence = 'offline' }: AvatarProps): JSX.Element {
+  const isBot = useContext(IsBotContext);
+  const shape = isRoom(name) ? 'room' : isBot(name) ? 'square' : '';
   return (
-    <span class={`avatar tint-${tintOf(name)} ${isRoom(name) ? 'room' : ''}`} aria-hidden="true">
+    <span class={`avatar tint-${tintOf(name)} ${shape}`} aria-hidden="true">
       {letters || (isRoom(name) ? '#' : letterOf(shown))}
       {presence === 'online' && <span class="presence" />}
     </span>

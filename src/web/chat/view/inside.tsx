@@ -16,6 +16,7 @@ import type { ChatSession } from '../session/chat-session.ts';
 import type { Tab } from '../session/tab.ts';
 import { useStore } from '../session/store.ts';
 import { LinkLine, later, laterInPlace } from '../later.tsx';
+import { IsBotContext } from './elements.tsx';
 import { Sidebar } from './sidebar.tsx';
 import { TalkView } from './talk-view.tsx';
 import { say } from '../words/say.ts';
@@ -66,7 +67,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
   useLayoutEffect(() => tab.looksAt(open, NOTHING_SEEN), [tab, open]);
   const onSeen = useCallback((seen: Seen) => tab.looksAt(open, seen), [tab, open, state.isLoaded]);
 
-  return (
+  const app = (
     <div class={`app ${open === null && link === null && !showsActivity ? 'shows-list' : 'shows-talk'}`}>
       <LinkLine link={state.link} waiting={state.outgoing.length} />
       <Sidebar
@@ -122,6 +123,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
       )}
     </div>
   );
+  return <IsBotContext.Provider value={names.isBot}>{app}</IsBotContext.Provider>;
 }
 
 /** Follows a link to a message without its conversation: `/#/17`. @returns the text to show meanwhile; null: this is another link. */

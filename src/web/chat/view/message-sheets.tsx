@@ -110,16 +110,7 @@ export function useMessageSheets(props: MessageSheetsProps): {
         onEdit={mayWrite ? () => onEdit(line) : null}
         onForward={() => setOpen({ kind: 'forward', line, anchor })}
         session={session}
-        onUnread={
-          state.hasVersion5
-            ? () =>
-                void session.command(`unread|${line.id}`).then((outcome) => {
-                  onOutcome(outcome);
-                  // Whoever stays would read it at once.
-                  if (outcome.kind === 'done') location.hash = '';
-                })
-            : null
-        }
+        onUnread={state.hasVersion5 ? () => void session.command(`unread|${line.id}`).then(onOutcome) : null}
         onCommand={(typed) => void session.command(typed).then(onOutcome)}
         onClose={close}
       />

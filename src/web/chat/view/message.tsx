@@ -1,7 +1,7 @@
-import { createContext, type ComponentChildren, type JSX } from 'preact';
+import { createContext, type JSX } from 'preact';
 import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Reaction } from '../../../client/messages.ts';
-import { clearingIn, type ConversationLine } from '../../../client/server-line.ts';
+import type { ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState, Outgoing } from '../model/chat-state.ts';
 import type { AllAnswers, Page } from '../model/history.ts';
 import { isBy, isRoom, isText, keyOf, lineAddress, talkAddress, type Talk } from '../model/talk.ts';
@@ -15,16 +15,16 @@ import {
   dayName,
   isSameDay,
   isTogether,
-  runsOf,
   shortDay,
   spokenText,
   type Names,
-  type Run,
 } from './text.tsx';
+import { hasTrace, runsOf, sharesQuote, shownText, type Run } from '../model/rows.ts';
 import { Avatar, Icon, tintOf } from './elements.tsx';
 import { beginningOf } from '../../../chat/text/letters.ts';
-import { roomEventText } from '../words/room-events.ts';
-import { listed, say, sayWith } from '../words/say.ts';
+import { fileIn } from '../../../chat/text/file-address.ts';
+import { EventText } from './event-text.tsx';
+import { listed, say } from '../words/say.ts';
 
 const NONE: readonly Reaction[] = [];
 
@@ -42,6 +42,8 @@ interface MessagePageProps {
   readonly firstUnread: number;
   /** ID of the line to scroll to; null once that is done. */
   readonly awaited: number | null;
+  /** ID of a line that is shown even if it was deleted: the target of a link, or the start of a thread. */
+  readonly keptId: number | null;
   readonly watch: Watch;
   /** Messages that others answer. */
   readonly quoted: ChatState['quoted'];
@@ -54,7 +56,9 @@ interface MessagePageProps {
 /** Some lines of a conversation. Far from the visible part, only an empty space of their height is rendered. */
 export function MessagePage(props: MessagePageProps): JSX.Element {
   const { page, before, me, receivedUpTo, firstUnread, awaited, watch, onFound } = props;
-  const { quoted, changes, reactions } = props;
+  const { keptId, quoted, changes, reactions } = props;
+  const answers = useContext(AnswersContext);
+  const lines = page.lines.filter((line) => line.id === keptId || hasTrace(line, answers));
   const element = useRef<HTMLOListElement>(null);
   const [height, setHeight] = useState<number | null>(null);
   useEffect(
@@ -77,17 +81,17 @@ export function MessagePage(props: MessagePageProps): JSX.Element {
     () =>
       isFar
         ? null
-        : runsOf(page.lines, unread).map((run) => (
+        : runsOf(lines, unread).map((run, place, runs) => (
             <Row
               key={run[0].id}
               run={run}
-              before={page.lines[page.lines.indexOf(run[0]) - 1] ?? before}
+              before={runs[place - 1]?.at(-1) ?? before}
               isFirstUnread={run[0].id === unread}
               arrived={arrived.get(run[0].id)}
               known={{ me, received, changes, quoted, reactions }}
             />
           )),
-    [isFar, page.lines, before?.id, me, received, unread, quoted, changes, reactions, arrived],
+    [isFar, page.lines, lines.length, before, me, received, unread, quoted, changes, reactions, arrived],
   );
   const found = page.lines.find(({ id }) => id === awaited);
   useLayoutEffect(() => {
@@ -121,6 +125,8 @@ function Row({ run, before, isFirstUnread, arrived, known }: RowProps): JSX.Elem
   const follows = !isNewDay && !isFirstUnread && isTogether(before, first.from, Date.parse(first.time));
   const by = keyOf(first.from) === keyOf(known.me) ? 'me' : 'other';
   const place = follows ? 'follows' : 'first';
+  const repeatsQuote = !isNewDay && !isFirstUnread && sharesQuote(before, first.about);
+  const caption = run.length > 1 ? (fileIn(known.changes.get(first.id) ?? first.text)?.caption ?? '') : '';
   const messages = run.map((line) => {
     const change = known.changes.get(line.id);
     return (
@@ -131,6 +137,7 @@ function Row({ run, before, isFirstUnread, arrived, known }: RowProps): JSX.Elem
         place={run.length > 1 ? 'tile' : place}
         state={change !== undefined ? 'sending' : line.id <= known.received ? 'delivered' : 'saved'}
         quoted={known.quoted.get(line.about)}
+        repeatsQuote={repeatsQuote}
         reactions={known.reactions.get(line.id) ?? NONE}
       />
     );
@@ -150,11 +157,11 @@ function Row({ run, before, isFirstUnread, arrived, known }: RowProps): JSX.Elem
       {run.length > 1 ? (
         <li class={`tiles ${place}`}>
           <Writer line={first} place={place} />
-          <div>
+          <div class={first.about > 0 ? 'body reply' : 'body'}>
             {place === 'first' && <Head line={first} isShown />}
-            {first.about > 0 && <Quote line={known.quoted.get(first.about)} />}
+            {first.about > 0 && !repeatsQuote && <Quote line={known.quoted.get(first.about)} />}
             <ol>{messages}</ol>
-            {first.file?.caption && <Text text={first.file.caption} from={first.from} />}
+            {caption !== '' && <Text text={caption} from={first.from} />}
           </div>
         </li>
       ) : arrived === undefined ? (
@@ -172,11 +179,13 @@ const CAN_HOVER = matchMedia('(hover: hover)').matches;
 interface MessageProps {
   readonly line: ConversationLine;
   readonly by: 'me' | 'other';
-  /** Whether it follows a message of the same person, so the name is not repeated. A tile stands beside other pictures. */
+  /** Whether it follows a message of the same person, so the name is not repeated. A tile stands beside other files. */
   readonly place: 'first' | 'follows' | 'tile';
   readonly state: 'sending' | 'saved' | 'delivered';
   /** The message that it answers; undefined: it is being loaded; null: the account cannot see it. */
   readonly quoted: ConversationLine | null | undefined;
+  /** The message above replies to the same one. */
+  readonly repeatsQuote: boolean;
   readonly reactions: readonly Reaction[];
 }
 
@@ -198,7 +207,7 @@ const Message = (props: MessageProps): JSX.Element => (
   </ErrorBoundary>
 );
 
-function Line({ line, by, place, state, quoted, reactions }: MessageProps): JSX.Element {
+function Line({ line, by, place, state, quoted, repeatsQuote, reactions }: MessageProps): JSX.Element {
   const [isOver, setIsOver] = useState(false);
   const { shown } = useContext(NamesContext);
   if (!isText(line) && line.kind !== 'deleted')
@@ -208,6 +217,7 @@ function Line({ line, by, place, state, quoted, reactions }: MessageProps): JSX.
       </li>
     );
   const inRoom = isRoom(line.conversation);
+  const isReply = line.about > 0 && line.kind !== 'deleted' && place !== 'tile';
   return (
     <li
       class={`message ${by} ${place}`}
@@ -217,15 +227,15 @@ function Line({ line, by, place, state, quoted, reactions }: MessageProps): JSX.
       onMouseLeave={() => setIsOver(false)}
     >
       {place !== 'tile' && <Writer line={line} place={place} />}
-      <div class="body">
+      <div class={isReply ? 'body reply' : 'body'}>
         <Head line={line} isShown={place === 'first'} />
-        {line.about > 0 && line.kind !== 'deleted' && place !== 'tile' && <Quote line={quoted} />}
+        {isReply && !repeatsQuote && <Quote line={quoted} />}
         {line.kind === 'deleted' ? (
           <p class="text deleted">
             {line.text === '' ? say('deletedMessage') : say('deletedBy', { name: shown(line.text) })}
           </p>
         ) : (
-          <Text text={line.text} from={line.from} />
+          <Text text={shownText(line)} from={line.from} />
         )}
         {reactions.length > 0 && line.kind !== 'deleted' && <Reactions line={line} reactions={reactions} />}
         <Answered id={line.id} />
@@ -280,42 +290,6 @@ function Head({
       <time dateTime={time}>{clock(time)}</time>
     </p>
   );
-}
-
-/** The text of a line that is not a message, such as a topic change. */
-function EventText({ line }: { readonly line: ConversationLine }): JSX.Element {
-  return <>{eventText(line, useContext(NamesContext))}</>;
-}
-
-function eventText(line: ConversationLine, { shown }: Names): ComponentChildren {
-  const { kind, text, conversation } = line;
-  const name = shown(line.from);
-  const room = <a href={talkAddress(text)}>{text}</a>;
-  const isFromThem = conversation === line.from;
-  switch (kind) {
-    case 'left':
-      return text === '' ? say('left', { name }) : say('removed', { name: shown(text), other: name });
-    case 'topic':
-      return text === '' ? say('clearedTopic', { name }) : say('setTopic', { name, topic: text });
-    case 'owner':
-      return say('ownsRoom', { name: shown(text) });
-    case 'invitation':
-      return isFromThem
-        ? sayWith('invitedYou', { name, room })
-        : sayWith('youInvited', { name: shown(conversation), room });
-    case 'removal':
-      return isFromThem
-        ? say('removedYou', { name, room: text })
-        : say('youRemoved', { name: shown(conversation), room: text });
-    case 'clearing': {
-      const cleared = clearingIn(line)?.name;
-      return cleared === undefined ? text : say('clearedWords', { name: shown(cleared) });
-    }
-    case 'room':
-      return roomEventText(name, text, shown);
-    default:
-      return text;
-  }
 }
 
 const MAX_CHARACTERS = 160;
@@ -473,23 +447,24 @@ function MessageState({ name }: { readonly name: keyof typeof ICONS }): JSX.Elem
 interface WaitingMessageProps extends Pick<Outgoing, 'text'> {
   /** What it answers, as far as that is known, so that nothing moves when it is saved. */
   readonly quoted: ConversationLine | null | undefined;
+  readonly repeatsQuote: boolean;
   /** The user wrote the message above it, too. */
   readonly follows: boolean;
 }
 
 /** A message that the cluster has not confirmed yet. */
-export function WaitingMessage({ text, quoted, follows }: WaitingMessageProps): JSX.Element {
+export function WaitingMessage({ text, quoted, repeatsQuote, follows }: WaitingMessageProps): JSX.Element {
   const { me, shown } = useContext(NamesContext);
   return (
     <li class={`message me waiting ${follows ? 'follows' : 'first'}`}>
       {follows ? <span class="gutter" /> : <Avatar name={me} shown={shown(me)} />}
-      <div class="body">
+      <div class={quoted ? 'body reply' : 'body'}>
         {!follows && (
           <p class="head">
             <span class="author">{shown(me)}</span>
           </p>
         )}
-        {quoted && <Quote line={quoted} />}
+        {quoted && !repeatsQuote && <Quote line={quoted} />}
         {text === '' ? <p class="text soft">{say('aFile')}</p> : <Text text={text} />}
       </div>
       <span class="meta">

@@ -4,10 +4,11 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState, Outgoing } from '../model/chat-state.ts';
 import { lastId, type Page } from '../model/history.ts';
 import { NOTHING_SEEN, hasUnreadBefore, readTo, textsAfter, type Seen } from '../model/reading.ts';
+import { lineBefore, sharesQuote } from '../model/rows.ts';
 import { knownPieces, laterInPlace } from '../later.tsx';
 import { MAX_COUNTED, type Place, type Talk } from '../model/talk.ts';
 import { Icon, hasKeyboard } from './elements.tsx';
-import { MessagePage, WaitingMessage, type Watch } from './message.tsx';
+import { AnswersContext, MessagePage, WaitingMessage, type Watch } from './message.tsx';
 import type { Refusals } from './message-menu.tsx';
 import { useSight } from './sight.ts';
 import { NamesContext, isTogether, spokenText } from './text.tsx';
@@ -63,6 +64,8 @@ export function Messages(props: MessagesProps): JSX.Element {
   const { firstUnread } = stop;
   const { shown: shownName } = useContext(NamesContext);
   const { pages, older } = talk.excerpt ?? talk;
+  const answers = useContext(AnswersContext);
+  const lastLine = lineBefore(pages, pages.length, answers);
   const isExcerpt = talk.excerpt !== null;
   const scroller = useRef<HTMLDivElement>(null);
   const [isAtEnd, setIsAtEnd] = useState(sought.line === null);
@@ -198,11 +201,12 @@ export function Messages(props: MessagesProps): JSX.Element {
             <MessagePage
               key={page.key}
               page={page}
-              before={pages[place - 1]?.lines.at(-1)}
+              before={lineBefore(pages, place, answers)}
               me={me}
               receivedUpTo={talk.receivedUpTo}
               firstUnread={firstUnread}
               awaited={awaited}
+              keptId={sought.line}
               watch={watch}
               quoted={quoted}
               changes={changes}
@@ -220,7 +224,10 @@ export function Messages(props: MessagesProps): JSX.Element {
                   key={place}
                   text={text}
                   quoted={quoted.get(about)}
-                  follows={place > 0 || isTogether(pages.at(-1)?.lines.at(-1), me, Date.now())}
+                  repeatsQuote={
+                    place > 0 ? waiting[place - 1]?.about === about : sharesQuote(lastLine, about)
+                  }
+                  follows={place > 0 || isTogether(lastLine, me, Date.now())}
                 />
               ))}
               {refusals.all.length > 0 && <RefusedMessages refusals={refusals} />}
@@ -355,6 +362,10 @@ export function useWhereStopped(talk: Talk, history: HistoryLoader, me: string, 
   useEffect(() => {
     if (isKnown && hasUnread) setReadUpTo(readTo(talk, me));
   }, [isKnown && hasUnread]);
+  // The reader has marked an earlier message as unread.
+  useEffect(() => {
+    if (isKnown && talk.unreadFrom > 0) setReadUpTo((now) => Math.min(now ?? Infinity, talk.unreadFrom - 1));
+  }, [talk.unreadFrom]);
   const { pages } = talk.excerpt ?? talk;
   const firstUnread = useMemo(
     () => (readUpTo === null ? 0 : (textsAfter(talk, readUpTo, me)[0]?.id ?? 0)),

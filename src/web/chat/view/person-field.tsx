@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { useEffect, useId, useState } from 'preact/hooks';
+import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import { findNames, personMeant, type Nameable } from '../model/names.ts';
@@ -13,6 +13,8 @@ const ASK_AFTER_MS = 150;
 interface PersonFieldProps {
   readonly label: string;
   readonly typed: string;
+  /** The part of the text for which people are suggested, if it is not all of it. */
+  readonly current?: string;
   readonly onType: (typed: string) => void;
   readonly session: ChatSession;
   /** They are not suggested. */
@@ -25,12 +27,12 @@ interface PersonFieldProps {
 
 /** A field for a person, by either name, with those who are meant below it. */
 export function PersonField(props: PersonFieldProps): JSX.Element {
-  const { label, typed, onType, session, but, onChoose, onEnter } = props;
+  const { label, typed, current = typed, onType, session, but, onChoose, onEnter } = props;
   const [people, setPeople] = useState<readonly Nameable[]>([]);
   const [marked, setMarked] = useState(-1);
   const [isOpen, setIsOpen] = useState(false);
   const id = useId();
-  const word = wordIn(typed);
+  const word = wordIn(current);
   useEffect(() => {
     if (word === '') return setPeople([]);
     let isWanted = true;
@@ -151,36 +153,60 @@ interface AskPersonProps extends Pick<PersonFieldProps, 'label' | 'session' | 'b
   readonly button: string;
   /** The room. */
   readonly about: string;
+  /** Several names are separated by commas. */
+  readonly takes: 'one' | 'several';
   /** @param name of the account. */
   readonly onAnswer: (name: string) => Promise<Outcome>;
+  /** All names have been dealt with. */
+  readonly onDone: () => void;
 }
 
-/** A field for a person with its button and the outcome. Who is chosen can still be read before anything is done. */
-export function AskPerson({ label, button, about, session, but, onAnswer }: AskPersonProps): JSX.Element {
+/** A field for people with its button and the outcome. Names that were refused, or completed from a part, stay in the field. */
+export function AskPerson(props: AskPersonProps): JSX.Element {
+  const { label, button, about, takes, session, but, onAnswer, onDone } = props;
   const [typed, setTyped] = useKept(`${about} ${label}`, '');
   const [said, setSaid] = useState<Outcome | null>(null);
+  const { current: form } = useRef({ typed, isBusy: false });
+  form.typed = typed;
+  const parts = takes === 'one' ? [typed] : typed.split(',').map((part) => part.trim());
+  const inList = (shown: string, name: string): string => (shown.includes(',') ? name : shown);
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
-    if (wordIn(typed) === '') return;
-    const named = await whoIsNamed(session, typed);
-    if (named.kind === 'perhaps') return setTyped(named.shown);
-    const answer: Outcome =
-      named.kind === 'unclear' ? { kind: 'refused', why: named.why } : await onAnswer(named.name);
-    setSaid(answer);
-    if (answer.kind === 'done') setTyped('');
+    const wanted = [...new Set(parts.map(wordIn))].filter((part) => part !== '');
+    if (wanted.length === 0 || form.isBusy) return;
+    form.isBusy = true;
+    const left: string[] = [];
+    const problems: string[] = [];
+    for (const part of wanted) {
+      const named = await whoIsNamed(session, part);
+      const outcome = named.kind === 'one' ? await onAnswer(named.name) : named;
+      if (outcome.kind === 'done') continue;
+      left.push('why' in outcome ? part : inList(outcome.shown, outcome.name));
+      if ('why' in outcome) problems.push(outcome.why);
+    }
+    form.isBusy = false;
+    // The user may have begun another name meanwhile.
+    const since = form.typed.startsWith(typed) ? form.typed.slice(typed.length) : form.typed;
+    setTyped([...left, since].filter((part) => part !== '').join(', '));
+    if (problems.length > 0) setSaid({ kind: 'refused', why: problems.join(' ') });
+    else setSaid(left.length === 0 ? { kind: 'done' } : null);
+    onDone();
   };
   return (
     <form class="ask" onSubmit={(event) => void submit(event)}>
       <PersonField
         label={label}
         typed={typed}
+        current={parts.at(-1) ?? ''}
         onType={(next) => {
           setTyped(next);
           setSaid(null);
         }}
         session={session}
         but={but}
-        onChoose={(_, clear) => setTyped(clear)}
+        onChoose={({ name }, clear) =>
+          setTyped(takes === 'one' ? clear : [...parts.slice(0, -1), inList(clear, name), ''].join(', '))
+        }
       />
       <Button type="submit">{button}</Button>
       <p class={said?.kind === 'refused' ? 'problem' : 'soft'} role="status">

@@ -1,8 +1,9 @@
 import type { JSX } from 'preact';
 import { useCallback, useContext, useEffect, useState } from 'preact/hooks';
 import type { Member, Outsider, Room } from '../../../client/rooms.ts';
+import { Button } from '../../shared/controls.tsx';
 import { findNames } from '../model/names.ts';
-import type { ChatSession, Outcome } from '../session/chat-session.ts';
+import type { ChatSession } from '../session/chat-session.ts';
 import { AskFirst } from './dialog-parts.tsx';
 import { AskPerson } from './person-field.tsx';
 import { NamesContext } from './text.tsx';
@@ -16,8 +17,8 @@ const MAX_SHOWN = 100;
 
 interface RoomPeopleProps {
   readonly room: Room;
-  /** Nobody is added to a talk of several people. */
-  readonly mayInvite: boolean;
+  /** For a group conversation: starts another one with more people. */
+  readonly onAdd: () => void;
   readonly me: string;
   readonly session: ChatSession;
   readonly onClose: () => void;
@@ -31,7 +32,7 @@ function counted(members: readonly Member[], isBot: (name: string) => boolean): 
 }
 
 /** The members of a room, and the people who are invited or banned. */
-export function RoomPeople({ room, mayInvite, me, session, onClose }: RoomPeopleProps): JSX.Element {
+export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProps): JSX.Element {
   const { name, rank } = room;
   const { shown, isBot } = useContext(NamesContext);
   const [members, setMembers] = useState<readonly Member[] | null>(null);
@@ -43,24 +44,27 @@ export function RoomPeople({ room, mayInvite, me, session, onClose }: RoomPeople
     setOutsiders(await session.outsiders(name));
   }, [session, name]);
   useEffect(() => void load(), [load, room.members]);
-  const change = async (line: string): Promise<Outcome> => {
+  const change = async (line: string): Promise<void> => {
     const outcome = await session.command(line);
     setProblem(outcome.kind === 'done' ? '' : outcome.why);
     await load();
-    return outcome;
   };
   const isOperator = rank === 'owner' || rank === 'operator';
   const found = findNames(members ?? [], sought.trim(), MAX_SHOWN);
   return (
     <>
-      {mayInvite && (
+      {room.talk !== null ? (
+        <Button onClick={onAdd}>{say('addPeople')}</Button>
+      ) : (
         <AskPerson
+          takes="several"
           label={say('invitePerson')}
           button={say('invite')}
           about={name}
           session={session}
           but={[me, ...(members ?? []).map((member) => member.name)]}
-          onAnswer={(who) => change(`invite|${name}|${who}`)}
+          onAnswer={(who) => session.command(`invite|${name}|${who}`)}
+          onDone={() => void load()}
         />
       )}
       <p class="problem" role="alert">
@@ -108,12 +112,14 @@ export function RoomPeople({ room, mayInvite, me, session, onClose }: RoomPeople
       </ul>
       {isOperator && (
         <AskPerson
+          takes="one"
           label={say('banPerson')}
           button={say('ban')}
           about={name}
           session={session}
           but={[me]}
-          onAnswer={(who) => change(`rank|${name}|${who}|banned`)}
+          onAnswer={(who) => session.command(`rank|${name}|${who}|banned`)}
+          onDone={() => void load()}
         />
       )}
     </>

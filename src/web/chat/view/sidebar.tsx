@@ -23,8 +23,13 @@ const Directory = later((all) => all.Directory);
 const NewMessageDialog = later((all) => all.NewMessageDialog);
 const NewRoomDialog = later((all) => all.NewRoomDialog);
 const SearchDialog = later((all) => all.SearchDialog);
+const ShortcutList = later((all) => all.ShortcutList);
+const Switcher = later((all) => all.Switcher);
+const SwitcherButton = laterInPlace((all) => all.SwitcherButton, 'silently');
 const SearchResults = laterInPlace((all) => all.SearchResults);
 const Suggestions = laterInPlace((all) => all.Suggestions);
+
+type SidebarDialog = 'new-room' | 'new-message' | 'rooms' | 'people' | 'search' | 'switcher' | 'shortcuts';
 
 interface SidebarProps {
   readonly state: ChatState;
@@ -41,9 +46,15 @@ interface SidebarProps {
 export function Sidebar(props: SidebarProps): JSX.Element {
   const { state, session, open, showsActivity, drafts, hasStopped, onAccount } = props;
   const [sought, setSought] = useState('');
-  const [dialog, setDialog] = useState<'new-room' | 'new-message' | 'rooms' | 'people' | 'search' | null>(
-    null,
-  );
+  /** After a click on a message, the conversations are listed again until the user returns to the search field. */
+  const [isSearchAside, setIsSearchAside] = useState(false);
+  const showsList = sought.trim() === '' || isSearchAside;
+  const seek = (words: string): void => {
+    setSought(words);
+    setIsSearchAside(false);
+  };
+  const [dialog, setDialog] = useState<SidebarDialog | null>(null);
+  const visited = useVisited(open);
   const talks = listedTalks(state);
   const isOpen = ({ name }: Talk): boolean => open !== null && keyOf(open) === keyOf(name);
   const waiting = useWaiting(talks, isOpen);
@@ -70,7 +81,12 @@ export function Sidebar(props: SidebarProps): JSX.Element {
   const link = (talk: Talk): JSX.Element => (
     <li key={keyOf(talk.name)}>
       {!isOfPeople(state, talk.name) ? (
-        <RoomLink talk={talk} isOpen={isOpen(talk)} hasDraft={hasDraft(talk)} />
+        <RoomLink
+          talk={talk}
+          isPrivate={state.rooms.get(keyOf(talk.name))?.entry === 'invited'}
+          isOpen={isOpen(talk)}
+          hasDraft={hasDraft(talk)}
+        />
       ) : (
         <PersonLink
           talk={talk}
@@ -116,17 +132,19 @@ export function Sidebar(props: SidebarProps): JSX.Element {
               type="search"
               placeholder={say('search')}
               value={sought}
-              onInput={({ currentTarget }) => setSought(currentTarget.value)}
+              onInput={({ currentTarget }) => seek(currentTarget.value)}
+              onFocus={() => setIsSearchAside(false)}
             />
           </label>
+          <SwitcherButton isShown={sought === ''} onOpen={setDialog} />
           <ListButton icon="filter" says={say('findMessages')} onUse={() => setDialog('search')} />
         </div>
-        {sought.trim() === '' && (
+        {showsList && (
           <div class="above">
             <ActivityEntry state={state} isOpen={showsActivity} />
           </div>
         )}
-        {sought.trim() === '' ? (
+        {showsList && (
           <div class="list" ref={list}>
             {hasStopped && (
               <button class="notice" type="button" onClick={onAccount}>
@@ -175,18 +193,38 @@ export function Sidebar(props: SidebarProps): JSX.Element {
             {state.isLoaded && talks.length < 4 && <Suggestions state={state} talks={talks} />}
             {!state.isLoaded && talks.length === 0 && <p class="soft hint">{say('loadingTalks')}</p>}
           </div>
-        ) : (
+        )}
+        {sought.trim() !== '' && (
           <SearchResults
             sought={sought.trim()}
             state={state}
             session={session}
-            onOpen={() => setSought('')}
+            isHidden={isSearchAside}
+            onOpen={() => seek('')}
+            onOpenMessage={() => setIsSearchAside(true)}
           />
         )}
       </nav>
       {dialog === 'search' && (
-        <SearchDialog state={state} session={session} sought={sought} onSearch={setSought} onClose={close} />
+        <SearchDialog state={state} session={session} sought={sought} onSearch={seek} onClose={close} />
       )}
+      {dialog === 'switcher' && (
+        <Switcher
+          state={state}
+          session={session}
+          visited={visited}
+          open={open}
+          onSearch={(words) => {
+            seek(words);
+            // On a narrow screen, the conversation covers the results.
+            if (search.current?.offsetParent === null) location.hash = '';
+            search.current?.focus();
+          }}
+          onShortcuts={() => setDialog('shortcuts')}
+          onClose={() => setDialog((now) => (now === 'switcher' ? null : now))}
+        />
+      )}
+      {dialog === 'shortcuts' && <ShortcutList onClose={close} />}
       {dialog === 'new-message' && (
         <NewMessageDialog drafts={drafts} state={state} session={session} onClose={close} />
       )}
@@ -198,6 +236,14 @@ export function Sidebar(props: SidebarProps): JSX.Element {
       )}
     </>
   );
+}
+
+/** The keys of the conversations that this tab has shown, the latest first. */
+function useVisited(open: string | null): readonly string[] {
+  const visited = useRef<readonly string[]>([]);
+  if (open !== null && keyOf(open) !== visited.current[0])
+    visited.current = [...new Set([keyOf(open), ...visited.current])];
+  return visited.current;
 }
 
 /** Conversations with unread mentions. The one that is open stays here until the user leaves it. */
@@ -215,7 +261,9 @@ function useWaiting(talks: readonly Talk[], isOpen: (talk: Talk) => boolean): re
 /** The arrows lead from the search through the list, and Enter in the search opens the first that was found. */
 function moveInList(event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void {
   const { key, target, currentTarget } = event;
-  const stops = [...currentTarget.querySelectorAll<HTMLElement>('input, a.entry')];
+  const stops = [
+    ...currentTarget.querySelectorAll<HTMLElement>('input, .list:not([hidden]) a.entry, .above a.entry'),
+  ];
   const place = stops.indexOf(target as HTMLElement);
   if (place === -1 || isOfInputMethod(event)) return;
   if (key === 'ArrowDown') stops[place + 1]?.focus();
@@ -309,23 +357,26 @@ interface RoomLinkProps {
 }
 
 /** A room in the list: one line, so that many can be seen at once. */
-const RoomLink = memo(({ talk, isOpen, hasDraft }: RoomLinkProps): JSX.Element => {
-  const { name } = talk;
-  return (
-    <a
-      class={`entry room ${stateOf(talk)}`}
-      href={`./${talkAddress(name)}`}
-      aria-current={isOpen ? 'page' : undefined}
-    >
-      <span class="sign" aria-hidden="true">
-        #
-      </span>
-      <span class="name">{name.slice(1)}</span>
-      {hasDraft && <DraftSign />}
-      <Count talk={talk} />
-    </a>
-  );
-});
+const RoomLink = memo(
+  ({ talk, isPrivate, isOpen, hasDraft }: RoomLinkProps & { readonly isPrivate: boolean }): JSX.Element => {
+    const { name } = talk;
+    return (
+      <a
+        class={`entry room ${stateOf(talk)}`}
+        href={`./${talkAddress(name)}`}
+        aria-current={isOpen ? 'page' : undefined}
+      >
+        <span class="sign" aria-hidden="true">
+          {isPrivate ? <Icon name="lock" /> : '#'}
+        </span>
+        <span class="name">{name.slice(1)}</span>
+        {isPrivate && <span class="for-readers">, {say('private')}</span>}
+        {hasDraft && <DraftSign />}
+        <Count talk={talk} />
+      </a>
+    );
+  },
+);
 
 interface PersonLinkProps extends RoomLinkProps {
   /** The display name. */
@@ -369,6 +420,14 @@ const PersonLink = memo(
   },
 );
 
+/** Follows the name of a room that needs an invitation. */
+export const Lock = (): JSX.Element => (
+  <span class="lock" title={say('private')}>
+    <Icon name="lock" />
+    <span class="for-readers">, {say('private')}</span>
+  </span>
+);
+
 /** A text waits there to be sent. */
 const DraftSign = (): JSX.Element => (
   <span class="draft" title={say('draft')}>
@@ -381,7 +440,7 @@ const stateOf = ({ unread, notify }: Talk): string =>
   notify === 'none' ? 'muted' : unread > 0 ? 'unread' : '';
 
 /** The number of unread messages: coloured for mentions, grey for others. */
-function Count({ talk }: { readonly talk: Talk }): JSX.Element | null {
+export function Count({ talk }: { readonly talk: Talk }): JSX.Element | null {
   const calls = callsIn(talk);
   const { unread, notify } = talk;
   if (unread === 0 || notify === 'none') return null;

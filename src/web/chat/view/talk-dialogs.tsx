@@ -1,33 +1,41 @@
 import type { JSX } from 'preact';
-import { useCallback, useEffect, useState } from 'preact/hooks';
-import { escapeText } from '../../../chat/text/visible-text.ts';
+import { useCallback, useContext, useEffect, useState } from 'preact/hooks';
+import { escapeText, nameFault } from '../../../chat/text/visible-text.ts';
 import { readHook, type Hook, type NotifyLevel, type Room } from '../../../client/rooms.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import { isOfPeople, isRoom, keyOf, talkAddress, type Talk } from '../model/talk.ts';
+import { isRoom, keyOf, talkAddress, type Talk } from '../model/talk.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts } from '../session/device-storage.ts';
 import { useEarlyText } from './early-text.tsx';
 import { Dialog } from './elements.tsx';
+import { NamesContext } from './text.tsx';
+import { NewMessageDialog } from '../finding/new-message.tsx';
 import { RoomPeople } from './room-people.tsx';
 import { Ask, AskFirst, Options, Sections, type Section } from './dialog-parts.tsx';
 import { randomName } from '../session/connection.ts';
 import { Button } from '../../shared/controls.tsx';
+import { roomName } from '../model/room-name.ts';
 import { shownName, talkName } from '../model/names.ts';
 import { say } from '../words/all.ts';
-import { locale } from '../words/say.ts';
+import { answer, locale } from '../words/say.ts';
 
 interface RoomDialogProps {
   readonly room: Room;
   readonly talk: Talk;
   readonly state: ChatState;
   readonly session: ChatSession;
+  readonly drafts: Drafts;
   readonly onClose: () => void;
   /** Which section is shown first. */
   readonly begins: 'about' | 'people';
 }
 
 /** The dialog about a room, in sections. */
-export function RoomDialog({ room, talk, state, session, begins, onClose }: RoomDialogProps): JSX.Element {
+export function RoomDialog(props: RoomDialogProps): JSX.Element {
+  const { room, talk, state, session, drafts, begins, onClose } = props;
+  const [isAdding, setIsAdding] = useState(false);
+  if (isAdding)
+    return <NewMessageDialog {...{ state, session, drafts, onClose }} members={room.talk ?? []} />;
   const me = state.account?.name ?? '';
   const has = state.features === 'all' ? 'everything' : 'basics';
   const isOperator = isOperatorIn(room);
@@ -49,13 +57,7 @@ export function RoomDialog({ room, talk, state, session, begins, onClose }: Room
     {
       title: say('people'),
       content: (
-        <RoomPeople
-          room={room}
-          me={me}
-          session={session}
-          mayInvite={!isOfPeople(state, room.name)}
-          onClose={onClose}
-        />
+        <RoomPeople room={room} me={me} session={session} onAdd={() => setIsAdding(true)} onClose={onClose} />
       ),
     },
   ];
@@ -181,6 +183,7 @@ function RoomSettings({ room, session, hasWriters }: RoomSettingsProps): JSX.Ele
         value={name}
         maxLength={33}
         empty="allowed"
+        hintFor={nameHint}
         onAnswer={rename}
       />
       <Options
@@ -240,6 +243,7 @@ interface RoomHooksProps {
 
 /** For the owner and the operators: addresses at which other programs post into a room. */
 function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
+  const { shown } = useContext(NamesContext);
   const [hooks, setHooks] = useState<readonly Hook[] | null>(null);
   const [made, setMade] = useState<{ readonly name: string; readonly address: string } | null>(null);
   const [problem, setProblem] = useState('');
@@ -279,8 +283,8 @@ function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
             <span class="grows">{hook.name}</span>
             <span class="soft">
               {hook.used === null
-                ? say('hookNeverUsed', { by: hook.by })
-                : say('hookLastUsed', { by: hook.by, time: dateOf(hook.used) })}
+                ? say('hookNeverUsed', { by: shown(hook.by) })
+                : say('hookLastUsed', { by: shown(hook.by), time: dateOf(hook.used) })}
             </span>
             <span class="answers">
               <AskFirst
@@ -351,13 +355,16 @@ export function NewRoomDialog({ session, drafts, onClose }: NewRoomDialogProps):
   const early = useEarlyText(session, drafts, onClose);
   const create = async (typed: string): Promise<Outcome> => {
     const name = roomName(typed);
-    const outcome = session.command(`create|${name}|${entry === 'open' ? 'all' : 'invited'}`);
-    await early.open(async () => ((await outcome).kind === 'done' ? name : null));
+    let outcome: Outcome = { kind: 'refused', why: '' };
+    await early.open(async () => {
+      outcome = await session.command(`create|${name}|${entry === 'open' ? 'all' : 'invited'}`);
+      return outcome.kind === 'done' ? name : null;
+    });
     return outcome;
   };
   return (
     <Dialog title={say('newRoom')} onClose={onClose}>
-      <Ask label={say('name')} button={say('create')} maxLength={33} onAnswer={create}>
+      <Ask label={say('name')} button={say('create')} maxLength={33} hintFor={nameHint} onAnswer={create}>
         <Options
           legend={say('whoMayJoin')}
           chosen={entry}
@@ -367,14 +374,18 @@ export function NewRoomDialog({ session, drafts, onClose }: NewRoomDialogProps):
           ]}
           onChoose={setEntry}
         />
+        {early.field}
       </Ask>
-      {early.field}
     </Dialog>
   );
 }
 
-/** The name of a room as it was meant: `hut weekend` is `#hut-weekend`. */
-const roomName = (typed: string): string => `#${typed.trim().replace(/^#/, '').replaceAll(/\s+/g, '-')}`;
+/** Shows the name that the room gets, if that is not what the user typed. */
+function nameHint(typed: string): string {
+  const room = roomName(typed);
+  if (nameFault(room.slice(1)) !== null) return room === '#' ? '' : (answer('bad-room-name') ?? '');
+  return [room, room.slice(1)].includes(typed.trim()) ? '' : say('roomWillBe', { room });
+}
 
 interface PersonDialogProps {
   readonly talk: Talk;

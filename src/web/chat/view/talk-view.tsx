@@ -30,6 +30,7 @@ import { Gallery, useMessageSheets } from './message-sheets.tsx';
 import { Messages, useWhereStopped } from './messages.tsx';
 import type { Refusals } from './message-menu.tsx';
 import { Avatar, Icon } from './elements.tsx';
+import { Lock } from './sidebar.tsx';
 import { say, sayWith } from '../words/say.ts';
 
 const JoinRoom = laterInPlace((all) => all.JoinRoom);
@@ -61,7 +62,17 @@ export function TalkView(props: TalkViewProps): JSX.Element {
   const [problem, setProblem] = useState('');
   const [asks, setAsks] = useState<'about' | 'people' | null>(null);
   const isOther = !isRoom(name) && keyOf(name) !== keyOf(me);
-  const isOutside = isRoom(name) && state.isLoaded && !isInside(room?.role);
+  // Commands keep their order, so the user can write while the cluster still creates or joins the room.
+  const [isEntering, setIsEntering] = useState(false);
+  const enter = async (command: string): Promise<void> => {
+    setProblem('');
+    setIsEntering(true);
+    const outcome = await session.command(command);
+    setIsEntering(false);
+    if (outcome.kind === 'refused') setProblem(outcome.why);
+  };
+  const isOutside = isRoom(name) && state.isLoaded && !isInside(room?.role) && !isEntering;
+  const isReadOnly = room !== undefined && (isEntering ? room.writes !== 'all' : !room.mayWrite);
   const changes = useMemo(() => changesIn(state), [state.outgoing]);
   const { history, annotations } = session;
   const stop = useWhereStopped(talk, history, me, state.isLoaded);
@@ -139,7 +150,8 @@ export function TalkView(props: TalkViewProps): JSX.Element {
   const conversation = (
     <section
       class={`talk ${files.isDropping ? 'dropping' : ''} ${thread.first > 0 ? 'beside' : ''}`}
-      aria-label={say('talkWith', { name })}
+      aria-label={say('talkWith', { name: talkName(state, name) })}
+      data-talk={name}
       data-drop={say('dropFiles')}
       {...files.dropping}
     >
@@ -156,6 +168,8 @@ export function TalkView(props: TalkViewProps): JSX.Element {
           session={session}
           refusals={refusals}
           draft={drafts.of(talk.name)}
+          problem={problem}
+          onEnter={(command) => void enter(command)}
         />
       ) : (
         <MessageActionsContext.Provider value={actions}>
@@ -185,7 +199,7 @@ export function TalkView(props: TalkViewProps): JSX.Element {
           <p class="problem" role="alert">
             {problem}
           </p>
-          {room?.mayWrite === false ? (
+          {isReadOnly ? (
             <ReadOnlyNotice room={room} draft={drafts.of(talk.name)} />
           ) : (
             <Composer
@@ -214,6 +228,7 @@ export function TalkView(props: TalkViewProps): JSX.Element {
           talk={talk}
           state={state}
           session={session}
+          drafts={drafts}
           begins={asks}
           onClose={() => setAsks(null)}
         />
@@ -326,6 +341,7 @@ function TalkHeader({ talk, state, session, onMore }: TalkHeaderProps): JSX.Elem
       <div class="who">
         <h2 dir="auto">
           {title}
+          {others === null && room?.entry === 'invited' && <Lock />}
           {title !== name && others === null && <span class="soft"> {name}</span>}
         </h2>
         <p class="soft" dir="auto">

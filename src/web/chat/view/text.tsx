@@ -6,9 +6,10 @@ import { isText, keyOf, readPlace, talkAddress, type Talk } from '../model/talk.
 import { hashOfOwn } from '../session/connection.ts';
 import { countOnlyEmoji } from '../../../chat/text/letters.ts';
 import { fileIn } from '../../../chat/text/file-address.ts';
-import { FileView, isPicture } from '../files/files.tsx';
+import { FileView } from '../files/files.tsx';
 import type { Markup } from '../../../chat/text/marks.ts';
 import type { ChatState } from '../model/chat-state.ts';
+import { TOGETHER_MS } from '../model/rows.ts';
 import { shownName, type Nameable } from '../model/names.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 
@@ -329,39 +330,12 @@ export function shortTime(time: string): string {
   return ago < 7 ? WEEKDAY.format(new Date(time)) : shortDay(time);
 }
 
-/** At least one line. */
-export type Run = readonly [ConversationLine, ...ConversationLine[]];
-
-/** Messages of one person within this time stand together. */
-const TOGETHER_MS = 5 * 60_000;
-
 /** Whether somebody wrote something just before. Then their name is not repeated. */
 export const isTogether = (before: ConversationLine | undefined, from: string, atMs: number): boolean =>
   before !== undefined &&
   isText(before) &&
   keyOf(before.from) === keyOf(from) &&
   atMs - Date.parse(before.time) < TOGETHER_MS;
-
-/** Lines that stand together: one, or pictures that one person sent together. The words of the first one are for all of them. */
-export function runsOf(lines: readonly ConversationLine[], firstUnread: number): readonly Run[] {
-  const runs: [ConversationLine, ...ConversationLine[]][] = [];
-  for (const line of lines) {
-    const run = runs.at(-1);
-    const last = run?.at(-1);
-    const isNext =
-      last !== undefined &&
-      line.id !== firstUnread &&
-      [last, line].every((one) => isText(one) && one.file !== undefined && isPicture(one.file)) &&
-      line.file?.caption === '' &&
-      line.about === last.about &&
-      keyOf(last.from) === keyOf(line.from) &&
-      Date.parse(line.time) - Date.parse(last.time) < TOGETHER_MS &&
-      isSameDay(last.time, line.time);
-    if (isNext) run?.push(line);
-    else runs.push([line]);
-  }
-  return runs;
-}
 
 const MAX_NAMED = 3;
 

@@ -4,6 +4,7 @@ import { parseConversationLine, type ConversationLine } from '../../../client/se
 import { useFiles } from '../files/file-field.tsx';
 import { changesIn, waitingFor, type ChatState } from '../model/chat-state.ts';
 import { threadNow, type Page } from '../model/history.ts';
+import { sharesQuote } from '../model/rows.ts';
 import { isOfPeople, keyOf, linesOf, type Talk } from '../model/talk.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, RecentEmoji } from '../session/device-storage.ts';
@@ -12,7 +13,7 @@ import { Composer, useSubject, useSubjectProps } from './composer.tsx';
 import { Icon, hasKeyboard } from './elements.tsx';
 import { AnswersContext, MessageActionsContext, MessagePage, WaitingMessage } from './message.tsx';
 import { RefusedMessages, moveAmongMessages, rowOf, type Refusals } from './message-menu.tsx';
-import { ReadOnlyNotice } from '../finding/directory.tsx';
+import { ReadOnlyNotice } from '../finding/join-room.tsx';
 import { Gallery, useMessageSheets } from './message-sheets.tsx';
 import { useSight } from './sight.ts';
 import { NamesContext, isTogether } from './text.tsx';
@@ -154,6 +155,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
                     receivedUpTo={talk.receivedUpTo}
                     firstUnread={0}
                     awaited={null}
+                    keptId={first}
                     watch={watchNothing}
                     quoted={state.quoted}
                     changes={changes}
@@ -169,6 +171,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
                           key={at}
                           text={text}
                           quoted={about === first ? null : state.quoted.get(about)}
+                          repeatsQuote={at === 0 && sharesQuote(lines.at(-1), about)}
                           follows={at > 0 || isTogether(lines.at(-1), me, Date.now())}
                         />
                       ))}

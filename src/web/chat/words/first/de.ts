@@ -101,6 +101,7 @@ export const de: Language['first'] = {
   talks: 'Gespräche',
   unreadCounted: 'ungelesen',
   youAreInvited: 'Du bist eingeladen',
+  private: 'Nur mit Einladung',
   yourAccount: 'Dein Konto:',
   // A conversation
   aboutPerson: 'Über {name}',

@@ -101,6 +101,7 @@ export const first = {
   /** Behind a number, read aloud. */
   unreadCounted: 'unread',
   youAreInvited: 'You are invited',
+  private: 'Invitation-only',
   yourAccount: 'Your account:',
   // A conversation
   aboutPerson: 'About {name}',

@@ -101,6 +101,7 @@ export const es: Language['first'] = {
   talks: 'Conversaciones',
   unreadCounted: 'sin leer',
   youAreInvited: 'Tienes una invitación',
+  private: 'Solo con invitación',
   yourAccount: 'Tu cuenta:',
   // A conversation
   aboutPerson: 'Acerca de {name}',

@@ -101,6 +101,7 @@ export const fr: Language['first'] = {
   talks: 'Conversations',
   unreadCounted: 'non lus',
   youAreInvited: 'Vous êtes invité',
+  private: 'Sur invitation',
   yourAccount: 'Votre compte :',
   // A conversation
   aboutPerson: 'À propos de {name}',

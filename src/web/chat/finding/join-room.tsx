@@ -1,0 +1,94 @@
+import type { JSX } from 'preact';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { nameFault } from '../../../chat/text/visible-text.ts';
+import type { Room } from '../../../client/rooms.ts';
+import { Button } from '../../shared/controls.tsx';
+import type { ChatState } from '../model/chat-state.ts';
+import { keyOf } from '../model/talk.ts';
+import type { ChatSession } from '../session/chat-session.ts';
+import { RefusedMessages, type Refusals } from '../view/message-menu.tsx';
+import { say } from '../words/all.ts';
+
+/** In place of the field where one may only read. What was typed before can be copied. */
+export function ReadOnlyNotice({
+  room,
+  draft,
+}: {
+  readonly room: Room;
+  readonly draft: string;
+}): JSX.Element {
+  return (
+    <div class="silence soft">
+      <p role="status">{say(room.writes === 'nobody' ? 'archivedHere' : 'fewWriteHere')}</p>
+      {draft !== '' && <Typed text={draft} />}
+    </div>
+  );
+}
+
+const Typed = ({ text }: { readonly text: string }): JSX.Element => (
+  <label class="field">
+    {say('typedHere')}
+    <textarea readOnly rows={3} value={text} />
+  </label>
+);
+
+interface JoinRoomProps {
+  readonly name: string;
+  readonly state: ChatState;
+  readonly session: ChatSession;
+  /** What the user wrote here, and what was only typed. It can be read and copied from outside, too. */
+  readonly refusals: Refusals;
+  readonly draft: string;
+  /** Why the last attempt to enter failed. */
+  readonly problem: string;
+  /** Sends the command that joins or creates the room. */
+  readonly onEnter: (command: string) => void;
+}
+
+/** A room that the user is not in, reached through a link or an invitation. If it is unknown, the user can create it. */
+export function JoinRoom(props: JoinRoomProps): JSX.Element {
+  const { name, state, session, refusals, draft, problem, onEnter } = props;
+  const [hasLooked, setHasLooked] = useState(false);
+  // It may be newer than the list.
+  useEffect(() => void session.lists.load().then(() => setHasLooked(true)), [session, name]);
+  const room = state.rooms.get(keyOf(name));
+  const mayJoin = room?.rank !== 'banned' && (room?.entry === 'open' || room?.role === 'invited');
+  const mayCreate = hasLooked && room === undefined && problem === '' && nameFault(name.slice(1)) === null;
+  const element = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    if (mayJoin) element.current?.querySelector('button')?.focus();
+  }, [mayJoin]);
+  const decline = (): void => {
+    // The invitation stays in the list if this fails.
+    void session.command(`leave|${name}`);
+    location.hash = '';
+  };
+  return (
+    <div class="doorstep" ref={element}>
+      <p>
+        {mayJoin
+          ? say(room.role === 'invited' ? 'invitedTo' : 'notInYet', { room: name })
+          : room?.rank === 'banned'
+            ? say('bannedFrom', { room: name })
+            : say(hasLooked ? 'noSuchRoom' : 'lookingFor', { room: name })}
+      </p>
+      {mayJoin && room.topic !== '' && <p dir="auto">{room.topic}</p>}
+      <div class="buttons">
+        {mayJoin && (
+          <Button look="primary" onClick={() => onEnter(`join|${name}`)}>
+            {say('join', { room: name })}
+          </Button>
+        )}
+        {room?.role === 'invited' && <Button onClick={decline}>{say('noThanks')}</Button>}
+        {mayCreate && <Button onClick={() => onEnter(`create|${name}|all`)}>{say('createIt')}</Button>}
+      </div>
+      <p class="problem" role="alert">
+        {problem}
+      </p>
+      <ol class="lines">
+        <RefusedMessages refusals={refusals} />
+      </ol>
+      {draft !== '' && <Typed text={draft} />}
+    </div>
+  );
+}

@@ -1,0 +1,43 @@
+import type { ComponentChildren, JSX } from 'preact';
+import { useContext } from 'preact/hooks';
+import { clearingIn, type ConversationLine } from '../../../client/server-line.ts';
+import { talkAddress } from '../model/talk.ts';
+import { roomEventText } from '../words/room-events.ts';
+import { say, sayWith } from '../words/say.ts';
+import { NamesContext, type Names } from './text.tsx';
+
+/** The text of a line that is not a message, such as a topic change. */
+export function EventText({ line }: { readonly line: ConversationLine }): JSX.Element {
+  return <>{eventText(line, useContext(NamesContext))}</>;
+}
+
+function eventText(line: ConversationLine, { shown }: Names): ComponentChildren {
+  const { kind, text, conversation } = line;
+  const name = shown(line.from);
+  const room = <a href={talkAddress(text)}>{text}</a>;
+  const isFromThem = conversation === line.from;
+  switch (kind) {
+    case 'left':
+      return text === '' ? say('left', { name }) : say('removed', { name: shown(text), other: name });
+    case 'topic':
+      return text === '' ? say('clearedTopic', { name }) : say('setTopic', { name, topic: text });
+    case 'owner':
+      return say('ownsRoom', { name: shown(text) });
+    case 'invitation':
+      return isFromThem
+        ? sayWith('invitedYou', { name, room })
+        : sayWith('youInvited', { name: shown(conversation), room });
+    case 'removal':
+      return isFromThem
+        ? say('removedYou', { name, room: text })
+        : say('youRemoved', { name: shown(conversation), room: text });
+    case 'clearing': {
+      const cleared = clearingIn(line)?.name;
+      return cleared === undefined ? text : say('clearedWords', { name: shown(cleared) });
+    }
+    case 'room':
+      return roomEventText(name, text, shown);
+    default:
+      return text;
+  }
+}

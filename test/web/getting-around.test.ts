@@ -1,0 +1,159 @@
+import type { Browser } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import type { LineClient } from '../support/line-client.ts';
+import { IS_DEEP } from '../support/random-runs.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+import { until } from '../support/until.ts';
+import { findChromium, startChromium } from './browsers/installed.ts';
+import { Person } from './person.ts';
+
+const file = findChromium();
+const fieldOf = ({ page }: Person) => page.getByRole('textbox', { name: /^Message to/ });
+const saved = ({ page }: Person, text: string) => page.locator('.message[data-id]', { hasText: text });
+const button = ({ page }: Person, name: string) => page.getByRole('button', { name, exact: true });
+
+describe.skipIf(file === null || !IS_DEEP)('finding and entering conversations (needs Chromium)', () => {
+  let cluster: RealCluster;
+  let browser: Browser;
+  let ben: LineClient;
+  beforeAll(async () => {
+    [cluster, browser] = await Promise.all([RealCluster.raise({ nodes: 1 }), startChromium(file ?? '')]);
+    ben = await cluster.connect('n1');
+    for (const line of ['1|carla', '1|dieter', '1|ben', 'profile|name|Ben Yılmaz', 'welcome'])
+      await ben.ask(line);
+    for (const line of ['create|#zoo|all', 'create|#den|invited', 'create|#attic|invited'])
+      await ben.ask(line);
+    for (const text of ['the gas stove is here', 'no stove without gas']) await ben.ask(`3|#general|${text}`);
+  });
+  afterEach(async () => {
+    await Promise.all(browser.contexts().map((context) => context.close()));
+  });
+  afterAll(async () => {
+    await browser?.close();
+    await cluster?.remove();
+  });
+
+  async function come(name: string): Promise<Person> {
+    const person = await Person.come(cluster, 'n1', name, browser);
+    await person.createAccount();
+    await person.turnTo('#general');
+    // It appears when all parts of the page are loaded.
+    await button(person, 'Ctrl+K').waitFor();
+    return person;
+  }
+
+  it('a user can write while a room is joined or created, and keeps the text if that fails', async () => {
+    const ann = await come('ann');
+    for (const [room, action] of [
+      ['#zoo', 'Join #zoo'],
+      ['#nowhere', 'Create it'],
+      ['#attic', 'Create it'],
+    ] as const) {
+      await ann.turnTo(room);
+      await button(ann, action).waitFor();
+      cluster.signal('n1', 'SIGSTOP');
+      try {
+        await button(ann, action).click();
+        await ann.page.keyboard.type('hello\nand then');
+      } finally {
+        cluster.signal('n1', 'SIGCONT');
+      }
+      if (room === '#attic') break;
+      await saved(ann, 'hello').waitFor();
+      expect(await fieldOf(ann).inputValue()).toBe('and then');
+    }
+    await ann.page.getByText('The room #attic already exists.').waitFor();
+    await ann.page.locator('.refused', { hasText: 'hello' }).waitFor();
+    expect(await ann.page.getByLabel('What you typed here').inputValue()).toBe('and then');
+    expect(ann.problems).toEqual([]);
+  });
+
+  it('rooms that a user can join are listed first, and an invitation can be declined', async () => {
+    const emil = await come('emil');
+    await ben.ask('invite|#den|emil');
+    const invitation = emil.page.locator('.invitations a');
+    await invitation.waitFor();
+    await button(emil, 'All rooms').click();
+    const names = await emil.page.locator('.directory .name').allTextContents();
+    expect([names[0], names.at(-1)]).toEqual(['#den, Invitation-only', '#general']);
+    await emil.page.locator('.directory a').first().click();
+    await button(emil, 'No, thanks').click();
+    await invitation.waitFor({ state: 'detached' });
+    expect(JSON.stringify(await ben.ask('outsiders|#den'))).not.toContain('emil');
+  });
+
+  it('a room name loses its accents, and several people are invited at once', async () => {
+    const fay = await come('fay');
+    const { page } = fay;
+    await button(fay, 'New room').click();
+    await page.keyboard.type('Büro 2');
+    await page.getByText('The room will be called #Buro-2.').waitFor();
+    await page.keyboard.press('Enter');
+    await page.locator('[data-talk="#Buro-2"]').waitFor();
+    await button(fay, '1 member').click();
+    const field = page.getByRole('combobox', { name: /^Invite people/ });
+    await field.fill('ben yilmaz, nobody, @carla');
+    await button(fay, 'Invite').click();
+    await page.getByText('No one is called nobody.').waitFor();
+    expect(await field.inputValue()).toBe('nobody');
+    for (const name of ['Ben Yılmaz', 'carla']) await button(fay, `Withdraw ${name}`).waitFor();
+  });
+
+  it('Ctrl+K returns to the previous conversation, finds others by name, and searches', async () => {
+    const gus = await come('gus');
+    const { page } = gus;
+    const go = async (typed: string): Promise<void> => {
+      await page.keyboard.press('Control+k');
+      await page.keyboard.type(`${typed}\n`);
+    };
+    await go('yilm');
+    await page.keyboard.type('hi\n');
+    await page.getByRole('region', { name: 'Conversation with Ben Yılmaz' }).waitFor();
+    await saved(gus, 'hi').waitFor();
+    await go('');
+    await page.locator('[data-talk="#general"]').waitFor();
+    for (const words of ['coffee', '"gas stove"']) await go(words);
+    const results = page.getByRole('region', { name: 'Search results' });
+    await results.locator('mark').waitFor();
+    expect(await results.locator('mark').allTextContents()).toEqual(['gas stove']);
+    await results.locator('.found').click();
+    await button(gus, 'New room').waitFor();
+    await page.getByRole('searchbox').click();
+    await results.locator('.found').waitFor();
+    await page.keyboard.press('Control+/');
+    await page.getByRole('dialog', { name: 'Keyboard shortcuts' }).waitFor();
+    expect(gus.problems).toEqual([]);
+  });
+
+  it('adding a person to a group conversation starts a larger one', async () => {
+    const hal = await come('hal');
+    const { page } = hal;
+    await ben.ask('talk|hal,carla');
+    await page.getByRole('link', { name: /^Ben Yılmaz and carla/ }).click();
+    await button(hal, '3 members').click();
+    await button(hal, 'Add people').click();
+    await page.keyboard.type('dieter');
+    await button(hal, 'Write').click();
+    await button(hal, 'Remove dieter').waitFor();
+    await page.keyboard.type('welcome\n');
+    await page.getByRole('heading', { name: 'Ben Yılmaz, carla and dieter' }).waitFor();
+    await saved(hal, 'welcome').waitFor();
+  });
+
+  it('replies in a row share a quote, and a deleted message leaves no line', async () => {
+    const ida = await come('ida');
+    await ida.say('lunch?');
+    const id = await saved(ida, 'lunch?').getAttribute('data-id');
+    for (const text of ['yes', 'at twelve']) await ben.ask(`reply|${id}|${text}`);
+    await saved(ida, 'at twelve').waitFor();
+    expect(await ida.page.locator('.message .quote').count()).toBe(1);
+    const first = ida.page.locator('.message', { has: ida.page.getByText('yes', { exact: true }) });
+    const firstId = await first.getAttribute('data-id');
+    await ben.ask(`delete|${firstId}`);
+    await ida.page.locator(`[data-id="${firstId}"]`).waitFor({ state: 'detached' });
+    await until(
+      'the next reply has the quote',
+      async () => (await saved(ida, 'at twelve').locator('.quote').count()) === 1,
+    );
+  });
+});
