@@ -168,10 +168,11 @@ export class ClientMachine {
       const isNew = this.#options.saved === null && !this.#session.shown.hasLoggedIn;
       this.#actions.push({ kind: 'write', attempt, text: this.#credit.open(isNew ? 'new' : 'returning') });
     }
+    if (this.#options.flags === true) this.#actions.push({ kind: 'write', attempt, text: 'flags|on\n' });
     this.#sayHello(attempt);
   }
 
-  /** A node of 0.5.1 or earlier rejects `credit` with a line that a client ignores. */
+  /** A node of 0.5.1 or earlier rejects `credit` and `flags` with a line that a client ignores. */
   get #usesCredit(): boolean {
     return this.#options.catchUp === 'all' && this.#options.as === 'device';
   }

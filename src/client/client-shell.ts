@@ -55,6 +55,7 @@ export interface ShellOptions {
   readonly begin?: 'anywhere' | 'with-the-first';
   readonly passwords?: ClientMachineOptions['passwords'];
   readonly catchUp?: ClientMachineOptions['catchUp'];
+  readonly flags?: boolean | undefined;
 }
 
 export interface RequestOptions {
@@ -107,6 +108,7 @@ export class ClientShell {
       begin: options.begin ?? 'anywhere',
       passwords: options.passwords ?? 'again-and-again',
       catchUp: options.catchUp ?? 'with-gap',
+      flags: options.flags ?? false,
     });
   }
 

@@ -37,6 +37,8 @@ export interface ClientMachineOptions extends ClientLimits {
    * `backlog` allows.
    */
   readonly catchUp?: 'all' | 'with-gap';
+  /** Whether lines say `isComment` and `isContinued`. */
+  readonly flags?: boolean;
   /** The saved state of an earlier run; null for a new client. */
   readonly saved: SavedState | null;
   /** Whether unanswered commands are given up at the end, or kept for a later run by the caller, who carries out `save`. */

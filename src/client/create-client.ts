@@ -36,6 +36,8 @@ export interface ChatClientOptions extends Omit<ClientOptions, 'nodes'> {
   readonly notices?: boolean;
   /** Marks the account as a bot at each login. People see that, and `@all` does not include it. */
   readonly bot?: boolean;
+  /** Whether lines say `isComment` and `isContinued`. Needs version 6 of the rules, which is not released. */
+  readonly flags?: boolean;
 }
 
 /**
@@ -51,9 +53,10 @@ export interface ChatClientOptions extends Omit<ClientOptions, 'nodes'> {
 export function createClient(options: ChatClientOptions & { readonly as: 'device' }): DeviceClient;
 export function createClient(options: ChatClientOptions): ChatClient;
 export function createClient(options: ChatClientOptions): ChatClient {
-  const { nodes, stateFile, giveUpAfterMs, limits, as, ownMessages, notices, bot, ...callbacks } = options;
+  const { nodes, stateFile, giveUpAfterMs, limits, as, ownMessages, notices, bot, flags, ...callbacks } =
+    options;
   const client = new ChatShell(
-    { nodes: readNodes(nodes), giveUpAfterMs, limits, as, ownMessages, notices, bot },
+    { nodes: readNodes(nodes), giveUpAfterMs, limits, as, ownMessages, notices, bot, flags },
     nodePlatform(stateFile),
     callbacks,
   );

@@ -15,6 +15,7 @@ import {
 } from './requests.ts';
 import { idOf, type FileClient, type FileContent } from './messages.ts';
 
+const MAX_FILES = 10;
 const TRIES = 5;
 const PAUSE_MS = 1_000;
 /** Then the file itself may be what ends the nodes, and it is not for a client to carry it to the last one. */
@@ -35,28 +36,46 @@ export function fileMethods({ done, written }: Carrier): FileClient {
     if (URL.canParse(text)) return new URL(text);
     throw new ClientError('REFUSED', 'The cluster returned no upload address.');
   };
+  /** Resolves with the ID of the upload. */
+  const upload = async (file: string | FileContent, options: CommandOptions): Promise<string> => {
+    const source = await sourceOf(file);
+    let breaks = 0;
+    return again(options, async () => {
+      // A new ticket each time: another node may serve the client by now.
+      const url = await ticket(source.size, options);
+      url.searchParams.set('name', source.name);
+      try {
+        const answer = await ask(url, options, { method: 'POST', body: source.body(), duplex: 'half' });
+        return ((await answer.json()) as { readonly id: string }).id;
+      } catch (cause) {
+        if (hasBroken(cause)) breaks += 1;
+        if (breaks < MAX_BREAKS) throw cause;
+        throw new ClientError('NOT_DONE', brokenBy(source.name), { cause });
+      }
+    });
+  };
   return {
     async sendFile(to, file, { caption = '', replyTo, ...options } = {}) {
       assertConversation(to);
       if (replyTo !== undefined) assertMessageRef(replyTo);
       const said = caption === '' ? '' : written(caption);
-      const source = await sourceOf(file);
-      let breaks = 0;
-      const id = await again(options, async () => {
-        // A new ticket each time: another node may serve the client by now.
-        const url = await ticket(source.size, options);
-        url.searchParams.set('name', source.name);
-        try {
-          const answer = await ask(url, options, { method: 'POST', body: source.body(), duplex: 'half' });
-          return ((await answer.json()) as { readonly id: string }).id;
-        } catch (cause) {
-          if (hasBroken(cause)) breaks += 1;
-          if (breaks < MAX_BREAKS) throw cause;
-          throw new ClientError('NOT_DONE', brokenBy(source.name), { cause });
-        }
-      });
+      const id = await upload(file, options);
       const where = replyTo === undefined ? `file|${to}` : `answer|${idOf(replyTo)}`;
       return readSent(await done(`${where}|${id}|${said}`, options));
+    },
+    async sendFiles(to, files, { caption = '', replyTo, inThread = false, ...options } = {}) {
+      assertConversation(to);
+      if (replyTo !== undefined) assertMessageRef(replyTo);
+      if (!Array.isArray(files) || files.length === 0 || files.length > MAX_FILES)
+        throw new ClientError('BAD_ARGUMENT', `files must be an array of 1 to ${MAX_FILES} files.`);
+      const said = caption === '' ? '' : written(caption);
+      const ids: string[] = [];
+      for (const file of files as readonly (string | FileContent)[]) ids.push(await upload(file, options));
+      const where = replyTo === undefined ? to : `${inThread ? 'comment' : 'reply'}=${idOf(replyTo)}`;
+      return readSent(await done(`files|${where}|${ids.join()}|${said}`, options));
+    },
+    async setPicture(file, options = {}) {
+      await done(`picture|${file === null ? '' : await upload(file, options)}`, options);
     },
     readFile: (file, options = {}) =>
       again(options, async () => {

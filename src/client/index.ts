@@ -28,6 +28,7 @@ export type {
   MessageRef,
   Reaction,
   SendFileOptions,
+  SendFilesOptions,
   SentFile,
   ThreadOptions,
 } from './messages.ts';

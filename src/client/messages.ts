@@ -19,6 +19,8 @@ import type { ClientReply } from './client-types.ts';
 export interface MessageClient {
   /** Replies to a message in its conversation: `client.reply(line, 'Good idea')`. */
   reply(message: MessageRef, text: string, options?: CommandOptions): Promise<SentMessage>;
+  /** Replies in the thread only. Needs version 6 of the rules, which is not released. */
+  comment(message: MessageRef, text: string, options?: CommandOptions): Promise<SentMessage>;
   /**
    * Sends a text that bots do not reply to, to a room or a user. Use it for alerts, and where two bots could reply to each other forever. A direct notice
    * reaches only devices, not `nc`.
@@ -40,6 +42,13 @@ export interface MessageClient {
   unpin(message: MessageRef, options?: CommandOptions): Promise<void>;
   /** The pinned messages of a conversation, the last one pinned last. */
   pins(conversation: string, options?: CommandOptions): Promise<readonly ConversationLine[]>;
+  /** Mutes the thread that starts with this message, or unmutes it. Needs version 6 of the rules, which is not released. */
+  muteThread(message: MessageRef, isMuted: boolean, options?: CommandOptions): Promise<void>;
+  /** Marks Activity as read on all devices: up to this message, or `only` this entry. Needs version 6 of the rules, which is not released. */
+  markActivityRead(
+    message: MessageRef,
+    options?: CommandOptions & { readonly only?: boolean | undefined },
+  ): Promise<void>;
   /** A message as it reads now. Rejects with `NOT_FOUND` if the account sees none with this ID. */
   show(message: MessageRef, options?: CommandOptions): Promise<ConversationLine>;
   /** A message and all direct and indirect replies, oldest first. If the result is shorter than `limit`, there are no more. */
@@ -84,6 +93,11 @@ export interface SendFileOptions extends CommandOptions {
   readonly replyTo?: MessageRef | undefined;
 }
 
+export interface SendFilesOptions extends SendFileOptions {
+  /** With `replyTo`: the files stay in the thread, like a `comment`. */
+  readonly inThread?: boolean | undefined;
+}
+
 /** What a client does with files. */
 export interface FileClient {
   /**
@@ -92,6 +106,14 @@ export interface FileClient {
    * with `NOT_DONE`.
    */
   sendFile(to: string, file: string | FileContent, options?: SendFileOptions): Promise<SentMessage>;
+  /** Sends up to ten files as one message. Resolves with its first line. Needs version 6 of the rules, which is not released. */
+  sendFiles(
+    to: string,
+    files: readonly (string | FileContent)[],
+    options?: SendFilesOptions,
+  ): Promise<SentMessage>;
+  /** Sets the account's picture, or removes it. Needs version 6 of the rules, which is not released. */
+  setPicture(file: string | FileContent | null, options?: CommandOptions): Promise<void>;
   /**
    * The bytes of a file that was sent with a message: `if (line.file) await client.readFile(line.file)`. Rejects with `NOT_FOUND` once the file was removed.
    */
@@ -175,15 +197,20 @@ export function messageMethods({ done, written }: Carrier): MessageClient {
     return line;
   };
 
-  return {
-    async reply(message, text, options = {}) {
+  const replying =
+    (word: 'reply' | 'comment'): MessageClient['reply'] =>
+    async (message, text, options = {}) => {
       if (typeof message === 'object' && message?.kind === 'notice')
         throw new ClientError(
           'BAD_ARGUMENT',
           'Cannot reply to a notice, because two bots could then reply to each other forever.',
         );
-      return readSent(await withText('reply', message, text, options));
-    },
+      return readSent(await withText(word, message, text, options));
+    };
+
+  return {
+    reply: replying('reply'),
+    comment: replying('comment'),
     async notice(to, text, options = {}) {
       assertAccount('to', to);
       assertText('text', text);
@@ -213,6 +240,12 @@ export function messageMethods({ done, written }: Carrier): MessageClient {
     async pins(conversation, options = {}) {
       assertConversation(conversation);
       return linesOf(await done(`pins|${conversation}`, options));
+    },
+    async muteThread(message, isMuted, options = {}) {
+      await about('mute', message, isMuted ? '|yes' : '|no', options);
+    },
+    async markActivityRead(message, options = {}) {
+      await about('activity-read', message, options.only === true ? '|only' : '', options);
     },
     show,
     async thread(message, options = {}) {

@@ -22,28 +22,41 @@ export type Change =
    * the first login of a new client, or at a node of version 0.5.1 or earlier.
    */
   | { readonly kind: 'gap'; readonly after: number; readonly upTo: number }
+  /** The cluster's version of the rules. Told after a login and after an upgrade, from version 6 on. */
+  | { readonly kind: 'rules'; readonly version: number }
+  /** What the account has read of Activity, and the first messages of its muted threads. From version 6 of the rules on. */
+  | {
+      readonly kind: 'activity-marks';
+      readonly readUpTo: number;
+      readonly opened: readonly number[];
+      readonly muted: readonly number[];
+    }
   /** Ask for `chats` and `rooms` again: they may have changed. */
   | { readonly kind: 'chats' }
   /** This person came online, went offline, or changed their profile: see `profile`. */
   | { readonly kind: 'online' | 'offline' | 'profile'; readonly name: string };
 
+const idsIn = (field: string): readonly number[] => (field === '' ? [] : field.split(',').map(Number));
+
 /** What a notice says has changed, such as `!pins|#lobby|17,20`; null if it is about something else. */
 export function readChange(name: string, text: string): Change | null {
-  const [first = '', second = ''] = text.split('|', 2);
+  const [first = '', second = '', third = ''] = text.split('|', 3);
   switch (name) {
     case 'reactions': {
       const reactions = readReactions(text.slice(first.length + second.length + 2));
       return { kind: 'reactions', conversation: first, message: Number(second), reactions };
     }
-    case 'pins': {
-      const messages = second.split(',').filter((id) => id !== '');
-      return { kind: 'pins', conversation: first, messages: messages.map(Number) };
-    }
+    case 'pins':
+      return { kind: 'pins', conversation: first, messages: idsIn(second) };
+    case 'activity-marks':
+      return { kind: name, readUpTo: Number(first), opened: idsIn(second), muted: idsIn(third) };
     case 'read':
     case 'received':
       return { kind: name, conversation: first, upTo: Number(second) };
     case 'gap':
       return { kind: 'gap', after: Number(first), upTo: Number(second) };
+    case 'rules':
+      return { kind: 'rules', version: Number(first) };
     case 'changed':
       return { kind: 'chats' };
     case 'online':

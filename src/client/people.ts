@@ -1,4 +1,4 @@
-import { factsOf, type NotifyLevel } from './rooms.ts';
+import { factsOf, optional, type NotifyLevel } from './rooms.ts';
 import { newSecretCode } from './saved-state.ts';
 import {
   ClientError,
@@ -21,6 +21,10 @@ export interface PeopleClient {
   setName(name: string, options?: CommandOptions): Promise<void>;
   /** Sets the status, up to 100 characters. An empty text clears it. */
   setStatus(text: string, options?: CommandOptions): Promise<void>;
+  /** Lets the current status expire at this time, such as `2026-12-21T18:00Z`. Needs version 6 of the rules, which is not released. */
+  setStatusEnd(until: string, options?: CommandOptions): Promise<void>;
+  /** Pauses notifications every day, as in `22:00-07:00 Europe/Berlin`; empty: never. Needs version 6 of the rules, which is not released. */
+  setQuietHours(hours: string, options?: CommandOptions): Promise<void>;
   /** Sets the away message, up to 100 characters. An empty text clears it. */
   setAway(text: string, options?: CommandOptions): Promise<void>;
   /** Pauses notifications until this time, such as `2026-12-21T18:00Z`. An empty text resumes them. */
@@ -65,6 +69,12 @@ export interface Person {
   /** What people read instead, with any letters. Empty if there is none. It need not be unique. */
   readonly displayName: string;
   readonly status: string;
+  /** When the status expires, as an ISO-8601 time. From version 6 of the rules on, like the next two. */
+  readonly statusUntil?: string;
+  /** The ID of their picture, which nodes serve at `/files/ID/picture`. */
+  readonly picture?: string;
+  /** Only of the client's own account: `22:00-07:00 Europe/Berlin`. */
+  readonly quietHours?: string;
   /** Why they do not answer. Empty: they are not away. */
   readonly away: string;
   readonly isOnline: boolean;
@@ -74,8 +84,18 @@ export interface Person {
 /** `ann|online=yes;bot=no|Anna Müller|status|away` */
 export function readPerson(fields: string): Person {
   const [name = '', facts = '', displayName = '', status = '', away = ''] = fields.split('|');
-  const is = new Set(facts.split(';'));
-  return { name, displayName, status, away, isOnline: is.has('online=yes'), isBot: is.has('bot=yes') };
+  const fact = factsOf(facts);
+  return {
+    name,
+    displayName,
+    status,
+    away,
+    isOnline: fact('online') === 'yes',
+    isBot: fact('bot') === 'yes',
+    ...optional('statusUntil', fact('until')),
+    ...optional('picture', fact('picture')),
+    ...optional('quietHours', fact('hours')),
+  };
 }
 
 /** `irssi|created=2026-01-31T12:00:00.000Z` */
@@ -125,6 +145,8 @@ export function peopleMethods({ done }: Carrier, account: () => string | null): 
     },
     setName: (name, options = {}) => tell('name', name, options),
     setStatus: (text, options = {}) => tell('status', text, options),
+    setStatusEnd: (until, options = {}) => tell('until', until, options),
+    setQuietHours: (hours, options = {}) => tell('hours', hours, options),
     setAway: (text, options = {}) => tell('away', text, options),
     setQuiet: (until, options = {}) => tell('quiet', until, options),
     async setNotify(conversation, level, options = {}) {

@@ -110,6 +110,8 @@ export type Rank = 'owner' | 'operator' | 'speaker' | 'member' | 'banned' | 'non
 export interface RoomChanges extends CommandOptions {
   /** The new name. The previous one still finds the room. */
   readonly name?: string | undefined;
+  /** A name in any letters that people read instead; empty: none. Needs version 6 of the rules, which is not released. */
+  readonly displayName?: string | undefined;
   /** Who may join. */
   readonly entry?: Room['entry'] | undefined;
   /** `shown`: new members may read what is said from now on. `hidden`: only what is said after they joined. */
@@ -188,7 +190,7 @@ export function roomMethods({ done, written }: Carrier): RoomClient {
     },
     async changeRoom(room, options) {
       assertRoom(room);
-      const { name, entry, past, writes, topics } = options;
+      const { name, displayName, entry, past, writes, topics } = options;
       if (entry !== undefined) {
         assertOneOf('entry', entry, ['open', 'invited']);
         await inRoom('room', room, `|entry|${entry}`, options);
@@ -208,6 +210,11 @@ export function roomMethods({ done, written }: Carrier): RoomClient {
       if (name !== undefined) {
         assertRoom(name);
         await inRoom('room', room, `|name|${name}`, options);
+      }
+      // Last, because a rename clears it.
+      if (displayName !== undefined) {
+        assertText('displayName', displayName);
+        await inRoom('room', name ?? room, `|display|${displayName.replaceAll(/[\r\n]+/g, ' ')}`, options);
       }
     },
     async invite(room, name, options = {}) {

@@ -6,6 +6,10 @@ import { fromDevice } from '../chat/text/visible-text.ts';
 export interface Room {
   /** With its `#`. */
   readonly name: string;
+  /** Without `#`, if the room has one. From version 6 of the rules on. */
+  readonly displayName?: string;
+  /** Who sent the account's open invitation. From version 6 of the rules on. */
+  readonly invitedBy?: string;
   /** `open`: anyone may join. `invited`: people need an invitation. */
   readonly entry: 'open' | 'invited';
   /** How many people are in it. */
@@ -41,12 +45,16 @@ export interface Member {
   /** A member who may write where only operators may. */
   readonly isSpeaker: boolean;
   readonly isOnline: boolean;
+  /** The ID of their picture, which nodes serve at `/files/ID/picture`. From version 6 of the rules on. */
+  readonly picture?: string;
 }
 
 /** A person who is invited to a room, or was removed or banned. */
 export interface Outsider {
   readonly name: string;
   readonly is: 'invited' | 'removed' | 'banned';
+  /** From version 6 of the rules on. */
+  readonly invitedBy?: string;
 }
 
 /** An address at which other programs post into a room. Times are ISO-8601. */
@@ -68,6 +76,8 @@ export type NotifyLevel = 'all' | 'mentions' | 'none';
 export interface Chat {
   /** `#room`, or the name of the other person. */
   readonly name: string;
+  /** Of a room that has one, without `#`. From version 6 of the rules on. */
+  readonly displayName?: string;
   /** The newest message. */
   readonly last: number;
   /** When that was sent, as an ISO-8601 time. */
@@ -102,6 +112,8 @@ export function readRoom(fields: string): Room {
   const isHeard = role === 'owner' || rank === 'operator' || fact('speaks') === 'yes';
   return {
     name,
+    ...optional('displayName', decodeURIComponent(fact('display'))),
+    ...optional('invitedBy', fact('by')),
     entry: fact('entry') === 'invited' ? 'invited' : 'open',
     members: Number(fact('members')),
     role,
@@ -122,14 +134,19 @@ export function readMember(fields: string): Member {
   const role = fact('role') === 'owner' ? 'owner' : 'member';
   const rank = fact('rank') === 'operator' ? 'operator' : role;
   const [isOnline, isSpeaker] = [fact('online') === 'yes', fact('speaks') === 'yes'];
-  return { name, displayName, role, rank, isSpeaker, isOnline };
+  return { name, displayName, role, rank, isSpeaker, isOnline, ...optional('picture', fact('picture')) };
 }
 
 /** `eve|is=invited` */
 export function readOutsider(fields: string): Outsider {
   const [name = '', facts = ''] = fields.split('|', 2);
-  const is = factsOf(facts)('is');
-  return { name, is: is === 'removed' || is === 'banned' ? is : 'invited' };
+  const fact = factsOf(facts);
+  const is = fact('is');
+  return {
+    name,
+    is: is === 'removed' || is === 'banned' ? is : 'invited',
+    ...optional('invitedBy', fact('by')),
+  };
 }
 
 /** `alerts|bot=alerts-bot;by=ann;created=2026-01-31T12:00:00.000Z;used=never` */
@@ -152,6 +169,7 @@ export function readChat(fields: string): Chat {
   const fact = factsOf(facts);
   return {
     name,
+    ...optional('displayName', decodeURIComponent(fact('display'))),
     last: Number(fact('last')),
     time: fact('at'),
     unread: Number(fact('unread')),
@@ -180,6 +198,10 @@ function levelOf(said: string, conversation: string): NotifyLevel {
   if (said === 'all' || said === 'mentions' || said === 'none') return said;
   return conversation.startsWith('#') ? 'mentions' : 'all';
 }
+
+/** A property that is left out if its value is empty. */
+export const optional = <Key extends string>(key: Key, value: string): Partial<Record<Key, string>> =>
+  value === '' ? {} : ({ [key]: value } as Record<Key, string>);
 
 export function factsOf(text: string): (name: string) => string {
   const facts = factsIn(text);

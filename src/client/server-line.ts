@@ -53,6 +53,10 @@ export interface ConversationLine extends PushedMessage {
   readonly kind: LineKind | (string & Record<never, never>);
   /** The message that it is about: for a `text`, the one that it answers. 0: none. */
   readonly about: number;
+  /** With the option `flags`: a reply that stays in its thread. */
+  readonly isComment?: true;
+  /** With the option `flags`: a further file of the message that the line before belongs to. */
+  readonly isContinued?: true;
 }
 
 /** What an operator of the cluster removed: what this person wrote in the conversation, from one message to another. */
@@ -98,7 +102,7 @@ export type ServerLine =
 const REPLY = /^#(\d{1,16})\|(\+|[a-z][a-z0-9-]{0,63})\|(.*)$/s;
 const MESSAGE = /^@(\d{1,16})\|([^|]*)\|([^|]*)\|(.*)$/s;
 /** The fields of a line of a conversation, as they are pushed and as history has them. */
-const LINE = /^(\d{1,16})\|([^|]*)\|([^|]*)\|([^|]*)\|([a-z-]{1,32})\|(\d{1,16})\|(.*)$/s;
+const LINE = /^(\d{1,16})\|([^|]*)\|([^|]*)\|([^|]*)\|([a-z-]{1,32})(\+[a-z+-]{1,200})?\|(\d{1,16})\|(.*)$/s;
 /** A notice behind its `!`, and the code and the text of the answer to hello. */
 const WORD_AND_TEXT = /^([a-z][a-z0-9-]{0,63})(?:\|(.*))?$/s;
 
@@ -110,11 +114,22 @@ export function parseServerLine(line: string, as: 'program' | 'device' = 'progra
 
 /** Reads a line of a conversation; undefined if it is none. */
 export function parseConversationLine(fields: string): ConversationLine | undefined {
-  const [, digits = '', conversation = '', from = '', time = '', kind = '', about = '', text = ''] =
+  const [, digits = '', conversation = '', from = '', time = '', kind = '', marked, about = '', text = ''] =
     LINE.exec(fields) ?? [];
   const id = positive(digits);
   if (id === undefined) return undefined;
-  return withFile({ id, conversation, from, time, kind, about: Number(about), text: fromDevice(text) });
+  const flags = marked?.split('+') ?? [];
+  return withFile<ConversationLine>({
+    id,
+    conversation,
+    from,
+    time,
+    kind,
+    about: Number(about),
+    text: fromDevice(text),
+    ...(flags.includes('thread') && { isComment: true }),
+    ...(flags.includes('continued') && { isContinued: true }),
+  });
 }
 
 function parsePushedLine(line: string): ServerLine | undefined {

@@ -93,7 +93,8 @@ export class PushNotices {
     if (due.length === 0) return;
     this.#waiting = this.#waiting.filter((it) => !isDue(it));
     for (const it of due) {
-      const quietMs = outside.quietUntilMs(it.account) - this.#parts.wallTimeMs();
+      const wallTimeMs = this.#parts.wallTimeMs();
+      const quietMs = outside.quietUntilMs(it.account, wallTimeMs) - wallTimeMs;
       if (quietMs > 0) {
         this.#holdBack(it, nowMs + quietMs);
         continue;

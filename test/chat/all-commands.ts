@@ -253,6 +253,17 @@ export class AllCommands {
 
       send: () => ({ to: this.#to(), text: this.#words(), ...this.#wallTime() }),
       reply: texted,
+      comment: texted,
+      'activity-read': () => ({ ...this.#about(), only: this.#in(2) }),
+      mute: () => ({ ...this.#about(), muted: !this.#in(3) }),
+      picture: () => ({ file: this.#in(4) ? null : this.#file() }),
+      files: () => ({
+        target: of(
+          { kind: 'conversation', to: this.#to() },
+          { kind: of('reply', 'comment'), ...this.#about() },
+        ),
+        parts: this.#some(3, () => ({ text: this.#words(), file: this.#file() })),
+      }),
       edit: texted,
       notice: () => ({ to: this.#to(), text: this.#words() }),
       file: () => ({ to: this.#to(), text: this.#words(), file: this.#file() }),
@@ -267,7 +278,12 @@ export class AllCommands {
       star: () => ({ ...conversation(), star: this.#in(2) }),
       notify: () => ({ ...conversation(), level: of('all', 'mentions', 'none') }),
 
-      found: () => ({ ...room(), entry: of('open', 'open', 'invited'), shows: of('joining', 'all') }),
+      found: () => ({
+        ...room(),
+        entry: of('open', 'open', 'invited'),
+        shows: of('joining', 'all'),
+        displayName: of(undefined, undefined, 'Büro', 'nook'),
+      }),
       talk: () => ({ names: this.#some(4, this.#name) }),
       join: room,
       leave: room,
@@ -280,6 +296,7 @@ export class AllCommands {
         ...room(),
         ...of(
           { setting: 'name', to: of(...ROOMS) },
+          { setting: 'display', to: of('', 'Büro', 'büro', 'hall') },
           { setting: 'entry', to: of('open', 'invited') },
           { setting: 'shows', to: of('all', 'joining') },
           { setting: 'writes', to: of('all', 'operators', 'nobody') },
@@ -293,7 +310,7 @@ export class AllCommands {
       block: named,
       unblock: named,
       profile: () => ({
-        part: of('name', 'status', 'away', 'bot', 'quiet'),
+        part: of('name', 'status', 'away', 'bot', 'quiet', 'until', 'hours'),
         words: of('', 'ann', 'Anna', 'yes', `${FOUNDED_MS}`),
       }),
       push: () => ({ ...this.#push(), key: 'k', auth: 'a' }),
@@ -371,7 +388,13 @@ export class AllCommands {
       unsay: () => ({ ...named(), room: of('', this.#room()), sinceMs: of(0, FOUNDED_MS), found: of(0, 3) }),
       export: named,
       registration: () => ({ registration: of('open', 'open', 'open', 'invited', 'closed') }),
-      invite: () => ({ key: this.#key(), uses: of(1, 2), ...forMs(), note: '' }),
+      invite: () => ({
+        key: this.#key(),
+        uses: of(1, 2),
+        ...forMs(),
+        note: '',
+        inviter: of(undefined, this.#account()),
+      }),
       revoke: () => ({ invitation: of(1, 2, 3) }),
       welcome: () => ({ rooms: of('', '#general', '#hall #nook') }),
       hook: () => ({ ...hook(), key: this.#key() }),

@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
 import { parseLine } from '../../src/chat/pipe/requests.ts';
+import { messageMethods } from '../../src/client/messages.ts';
+import { readChange } from '../../src/client/notices.ts';
 import { peopleMethods } from '../../src/client/people.ts';
 import { roomMethods } from '../../src/client/room-methods.ts';
 
@@ -37,6 +39,38 @@ it('what the next version of the rules brings has methods, whose lines nodes und
   ]);
   for (const line of lines)
     expect(parseLine(line, { maxPatternLength: 100 }).request, line).not.toMatchObject({ kind: 'invalid' });
+});
+
+it('the methods of version 6 send lines that nodes understand', async () => {
+  const { lines, parts } = carrier();
+  const client = { ...roomMethods(parts), ...messageMethods(parts), ...peopleMethods(parts, () => 'ann123') };
+  await client.comment({ id: 17 }, 'yes');
+  await client.muteThread(17, true);
+  await client.markActivityRead(18, { only: true });
+  await client.changeRoom('#den', { name: '#buro', displayName: 'Büro' });
+  await client.setStatusEnd('2026-12-21T18:00Z');
+  await client.setQuietHours('22:00-07:00 UTC');
+  expect(lines).toEqual([
+    'comment|17|yes',
+    'mute|17|yes',
+    'activity-read|18|only',
+    'room|#den|name|#buro',
+    'room|#buro|display|Büro',
+    'profile|until|2026-12-21T18:00Z',
+    'profile|hours|22:00-07:00 UTC',
+  ]);
+  for (const line of lines)
+    expect(parseLine(line, { maxPatternLength: 100 }).request, line).not.toMatchObject({ kind: 'invalid' });
+});
+
+it('the notices of version 6 are changes', () => {
+  expect(readChange('rules', '6')).toEqual({ kind: 'rules', version: 6 });
+  expect(readChange('activity-marks', '17|20,23|')).toEqual({
+    kind: 'activity-marks',
+    readUpTo: 17,
+    opened: [20, 23],
+    muted: [],
+  });
 });
 
 it('what it brings is refused before anything is sent, if it cannot be', async () => {

@@ -7,6 +7,7 @@ import { timeOfLine } from '../state/change-lines.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { Margin, fileLimits, storedFile, type StoredFile } from '../state/margins.ts';
 import { accountCalled } from '../state/people.ts';
+import { fileWithId } from '../state/personal.ts';
 import type { Account } from '../state/records.ts';
 import { tellPerson } from './send.ts';
 import type { MessageId } from '../ids.ts';
@@ -15,7 +16,7 @@ import { answerIn } from './reply.ts';
 const MEGABYTE = 2 ** 20;
 /** How far files may exceed their limit until older ones have been removed. */
 const UNTIL_OLDER_HAVE_GONE = 1 / 8;
-const FILE_ID = /^[0-9a-f]{32}$/;
+export const FILE_ID = /^[0-9a-f]{32}$/;
 
 /**
  * Sends a text that ends with the address of a file. The node that submits it has made sure that a majority has the bytes, and knows everything else of the
@@ -53,10 +54,8 @@ function withFile(
   sent: StoredFile,
   send: () => Decision<never>,
 ): Decision<never> {
-  const limits = fileLimits(state);
-  if (sent.bytes > limits.file) return refuse('file-too-large', sent.name, Math.ceil(limits.file / MEGABYTE));
-  if (state.files.messageWith(sent.id) !== undefined) return refuse('file-sent', sent.name);
-  if (state.files.bytes > limits.inAll * (1 + UNTIL_OLDER_HAVE_GONE)) return refuse('files-full', sent.name);
+  const refusal = fileRefusal(state, sent);
+  if (refusal !== null) return refusal;
   const margin = { ...Margin.create({ message: state.nextMessage }), file: sent };
   const { result, changes } = send();
   if (changes.length === 0) return changeNothing(result);
@@ -66,7 +65,16 @@ function withFile(
   };
 }
 
-function sendTo(
+/** Why the file cannot be sent; null if it can. */
+export function fileRefusal(state: ChatState, sent: StoredFile): Decision<never> | null {
+  const limits = fileLimits(state);
+  if (sent.bytes > limits.file) return refuse('file-too-large', sent.name, Math.ceil(limits.file / MEGABYTE));
+  if (fileWithId(state, sent.id) !== null) return refuse('file-sent', sent.name);
+  if (state.files.bytes > limits.inAll * (1 + UNTIL_OLDER_HAVE_GONE)) return refuse('files-full', sent.name);
+  return null;
+}
+
+export function sendTo(
   state: ChatState,
   by: Readonly<Account>,
   to: string,

@@ -2,29 +2,47 @@ import { command, refuse, type Decision } from '../decide/command.ts';
 import { doneInRoom, roomLine, takesPlace, tooManyRooms } from '../decide/rooms.ts';
 import { withinShares } from '../decide/limits.ts';
 import { text, word } from '../declare/field.ts';
+import { added } from '../declare/group.ts';
+import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
 import { fault, isFault, lineReader, type Fault } from '../declare/line.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { RoomEntry, RoomShows } from '../state/conversation.ts';
 import type { Account } from '../state/records.ts';
-import { nameFault } from '../text/visible-text.ts';
+import { refusalIn, refusalText } from '../text/refusals.ts';
+import { echo, nameFault, normalText, displayNameFault, roomNameFor } from '../text/visible-text.ts';
 
 interface Found {
   readonly room: string;
   readonly entry: RoomEntry;
   readonly shows: RoomShows;
+  /** With it, `room` is only a suggestion. */
+  readonly displayName?: string | undefined;
 }
+
+/** Of a room's name with its `#`. */
+const MAX_CHARACTERS = 33;
 
 const readRoom = lineReader('create|#room');
 
 /** Creates a room. Its founder is the first member, and owns it. */
 export const found = command('found', {
   code: 10,
-  fields: { room: text, entry: word('open', 'invited'), shows: word('joining', 'all') },
+  fields: {
+    room: text,
+    entry: word('open', 'invited'),
+    shows: word('joining', 'all'),
+    displayName: added(text),
+  },
   by: 'account',
   since: 3,
   needs: 'line',
   decide: (state, by, body) => withinShares(state, by, foundRoom(state, by, body)),
   earlier: { 2: foundRoom },
+  newer: {
+    since: VERSION_WITH_COMMENTS,
+    isIn: ({ displayName }) => displayName !== undefined,
+    until: ({ displayName = '' }) => refusalText('bad-room-name', { subject: echo(displayName) }),
+  },
 
   line: 'create|#room',
   read(rest): Found | Fault {
@@ -34,11 +52,19 @@ export const found = command('found', {
     const room = readRoom(first);
     if (isFault(room)) return room;
     const wrong = nameFault(first.slice(1), 'bad-room-name');
-    if (wrong !== null) return fault(wrong);
+    const displayName = wrong === null ? '' : normalText(first.slice(1));
+    if (
+      wrong !== null &&
+      (displayName === '' || displayName.includes('~') || refusalIn(wrong)?.reason !== 'bad-room-name')
+    )
+      return fault(wrong);
+    const newer = wrong === null ? undefined : { since: VERSION_WITH_COMMENTS, until: wrong };
+    const unshowable = displayNameFault(displayName);
+    if (unshowable !== null) return fault(unshowable, newer);
     if (options.some((it) => !['', 'open', 'invited', 'all'].includes(it)))
-      return fault('create takes a room, and invited and all if you like, as in create|#room|invited');
+      return fault('create takes a room, and invited and all if you like, as in create|#room|invited', newer);
     return {
-      room: first,
+      ...(wrong === null ? { room: first } : { room: roomNameFor(displayName), displayName }),
       entry: options.includes('invited') ? 'invited' : 'open',
       shows: options.includes('all') ? 'all' : 'joining',
     };
@@ -51,23 +77,28 @@ export const found = command('found', {
     help: 'create a room; add "invited" to make it private',
     page: 'rooms',
   },
-  says: { founded: 'you created {subject}' },
+  says: { founded: 'you created {subject}', 'founded-as': 'you created {subject}, shown as {name}' },
 });
 
 function foundRoom(
   state: ChatState,
   by: Readonly<Account>,
-  { room, entry, shows }: Found,
-): Decision<'founded'> {
+  { room: wanted, entry, shows, displayName = '' }: Found,
+): Decision<'founded' | 'founded-as'> {
   const { conversations } = state;
+  if (displayName !== '' && conversations.roomCalled(`#${displayName}`) !== undefined)
+    return refuse('room-taken', `#${displayName}`);
+  const suffix =
+    displayName !== '' && conversations.roomCalled(wanted) !== undefined ? `-${conversations.next}` : '';
+  const room = suffix === '' ? wanted : `${wanted.slice(0, MAX_CHARACTERS - suffix.length)}${suffix}`;
   if (conversations.roomCalled(room) !== undefined) return refuse('room-taken', room);
   const { rooms } = conversations.limits;
   if (conversations.rooms >= rooms) return refuse('too-many-rooms', room, rooms);
   const crowded = tooManyRooms(state, by, room);
   if (crowded !== null) return crowded;
   const index = conversations.next;
-  return doneInRoom(state, 0, 'founded', room, '', [
-    { kind: 'found-room', room: { name: room, entry, shows, owner: by.index } },
+  return doneInRoom(state, 0, displayName === '' ? 'founded' : 'founded-as', room, displayName, [
+    { kind: 'found-room', room: { name: room, entry, shows, owner: by.index, displayName } },
     takesPlace(state, index, by.index),
     roomLine(index, by, 'joined', ''),
   ]);

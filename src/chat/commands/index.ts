@@ -3,6 +3,7 @@ import type { Question } from '../views/question.ts';
 import type { ConnectionNumber } from '../ids.ts';
 import { acknowledge } from './acknowledge.ts';
 import { activity } from './activity.ts';
+import { activityRead, mute } from './activity-marks.ts';
 import { app, apps, logInApp, unapp } from './app.ts';
 import { answer, file } from './file.ts';
 import { attach } from './attach.ts';
@@ -23,6 +24,7 @@ import { edit } from './edit.ts';
 import { enter } from './enter.ts';
 import { endPush } from './end-push.ts';
 import { erase } from './erase.ts';
+import { files } from './files.ts';
 import { found } from './found.ts';
 import { handOn } from './hand-on.ts';
 import { helloDevice } from './hello-device.ts';
@@ -44,6 +46,7 @@ import { notify, star } from './notify.ts';
 import { operate } from './operate.ts';
 import { outsiders } from './outsiders.ts';
 import { people } from './people.ts';
+import { picture } from './picture.ts';
 import { pin } from './pin.ts';
 import { pins } from './pins.ts';
 import { post } from './post.ts';
@@ -56,7 +59,7 @@ import { reactions } from './reactions.ts';
 import { read, unread } from './read.ts';
 import { register } from './register.ts';
 import { remove } from './remove.ts';
-import { reply } from './reply.ts';
+import { comment, reply } from './reply.ts';
 import { room } from './room.ts';
 import { rooms } from './rooms.ts';
 import { search } from './search.ts';
@@ -118,14 +121,18 @@ export const SPOKEN = [
   search,
   chats,
   activity,
+  activityRead,
+  mute,
   edit,
   erase,
   reply,
+  comment,
   show,
   thread,
   notice,
   file,
   answer,
+  files,
   upload,
   react,
   unreact,
@@ -138,6 +145,7 @@ export const SPOKEN = [
   blocked,
   who,
   profile,
+  picture,
   people,
   notify,
   star,

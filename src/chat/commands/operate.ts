@@ -30,4 +30,9 @@ export const operate = internalCommand('operate', {
   since: 6,
   decide: notForAll(decideOrder),
   earlier: { 3: knownTo(3), 4: notForAll(knownTo(4)), 5: notForAll(knownTo(5)) },
+  newer: {
+    since: 6,
+    isIn: ({ order: given }) => given.kind === 'invite' && given.inviter !== undefined,
+    until: 'an invitation cannot name a user yet',
+  },
 });

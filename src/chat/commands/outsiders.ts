@@ -1,3 +1,4 @@
+import { fieldIf } from '../views/lines.ts';
 import { listed, question } from '../views/question.ts';
 
 /** Lists who is invited to a room but not in it yet, and, for its operators, who is banned. */
@@ -15,7 +16,10 @@ export const outsiders = question<'outsiders', { readonly room: string }>('outsi
     listed(
       views.outsiders(account, room),
       room,
-      ({ name, is }) => (reader === 'program' ? `${name}|is=${is}` : `[${name}, ${is}]`),
+      ({ name, is, invitedBy }) =>
+        reader === 'program'
+          ? `${name}|is=${is}${fieldIf('by', invitedBy)}`
+          : `[${name}, ${is}${invitedBy === undefined ? '' : ` by ${invitedBy}`}]`,
       'person',
       'people',
     ),

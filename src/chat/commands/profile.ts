@@ -1,16 +1,26 @@
 import { command, done, refuse } from '../decide/command.ts';
 import { text, word } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';
+import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
 import { accountCalled, type Profile } from '../state/people.ts';
+import { areQuietHours } from '../text/quiet-hours.ts';
 import { LAST_MS, isoTime, timeOf } from '../text/search-terms.ts';
 import { normalText, profileFault } from '../text/visible-text.ts';
 
-const PARTS = ['name', 'status', 'away', 'bot', 'quiet'] as const;
+const PARTS = ['name', 'status', 'away', 'bot', 'quiet', 'until', 'hours'] as const;
 
 const NEWER = {
   since: 5,
   until: 'profile takes name, status, away or bot, as in profile|name|Anna Müller; profile|name| clears it',
 };
+
+const USAGE =
+  'profile takes name, status, away, bot or quiet, as in profile|name|Anna Müller; profile|name| clears it';
+const SCHEDULES = { since: VERSION_WITH_COMMENTS, until: USAGE };
+
+/** The time that a node has read from the line; 0: none. */
+const timeIn = (words: string): number =>
+  /^[0-9]{1,16}$/.test(words) ? Math.min(Number(words), LAST_MS) : 0;
 
 /** Sets what others see of the account: a display name, a status, an away message, or that it is a bot. And until when it is notified of nothing. */
 export const profile = command('profile', {
@@ -32,13 +42,25 @@ export const profile = command('profile', {
           : refuse('name-of-another', words);
       }
       case 'status':
-        return changed({ status: words });
+        return changed({
+          status: words,
+          ...(state.people.personOf(by.index).statusUntilMs !== 0 && { statusUntilMs: 0 }),
+        });
+      case 'until': {
+        const statusUntilMs = timeIn(words);
+        return changed({ statusUntilMs }, statusUntilMs === 0 ? by.name : isoTime(statusUntilMs));
+      }
+      case 'hours':
+        // Nobody else sees them.
+        return done(deed, { subject: words }, [
+          { kind: 'set-person', person: { ...state.people.personOf(by.index), quietHours: words } },
+        ]);
       case 'away':
         return changed({ away: words });
       case 'bot':
         return changed({ isBot: words !== '' }, by.name);
       case 'quiet': {
-        const quietUntilMs = /^[0-9]{1,16}$/.test(words) ? Math.min(Number(words), LAST_MS) : 0;
+        const quietUntilMs = timeIn(words);
         const subject = quietUntilMs === 0 ? by.name : isoTime(quietUntilMs);
         // Nobody else sees it.
         return done(deed, { subject }, [
@@ -50,21 +72,35 @@ export const profile = command('profile', {
     }
   },
 
-  newer: {
-    ...NEWER,
-    isIn: ({ part }) => part === 'quiet',
-    row: { line: 'profile|quiet|2026-12-21', help: 'get no push notices until then; profile|quiet| ends it' },
-  },
+  newer: [
+    {
+      ...NEWER,
+      isIn: ({ part }) => part === 'quiet',
+      row: {
+        line: 'profile|quiet|2026-12-21',
+        help: 'get no push notices until then; profile|quiet| ends it',
+      },
+    },
+    {
+      ...SCHEDULES,
+      isIn: ({ part }) => part === 'until',
+      row: { line: 'profile|until|2026-12-21', help: 'end your status then' },
+    },
+    {
+      ...SCHEDULES,
+      isIn: ({ part }) => part === 'hours',
+      row: {
+        line: 'profile|hours|22:00-07:00 UTC',
+        help: 'pause notifications every day; takes any time zone',
+      },
+    },
+  ],
 
   line: 'profile|name|words',
   read(rest) {
     const [typed = '', ...others] = rest?.split('|') ?? [];
     const part = PARTS.find((it) => it === typed.trim().toLowerCase());
-    if (part === undefined || others.length === 0)
-      return fault(
-        'profile takes name, status, away, bot or quiet, as in profile|name|Anna Müller; profile|name| clears it',
-        NEWER,
-      );
+    if (part === undefined || others.length === 0) return fault(USAGE, NEWER);
     const words = normalText(others.join('|'));
     if (part === 'bot') {
       const answer = words.toLowerCase();
@@ -72,11 +108,21 @@ export const profile = command('profile', {
         ? { part, words: answer === 'yes' ? answer : '' }
         : fault('an account is a bot or not, as in profile|bot|yes');
     }
-    if (part === 'quiet') {
+    if (part === 'hours')
+      return words === '' || areQuietHours(words)
+        ? { part, words }
+        : fault(
+            'quiet hours are two different times and a time zone, as in profile|hours|22:00-07:00 Europe/Berlin',
+            SCHEDULES,
+          );
+    if (part === 'quiet' || part === 'until') {
       const untilMs = timeOf(words);
       return words === '' || untilMs !== null
         ? { part, words: untilMs === null ? '' : `${Math.max(1, untilMs)}` }
-        : fault('say until when, as in profile|quiet|2026-12-21T18:00Z; profile|quiet| ends it', NEWER);
+        : fault(
+            `say until when, as in profile|${part}|2026-12-21T18:00Z; profile|${part}| ends it`,
+            part === 'quiet' ? NEWER : SCHEDULES,
+          );
     }
     const wrong = profileFault(part, words);
     return wrong === null ? { part, words } : fault(wrong);
@@ -118,6 +164,10 @@ export const profile = command('profile', {
     'away-cleared': 'you are back',
     'quiet-set': 'you are notified of nothing until {subject}',
     'quiet-cleared': 'you are notified of messages again',
+    'until-set': 'your status ends at {subject}',
+    'until-cleared': 'your status does not end',
+    'hours-set': 'your quiet hours are {subject}',
+    'hours-cleared': 'you have no quiet hours now',
     'bot-set': '{subject} is a bot',
     'bot-cleared': '{subject} is no bot',
   },

@@ -4,6 +4,7 @@ import { digest, optional, text } from '../declare/field.ts';
 import { fault, firstField } from '../declare/line.ts';
 import type { Change } from '../state/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
+import type { Invitation } from '../state/people.ts';
 import { nameFault } from '../text/visible-text.ts';
 
 /** Creates an account with an invitation. If registration is open, a valid code is not needed, but is still used up. */
@@ -42,12 +43,21 @@ function registerInvited(
   const invitation = invitations
     .ascending()
     .find((it) => it.key === key && it.uses > 0 && it.untilMs >= state.atMs);
-  if (invitation === undefined) return refuse('no-invitation', '');
+  if (invitation === undefined || isVoid(state, invitation)) return refuse('no-invitation', '');
   const decision = createPerson(state, from, { name, passwordHash });
   if (decision.result.kind !== 'created') return decision;
   const used: Change = {
     kind: 'set-invitation',
     invitation: { ...invitation, uses: invitation.uses - 1 },
   };
-  return { result: decision.result, changes: [...decision.changes, used] };
+  const changes = decision.changes.map((it): Change =>
+    it.kind === 'set-person' && it.person.account === state.nextAccount
+      ? { ...it, person: { ...it.person, invitedBy: invitation.inviter } }
+      : it,
+  );
+  return { result: decision.result, changes: [...changes, used] };
 }
+
+/** A user's invitations stop working when that user is banned or deleted. */
+const isVoid = ({ accounts, people }: ChatState, { inviter }: Invitation): boolean =>
+  inviter !== 0 && (accounts.get(inviter) === undefined || people.personOf(inviter).ban !== null);

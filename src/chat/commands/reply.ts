@@ -7,6 +7,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import type { Account } from '../state/records.ts';
 import { timeOfLine } from '../state/change-lines.ts';
 import { otherSide } from '../state/conversation.ts';
+import { FLAG } from '../state/message-codec.ts';
 import { tellPerson } from './send.ts';
 import { subjectOf } from './subject.ts';
 
@@ -30,12 +31,29 @@ export const reply = command('reply', {
   says: { replied: 'answered in {subject}' },
 });
 
-/** Adds the text to the conversation of the message that it answers. */
+/** A reply that stays in its thread. A direct conversation is not in Activity, where such a reply would be found, so there it is an ordinary one. */
+export const comment = command('comment', {
+  code: 86,
+  fields: { message, text: textInPlace },
+  by: 'account',
+  since: 6,
+  needs: 'line',
+  // `reply` has the words for it.
+  decide: (state, by, { message: about, text }) =>
+    answerIn(state, by, about, text, FLAG.thread) as Decision as Decision<never>,
+
+  line: 'comment|17|text',
+  help: 'reply in the thread only, without making the room unread',
+  terminal: null,
+});
+
+/** Adds the text to the conversation of the message that it answers. `flags`: those of the line, if that is a room. */
 export function answerIn(
   state: ChatState,
   by: Readonly<Account>,
   about: MessageId,
   text: ValueOf<typeof textInPlace>,
+  flags = 0,
 ): Decision<'replied'> {
   const subject = subjectOf(state, by, about);
   if ('result' in subject) return subject;
@@ -52,6 +70,6 @@ export function answerIn(
   const { name, index } = conversation;
   const wallTimeMs = timeOfLine(state, lines.latestMs(index));
   return done('replied', { subject: name, id: state.nextMessage, wallTimeMs }, [
-    { kind: 'say', room: index, line: { kind: 'text', sender: by.index, from: by.name, about, text } },
+    { kind: 'say', room: index, line: { kind: 'text', sender: by.index, from: by.name, about, text, flags } },
   ]);
 }

@@ -3,17 +3,20 @@ import { doneInRoom, latestIn, roomLine, roomOfOperator } from '../decide/rooms.
 import { roomEventText } from '../text/room-events.ts';
 import { text, word } from '../declare/field.ts';
 import { fault, isFault, lineReader, type Fault } from '../declare/line.ts';
+import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
 import type { Change } from '../state/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { TOPIC_SETTERS, WRITERS, type Room, type RoomSettings } from '../state/conversation.ts';
 import { nameKey } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
-import { nameFault } from '../text/visible-text.ts';
+import { displayNameFault, nameFault, normalText } from '../text/visible-text.ts';
 
-const SETTINGS = ['name', 'entry', 'shows', 'writes', 'topics'] as const;
+const SETTINGS = ['name', 'entry', 'shows', 'writes', 'topics', 'display'] as const;
 type Setting = (typeof SETTINGS)[number];
 type Deed =
   | 'renamed'
+  | 'display-set'
+  | 'display-cleared'
   | 'opened'
   | 'closed'
   | 'history-opened'
@@ -25,6 +28,10 @@ const NEWER = {
   since: 5,
   until: 'room changes name, entry or shows, as in room|#room|name|#new, room|#room|entry|invited',
 };
+
+const USAGE =
+  'room changes name, entry, shows, writes or topics, as in room|#room|name|#new, room|#room|writes|operators';
+const DISPLAY = { since: VERSION_WITH_COMMENTS, until: USAGE };
 
 const readRoom = lineReader('room|#room');
 
@@ -41,6 +48,8 @@ export const room = command('room', {
     switch (setting) {
       case 'name':
         return rename(state, by, found, to);
+      case 'display':
+        return setDisplayName(state, by, found, to);
       case 'entry':
         return setEntry(state, by, found, to === 'open' ? 'open' : 'invited');
       case 'shows':
@@ -60,14 +69,21 @@ export const room = command('room', {
     }
   },
 
-  newer: {
-    ...NEWER,
-    isIn: ({ setting }) => setting === 'writes' || setting === 'topics',
-    row: {
-      line: 'room|#room|writes|nobody',
-      help: 'archive a room; with operators, only they write, and those of rank|#room|name|speaker',
+  newer: [
+    {
+      ...NEWER,
+      isIn: ({ setting }) => setting === 'writes' || setting === 'topics',
+      row: {
+        line: 'room|#room|writes|nobody',
+        help: 'archive a room; with operators, only they write, and those of rank|#room|name|speaker',
+      },
     },
-  },
+    {
+      ...DISPLAY,
+      isIn: ({ setting }) => setting === 'display',
+      row: { line: 'room|#room|display|Büro', help: 'show a room by a name with any letters' },
+    },
+  ],
 
   line: 'room|#room|shows|all',
   read(rest): Typed | Fault {
@@ -75,11 +91,14 @@ export const room = command('room', {
     if (isFault(found)) return found;
     const [, typed = '', value = ''] = rest?.split('|').map((it) => it.trim()) ?? [];
     const setting = SETTINGS.find((it) => it === typed.toLowerCase());
-    if (setting === undefined)
-      return fault(
-        'room changes name, entry, shows, writes or topics, as in room|#room|name|#new, room|#room|writes|operators',
-        NEWER,
-      );
+    if (setting === undefined) return fault(USAGE, NEWER);
+    if (setting === 'display') {
+      const displayName = normalText(rest?.split('|').slice(2).join('|').trim().replace(/^#/, '') ?? '');
+      const unshowable = displayNameFault(displayName);
+      return unshowable === null
+        ? { room: String(found['room']), setting, to: displayName }
+        : fault(unshowable, DISPLAY);
+    }
     const to = setting === 'name' ? (value.startsWith('#') ? value : `#${value}`) : value.toLowerCase();
     const wrong = wrongValue(setting, to);
     if (wrong === null) return { room: String(found['room']), setting, to };
@@ -122,6 +141,8 @@ export const room = command('room', {
   ],
   says: {
     renamed: 'the room is called {subject} now',
+    'display-set': '{subject} is shown as {name} now',
+    'display-cleared': '{subject} is shown by its name now',
     opened: 'anybody may join {subject} now',
     closed: 'people need an invitation to join {subject} now',
     'history-opened': 'newcomers to {subject} may read what is said from now on',
@@ -140,7 +161,7 @@ interface Typed {
   readonly to: string;
 }
 
-function wrongValue(setting: Setting, to: string): string | null {
+function wrongValue(setting: Exclude<Setting, 'display'>, to: string): string | null {
   switch (setting) {
     case 'name':
       return nameFault(to.slice(1))?.replace('a name is', 'the name of a room is # and') ?? null;
@@ -179,7 +200,7 @@ function changed(
     words === ''
       ? []
       : [...before, { kind: 'set-room', room: room.index, to }, roomLine(room.index, by, 'room', words)];
-  return doneInRoom(state, latestIn(state, room), deed, to.name ?? room.name, '', changes);
+  return doneInRoom(state, latestIn(state, room), deed, to.name ?? room.name, to.displayName ?? '', changes);
 }
 
 /** The previous name still finds the room, so that messages on their way arrive. */
@@ -188,7 +209,19 @@ function rename(state: ChatState, by: By, room: Readonly<Room>, name: string): D
   if (other !== undefined && other !== room.index) return refuse('room-taken', name);
   const formerName = nameKey(name) === nameKey(room.name) ? room.formerName : room.name;
   const words = name === room.name ? '' : roomEventText({ kind: 'renamed', from: room.name, to: name });
-  return changed(state, by, room, 'renamed', { name, formerName }, words);
+  return changed(state, by, room, 'renamed', { name, formerName, displayName: '' }, words);
+}
+
+/** The display name finds the room too, so no two rooms have the same. */
+function setDisplayName(state: ChatState, by: By, room: Readonly<Room>, displayName: string): Decision<Deed> {
+  const other = displayName === '' ? undefined : state.conversations.roomCalled(`#${displayName}`);
+  if (other !== undefined && other !== room.index) return refuse('room-taken', `#${displayName}`);
+  const words =
+    displayName === ''
+      ? 'removed the display name of the room'
+      : `set the display name of the room to ${displayName}`;
+  const deed = displayName === '' ? 'display-cleared' : 'display-set';
+  return changed(state, by, room, deed, { displayName }, displayName === room.displayName ? '' : words);
 }
 
 /** What was said while the room was by invitation stays hidden from newcomers. */

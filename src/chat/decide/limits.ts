@@ -3,6 +3,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import type { ChatResult } from '../state/result.ts';
 import { changeNothing, refuse, type Decision } from './command.ts';
 import type { AccountIndex } from '../ids.ts';
+import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
 import type { Account } from '../state/records.ts';
 import { needsTrimming } from '../state/retention.ts';
 
@@ -116,11 +117,13 @@ export const TALKS_FOR_A_ROOM = 10;
  * Why the account may not begin another talk; null if it may. Those count that it has begun, and not those that others have put it into; also after it has left
  * them, or it could fill all places.
  */
-export function overTalks({ conversations }: ChatState, by: AccountIndex): Decision<never> | null {
+export function overTalks({ conversations, rules }: ChatState, by: AccountIndex): Decision<never> | null {
   const limit = TALKS_FOR_A_ROOM * conversations.limits.rooms;
   if (conversations.talks >= limit) return refuse('too-many-talks', '', limit);
   const begun = conversations.talksBegunBy(by);
-  return isOver(begun, share(limit - conversations.talks, limit, OF_ROOMS))
+  const isAtLimit =
+    rules >= VERSION_WITH_COMMENTS && begun >= TALKS_FOR_A_ROOM * conversations.limits.roomsOfAccount;
+  return isAtLimit || isOver(begun, share(limit - conversations.talks, limit, OF_ROOMS))
     ? refuse('too-many-talks-begun', '', begun)
     : null;
 }

@@ -8,6 +8,7 @@ import { done, refuse, type Decision } from './command.ts';
 import { latestIn, onlyPosts, roomLine, roomToWriteIn, silenced } from './rooms.ts';
 import { messageId, type MessageId } from '../ids.ts';
 import type { Change } from '../state/change.ts';
+import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
 import { mayReadByRules } from './earlier.ts';
 
 /**
@@ -117,10 +118,15 @@ export function setBlock<const Deed extends 'blocked' | 'unblocked'>(
   if (deed === 'unblocked')
     after = before.map((it) => (it.whom === person.index && it.upTo === null ? { ...it, upTo: last } : it));
   else if (!isThere) after = [...before, { whom: person.index, after: last, upTo: null }];
-  return done(deed, { subject: person.name }, [
-    { kind: 'set-blocks', account: by.index, blocks: worthKeeping(state, after, limit) },
-  ]);
+  const keepsAll = state.rules >= VERSION_WITH_COMMENTS;
+  const blocks = worthKeeping(state, after, keepsAll ? Infinity : limit);
+  if (keepsAll && after.length > before.length && blocks.length > KEPT_FOR_ACTIVE * limit)
+    return refuse('too-many-blocks', '', KEPT_FOR_ACTIVE * limit);
+  return done(deed, { subject: person.name }, [{ kind: 'set-blocks', account: by.index, blocks }]);
 }
+
+/** From version 6 of the rules on, no block is forgotten while it hides a message. An account has at most this many times the limit of active ones. */
+const KEPT_FOR_ACTIVE = 10;
 
 /** Active blocks, and the newest ended ones that still hide messages. */
 function worthKeeping(state: ChatState, blocks: readonly Block[], limit: number): readonly Block[] {

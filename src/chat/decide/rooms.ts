@@ -1,4 +1,5 @@
 import { messageId, type AccountIndex, type MessageId } from '../ids.ts';
+import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
 import { timeOfLine } from '../state/change-lines.ts';
 import type { Change } from '../state/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -185,6 +186,8 @@ export function tooManyRooms(
   room: string,
   of: 'rooms' | 'talks' = 'rooms',
 ): Decision<never> | null {
+  // From version 6 on, only the talks that the account began count: otherwise others could use up its places.
+  if (of === 'talks' && state.rules >= VERSION_WITH_COMMENTS) return null;
   const { roomsOfAccount } = state.conversations.limits;
   const limit = of === 'rooms' ? roomsOfAccount : TALKS_FOR_A_ROOM * roomsOfAccount;
   if (state.conversations.membershipsOf(by.index, of) < limit) return null;
@@ -272,10 +275,12 @@ interface Named {
   readonly room?: string;
   readonly to?: string;
   readonly conversation?: string;
+  readonly target?: Named;
 }
 
 /** The name as it was typed: the room's own spelling would reveal that it exists. */
-const roomIn = ({ room, to, conversation }: Named): string | null => room ?? to ?? conversation ?? null;
+const roomIn = ({ room, to, conversation, target }: Named): string | null =>
+  room ?? to ?? conversation ?? target?.to ?? null;
 
 const MAX_HOOKS = 10;
 

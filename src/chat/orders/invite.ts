@@ -1,5 +1,6 @@
 import { refuse } from '../decide/command.ts';
-import { digest, text, whole } from '../declare/field.ts';
+import { added } from '../declare/group.ts';
+import { account, digest, text, whole } from '../declare/field.ts';
 import type { Change } from '../state/change.ts';
 import { NEWEST, VERSION_WITH_LOGINS } from '../newest-rules.ts';
 import { addressesIn } from '../state/login-and-mail.ts';
@@ -7,8 +8,8 @@ import { MAX_INVITATIONS } from '../state/people.ts';
 import { DAY_MS, note, number, order } from './order.ts';
 
 export const invite = order('invite', {
-  fields: { key: digest, uses: whole, forMs: whole, note: text },
-  decide(state, { key, uses, forMs, note }) {
+  fields: { key: digest, uses: whole, forMs: whole, note: text, inviter: added(account) },
+  decide(state, { key, uses, forMs, note, inviter }) {
     const { invitations, invitationsEver } = state.people;
     const over = [...invitations.values()].filter(({ uses, untilMs }) => uses === 0 || untilMs < state.atMs);
     if (invitations.size - over.length >= MAX_INVITATIONS)
@@ -22,7 +23,7 @@ export const invite = order('invite', {
         ...over.map((it): Change => ({ kind: 'drop-invitation', number: it.number })),
         {
           kind: 'set-invitation',
-          invitation: { number, key, uses, untilMs: state.atMs + forMs, note, inviter: 0 },
+          invitation: { number, key, uses, untilMs: state.atMs + forMs, note, inviter: inviter ?? 0 },
         },
       ],
     };

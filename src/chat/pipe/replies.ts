@@ -1,4 +1,7 @@
-import type { MessageId, NodeId } from '../ids.ts';
+import type { AccountIndex, MessageId, NodeId } from '../ids.ts';
+import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
+import type { ActivityMarks } from '../state/personal.ts';
+import type { ConversationViews } from '../views/conversation-views.ts';
 import { type ChatResult, type Done, type Message, type Refused } from '../state/result.ts';
 import { plainText } from '../bytes/byte-writer.ts';
 import type { Request } from './requests.ts';
@@ -7,6 +10,7 @@ import { COMMANDS } from '../commands/index.ts';
 import type { ConversationLimits } from '../state/conversation.ts';
 import type { ChatSummary, MessageReactions, PinnedMessages } from '../views/conversation-types.ts';
 import { reactionFields } from '../views/lines.ts';
+import { counted } from '../views/question.ts';
 import type { LoggedOutBecause } from '../state/records.ts';
 import { ACCOUNT_CREATED, LOGGED_IN, SENDS, inBrackets } from '../text/read-replies.ts';
 import { BEFORE_REASON, REFUSALS, refusalText, type ReplyCode } from '../text/refusals.ts';
@@ -18,7 +22,7 @@ interface SentFacts {
   readonly state: 'pushed' | 'kept' | 'said';
 }
 
-/** The room in which a talk takes place. */
+/** The name that the rules gave a room. */
 interface TalkFacts {
   readonly room: string;
 }
@@ -144,7 +148,11 @@ export const noMatchReply = (pattern: string): Reply =>
 function textIn(request: Request): string {
   if (request.kind === 'file' || request.kind === 'answer')
     return `${request.caption} with a file`.trimStart();
-  return request.kind === 'send' || request.kind === 'reply' ? plainText(request.text) : '';
+  if (request.kind === 'files')
+    return `${request.caption} with ${counted(request.ids.length, 'file')}`.trimStart();
+  return request.kind === 'send' || request.kind === 'reply' || request.kind === 'comment'
+    ? plainText(request.text)
+    : '';
 }
 
 const sentReply = (request: Request, result: Extract<ChatResult, { kind: 'sent' }>): Reply => {
@@ -188,7 +196,7 @@ export function conversationReply(result: Done | Refused): Reply {
     code: 'ok',
     before: NO_LINES,
     text: inBrackets(filled(SAYS.get(deed) ?? 'done', { subject, name, id })),
-    facts: deed === 'talking' ? { room: subject } : sent,
+    facts: deed === 'talking' || deed === 'founded-as' ? { room: subject } : sent,
   };
 }
 
@@ -305,6 +313,14 @@ export const gapNotice = (after: number, upTo: number): string => `!gap|${after}
 /** To a device: how long conversations are kept. */
 export const historyNotice = ({ historyDays, historyLines }: ConversationLimits): string =>
   `!history|days=${historyDays};lines=${historyLines}\n`;
+/** To a device, from version 6 of the rules on: at its login, and again when it may have missed a change. */
+export const standingNotices = (account: AccountIndex, views: ConversationViews): string =>
+  views.rules < VERSION_WITH_COMMENTS
+    ? ''
+    : `!rules|${views.rules}\n${activityMarksNotice(views.activityMarks(account))}`;
+/** To a device: what its account has read of Activity, and the threads that it has muted. */
+export const activityMarksNotice = ({ readUpTo, opened, muted }: ActivityMarks): string =>
+  `!activity-marks|${readUpTo}|${opened.join()}|${muted.join()}\n`;
 /** To a device: its list of conversations may have changed, ask for it again. */
 export const CHANGED_NOTICE = '!changed|\n';
 /** To a device: what its account has read, and others have received, of a conversation. */

@@ -22,6 +22,8 @@ export type Request =
   | { readonly kind: 'queue' }
   /** A device accepts this many more lines. `all`: it wants no gap, however far behind it is. */
   | { readonly kind: 'credit'; readonly lines: number; readonly all: boolean }
+  /** The connection wants the flags of lines. */
+  | { readonly kind: 'flags' }
   /** A login on a device that the node keeps for the account, as IRC clients cannot keep a client ID. */
   | {
       readonly kind: 'attach';
@@ -161,6 +163,8 @@ const parseOther = (word: string, rest: string | null): Request => {
       return { kind: 'help' };
     case 'queue':
       return rest?.trim() === 'on' ? { kind: 'queue' } : invalid('queue is written queue|on');
+    case 'flags':
+      return rest?.trim() === 'on' ? { kind: 'flags' } : noCommand(word);
     case 'credit': {
       const [, lines, all] = CREDIT.exec(rest ?? '') ?? [];
       return lines === undefined

@@ -42,7 +42,7 @@ export function bringLines(
   for (const { kind, sender, from, wallTimeMs, answersMs, text, file, isPinned, ...it } of brought) {
     const id = state.nextMessage;
     const about = answersMs === 0 ? 0 : (newest.get(answersMs) ?? lineAt(state, index, answersMs));
-    const head = { kind, conversation: index, sender, about };
+    const head = { kind, conversation: index, sender, about, flags: 0 };
     hash.add(messages.appendLine(head, from, wallTimeMs, textInPlace(text), 'received'));
     isNowHistory(state, index, id);
     lines.add(index, id, wallTimeMs);

@@ -22,6 +22,7 @@ const head: { -readonly [Key in keyof LineHead]: LineHead[Key] } = {
   conversation: conversationIndex(0),
   sender: accountIndex(0),
   about: 0,
+  flags: 0,
 };
 
 /** A line as it is about to be added to a conversation. */
@@ -32,6 +33,8 @@ export interface NewLine {
   readonly from: string;
   readonly about: MessageId | 0;
   readonly text: string | TextInPlace;
+  /** Bits of `FLAG`. */
+  readonly flags?: number;
 }
 
 /** The time of a line that is said now: cluster time as it is shown to people, and later than the line before. */
@@ -45,7 +48,7 @@ export const timeOfLine = (
 export function addLine(
   state: ChatState,
   index: ConversationIndex,
-  { kind, sender, from, about, text }: NewLine,
+  { kind, sender, from, about, text, flags = 0 }: NewLine,
   status: 'waiting' | 'received' = 'received',
 ): MessageId | null {
   const { conversations, messages } = state;
@@ -57,6 +60,7 @@ export function addLine(
   head.conversation = index;
   head.sender = sender;
   head.about = about;
+  head.flags = flags;
   state.hash.add(messages.appendLine(head, from, wallTimeMs, textInPlace(text), status));
   if (status === 'received') isNowHistory(state, index, id);
   lines.add(index, id, wallTimeMs);

@@ -33,7 +33,15 @@ import {
 } from './change-accounts.ts';
 import { bringLines, endBrought, type BroughtLine } from './change-brought.ts';
 import { dropLine, rewrite, type NewLine, type Rewritten } from './change-lines.ts';
-import { setFileLimits, setMargin, setPins, thinFiles, type FileLimits, type Margin } from './margins.ts';
+import {
+  setFileLimits,
+  setMargin,
+  setPins,
+  thinFiles,
+  type FileLimits,
+  type Margin,
+  type StoredFile,
+} from './margins.ts';
 import {
   deliver,
   dropMail,
@@ -73,6 +81,8 @@ import {
   type Profile,
   type Registration,
 } from './people.ts';
+import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
+import { setPicture, type ActivityMarks } from './personal.ts';
 import { trim, unpin } from './retention.ts';
 import { setClock } from './conversation-tables.ts';
 
@@ -241,6 +251,12 @@ const CHANGES = {
     people.persons.set({ ...people.personOf(it.account), ...it.to });
     news.profile(it.account, Object.keys(it.to));
   },
+  'set-activity-marks': ({ activityMarks, news }: ChatState, { marks }: Has<{ marks: ActivityMarks }>) => {
+    activityMarks.set(marks);
+    news.activityMarks(marks.account);
+  },
+  'set-picture': (state: ChatState, it: Has<{ account: AccountIndex; file: StoredFile | null }>) =>
+    setPicture(state, it.account, it.file),
   'set-setting': ({ settings }: ChatState, it: Has<{ setting: Setting }>) => settings.set(it.setting),
   'drop-setting': ({ settings }: ChatState, it: Has<{ name: string }>) => settings.delete(it.name),
   'set-hook': ({ hooks }: ChatState, it: Has<{ hook: Hook }>) => hooks.set(it.hook),
@@ -295,6 +311,8 @@ function setRules(
 ): void {
   const { conversations, people } = state;
   state.rules = it.version;
+  // Devices are told the version along with the limits.
+  if (it.version >= VERSION_WITH_COMMENTS) state.news.historyLimits();
   if (it.withMargins && conversations.marginsFrom === 0) conversations.marginsFrom = state.nextMessage;
   if (it.withPeople && people.countedFrom === 0) people.countedFrom = state.nextMessage;
   if (!it.withConversations || conversations.firstLine !== 0) return;

@@ -343,8 +343,18 @@ export const isBlocked = (state: ChatState, account: AccountIndex, by: AccountIn
   against(blocksOf(state, account), by).some(({ upTo }) => upTo === null);
 
 /** Whether the block was active when the sender wrote this line. */
-export const isHidden = (blocks: readonly Block[], sender: AccountIndex, id: number): boolean =>
-  against(blocks, sender).some(({ after, upTo }) => id > after && id <= (upTo ?? Infinity));
+export function isHidden(blocks: readonly Block[], sender: AccountIndex, id: number): boolean {
+  // Blocks against one account are ascending and do not overlap. There may be thousands.
+  const own = against(blocks, sender);
+  for (let low = 0, high = own.length; low < high;) {
+    const middle = (low + high) >>> 1;
+    const { after = 0, upTo = null } = own[middle] ?? {};
+    if (id <= after) high = middle;
+    else if (id <= (upTo ?? Infinity)) return true;
+    else low = middle + 1;
+  }
+  return false;
+}
 
 /** Limits of what conversations may take. Part of the state, like the others, and changed by a command of an operator. */
 export type ConversationLimits = ValueOf<typeof conversationLimits>;

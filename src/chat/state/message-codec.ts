@@ -42,6 +42,15 @@ export const LINE_KINDS = [
 
 export type LineKind = (typeof LINE_KINDS)[number];
 
+/** Flags of a line, from version 6 of the rules on. They are stored in the byte of its kind. */
+export const FLAG = {
+  /** A reply that stays in its thread. */
+  thread: 0x40,
+  /** A further file of the message that the line before belongs to. */
+  continued: 0x80,
+} as const;
+const FLAGS = FLAG.thread | FLAG.continued;
+
 /** The first fields of a message in a conversation, before its sender's name, time and text. */
 export interface LineHead {
   readonly kind: LineKind;
@@ -49,6 +58,8 @@ export interface LineHead {
   readonly sender: AccountIndex;
   /** The message that it is about; 0: none. */
   readonly about: MessageId | 0;
+  /** Bits of `FLAG`. */
+  readonly flags: number;
 }
 
 /** The first bytes of such a message. Older messages begin with the length of a name, which is never written like this. */
@@ -61,7 +72,7 @@ const isLine = ({ view, start, end }: BytesInPlace): boolean =>
 export function putLineHead(bytes: Uint8Array, start: number, head: LineHead): number {
   bytes[start] = MARK[0];
   bytes[start + 1] = MARK[1];
-  bytes[start + 2] = LINE_KINDS.indexOf(head.kind);
+  bytes[start + 2] = LINE_KINDS.indexOf(head.kind) | head.flags;
   let at = putWhole(bytes, start + 3, head.conversation);
   at = putWhole(bytes, at, head.sender);
   return putWhole(bytes, at, head.about);
@@ -72,11 +83,11 @@ function readLineHead(reader: ByteReader): LineHead {
   reader.byte();
   reader.byte();
   const code = reader.byte();
-  const kind = LINE_KINDS[code];
+  const kind = LINE_KINDS[code & ~FLAGS];
   if (kind === undefined) throw new UnreadableBytesError(`A line is of the unknown kind ${code}.`);
   const conversation = conversationIndex(reader.whole());
   const sender = accountIndex(reader.whole());
-  return { kind, conversation, sender, about: messageId(reader.whole()) };
+  return { kind, conversation, sender, about: messageId(reader.whole()), flags: code & FLAGS };
 }
 
 /** Both are synchronous, and their results are used at once, so they are shared. */
@@ -118,10 +129,10 @@ export interface StoredLine extends LineHead, Message {}
 export function decodeLine(id: MessageId, bytes: BytesInPlace): StoredLine | null {
   if (!isLine(bytes)) return null;
   reader.open(bytes.view, bytes.start, bytes.end);
-  const { kind, conversation, sender, about } = readLineHead(reader);
+  const { kind, conversation, sender, about, flags } = readLineHead(reader);
   const from = reader.storedName();
   const wallTimeMs = reader.whole();
-  return { id, kind, conversation, sender, about, from, wallTimeMs, text: reader.storedText() };
+  return { id, kind, conversation, sender, about, flags, from, wallTimeMs, text: reader.storedText() };
 }
 
 /** Only its head; null for a message of no conversation. */

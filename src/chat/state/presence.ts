@@ -197,7 +197,9 @@ export interface News {
   readonly pins: ReadonlySet<ConversationIndex>;
   /** Accounts whose profile has changed, with the new one. */
   readonly profiles: ReadonlyMap<AccountIndex, ReadonlySet<string>>;
-  /** How long history is kept has changed. */
+  /** Accounts whose marks in Activity have changed. */
+  readonly activityMarks: ReadonlySet<AccountIndex>;
+  /** How long history is kept has changed, or the version of the rules. */
   readonly history: boolean;
   /** The state was put in place by a snapshot: anything may have changed. */
   readonly everything: boolean;
@@ -211,6 +213,7 @@ interface Gathered extends News {
   readonly reactions: Set<MessageId>;
   readonly pins: Set<ConversationIndex>;
   readonly profiles: Map<AccountIndex, Set<string>>;
+  readonly activityMarks: Set<AccountIndex>;
   history: boolean;
 }
 
@@ -221,6 +224,7 @@ const nothing = (): Gathered => ({
   reactions: new Set(),
   pins: new Set(),
   profiles: new Map(),
+  activityMarks: new Set(),
   history: false,
   everything: false,
 });
@@ -258,6 +262,10 @@ export class PendingNews {
       profiles.set(account, new Set([...(profiles.get(account) ?? []), ...parts]));
   }
 
+  activityMarks(account: AccountIndex): void {
+    for (const it of this.#gathered.values()) it.activityMarks.add(account);
+  }
+
   historyLimits(): void {
     for (const it of this.#gathered.values()) it.history = true;
   }
@@ -269,8 +277,10 @@ export class PendingNews {
       this.#gathered.set(node, nothing());
       return { ...nothing(), everything: true };
     }
-    const { presence, marks, renamed, reactions, pins, profiles, history } = before;
-    const isQuiet = [presence, marks, renamed, reactions, pins, profiles].every(({ size }) => size === 0);
+    const { presence, marks, renamed, reactions, pins, profiles, activityMarks, history } = before;
+    const isQuiet = [presence, marks, renamed, reactions, pins, profiles, activityMarks].every(
+      ({ size }) => size === 0,
+    );
     if (isQuiet && !history) return null;
     this.#gathered.set(node, nothing());
     return before;

@@ -163,6 +163,10 @@ export const REFUSALS = {
     'full',
     'you have begun {limit} talks that others are still in, which is your share: go on in one of these',
   ],
+  'too-many-files': ['invalid', 'a message has 1 to {limit} files'],
+  'not-a-picture': ['invalid', 'a picture is a PNG, JPEG, GIF or WebP file of up to {limit} KiB'],
+  'too-many-pictures': ['full', 'there are already {limit} pictures, the limit of this server'],
+  'too-many-blocks': ['full', 'you have blocked people {limit} times within the stored history, the limit'],
 } as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
 
 export type Refusal = keyof typeof REFUSALS;
@@ -178,6 +182,7 @@ const NODE_REFUSALS = {
   'name-reserved': 'the name {subject} is reserved',
   'profile-bar': '{subject} cannot have a |',
   'profile-invisible': '{subject} has characters that nobody can see',
+  'picture-too-wide': 'a picture has at most {limit} pixels on each side',
   'too-long': '{subject} is longer than {limit} characters',
   'password-short': 'a password has at least {limit} characters',
   'password-is-name': 'this password is your name, choose another one',

@@ -201,6 +201,16 @@ export function accountName(wanted: readonly string[], isTaken: (name: string) =
   }
 }
 
+/** What is wrong with the display name of a room; null if nothing is. Only group conversations have a `~` in their name. */
+export const displayNameFault = (text: string): string | null =>
+  text.includes('~') ? 'the name of a room cannot have a ~' : profileFault('name', text);
+
+/** The name, with its `#`, of a room that has this display name: `Büro Süd` becomes `#buro-sud`. */
+export function roomNameFor(displayName: string): string {
+  const name = plainName(displayName).replaceAll('.', '-').toLowerCase();
+  return `#${nameFault(name) === null ? name : 'room'}`;
+}
+
 function plainName(text: string): string {
   return text
     .slice(0, 200)

@@ -92,10 +92,15 @@ export class ActivityIndex {
     return { lists, wrote: wrote.get(account) ?? 0 };
   }
 
-  /** `answer`: the account had written in its thread before. */
-  concerns(account: AccountIndex, id: MessageId): 'answer' | 'naming' | 'no' {
-    const own = this.#threadOf(id)?.writers.get(account);
-    if (own !== undefined && own < id) return 'answer';
+  /** `answer`: the account had written in its thread before. `muted`: the first messages of threads whose answers do not count. */
+  concerns(
+    account: AccountIndex,
+    id: MessageId,
+    muted: readonly MessageId[] = [],
+  ): 'answer' | 'naming' | 'no' {
+    const thread = this.#threadOf(id);
+    const own = thread?.writers.get(account);
+    if (own !== undefined && own < id && !muted.some((it) => this.#threadOf(it) === thread)) return 'answer';
     const isNamed = this.#naming.get(account)?.has(id) === true || this.#naming.get('all')?.has(id) === true;
     return isNamed ? 'naming' : 'no';
   }

@@ -1,6 +1,8 @@
 import type { Pause } from '../../base/cold-store.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
+import { FLAG } from '../state/message-codec.ts';
+import { activityMarksOf } from '../state/personal.ts';
 import { callsOf } from '../text/links.ts';
 import { looksFor } from './activity-index.ts';
 import type { ChatSummary, Line } from './conversation-types.ts';
@@ -45,7 +47,7 @@ export function* activityOf(
     // An answer may name the account, too.
     if (id === last) continue;
     last = id;
-    const why = activity.concerns(account, id);
+    const why = activity.concerns(account, id, activityMarksOf(state, account).muted);
     const line =
       why === 'no' ? null : yield* state.messages.cold.read(() => textOfOther(state, edits, account, id));
     if (line !== null && (why === 'answer' || isCalled(line.text))) lines.push(line);
@@ -85,7 +87,8 @@ export function* withOlderMentions(
     last = id;
     checked += 1;
     const line = yield* state.messages.cold.read(() => textOfOther(state, edits, account, id));
-    if (line !== null) mentions += yield* state.messages.cold.read(() => countMentions(state, account, [id]));
+    if (line !== null && line.flags === undefined)
+      mentions += yield* state.messages.cold.read(() => countMentions(state, account, [id]));
     looked += looksFor(line?.text ?? '');
     if (looked < LOOKS_FOR_NAME) continue;
     looked = 0;
@@ -94,10 +97,10 @@ export function* withOlderMentions(
   return { ...chat, rings: { ...rings, mentions: Math.max(mentions, rings.mentions) } };
 }
 
-/** A text that somebody else wrote; null: it is none, or the account does not see it. */
+/** A text that somebody else wrote; null: it is none, only a further file of one, or the account does not see it. */
 function textOfOther(state: ChatState, edits: LastEdits, account: AccountIndex, id: MessageId): Line | null {
   const head = state.messages.lineHead(id);
-  if (head === undefined || head.sender === account) return null;
+  if (head === undefined || head.sender === account || (head.flags & FLAG.continued) !== 0) return null;
   const viewer = viewerIn(state, edits, account, head.conversation);
   return viewer !== null && seesText(viewer, id, head) ? seen(viewer, id) : null;
 }

@@ -12,6 +12,8 @@ export interface Line {
   readonly kind: LineKind;
   readonly about: MessageId | 0;
   readonly text: string;
+  /** Bits of `FLAG`; missing: none. */
+  readonly flags?: number;
 }
 
 /** A part of a conversation's history, in the order of time. */
@@ -34,6 +36,8 @@ export interface PageQuery {
 /** A conversation in the list of an account that is in it. */
 export interface ChatSummary {
   readonly name: string;
+  /** Of a room that has one. */
+  readonly displayName?: string | undefined;
   /** 0: nothing of it is kept. */
   readonly last: MessageId | 0;
   readonly lastMs: number;
@@ -61,6 +65,9 @@ export const newestFirst = (a: ChatSummary, b: ChatSummary): number =>
 /** A room as one account sees it. */
 export interface RoomSummary {
   readonly name: string;
+  readonly displayName?: string | undefined;
+  /** Who sent the caller's open invitation, if that is known. */
+  readonly invitedBy?: string | undefined;
   readonly entry: RoomEntry;
   readonly shows: RoomShows;
   readonly members: number;
@@ -85,6 +92,8 @@ export interface MemberSummary {
   readonly isOnline: boolean;
   /** Empty: none. */
   readonly displayName: string;
+  /** The ID of their picture's file. */
+  readonly picture?: string | undefined;
 }
 
 /** One emoji below a message. */
@@ -122,6 +131,7 @@ export interface PinnedMessages {
 export interface OutsiderSummary {
   readonly name: string;
   readonly is: 'invited' | 'removed' | 'banned';
+  readonly invitedBy?: string | undefined;
 }
 
 /** A webhook of a room. */

@@ -4,6 +4,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { conversationCalled, knowsRoom } from '../state/conversation-tables.ts';
 import type { StoredFile } from '../state/margins.ts';
 import type { AppPassword } from '../state/people.ts';
+import { activityMarksOf, type ActivityMarks } from '../state/personal.ts';
 import { unreceivedBy, type News } from '../state/presence.ts';
 import type { Refusal } from '../state/result.ts';
 import { needsTrimming } from '../state/retention.ts';
@@ -78,6 +79,10 @@ export class ConversationViews {
 
   shows(state: ChatState): boolean {
     return this.#state === state;
+  }
+
+  get rules(): number {
+    return this.#state.rules;
   }
 
   get limits(): ConversationLimits {
@@ -263,6 +268,10 @@ export class ConversationViews {
   /** What concerns the account in all its rooms, below this message. Yields about every millisecond. */
   activity(account: AccountIndex, below: number): Generator<Pause, Activity> {
     return activityOf(this.#state, this.#remembered, account, below);
+  }
+
+  activityMarks(account: AccountIndex): ActivityMarks {
+    return activityMarksOf(this.#state, account);
   }
 
   /** What to look for, for the terms that somebody typed. Yields about every millisecond. */

@@ -93,6 +93,7 @@ export function summaryOf(
       : { notify: levelOf(state, conversation, account), mentions };
   return {
     name: nameFor(state, account, conversation),
+    displayName: (conversation.kind === 'room' && conversation.displayName) || undefined,
     last,
     lastMs: last === 0 ? 0 : (state.messages.line(last)?.wallTimeMs ?? 0),
     readUpTo: marks.readUpTo,

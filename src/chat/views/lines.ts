@@ -6,6 +6,7 @@ import type {
   MessageReactions,
   RoomSummary,
 } from './conversation-types.ts';
+import { FLAG } from '../state/message-codec.ts';
 import type { AppPassword } from '../state/people.ts';
 import type { OwnFacts, PersonCard } from './people-views.ts';
 import { saidText, toDevice } from '../text/visible-text.ts';
@@ -16,12 +17,15 @@ const shown = (text: string): string => saidText(text.replaceAll('\n', ' / ').re
 
 const isSaid = ({ kind }: Line): boolean => kind === 'text' || kind === 'edited' || kind === 'notice';
 
+const flagsOf = ({ flags = 0 }: Line): string =>
+  `${(flags & FLAG.thread) === 0 ? '' : '+thread'}${(flags & FLAG.continued) === 0 ? '' : '+continued'}`;
+
 /** A line with all its fields, as programs read it: `18|#room|ann|2026-01-31T12:00:01.000Z|text|0|hi`. */
-export const fieldsOf = (it: Line): string =>
-  `${it.id}|${it.conversation}|${it.from}|${iso(it.wallTimeMs)}|${it.kind}|${it.about}|${toDevice(it.text)}`;
+export const fieldsOf = (it: Line, withFlags = false): string =>
+  `${it.id}|${it.conversation}|${it.from}|${iso(it.wallTimeMs)}|${it.kind}${withFlags ? flagsOf(it) : ''}|${it.about}|${toDevice(it.text)}`;
 
 /** The same pushed to a device. */
-export const devicePushLine = (it: Line): string => `@${fieldsOf(it)}\n`;
+export const devicePushLine = (it: Line, withFlags = false): string => `@${fieldsOf(it, withFlags)}\n`;
 
 /**
  * What is said in a room, as a person reads it: `mason in #room: hello`. No message and no reply looks like it, for a message begins with a name and
@@ -91,14 +95,22 @@ export const reactionLine = ({ id, reactions }: MessageReactions): string =>
 /** A conversation in a list: for programs, or for people. */
 export const chatLine = (it: ChatSummary, reader: 'program' | 'person'): string =>
   reader === 'program'
-    ? `${it.name}|last=${it.last};at=${iso(it.lastMs)};unread=${it.unread};read=${it.readUpTo};received=${it.receivedUpTo}${ringsOf(it)}${marksOf(it)}${writersOf(it)}${talkersOf(it)}`
-    : `[${it.name}, ${unreadWords(it)}, ${iso(it.lastMs).slice(0, 16).replace('T', ' ')}]`;
+    ? `${it.name}|last=${it.last};at=${iso(it.lastMs)};unread=${it.unread};read=${it.readUpTo};received=${it.receivedUpTo}${ringsOf(it)}${marksOf(it)}${writersOf(it)}${talkersOf(it)}${displayOf(it)}`
+    : `[${alsoCalled(it.name, it.displayName)}, ${unreadWords(it)}, ${iso(it.lastMs).slice(0, 16).replace('T', ' ')}]`;
 
 const ringsOf = ({ rings }: ChatSummary): string =>
   rings === null ? '' : `;mentions=${rings.mentions};notify=${rings.notify}`;
 
 const talkersOf = ({ talk }: Pick<ChatSummary, 'talk'>): string =>
   talk === null ? '' : `;talk=${talk.join(',')}`;
+
+/** A field that is left out where it does not apply. */
+export const fieldIf = (name: string, value: string | undefined): string =>
+  value === undefined ? '' : `;${name}=${value}`;
+
+/** Percent-encoded, because it may contain `;` and `=`. */
+const displayOf = ({ displayName }: Pick<ChatSummary, 'displayName'>): string =>
+  fieldIf('display', displayName && encodeURIComponent(displayName));
 
 const marksOf = ({ unreadFrom, isStarred }: ChatSummary): string =>
   `${unreadFrom === 0 ? '' : `;marked=${unreadFrom}`}${isStarred ? ';star=yes' : ''}`;
@@ -128,12 +140,12 @@ export const roomLine = (it: RoomSummary, reader: 'program' | 'person'): string 
   const ranked = rank === null ? '' : `;rank=${rank}`;
   const ruled = `${writersOf(it)}${topics === 'all' ? '' : `;topics=${topics}`}${speaks ? ';speaks=yes' : ''}${talkersOf(it)}`;
   if (reader === 'program')
-    return `${name}|entry=${entry};members=${members};role=${role};shows=${shows}${ranked}${ruled}|${toDevice(topic)}`;
+    return `${name}|entry=${entry};members=${members};role=${role};shows=${shows}${ranked}${ruled}${displayOf(it)}${fieldIf('by', it.invitedBy)}|${toDevice(topic)}`;
   const own = rank === null ? OWN_ROLE[role] : OWN_RANK[rank];
   const writers = writes === 'operators' && speaks ? `${WRITERS.operators}, and you` : WRITERS[writes];
   const entered = entry === 'open' ? 'open' : 'by invitation';
-  const words = `${it.talk === null ? entered : 'a talk'}, ${members} in it${own}${writers}`;
-  return `[${name} ${words}${topic === '' ? '' : `: ${shown(topic)}`}]`;
+  const words = `${it.talk === null ? entered : 'a talk'}, ${members} in it${own}${it.invitedBy === undefined ? '' : ` by ${it.invitedBy}`}${writers}`;
+  return `[${alsoCalled(name, it.displayName)} ${words}${topic === '' ? '' : `: ${shown(topic)}`}]`;
 };
 
 export const memberLine = (it: MemberSummary, reader: 'program' | 'person'): string => {
@@ -145,7 +157,7 @@ export const memberLine = (it: MemberSummary, reader: 'program' | 'person'): str
     return `[${alsoCalled(name, displayName)}${rank}${isOnline ? ', online' : ''}]`;
   }
   const facts = `role=${role};online=${isOnline ? 'yes' : 'no'}${isOperator ? ';rank=operator' : ''}${speaks ? ';speaks=yes' : ''}`;
-  return `${name}|${facts}${displayName === '' ? '' : `|${shown(displayName)}`}`;
+  return `${name}|${facts}${fieldIf('picture', it.picture)}${displayName === '' ? '' : `|${shown(displayName)}`}`;
 };
 
 /** A person found by a part of a name. `own`: that is who asks. */
@@ -156,11 +168,21 @@ export const personLine = (
 ): string => {
   const { name, displayName, status, away, isBot, isOnline } = it;
   const yes = (is: boolean): string => (is ? 'yes' : 'no');
-  const { quietUntilMs = 0, mail = '', companyMs = 0, lapsesMs = 0, password = 'own' } = own ?? {};
+  const {
+    quietUntilMs = 0,
+    quietHours = '',
+    mail = '',
+    companyMs = 0,
+    lapsesMs = 0,
+    password = 'own',
+  } = own ?? {};
   if (reader === 'program') {
     const told = [
       `online=${yes(isOnline)}`,
       `bot=${yes(isBot)}`,
+      ...(it.statusUntilMs === undefined ? [] : [`until=${iso(it.statusUntilMs)}`]),
+      ...(it.picture === undefined ? [] : [`picture=${it.picture}`]),
+      ...(quietHours === '' ? [] : [`hours=${quietHours}`]),
       ...(quietUntilMs === 0 ? [] : [`quiet=${iso(quietUntilMs)}`]),
       ...(mail === '' ? [] : [`mail=${mail}`]),
       ...(lapsesMs === 0 ? [] : [`company=${iso(companyMs)}`, `lapses=${iso(lapsesMs)}`]),
@@ -172,7 +194,8 @@ export const personLine = (
     isBot ? 'bot' : '',
     isOnline ? 'online' : '',
     away === '' ? '' : `away: ${away}`,
-    status,
+    it.statusUntilMs === undefined ? status : `${status} until ${iso(it.statusUntilMs)}`,
+    quietHours === '' ? '' : `quiet hours ${quietHours}`,
     quietUntilMs === 0 ? '' : `notified of nothing until ${iso(quietUntilMs)}`,
     mail === '' ? '' : `mail goes to ${mail}`,
     lapsesMs === 0 ? '' : `logged in until ${iso(lapsesMs)}`,
@@ -195,5 +218,5 @@ export const appLine = ({ name, createdMs }: AppPassword, reader: 'program' | 'p
     ? `${shown(name)}|created=${iso(createdMs)}`
     : `[${shown(name)}, since ${iso(createdMs).slice(0, 16).replace('T', ' ')}]`;
 
-const alsoCalled = (name: string, displayName: string): string =>
+const alsoCalled = (name: string, displayName = ''): string =>
   displayName === '' ? name : `${name} (${shown(displayName)})`;

@@ -10,9 +10,21 @@ import {
   type Subscription,
   type Undecided,
 } from '../state/settings-and-hooks.ts';
-import { levelOf, memberOf, sideOf, type Conversation, type Room } from '../state/conversation.ts';
+import {
+  levelOf,
+  memberOf,
+  sideOf,
+  type Conversation,
+  type Level,
+  type Room,
+} from '../state/conversation.ts';
 import { nameFor } from '../state/conversation-tables.ts';
 import { plainText } from '../text/markup.ts';
+import { endOfQuietHours } from '../text/quiet-hours.ts';
+import { FLAG } from '../state/message-codec.ts';
+import { callsOf } from '../text/links.ts';
+import type { Line } from './conversation-types.ts';
+import { activityMarksOf, fileWithId } from '../state/personal.ts';
 import { saidLines } from '../text/visible-text.ts';
 import { countMentions } from './unread-texts.ts';
 import { isText, seen, viewerOf } from './who-sees.ts';
@@ -75,8 +87,9 @@ export class OutsideViews {
   }
 
   /** Until when the account wants no notices, as times are shown; 0: it takes them. */
-  quietUntilMs(account: AccountIndex): number {
-    return this.#state.people.personOf(account).quietUntilMs;
+  quietUntilMs(account: AccountIndex, wallTimeMs: number): number {
+    const { quietUntilMs, quietHours } = this.#state.people.personOf(account);
+    return Math.max(quietUntilMs, endOfQuietHours(quietHours, wallTimeMs));
   }
 
   subscriptions(account: AccountIndex): readonly Subscription[] {
@@ -119,12 +132,35 @@ function noticeOf(state: ChatState, account: AccountIndex, id: MessageId): PushN
   const viewer = viewerOf(state, null, account, conversation);
   const line = viewer === null ? null : seen(viewer, id);
   if (line === null || !['text', 'edited', 'notice'].includes(line.kind)) return null;
-  const level = levelOf(state, conversation, account);
+  const level = levelForLine(state, conversation, account, line);
   const isWanted = level === 'all' || (level === 'mentions' && countMentions(state, account, [id]) > 0);
   if (!isWanted || hasRead(state, conversation, account, id)) return null;
   const { from } = line;
   const text = plainText(saidLines(line.text));
   return { account: person.name, conversation: nameFor(state, account, conversation), from, id, text };
+}
+
+/** How far up a chain of replies a muted thread is looked for. */
+const MAX_DEPTH = 100;
+
+/** The account's level in the conversation, lowered for comments, further files of a message, and replies in muted threads. */
+function levelForLine(
+  state: ChatState,
+  conversation: Readonly<Conversation>,
+  account: AccountIndex,
+  { about, text, flags = 0 }: Line,
+): Level['level'] {
+  const level = levelOf(state, conversation, account);
+  if (level === 'none' || (flags & FLAG.continued) !== 0) return 'none';
+  const { muted } = activityMarksOf(state, account);
+  for (let up = about, depth = 0; up !== 0 && muted.length > 0 && depth < MAX_DEPTH; depth += 1) {
+    if (muted.includes(up)) {
+      const calls = callsOf(state.accounts.get(account)?.name ?? '', state.people.personOf(account).isBot);
+      return calls(text) ? 'mentions' : 'none';
+    }
+    up = state.messages.lineHead(up)?.about ?? 0;
+  }
+  return (flags & FLAG.thread) === 0 ? level : 'mentions';
 }
 
 /** An account that has written since has read what came before, unless it has only replied. */
@@ -201,17 +237,16 @@ export class FileViews {
   }
 
   get count(): number {
-    return this.#state.files.size;
+    return this.#state.files.size + this.#state.pictures.size;
   }
 
   get bytes(): number {
     return this.#state.files.bytes;
   }
 
-  /** Null if no message has it, or not any more. */
+  /** Null if it is neither a message's file nor a user's picture, or not any more. */
   find(id: string): StoredFile | null {
-    const message = this.#state.files.messageWith(id);
-    return message === undefined ? null : (this.#state.margins.get(message)?.file ?? null);
+    return fileWithId(this.#state, id);
   }
 
   *all(): Iterable<StoredFile> {
@@ -219,6 +254,7 @@ export class FileViews {
       const file = this.find(id);
       if (file !== null) yield file;
     }
+    for (const { file } of this.#state.pictures.values()) yield file;
   }
 
   /** When its message was sent, in milliseconds since 1970; 0 if no message has it. */

@@ -31,6 +31,7 @@ import type { Account } from '../state/records.ts';
 import { NO_PASSWORD, sharedSettings, type Hook, type Subscription } from '../state/settings-and-hooks.ts';
 import type { HookSummary } from './conversation-types.ts';
 import { hookSummary } from './room-views.ts';
+import { endOfQuietHours } from '../text/quiet-hours.ts';
 import { folded } from '../text/search-terms.ts';
 import { isSaidBy, isText } from './who-sees.ts';
 
@@ -161,6 +162,7 @@ export class PeopleViews {
           (it.mailedUpTo === 0 || it.mailedUpTo === unsent(it.account)) &&
           it.ban === null &&
           it.quietUntilMs <= wallTimeMs &&
+          endOfQuietHours(it.quietHours, wallTimeMs) === 0 &&
           !presence.online.has(it.account) &&
           !isResting(this.#state, it),
       )
@@ -220,6 +222,10 @@ export interface PersonCard {
   readonly name: string;
   readonly displayName: string;
   readonly status: string;
+  /** When the status expires, if it does. */
+  readonly statusUntilMs?: number | undefined;
+  /** The ID of their picture's file. */
+  readonly picture?: string | undefined;
   readonly away: string;
   readonly isBot: boolean;
   readonly isOnline: boolean;
@@ -229,6 +235,8 @@ export interface PersonCard {
 export interface OwnFacts {
   /** Until when they want to be notified of nothing. */
   readonly quietUntilMs: number;
+  /** Empty if there are none. */
+  readonly quietHours: string;
   /** Empty if there is none. */
   readonly mail: string;
   /** Their last login with the company's provider, if such logins grow old. */
@@ -247,6 +255,7 @@ export function ownFacts(state: ChatState, account: AccountIndex): OwnFacts {
   const shown = (timeMs: number): number => nowMs + timeMs - state.atMs;
   return {
     quietUntilMs: person.quietUntilMs > nowMs ? person.quietUntilMs : 0,
+    quietHours: person.quietHours,
     mail: person.mail,
     companyMs: untilMs === null ? 0 : shown(person.companyMs),
     lapsesMs: untilMs === null ? 0 : shown(untilMs),
@@ -302,9 +311,20 @@ export function cardCalled(state: ChatState, name: string): PersonCard | null {
   return account === undefined ? null : cardOf(state, account);
 }
 
-function cardOf({ people, presence }: ChatState, { index, name }: Readonly<Account>): PersonCard {
-  const { displayName, status, away, isBot } = people.personOf(index);
-  return { name, displayName, status, away, isBot, isOnline: presence.online.has(index) };
+function cardOf(state: ChatState, { index, name }: Readonly<Account>): PersonCard {
+  const { displayName, status, statusUntilMs, away, isBot } = state.people.personOf(index);
+  const hasEnd = statusUntilMs !== 0 && status !== '';
+  const isExpired = hasEnd && statusUntilMs <= shownNow(state);
+  return {
+    name,
+    displayName,
+    status: isExpired ? '' : status,
+    statusUntilMs: hasEnd && !isExpired ? statusUntilMs : undefined,
+    picture: state.pictures.get(index)?.file.id,
+    away,
+    isBot,
+    isOnline: state.presence.online.has(index),
+  };
 }
 
 /** Lines that are looked at before others have their turn. */

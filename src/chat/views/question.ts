@@ -13,6 +13,8 @@ export interface Asker {
   readonly views: ConversationViews;
   readonly account: AccountIndex;
   readonly reader: 'program' | 'person';
+  /** Whether the kinds of lines carry their flags. */
+  readonly wantsFlags?: boolean;
   /** The line with file addresses that can be opened. */
   readonly readable: (line: Line) => Line;
   /** Whether the request is about to time out. An answer that can be continued then returns what it has. */
@@ -98,12 +100,12 @@ export const named = (names: readonly string[], what: string, reader: Asker['rea
 
 /** Lines of conversations, with all fields for programs. `where`: whether people are told the conversation, too. */
 export const linesFor = (
-  { reader, readable }: Pick<Asker, 'reader' | 'readable'>,
+  { reader, readable, wantsFlags }: Pick<Asker, 'reader' | 'readable' | 'wantsFlags'>,
   lines: readonly Line[],
   where: boolean,
 ): Iterable<string> =>
   lazily(lines, (line) =>
-    reader === 'person' ? historyLine(readable(line), where) : fieldsOf(readable(line)),
+    reader === 'person' ? historyLine(readable(line), where) : fieldsOf(readable(line), wantsFlags),
   );
 
 /** Each line is made when it is its turn to be written. */

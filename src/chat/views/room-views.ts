@@ -1,4 +1,4 @@
-import { against, blocksOf, isOperatorOf, memberOf, type Room } from '../state/conversation.ts';
+import { against, blocksOf, isOperatorOf, memberOf, type Place, type Room } from '../state/conversation.ts';
 import { conversationCalled, knowsRoom, nameFor } from '../state/conversation-tables.ts';
 import { accountCalled } from '../state/people.ts';
 import type { Refusal } from '../state/result.ts';
@@ -79,6 +79,8 @@ function summaryFor(state: ChatState, room: Readonly<Room>, account: AccountInde
   const rank = rankIn(room, account);
   return {
     name,
+    displayName: room.displayName === '' ? undefined : room.displayName,
+    invitedBy: inviterOf(state, room.places.get(account)),
     entry,
     shows,
     members,
@@ -94,6 +96,9 @@ function summaryFor(state: ChatState, room: Readonly<Room>, account: AccountInde
     },
   };
 }
+
+const inviterOf = ({ accounts }: ChatState, place: Place | undefined): string | undefined =>
+  place?.kind === 'invited' && place.by !== undefined ? accounts.get(place.by)?.name : undefined;
 
 /** The others for whom a talk was begun and who still have an account; null: it is none. */
 export const talkersIn = (
@@ -169,6 +174,7 @@ function memberSummary(state: ChatState, room: Readonly<Room>, index: AccountInd
     speaks: place.speaks,
     isOnline: state.presence.online.has(index),
     displayName: state.people.personOf(index).displayName,
+    picture: state.pictures.get(index)?.file.id,
   };
 }
 
@@ -203,10 +209,11 @@ export function outsidersOf(
   if (room.kind !== 'room') return 'no-room';
   const isOperator = isOperatorOf(room, account);
   return [...room.places]
-    .flatMap(([index, { kind }]): OutsiderSummary[] => {
+    .flatMap(([index, place]): OutsiderSummary[] => {
+      const { kind } = place;
       const other = state.accounts.get(index);
       if (other === undefined || kind === 'member' || (kind !== 'invited' && !isOperator)) return [];
-      return [{ name: other.name, is: OUTSIDE[kind] }];
+      return [{ name: other.name, is: OUTSIDE[kind], invitedBy: inviterOf(state, place) }];
     })
     .sort((a, b) => (a.name.toLowerCase() < b.name.toLowerCase() ? -1 : 1));
 }

@@ -160,6 +160,8 @@ function count(
         answer = id;
         return 'nothing';
       }
+      // A comment stays in its thread, and several files count once.
+      if (head.flags !== 0) continue;
       if (head.kind !== 'deleted' && isWrittenFor(viewer, id, head.sender)) take(id, head);
       if (unread.length === COUNTED) return 'more';
     }

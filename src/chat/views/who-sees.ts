@@ -136,9 +136,18 @@ export function seen(viewer: Viewer, id: MessageId): Line | null {
   const { state, account, conversation, blocks } = viewer;
   const line = state.messages.line(id);
   if (line === undefined || !sees(viewer, id, line)) return null;
-  const { from, wallTimeMs, sender, about } = line;
+  const { from, wallTimeMs, sender, about, flags } = line;
   const as = (kind: Line['kind'], text: string): Line => {
-    return { id, conversation: nameFor(state, account, conversation), from, wallTimeMs, kind, about, text };
+    const shown = {
+      id,
+      conversation: nameFor(state, account, conversation),
+      from,
+      wallTimeMs,
+      kind,
+      about,
+      text,
+    };
+    return flags === 0 ? shown : { ...shown, flags };
   };
   switch (line.kind) {
     case 'text':

@@ -225,6 +225,7 @@ export class Answers {
       },
       account,
       reader,
+      wantsFlags: connection.wantsFlags,
       readable: (line) => readable(line, files, reader),
       isLate: () => clock.nowMs() >= lateAtMs,
       watchPeople: (wanted) => (connection.watchesPeople = wanted === 'on'),

@@ -90,6 +90,8 @@ export class Connection {
   lineCredit: number | null = null;
   /** Whether its device wants all lines instead of a gap. */
   wantsAllLines = false;
+  /** Whether the kinds of its lines carry their flags. Older clients would skip such lines. */
+  wantsFlags = false;
   /** Set once a person has typed a command about rooms here: they get what is said in rooms after this message. */
   readsRoomsFrom: number | null = null;
   /** Whether it is told who comes and goes. */

@@ -1,6 +1,6 @@
 import type { Pause, PendingReads } from '../../base/cold-store.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
-import { gapNotice, historyNotice } from '../../chat/pipe/replies.ts';
+import { gapNotice, historyNotice, standingNotices } from '../../chat/pipe/replies.ts';
 import type { ConnectionView } from '../../chat/views/chat-views.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';
@@ -76,11 +76,16 @@ export class Feeds {
     views: ConversationViews,
   ): Outcome {
     if (account === null) return 'done';
+    const format = (line: Line): string =>
+      devicePushLine(readable(line, this.#service.context.files, 'program'), connection.wantsFlags);
     let { feed } = connection;
     if (feed?.account !== account.index) {
       feed = feedFrom(account.index, receivedUpTo, !connection.wantsAllLines);
       connection.feed = feed;
-      this.#service.writes.write(connection, historyNotice(views.limits));
+      this.#service.writes.write(
+        connection,
+        historyNotice(views.limits) + standingNotices(account.index, views),
+      );
     }
     if (feed.mayHaveGap) {
       const { upTo } = feed;
@@ -102,13 +107,13 @@ export class Feeds {
       );
       if (lines === null) return 'loading';
       const max = batchFor(connection);
-      this.#writeAll(connection, lines, this.#forDevice);
+      this.#writeAll(connection, lines, format);
       gap.from = lines.at(-1)?.id ?? gap.end;
       if (lines.length === max) continue;
       feed.gap = null;
       feed.upTo = gap.end;
     }
-    return this.#goOn(connection, feed, views, 'all', this.#forDevice);
+    return this.#goOn(connection, feed, views, 'all', format);
   }
 
   #showRooms(
@@ -131,9 +136,6 @@ export class Feeds {
         : roomPushLine(readable(line, this.#service.context.files, 'person')),
     );
   }
-
-  readonly #forDevice = (line: Line): string =>
-    devicePushLine(readable(line, this.#service.context.files, 'program'));
 
   #goOn(
     connection: Connection,

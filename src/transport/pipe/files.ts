@@ -1,6 +1,9 @@
 import type { TypedCommand } from '../../chat/commands/index.ts';
+import { MAX_PIXELS } from '../../chat/commands/picture.ts';
+import { refusalText } from '../../chat/text/refusals.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
-import { NOT_LOGGED_IN, conversationReply, nothingDone } from '../../chat/pipe/replies.ts';
+import { NOT_LOGGED_IN, conversationReply, invalidReply, nothingDone } from '../../chat/pipe/replies.ts';
+import type { StoredFile } from '../../chat/state/margins.ts';
 import { refused } from '../../chat/state/result.ts';
 import { fromDevice } from '../../chat/text/visible-text.ts';
 import { completeFileText, plainFileText, textWithFile } from '../../chat/text/file-address.ts';
@@ -37,35 +40,53 @@ export function readable<Message extends { readonly text: string }>(
   return { ...message, text: reader === 'person' ? plainFileText(text) : text };
 }
 
-type SendFile = Extract<TypedCommand, { readonly kind: 'file' | 'answer' }>;
+type SendFile = Extract<TypedCommand, { readonly kind: 'file' | 'answer' | 'files' | 'picture' }>;
+type Secured = Omit<Upload, 'account'>;
 
 const NO_FILES = nothingDone('this node keeps no files');
 const NO_SIZE = { width: null, height: null };
 
-/** Sends a file: makes sure that a majority has the bytes, and then submits the message. */
+/** Sends files: makes sure that a majority has the bytes, and then submits the command. */
 export function* sendFile(service: PipeService, item: PendingRequest, request: SendFile): Steps {
   const { views, files, node } = service.context;
   const { connection } = item;
   const account = views.connection(node, connection.number)?.account ?? null;
   if (account === null) return NOT_LOGGED_IN;
-  // A message may already have this file. The cluster knows whether this is a repetition of the same command.
-  const sent = views.files()?.find(request.id) ?? null;
-  if (sent === null && files === undefined) return NO_FILES;
-  const known =
-    sent === null ? yield* secured(service, item, request.id, account.index) : { ...sent, ...NO_SIZE };
-  if (known === null) return conversationReply(refused('no-upload', request.id));
-  const { id, name, type, bytes, checksum } = known;
+  const uploads: Secured[] = [];
+  for (const id of 'ids' in request ? request.ids : [request.id]) {
+    // A message may already have this file. The cluster knows whether this is a repetition of the same command.
+    const sent = views.files()?.find(id) ?? null;
+    if (sent === null && files === undefined) return NO_FILES;
+    const known = sent === null ? yield* secured(service, item, id, account.index) : { ...sent, ...NO_SIZE };
+    if (known === null) return conversationReply(refused('no-upload', id));
+    uploads.push(known);
+  }
+  if (request.kind === 'picture') {
+    const [upload] = uploads;
+    if (Math.max(upload?.width ?? 0, upload?.height ?? 0) > MAX_PIXELS)
+      return invalidReply(refusalText('picture-too-wide', { limit: MAX_PIXELS }));
+    return yield* service.runner.submitted(item, {
+      kind: 'picture',
+      file: upload === undefined ? null : storedOf(upload),
+    });
+  }
   const said = connection.isDevice ? fromDevice(request.caption) : request.caption;
-  const where =
-    request.kind === 'file'
-      ? ({ kind: 'file', to: request.to } as const)
-      : ({ kind: 'answer', message: request.message } as const);
-  return yield* service.runner.submitted(item, {
-    ...where,
-    text: textWithFile(said, { ...known, isGone: false }),
-    file: { id, name, type, bytes, checksum },
-  });
+  const parts = uploads.map((it, at) => ({
+    text: textWithFile(at === 0 ? said : '', { ...it, isGone: false }),
+    file: storedOf(it),
+  }));
+  const [first] = parts;
+  if (request.kind === 'files') return yield* service.runner.submitted(item, { ...request, parts });
+  return first === undefined ? NO_FILES : yield* service.runner.submitted(item, { ...request, ...first });
 }
+
+const storedOf = ({ id, name, type, bytes, checksum }: Secured): StoredFile => ({
+  id,
+  name,
+  type,
+  bytes,
+  checksum,
+});
 
 const secured = (
   { context, flow, writes }: PipeService,

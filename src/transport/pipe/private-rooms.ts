@@ -40,5 +40,6 @@ export function discreet(
 function roomIn(request: Request): string | null {
   if ('room' in request) return request.room;
   if ('conversation' in request) return request.conversation;
+  if (request.kind === 'files') return 'to' in request.target ? request.target.to : null;
   return 'to' in request ? request.to : null;
 }

@@ -2,6 +2,7 @@ import type { AccountIndex, ConversationIndex } from '../../chat/ids.ts';
 import {
   CHANGED_NOTICE,
   REPLACED_NOTICE,
+  activityMarksNotice,
   clientLoggedOutNotice,
   clientPushLine,
   historyNotice,
@@ -14,6 +15,7 @@ import {
   profileNotice,
   pushLine,
   reactionsNotice,
+  standingNotices,
   type Reply,
 } from '../../chat/pipe/replies.ts';
 import type { Request } from '../../chat/pipe/requests.ts';
@@ -89,10 +91,21 @@ export class Pushes {
     return replaced;
   }
 
-  /** Flow control for devices, which cannot stop reading the socket while they wait for a reply. */
-  credit(connection: Connection, { lines, all }: Extract<Request, { readonly kind: 'credit' }>): Reply {
-    connection.lineCredit = (connection.lineCredit ?? 0) + lines;
-    connection.wantsAllLines ||= all;
+  /** Sets what the connection is sent unasked. `credit` is flow control for devices, which cannot stop reading the socket while they wait for a reply. */
+  configure(
+    connection: Connection,
+    request: Extract<Request, { readonly kind: 'queue' | 'credit' | 'flags' }>,
+  ): Reply {
+    if (request.kind === 'queue') {
+      connection.wantsPlace = true;
+      return oneLine('ok', 'Your passwords wait for their turn');
+    }
+    if (request.kind === 'flags') {
+      connection.wantsFlags = true;
+      return oneLine('ok', '[lines have flags]');
+    }
+    connection.lineCredit = (connection.lineCredit ?? 0) + request.lines;
+    connection.wantsAllLines ||= request.all;
     this.roomAgain(connection);
     return oneLine('ok', `[credit for ${connection.lineCredit} lines]`);
   }
@@ -329,6 +342,8 @@ const isListening = ({ watchesPeople, isDevice, feed }: Connection): boolean =>
 /** What a device of this account is told. */
 function* noticesFor(account: AccountIndex, news: News, views: ConversationViews): Generator<string> {
   if (news.history) yield historyNotice(views.limits);
+  if (news.history || news.everything) yield standingNotices(account, views);
+  else if (news.activityMarks.has(account)) yield activityMarksNotice(views.activityMarks(account));
   if (news.everything || news.renamed.has(account)) yield CHANGED_NOTICE;
   const marks: Iterable<ConversationIndex> = news.marks.get(account) ?? [];
   for (const conversation of marks) {

@@ -48,7 +48,7 @@ export const objection = (
   const known = untilUpgrade(version, request);
   if (typeof known === 'string') return invalidReply(known);
   if (request.kind === 'hello' || request.kind === 'bye' || request.kind === 'irc') return null;
-  if (request.kind === 'credit') return null;
+  if (request.kind === 'credit' || request.kind === 'flags') return null;
   if (request.kind === 'help') return helpFor(version);
   if (connection.role.kind === 'refused-client') return connection.role.reply;
   if (request.kind === 'queue')

@@ -7,7 +7,6 @@ import {
   mayStillHappen,
   notIrc,
   nothingDone,
-  oneLine,
   replyTo,
   textOf,
   tooMuch,
@@ -178,7 +177,9 @@ export class RequestRunner {
       }
       case 'file':
       case 'answer':
-        if (request.kind === 'answer' || request.to.startsWith('#')) this.#readsRooms(connection);
+      case 'files':
+      case 'picture':
+        if (request.kind !== 'file' || request.to.startsWith('#')) this.#readsRooms(connection);
         this.#carryOut(item, sendFile(this.#service, item, request));
         return;
       case 'question':
@@ -205,11 +206,9 @@ export class RequestRunner {
         this.#bye(connection, item);
         return;
       case 'queue':
-        connection.wantsPlace = true;
-        item.answer(oneLine('ok', 'Your passwords wait for their turn'));
-        return;
       case 'credit':
-        item.answer(this.#service.pushes.credit(connection, request));
+      case 'flags':
+        item.answer(this.#service.pushes.configure(connection, request));
         return;
       case 'help':
       case 'invalid':

@@ -19,6 +19,7 @@ const OTHERS: Readonly<Record<Exclude<Request['kind'], TypedCommand['kind']>, Tr
   help: AT_ONCE,
   queue: AT_ONCE,
   credit: AT_ONCE,
+  flags: AT_ONCE,
   invalid: AT_ONCE,
 };
 

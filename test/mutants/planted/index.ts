@@ -29,6 +29,7 @@ import { snapshotFileBugs } from './snapshots-on-disk.ts';
 import { snapshotBugs } from './snapshots.ts';
 import { serverBugs } from './servers.ts';
 import { transferBugs } from './transfer.ts';
+import { version6Bugs } from './version-6.ts';
 import { versionBugs } from './versions.ts';
 
 /** All planted bugs, in the order in which they are listed and looked for. */
@@ -57,6 +58,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...historyBugs,
   ...rankBugs,
   ...orderBugs,
+  ...version6Bugs,
   ...hookBugs,
   ...fileBugs,
   ...peopleBugs,

@@ -312,7 +312,10 @@ export class HelloClient {
         this.#world.deviceOracle.told(this.who, key, line, lines);
       return;
     }
-    const answer: Answer = { code, lines: /^(3|reply|answer|file)\|/.test(line) ? [text] : [...lines, text] };
+    const answer: Answer = {
+      code,
+      lines: /^(3|reply|comment|answer|file)\|/.test(line) ? [text] : [...lines, text],
+    };
     this.#world.clientOracle.told(invocation, answer, executed);
   }
 }

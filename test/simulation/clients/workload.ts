@@ -174,6 +174,7 @@ export function orderLine(
   if (luck < 0.7) return `read|${stream.pick([room, device])}|${mine}${stream.pick(['', '|seen'])}`;
   if (luck < 0.76) return `star|${stream.pick([room, device])}|${stream.pick(['yes', 'no'])}`;
   if (luck < 0.84) return `talk|d0,d1,w${stream.below(2)}`;
+  if (luck < 0.86) return `comment|${line}|${texts.next()}`;
   if (luck < 0.88) return `reply|${line}|${texts.next()}`;
   if (luck < 0.9) return `file|${room}|${newFile(stream)}|${texts.next()}`;
   // Where no program reads that takes texts as they are.

@@ -15,7 +15,7 @@ const SINCE = {
   ...since(5, ['unread', 'unsay', 'limit-chat', 'talk', 'answer']),
   ...since(5, ['app', 'unapp', 'log-in-app', 'vouch', 'renew-password']),
   ...since(5, ['bring', 'bring-people', 'unbring', 'rest']),
-  ...since(6, ['depart']),
+  ...since(6, ['comment', 'depart']),
 };
 type Known = Extract<CommandBody, { readonly kind: keyof typeof SINCE }>;
 

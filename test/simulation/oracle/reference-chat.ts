@@ -385,6 +385,7 @@ export class ReferenceChat {
       case 'unhook':
         return talk.hooks.change(by.name, body, said);
       case 'reply':
+      case 'comment':
       case 'notice':
       case 'file':
       case 'pin':

@@ -24,7 +24,7 @@ export function executeMargins(
   state: ReferenceState,
   talk: ReferenceTalk,
   by: RefAccount,
-  body: Of<'reply' | 'notice' | 'file' | 'pin' | 'unpin' | 'unread' | 'answer'>,
+  body: Of<'reply' | 'comment' | 'notice' | 'file' | 'pin' | 'unpin' | 'unread' | 'answer'>,
   said: ChatResult,
 ): ChatResult {
   switch (body.kind) {
@@ -40,6 +40,7 @@ export function executeMargins(
     case 'file':
       return isFull(state, talk) ?? sendFile(state, talk, by, body, said);
     case 'answer':
+    case 'comment':
     case 'reply': {
       if (body.kind === 'answer' && said.kind === 'refused' && said.why.startsWith('file')) return said;
       const full = isFull(state, talk);

@@ -46,7 +46,10 @@ function join(session: IrcSession, [names = '']: readonly string[]): void {
     for (const name of session.rooms.all) part(session, name);
     return;
   }
-  for (const name of listOf(names)) {
+  for (const typed of listOf(names)) {
+    // A display name finds its room too, but the channel has the room's name.
+    const room = session.rooms.find(typed);
+    const name = room?.displayName === undefined ? typed : room.name;
     if (session.rooms.has(name)) continue;
     if (ROOM.test(name)) joinOrCreate(session, name);
     else if (TALK.test(name))

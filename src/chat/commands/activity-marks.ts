@@ -1,0 +1,94 @@
+import { command, done } from '../decide/command.ts';
+import { flag, message } from '../declare/field.ts';
+import { fault, isFault, lineReader } from '../declare/line.ts';
+import { messageId, type MessageId } from '../ids.ts';
+import { activityMarksOf } from '../state/personal.ts';
+import { subjectOf } from './subject.ts';
+
+/** How many opened entries, and how many muted threads, an account keeps. The oldest make way. */
+const MAX_MARKS = 200;
+
+/** Reads `17|word`, where the word is one of these. */
+function messageAndWord(line: string, words: readonly string[], usage: string) {
+  const readMessage = lineReader(line);
+  return (rest: string | null) => {
+    const found = readMessage(rest);
+    if (isFault(found)) return found;
+    const word = rest?.split('|')[1]?.trim().toLowerCase() ?? '';
+    return words.includes(word) ? { message: found['message'] as MessageId, word } : fault(usage);
+  };
+}
+
+const readEntry = messageAndWord(
+  'activity-read|17',
+  ['', 'only'],
+  'activity-read takes a message, and only for that one alone, as in activity-read|17|only',
+);
+
+/** Marks Activity as read on all devices of the account: up to this message, or only this entry. */
+export const activityRead = command('activity-read', {
+  code: 88,
+  fields: { message, only: flag },
+  by: 'account',
+  since: 6,
+  decide(state, by, { message: wanted, only }) {
+    const before = activityMarksOf(state, by.index);
+    // A mark beyond the last message would hide future entries.
+    const id = messageId(Math.min(wanted, state.messages.length));
+    const readUpTo = only ? before.readUpTo : messageId(Math.max(before.readUpTo, id));
+    const opened = [...new Set([...before.opened, ...(id === wanted ? [id] : [])])]
+      .filter((it) => it > readUpTo)
+      .sort((a, b) => a - b)
+      .slice(-MAX_MARKS);
+    return done(only ? 'activity-opened' : 'activity-read', { subject: `${only ? wanted : readUpTo}` }, [
+      { kind: 'set-activity-marks', marks: { ...before, readUpTo, opened } },
+    ]);
+  },
+
+  line: 'activity-read|17',
+  read(rest) {
+    const found = readEntry(rest);
+    return isFault(found) ? found : { message: found.message, only: found.word === 'only' };
+  },
+  help: null,
+  terminal: null,
+  says: {
+    'activity-read': 'Activity is read up to message {subject}',
+    'activity-opened': 'message {subject} is read in Activity',
+  },
+});
+
+const readMute = messageAndWord(
+  'mute|17',
+  ['yes', 'no'],
+  'mute takes a message and yes or no, as in mute|17|yes',
+);
+
+/** Mutes the thread that starts with this message. Only views look for its replies, because a chain of them can have any length. */
+export const mute = command('mute', {
+  code: 89,
+  fields: { message, muted: flag },
+  by: 'account',
+  since: 6,
+  decide(state, by, { message: id, muted: isMuted }) {
+    const subject = isMuted ? subjectOf(state, by, id) : null;
+    if (subject !== null && 'result' in subject) return subject;
+    const before = activityMarksOf(state, by.index);
+    const muted = [...before.muted.filter((it) => it !== id), ...(isMuted ? [id] : [])].slice(-MAX_MARKS);
+    return done(isMuted ? 'thread-muted' : 'thread-unmuted', { subject: `${id}` }, [
+      { kind: 'set-activity-marks', marks: { ...before, muted } },
+    ]);
+  },
+
+  line: 'mute|17|yes',
+  read(rest) {
+    const found = readMute(rest);
+    return isFault(found) ? found : { message: found.message, muted: found.word === 'yes' };
+  },
+  help: null,
+  terminal: null,
+  says: {
+    'thread-muted': 'the thread of message {subject} is muted',
+    'thread-unmuted': 'the thread of message {subject} is not muted',
+  },
+});

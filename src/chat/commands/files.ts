@@ -1,0 +1,93 @@
+import { changeNothing, command, refuse, type Decision } from '../decide/command.ts';
+import { list, message, name, textInPlace, type ValueOf } from '../declare/field.ts';
+import { group, oneOf } from '../declare/group.ts';
+import { fault, firstField } from '../declare/line.ts';
+import { messageId } from '../ids.ts';
+import type { Change } from '../state/change.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import { Margin, storedFile } from '../state/margins.ts';
+import { FLAG } from '../state/message-codec.ts';
+import type { Account } from '../state/records.ts';
+import { FILE_ID, fileRefusal, sendTo } from './file.ts';
+import { answerIn } from './reply.ts';
+
+const MAX_FILES = 10;
+const ANSWERED = /^(reply|comment)=([1-9][0-9]{0,14})$/;
+
+const target = oneOf('target', { conversation: { to: name }, reply: { message }, comment: { message } });
+type Target = ValueOf<typeof target>;
+
+/**
+ * Sends several files as one message: consecutive lines with one file each, which is all that older clients can show. As for `file`, the node has made the
+ * texts, and a majority has the bytes.
+ */
+export const files = command('files', {
+  code: 87,
+  fields: { target, parts: list(group('part', { text: textInPlace, file: storedFile })) },
+  by: 'account',
+  since: 6,
+  needs: 'line',
+  decide(state, by, { target: to, parts }) {
+    const [first] = parts;
+    if (first === undefined || parts.length > MAX_FILES) return refuse('too-many-files', '', MAX_FILES);
+    for (const [at, { file }] of parts.entries()) {
+      const isRepeated = parts.findIndex((it) => it.file.id === file.id) < at;
+      const refusal = isRepeated ? refuse('file-sent', file.name) : fileRefusal(state, file);
+      if (refusal !== null) return refusal;
+    }
+    const { result, changes } = firstLine(state, by, to, first.text);
+    const [sent] = changes;
+    if (sent?.kind !== 'say' && sent?.kind !== 'tell') return changeNothing(result);
+    const recipient = sent.kind === 'tell' ? state.accounts.get(sent.to) : undefined;
+    const limit = state.limits.mailboxMessages;
+    if (recipient !== undefined && recipient.mailbox.size + recipient.outstanding + parts.length > limit)
+      return changeNothing({ kind: 'mailbox-full', recipient: recipient.name, limit });
+    const lines = parts.flatMap(({ text, file }, at): readonly Change[] => [
+      {
+        ...sent,
+        line: { ...sent.line, text, flags: (sent.line.flags ?? 0) | (at === 0 ? 0 : FLAG.continued) },
+      },
+      {
+        kind: 'set-margin',
+        margin: { ...Margin.create({ message: messageId(state.nextMessage + at) }), file },
+      },
+    ]);
+    return { result, changes: [...lines, { kind: 'thin-files', sender: by.index }] };
+  },
+
+  line: 'files|#lobby|ID,ID|caption',
+  read(rest) {
+    const [to, behind] = firstField(rest);
+    const [listed, caption] = firstField(behind);
+    const ids = listed.split(',').map((it) => it.trim());
+    const [, kind, about] = ANSWERED.exec(to) ?? [];
+    if (to === '' || (kind === undefined && to.includes('=') && !to.startsWith('#')))
+      return fault('files takes a conversation, reply=17 or comment=17, as in files|#lobby|ID,ID|caption');
+    if (ids.length > MAX_FILES || !ids.every((id) => FILE_ID.test(id)))
+      return fault(`files takes the IDs of 1 to ${MAX_FILES} uploads, as in files|#lobby|ID,ID|caption`);
+    const found: Target =
+      kind === 'reply' || kind === 'comment'
+        ? { kind, message: messageId(Number(about)) }
+        : { kind: 'conversation', to };
+    return { target: found, ids, caption: caption ?? '' };
+  },
+  help: null,
+  terminal: null,
+});
+
+function firstLine(
+  state: ChatState,
+  by: Readonly<Account>,
+  to: Target,
+  text: ValueOf<typeof textInPlace>,
+): Decision<never> {
+  if (to.kind === 'conversation') return sendTo(state, by, to.to, text);
+  // `reply` has the words for it.
+  return answerIn(
+    state,
+    by,
+    to.message,
+    text,
+    to.kind === 'comment' ? FLAG.thread : 0,
+  ) as Decision as Decision<never>;
+}

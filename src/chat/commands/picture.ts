@@ -1,0 +1,51 @@
+import { command, done, refuse } from '../decide/command.ts';
+import { noSpace } from '../decide/limits.ts';
+import { optional } from '../declare/field.ts';
+import { fault } from '../declare/line.ts';
+import { fileLimits, storedFile } from '../state/margins.ts';
+import { fileWithId } from '../state/personal.ts';
+import { FILE_ID } from './file.ts';
+
+const MAX_KIB = 256;
+const MAX_BYTES = MAX_KIB * 1_024;
+/** No SVG, which can contain scripts. */
+const TYPES: readonly string[] = ['image/png', 'image/jpeg', 'image/gif', 'image/webp'];
+/** The longest side. Nodes check it, because a small file can unpack to gigabytes in every browser that shows it. */
+export const MAX_PIXELS = 1_024;
+
+/** Sets or removes the account's picture. As for `file`, a majority has the bytes. */
+export const picture = command('picture', {
+  code: 90,
+  fields: { file: optional(storedFile) },
+  by: 'account',
+  since: 6,
+  decide(state, by, { file }) {
+    const subject = by.name;
+    const before = state.pictures.get(by.index);
+    if (file === null)
+      return done('picture-cleared', { subject }, [{ kind: 'set-picture', account: by.index, file }]);
+    if (before?.file.id === file.id) return done('picture-set', { subject }, []);
+    if (!TYPES.includes(file.type) || file.bytes > MAX_BYTES) return refuse('not-a-picture', '', MAX_KIB);
+    if (fileWithId(state, file.id) !== null) return refuse('file-sent', file.name);
+    // Pictures are never deleted to free space, so each one counts as the largest.
+    const most = Math.floor(fileLimits(state).inAll / MAX_BYTES);
+    if (before === undefined && state.pictures.size >= most) return refuse('too-many-pictures', '', most);
+    return (
+      noSpace(state) ??
+      done('picture-set', { subject }, [
+        { kind: 'set-picture', account: by.index, file: { ...file, name: 'picture' } },
+      ])
+    );
+  },
+
+  line: 'picture|ID',
+  read(rest) {
+    const id = rest?.trim();
+    return id === '' || (id !== undefined && FILE_ID.test(id))
+      ? { ids: id === '' ? [] : [id] }
+      : fault('picture takes the ID of an upload, as in picture|ID; picture| removes it');
+  },
+  help: null,
+  terminal: null,
+  says: { 'picture-set': 'your picture is set', 'picture-cleared': 'you have no picture now' },
+});

@@ -1,0 +1,60 @@
+/*
+ * Daily quiet hours, written as `22:00-07:00 Europe/Berlin`. Never call this from `apply`: time zone data differs between versions of Node.
+ */
+
+const HOURS = /^([01]\d|2[0-3]):([0-5]\d)-([01]\d|2[0-3]):([0-5]\d) ([A-Za-z][\w/+-]{0,63})$/;
+const MINUTE_MS = 60_000;
+const DAY_MINUTES = 1_440;
+
+interface QuietHours {
+  /** Minutes since local midnight. */
+  readonly from: number;
+  readonly to: number;
+  readonly clock: Intl.DateTimeFormat;
+}
+
+/** By the zone in lower case. Only known zones get here, and there are about 600. */
+const clocks = new Map<string, Intl.DateTimeFormat>();
+
+function clockIn(timeZone: string): Intl.DateTimeFormat | null {
+  const key = timeZone.toLowerCase();
+  try {
+    const clock =
+      clocks.get(key) ??
+      new Intl.DateTimeFormat('en-GB', { timeZone, hour: '2-digit', minute: '2-digit', hourCycle: 'h23' });
+    clocks.set(key, clock);
+    return clock;
+  } catch {
+    return null;
+  }
+}
+
+function parsed(text: string): QuietHours | null {
+  const [, fromHour, fromMinute, toHour, toMinute, zone] = HOURS.exec(text) ?? [];
+  const clock = zone === undefined ? null : clockIn(zone);
+  const [from, to] = [minuteOf(fromHour, fromMinute), minuteOf(toHour, toMinute)];
+  return clock === null || from === to ? null : { from, to, clock };
+}
+
+const minuteOf = (hour?: string, minute?: string): number => 60 * Number(hour) + Number(minute);
+
+export const areQuietHours = (text: string): boolean => parsed(text) !== null;
+
+/** How many minutes the local clock lacks to the end of the quiet hours; 0: it is not quiet. */
+function minutesLeft({ from, to, clock }: QuietHours, timeMs: number): number {
+  const now = minuteOf(...clock.format(timeMs).split(':'));
+  const after = (minute: number): number => (minute - from + DAY_MINUTES) % DAY_MINUTES;
+  return Math.max(0, after(to) - after(now));
+}
+
+/** When the quiet hours end that this time is in; 0: it is in none, or the text is not valid here. */
+export function endOfQuietHours(text: string, timeMs: number): number {
+  const hours = text === '' ? null : parsed(text);
+  const left = hours === null ? 0 : minutesLeft(hours, timeMs);
+  if (hours === null || left === 0) return 0;
+  const endMs = timeMs - (timeMs % MINUTE_MS) + left * MINUTE_MS;
+  // The clock may be set forward or back in between, for daylight saving time.
+  const earlierMs = endMs - 60 * MINUTE_MS;
+  if (earlierMs > timeMs && minutesLeft(hours, earlierMs) === 0) return earlierMs;
+  return endMs + minutesLeft(hours, endMs) * MINUTE_MS;
+}

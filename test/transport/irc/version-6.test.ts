@@ -1,0 +1,48 @@
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { createClient, type DeviceClient } from '../../../src/client/index.ts';
+import { NEXT } from '../../support/next-rules.ts';
+import { IrcChat } from './irc-harness.ts';
+
+let chat: IrcChat;
+let ann: DeviceClient;
+
+beforeEach(async () => {
+  chat = await IrcChat.start(NEXT);
+  ann = createClient({ nodes: [`127.0.0.1:${chat.pipePort}`], as: 'device', flags: true });
+  await ann.createAccount('ann');
+});
+
+afterEach(async () => {
+  await ann.close();
+  await chat.stop();
+});
+
+it('IRC shows a comment as a message in its room, while the library gets its flag', async () => {
+  await ann.createRoom('#hall');
+  const ben = await chat.enter('ben');
+  ben.say('JOIN #hall');
+  await ben.until(/ 366 /);
+  await ann.comment(await ann.send('#hall', 'lunch?'), 'at noon');
+  expect(await ben.until(/at noon/)).toMatch(/^:ann\S* PRIVMSG #hall :/);
+  expect((await ann.history('#hall')).at(-1)).toMatchObject({ kind: 'text', isComment: true });
+});
+
+it('IRC knows a room with a display name by its name, and shows a change of it', async () => {
+  await ann.createRoom('#Büro');
+  const ben = await chat.enter('ben');
+  ben.say('JOIN #buro');
+  await ben.until(/ 366 ben #buro /);
+  await ann.changeRoom('#buro', { displayName: 'Büro Süd' });
+  expect(await ben.until(/Büro Süd/)).toContain('NOTICE #buro');
+});
+
+it.each(['büro', 'Office'])(
+  'JOIN with the display name %s leads to the channel of its room',
+  async (displayName) => {
+    await ann.createRoom('#buro');
+    await ann.changeRoom('#buro', { displayName });
+    const ben = await chat.enter('ben');
+    ben.say(`JOIN #${displayName}`);
+    expect(await ben.until(/ (366|4\d\d) /)).toContain(' 366 ben #buro ');
+  },
+);

@@ -1,0 +1,211 @@
+import { describe, expect, it } from 'vitest';
+import { messageId } from '../../../../src/chat/ids.ts';
+import { FLAG } from '../../../../src/chat/state/message-codec.ts';
+import { parseConversationLine } from '../../../../src/client/server-line.ts';
+import { Team } from './team.ts';
+
+/** ann has posted in #hall, and everyone has read it. */
+function withPost() {
+  const team = new Team();
+  team.ann.says('3|#hall|lunch?');
+  const post = team.last;
+  for (const it of [team.ben, team.cleo]) it.says(`read|#hall|${post}`);
+  return { team, post };
+}
+
+const kindsIn = (lines: readonly string[]) =>
+  lines.flatMap((it) => (/^@?\d+\|/.test(it) ? [it.split('|')[4]] : []));
+
+const noticeFor = (team: Team, name: string, id = team.last) =>
+  team.machine.outside()?.noticeFor(team.account(name), messageId(id))?.text;
+
+describe('a comment', () => {
+  it('is an ordinary reply for nc and for devices that did not ask for flags', () => {
+    const { team, post } = withPost();
+    const { device } = team.device('cleo');
+    expect(team.ben.says(`comment|${post}|yes`)).toEqual(['[answered in #hall]']);
+    expect(team.ann.read()).toEqual(['ben in #hall: yes']);
+    expect(device.read().join()).toContain(`|text|${post}|yes`);
+    expect(kindsIn(team.ask(device, 'history|#hall|1', '2'))).toEqual(['text']);
+  });
+
+  it('has its flag in pushed and listed lines after flags|on, also when edited or deleted', () => {
+    const { team, post } = withPost();
+    const { device } = team.device('cleo', 'flags|on');
+    team.ben.says(`comment|${post}|yes`, `reply|${post}|to all`);
+    const pushed = device.read().filter((it) => it.startsWith('@'));
+    expect(pushed.map((it) => parseConversationLine(it.slice(1)))).toMatchObject([
+      { kind: 'text', about: post, isComment: true },
+      { kind: 'text', about: post },
+    ]);
+    expect(kindsIn(pushed)).toEqual(['text+thread', 'text']);
+    team.ben.says(`edit|${post + 1}|no`);
+    expect(kindsIn(team.ask(device, `thread|${post}`, '2'))).toEqual(['text', 'edited+thread', 'text']);
+    team.ben.says(`delete|${post + 1}`);
+    expect(kindsIn(team.ask(device, `show|${post + 1}`, '3'))).toEqual(['deleted+thread']);
+    const restored = team.restored().conversations();
+    expect(restored?.line(team.account('ann'), messageId(post + 1))?.flags).toBe(FLAG.thread);
+  });
+
+  it('makes no room unread, and is in the Activity of those it concerns', () => {
+    const { team, post } = withPost();
+    team.ben.says(`comment|${post}|yes`);
+    expect(team.summary(team.ann)).toMatch(/unread=0;.*mentions=0/);
+    expect(team.summary(team.cleo)).toContain('unread=0');
+    expect(team.ask(team.ann, 'activity')).toHaveLength(2);
+    expect(team.ask(team.cleo, 'activity')).toEqual(['ok|end']);
+    team.ben.says(`reply|${post}|to all`);
+    expect(team.summary(team.cleo)).toContain('unread=1');
+  });
+
+  it('notifies only the users it concerns, even those who want all messages', () => {
+    const { team, post } = withPost();
+    team.cleo.says('notify|#hall|all');
+    team.ben.says(`comment|${post}|yes`);
+    expect([noticeFor(team, 'ann'), noticeFor(team, 'cleo')]).toEqual(['yes', undefined]);
+  });
+
+  it('is an ordinary reply in a direct conversation', () => {
+    const team = new Team();
+    team.ann.says('3|ben|hi');
+    const { device } = team.device('ann', 'flags|on');
+    expect(team.outcome(team.ben, `comment|${team.last}|hello`)).toBe(
+      'ok|Sender ben sends a new message hello to ann',
+    );
+    expect(kindsIn(device.read())).toEqual(['text']);
+  });
+
+  it('is refused where a reply is', () => {
+    const { team, post } = withPost();
+    team.ann.says('room|#hall|writes|operators');
+    expect(team.outcome(team.ben, `comment|${post}|yes`)).toMatch(/^denied/);
+    expect(team.outcome(team.chat.person('eve'), `comment|${post}|yes`)).toMatch(/^not-found/);
+  });
+});
+
+describe('several files in one message', () => {
+  const uploads = (team: Team, count: number) =>
+    Array.from({ length: count }, () => team.upload('ben')).join();
+
+  it('are consecutive lines with one file each, which count and notify once', () => {
+    const { team, post } = withPost();
+    const { device } = team.device('cleo', 'flags|on');
+    team.cleo.says('notify|#hall|all');
+    expect(team.ask(team.ben, `files|#hall|${uploads(team, 3)}|the views`)[0]).toContain(`id=${post + 1};`);
+    const lines = device
+      .read()
+      .flatMap((it) => (it.startsWith('@') ? [parseConversationLine(it.slice(1))] : []));
+    expect(lines.map((it) => [it?.id, it?.file?.caption, it?.file?.name, it?.isContinued])).toEqual([
+      [post + 1, 'the views', '1.png', undefined],
+      [post + 2, '', '2.png', true],
+      [post + 3, '', '3.png', true],
+    ]);
+    expect(team.ann.read()).toHaveLength(3);
+    expect(team.summary(team.cleo)).toContain('unread=1');
+    expect([1, 2, 3].map((at) => noticeFor(team, 'cleo', post + at) !== undefined)).toEqual([
+      true,
+      false,
+      false,
+    ]);
+    expect(team.restored().files()?.count).toBe(3);
+  });
+
+  it('can be a reply or a comment, which is one entry in Activity', () => {
+    const { team, post } = withPost();
+    const { device } = team.device('cleo', 'flags|on');
+    team.ask(team.ben, `files|comment=${post}|${uploads(team, 2)}|`);
+    team.ask(team.ben, `files|reply=${post}|${uploads(team, 2)}|`);
+    expect(kindsIn(device.read())).toEqual([
+      'text+thread',
+      'text+thread+continued',
+      'text',
+      'text+continued',
+    ]);
+    expect(kindsIn(team.ask(team.ann, 'activity'))).toHaveLength(2);
+  });
+
+  it('are all sent, or none', () => {
+    const team = new Team(undefined, { mailboxMessages: 3 });
+    team.chat.person('dan').says('bye');
+    const sent = team.upload('ben');
+    team.ask(team.ben, `file|#hall|${sent}|`);
+    const [fresh, before] = [team.upload('ben'), team.last];
+    const outcomes = [
+      `files|#hall|${fresh},${sent}|`,
+      `files|#hall|${fresh},${fresh}|`,
+      `files|#hall|${fresh},${team.upload('ann')}|`,
+      `files|#hall|${fresh},${team.upload('ben', { bytes: 2 ** 30 })}|`,
+      `files|#hall|${uploads(team, 11)}|`,
+      `files|thread=1|${fresh}|`,
+      `files|dan|${uploads(team, 4)}|`,
+    ].map((line) => team.outcome(team.ben, line).split('|')[0]);
+    expect(outcomes).toEqual(['conflict', 'conflict', 'not-found', 'invalid', 'invalid', 'invalid', 'full']);
+    expect(team.last).toBe(before);
+    expect(team.outcome(team.ben, `files|dan|${uploads(team, 3)}|`)).toMatch(/^ok/);
+    expect(team.chat.connect().says('4|dan123')).toHaveLength(4);
+  });
+
+  it('do not reveal a private room', () => {
+    const team = new Team();
+    team.ann.says('create|#den|invited');
+    expect(team.outcome(team.ben, `files|#DEN|${uploads(team, 1)}|`)).toBe(
+      'not-found|[there is no room #DEN]',
+    );
+  });
+});
+
+describe('marks in Activity', () => {
+  it('reach all devices of the account, and no others', () => {
+    const { team, post } = withPost();
+    team.ben.says('3|#hall|a', '3|#hall|b', '3|#hall|c');
+    const [own, other] = [team.device('ann').device, team.device('ben').device];
+    team.ann.says(`activity-read|${post + 3}|only`, `activity-read|${post + 1}|only`, `mute|${post}|yes`);
+    expect(own.read().at(-1)).toBe(`!activity-marks|0|${post + 1},${post + 3}|${post}`);
+    expect(other.read()).toEqual([]);
+    team.ann.says(`activity-read|${post + 2}`);
+    expect(team.device('ann').atLogin).toEqual(
+      expect.arrayContaining(['!rules|6', `!activity-marks|${post + 2}|${post + 3}|${post}`]),
+    );
+  });
+
+  it('only rise, and never beyond the last message', () => {
+    const { team, post } = withPost();
+    const read = `[Activity is read up to message ${post}]`;
+    expect(team.ann.says('activity-read|999', 'activity-read|1')).toEqual([read, read]);
+    team.ann.says('activity-read|999|only');
+    expect(team.machine.conversations()?.activityMarks(team.account('ann')).opened).toEqual([]);
+  });
+
+  it('keep the latest 200 opened entries and muted threads', () => {
+    const { team, post } = withPost();
+    const ids = Array.from({ length: 201 }, (_, at) => post + 1 + at);
+    team.ben.says(...ids.map((id) => `3|#hall|${id}`));
+    team.ann.says(...ids.flatMap((id) => [`activity-read|${id}|only`, `mute|${id}|yes`]));
+    const marks = team.restored().conversations()?.activityMarks(team.account('ann'));
+    expect(marks).toMatchObject({ opened: ids.slice(1), muted: ids.slice(1) });
+  });
+
+  it('mute all replies of a thread, except mentions, until it is unmuted', () => {
+    const { team, post } = withPost();
+    team.ann.says(`mute|${post}|yes`, 'notify|#hall|all');
+    team.ben.says(`comment|${post}|one`, `reply|${post + 1}|two`, `comment|${post + 2}|@ann three`);
+    const texts = () => team.ask(team.ann, 'activity').map((it) => it.split('|').at(-1));
+    expect(texts()).toEqual(['@ann three', 'end']);
+    expect([1, 2, 3].map((at) => noticeFor(team, 'ann', post + at))).toEqual([
+      undefined,
+      undefined,
+      '@ann three',
+    ]);
+    team.ann.says(`mute|${post}|no`);
+    expect(texts()).toEqual(['@ann three', 'two', 'one', 'end']);
+  });
+
+  it('cannot mute a message that the account does not see', () => {
+    const { team, post } = withPost();
+    expect(team.outcome(team.chat.person('eve'), `mute|${post}|yes`)).toMatch(/^not-found/);
+  });
+
+  it('are not sent under version 5, and neither is the version', () => {
+    expect(new Team(5).device('ann').atLogin.join()).not.toMatch(/!rules|!activity-marks/);
+  });
+});

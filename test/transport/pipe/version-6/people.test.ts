@@ -1,0 +1,174 @@
+import { describe, expect, it } from 'vitest';
+import type { Order } from '../../../../src/chat/orders/index.ts';
+import { endOfQuietHours } from '../../../../src/chat/text/quiet-hours.ts';
+import { readPerson } from '../../../../src/client/people.ts';
+import { readMember } from '../../../../src/client/rooms.ts';
+import { n1, nextChat } from '../../../chat/harness.ts';
+import type { Person } from '../pipe-harness.ts';
+import { Team } from './team.ts';
+
+const profileOfAnn = (team: Team, asker: Person = team.ben) =>
+  readPerson(team.ask(asker, 'people|@ann')[0] ?? '');
+
+describe('a status with an end', () => {
+  it('is shown with its end until then', () => {
+    const team = new Team();
+    team.ann.says('profile|status|at lunch', 'profile|until|2026-01-31T13:00Z');
+    expect(profileOfAnn(team)).toMatchObject({ status: 'at lunch', statusUntil: '2026-01-31T13:00:00.000Z' });
+    team.ann.says('profile|until|2026-01-31T11:00Z');
+    expect(profileOfAnn(team).status).toBe('');
+    expect(profileOfAnn(team).statusUntil).toBeUndefined();
+  });
+
+  it('does not end the next status', () => {
+    const team = new Team();
+    team.ann.says('profile|status|at lunch', 'profile|until|2026-01-31T11:00Z', 'profile|status|working');
+    expect(profileOfAnn(team).status).toBe('working');
+  });
+});
+
+describe('quiet hours', () => {
+  const NIGHT = '22:00-07:00 Europe/Berlin';
+
+  it.each([
+    [NIGHT, '2026-01-31T20:59:59Z', null],
+    [NIGHT, '2026-01-31T21:00:00Z', '2026-02-01T06:00Z'],
+    [NIGHT, '2026-02-01T05:59:59Z', '2026-02-01T06:00Z'],
+    [NIGHT, '2026-02-01T06:00:00Z', null],
+    // The nights in which daylight saving time begins and ends.
+    [NIGHT, '2026-03-28T22:00:00Z', '2026-03-29T05:00Z'],
+    [NIGHT, '2026-10-24T22:00:00Z', '2026-10-25T06:00Z'],
+    ['12:00-12:30 Asia/Kolkata', '2026-01-31T06:40:10Z', '2026-01-31T07:00Z'],
+    ['00:00-23:30 UTC', '2026-01-31T00:10:00Z', '2026-01-31T23:30Z'],
+    ['00:00-23:30 UTC', '2026-01-31T23:20:00Z', '2026-01-31T23:30Z'],
+    ['00:00-23:00 Mars/Olympus', '2026-01-31T12:00:00Z', null],
+  ])('%s at %s end at %s', (hours, time, end) => {
+    expect(endOfQuietHours(hours, Date.parse(time))).toBe(end === null ? 0 : Date.parse(end));
+  });
+
+  it('hold back notifications, and are shown only to their owner', () => {
+    const team = new Team();
+    expect(team.ann.says(`profile|hours|${NIGHT}`)).toEqual([`[your quiet hours are ${NIGHT}]`]);
+    const untilMs = team
+      .restored()
+      .outside()
+      ?.quietUntilMs(team.account('ann'), Date.parse('2026-01-31T23:00Z'));
+    expect(untilMs).toBe(Date.parse('2026-02-01T06:00Z'));
+    expect([profileOfAnn(team, team.ann).quietHours, profileOfAnn(team).quietHours]).toEqual([
+      NIGHT,
+      undefined,
+    ]);
+    team.ann.says('profile|hours|');
+    expect(profileOfAnn(team, team.ann).quietHours).toBeUndefined();
+  });
+
+  it.each(['22:00-07:00', '24:00-07:00 UTC', '07:00-07:00 UTC', '22:00-07:00 Mars/Olympus'])(
+    'cannot be %s',
+    (hours) => {
+      const team = new Team();
+      expect(team.outcome(team.ann, `profile|hours|${hours}`)).toMatch(/^invalid.*quiet hours are/);
+    },
+  );
+
+  it.each([`hours|${NIGHT}`, 'hours|never', 'until|2026-12-21', 'until|never'])(
+    'profile|%s is unknown under version 5',
+    (rest) => {
+      const team = new Team(5);
+      expect(team.outcome(team.ann, `profile|${rest}`)).toContain(
+        'profile takes name, status, away, bot or quiet',
+      );
+    },
+  );
+});
+
+describe("a user's picture", () => {
+  it('is in profiles and lists of members, and nodes keep its file', () => {
+    const team = new Team();
+    const { device } = team.device('ben');
+    team.ask(device, 'who|on', '2');
+    const id = team.upload('ann');
+    expect(team.outcome(team.ann, `picture|${id}`)).toBe('ok|[your picture is set]');
+    expect(device.read()).toContain('!profile|ann');
+    expect(profileOfAnn(team).picture).toBe(id);
+    expect(readMember(team.ask(team.ben, 'members|#hall')[0] ?? '').picture).toBe(id);
+    const files = team.restored().files();
+    expect([...(files?.all() ?? [])]).toEqual([files?.find(id)]);
+    expect(files?.find(id)?.name).toBe('picture');
+  });
+
+  it('is deleted when it is replaced or removed, and with its account', () => {
+    const team = new Team();
+    const files = team.machine.files()!;
+    const [first, second, third] = [team.upload('ann'), team.upload('ann'), team.upload('ben')];
+    team.ask(team.ann, `picture|${first}`);
+    team.ask(team.ben, `picture|${third}`);
+    files.takeNews();
+    team.ask(team.ann, `picture|${second}`);
+    expect(files.takeNews()).toEqual({ kind: 'some', came: [second], went: [first] });
+    team.ask(team.ann, 'picture|');
+    team.ask(team.ben, '5|ben123');
+    expect(files.takeNews()).toEqual({ kind: 'some', came: [], went: [second, third] });
+    expect(files.count).toBe(0);
+  });
+
+  it('stays when files are deleted to free space, but their limit bounds the number of pictures', () => {
+    const team = new Team();
+    team.chat.n1.service.nodeCommands.limitFiles(
+      { file: 2 ** 18, inAll: 2 ** 18, ofSender: 2 ** 18 },
+      () => {},
+    );
+    const id = team.upload('ann');
+    team.ask(team.ann, `picture|${id}`);
+    for (let at = 0; at < 3; at += 1)
+      team.ask(team.ann, `file|#hall|${team.upload('ann', { bytes: 200_000 })}|`);
+    expect(team.machine.files()?.count).toBe(2);
+    expect(team.machine.files()?.find(id)).not.toBeNull();
+    expect(team.outcome(team.ben, `picture|${team.upload('ben')}`)).toMatch(/^full/);
+  });
+
+  it.each([{ type: 'image/svg+xml' }, { bytes: 2 ** 18 + 1 }, { width: 1_025 }])(
+    'cannot be an upload with %j',
+    (upload) => {
+      const team = new Team();
+      expect(team.outcome(team.ann, `picture|${team.upload('ann', upload)}`)).toMatch(/^invalid.*a picture/);
+    },
+  );
+
+  it('shares its file with no message and no other picture', () => {
+    const team = new Team();
+    const [picture, sent] = [team.upload('ann'), team.upload('ann')];
+    team.ask(team.ann, `picture|${picture}`);
+    team.ask(team.ann, `file|#hall|${sent}|`);
+    for (const line of [`picture|${picture}`, `picture|${sent}`, `file|#hall|${picture}|`])
+      expect(team.outcome(team.ben, line), line).toMatch(/^conflict/);
+  });
+});
+
+describe("a user's invitation to sign up", () => {
+  function invited() {
+    const chat = nextChat();
+    chat.person('ann');
+    const inviter = chat.machine.credentialById('ann123')!.account;
+    const operate = (order: Order) =>
+      chat.do({ node: n1, number: 0 }, { kind: 'operate', by: 'root', order });
+    operate({ kind: 'invite', key: 'k', uses: 1, forMs: 1_000, note: '', inviter });
+    const register = () =>
+      chat.do(chat.seat(), { kind: 'register', invitation: 'k', name: 'ben', passwordHash: null });
+    return { chat, inviter, operate, register };
+  }
+
+  it('is remembered by the new account', () => {
+    const { chat, inviter, register } = invited();
+    register();
+    expect(chat.machine.people()?.called('ben')?.invitedBy).toBe(inviter);
+  });
+
+  it.each<Order>([
+    { kind: 'ban', name: 'ann', note: '' },
+    { kind: 'delete', name: 'ann' },
+  ])('is void after the order $kind for that user', (order) => {
+    const { operate, register } = invited();
+    operate(order);
+    expect(register()).toMatchObject({ why: 'no-invitation' });
+  });
+});

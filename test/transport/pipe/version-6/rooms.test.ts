@@ -1,0 +1,165 @@
+import { describe, expect, it } from 'vitest';
+import {
+  FIRST_CONVERSATION_LIMITS,
+  type ConversationLimits,
+} from '../../../../src/chat/state/conversation.ts';
+import { readChat, readOutsider, readRoom } from '../../../../src/client/rooms.ts';
+import { Team } from './team.ts';
+
+function limited(version: number, limits: Partial<ConversationLimits>): Team {
+  const team = new Team(version);
+  team.chat.n1.service.nodeCommands.limitConversations({ ...FIRST_CONVERSATION_LIMITS, ...limits }, () => {});
+  team.chat.settle();
+  return team;
+}
+
+describe('the display name of a room', () => {
+  it.each([
+    ['#Büro Süd', '#buro-sud'],
+    ['#日本語', '#room'],
+    ['#a;b=c', '#a-b-c'],
+    [`#${'x'.repeat(40)}`, `#${'x'.repeat(32)}`],
+  ])('%s gets the name %s, and both find it', (typed, name) => {
+    const team = new Team();
+    const displayName = typed.slice(1);
+    expect(team.ask(team.ann, `create|${typed}`)).toEqual([
+      `room=${name}`,
+      `ok|[you created ${name}, shown as ${displayName}]`,
+    ]);
+    expect(team.outcome(team.ben, `join|${typed}`)).toBe(`ok|[you are in ${name}]`);
+    expect(team.ask(team.ben, 'rooms').slice(0, -1).map(readRoom)).toContainEqual(
+      expect.objectContaining({ name, displayName }),
+    );
+    expect(readChat(team.summary(team.ben, name)).displayName).toBe(displayName);
+    expect(team.restored().conversations()?.room(team.account('ben'), typed)?.name).toBe(name);
+  });
+
+  it('gets a name with a number if the derived one is taken', () => {
+    const team = new Team();
+    expect(team.ask(team.ann, 'create|#Häll')[0]).toBe('room=#hall-2');
+  });
+
+  it('belongs to one room, until it is cleared or the room is renamed', () => {
+    const team = new Team();
+    team.ben.says('create|#den');
+    expect(team.outcome(team.ann, 'room|#hall|display|Lobby')).toBe('ok|[#hall is shown as Lobby now]');
+    const taken = [
+      'create|#lobby',
+      'room|#den|name|#LOBBY',
+      'room|#den|display|lobby',
+      'room|#den|display|Hall',
+    ];
+    for (const line of taken) expect(team.outcome(team.ben, line), line).toMatch(/^taken/);
+    team.ann.says('room|#hall|display|Büro');
+    expect(team.outcome(team.ben, 'create|#büro')).toMatch(/^taken/);
+    expect(team.outcome(team.ben, 'room|#den|display|lobby')).toMatch(/^ok/);
+    team.ben.says('room|#den|display|');
+    team.ann.says('room|#hall|name|#atrium');
+    expect(team.ask(team.ann, 'rooms').join()).not.toContain('display=');
+    expect(team.outcome(team.ben, 'create|#büro')).toMatch(/^ok/);
+  });
+
+  it('is set by room operators only, and members are told', () => {
+    const team = new Team();
+    const { device } = team.device('ben');
+    expect(team.outcome(team.ben, 'room|#hall|display|Halle')).toMatch(/^denied/);
+    team.ann.says('room|#hall|display|Große Halle');
+    expect(team.cleo.read()).toEqual(['[ann set the display name of the room to Große Halle]']);
+    expect(device.read()).toContain('!changed|');
+    expect(team.cleo.says('rooms')[0]).toMatch(/^\[#hall \(Große Halle\) open/);
+  });
+
+  it.each([
+    'create|#a\u{202e}b',
+    `create|#${'ü'.repeat(65)}`,
+    'create|#receiver',
+    'room|#hall|display|ann-ben~2',
+    'room|#hall|display|a|b',
+    'room|#hall|display|\u{1b}[2J',
+  ])('cannot be %j', (line) => {
+    const team = new Team();
+    expect(team.outcome(team.ann, line)).toMatch(/^invalid/);
+  });
+
+  it('is refused as before under version 5', () => {
+    const team = new Team(5);
+    for (const line of ['create|#büro', 'create|#büro|wide'])
+      expect(team.outcome(team.ann, line)).toContain('1 to 32 of A-Z a-z 0-9 _ - . and "büro" is not');
+    expect(team.outcome(team.ann, 'room|#hall|display|Büro')).toContain(
+      'room changes name, entry, shows, writes or topics',
+    );
+  });
+});
+
+describe('an invitation to a room', () => {
+  it.each([
+    [6, 'ann'],
+    [5, undefined],
+  ])('under version %i says that it is by %s', (version, invitedBy) => {
+    const team = new Team(version);
+    team.ann.says('create|#den|invited', 'invite|#den|ben');
+    expect(readRoom(team.ask(team.ben, 'rooms')[0] ?? '').invitedBy).toBe(invitedBy);
+    expect(readOutsider(team.ask(team.ann, 'outsiders|#den')[0] ?? '').invitedBy).toBe(invitedBy);
+    team.ben.says('join|#den');
+    const den = [...team.restored().freeze().conversations.table.values()].find(
+      (it) => it.kind === 'room' && it.name === '#den',
+    );
+    const place = den?.kind === 'room' ? den.places.get(team.account('ben')) : undefined;
+    expect(place).toMatchObject({ kind: 'member', invitedBy: invitedBy && team.account(invitedBy) });
+  });
+});
+
+describe('places for group conversations', () => {
+  /** ben has started ten with cleo, the limit. */
+  function crowded(version: number): Team {
+    const team = limited(version, { roomsOfAccount: 1 });
+    for (let at = 0; at <= 10; at += 1) team.chat.person(`p${at}`);
+    for (let at = 0; at < 10; at += 1) team.ben.says(`talk|cleo,p${at}`);
+    return team;
+  }
+
+  it('are used up by others under version 5', () => {
+    const team = crowded(5);
+    expect(team.outcome(team.ann, 'talk|cleo,p10')).toMatch(/^full/);
+  });
+
+  it('count only for the user who started them', () => {
+    const team = crowded(6);
+    expect(team.outcome(team.ann, 'talk|cleo,p10')).toMatch(/^ok/);
+    expect(team.outcome(team.cleo, 'talk|p9,p10')).toMatch(/^ok/);
+    expect(team.outcome(team.ben, 'talk|cleo,p10')).toMatch(/^full\|\[you have begun 10 talks/);
+  });
+});
+
+describe('ended blocks', () => {
+  /** ann blocks ben so many times, and he posts during and after each block. */
+  function blocking(version: number, times: number): Team {
+    const team = limited(version, { blocked: 1 });
+    for (let at = 0; at < times; at += 1) {
+      team.ann.says('block|ben');
+      team.ben.says('3|#hall|hidden');
+      team.ann.says('unblock|ben');
+      team.ben.says('3|#hall|shown');
+    }
+    return team;
+  }
+  const count = (team: Team, text: string) =>
+    team.ask(team.ann, 'history|#hall|100').filter((it) => it.endsWith(text)).length;
+
+  it('are forgotten beyond the limit under version 5', () => {
+    expect(count(blocking(5, 7), 'hidden')).toBe(6);
+  });
+
+  it('keep hiding their messages', () => {
+    const team = blocking(6, 7);
+    expect([count(team, 'hidden'), count(team, 'shown')]).toEqual([0, 7]);
+  });
+
+  it('count against ten times the limit, at which unblocking still works', () => {
+    const team = blocking(6, 9);
+    expect(team.outcome(team.ann, 'block|ben')).toMatch(/^ok/);
+    team.ben.says('3|#hall|hidden');
+    expect(team.outcome(team.ann, 'unblock|ben')).toMatch(/^ok/);
+    expect(team.outcome(team.ann, 'block|cleo')).toMatch(/^full\|\[you have blocked people 10 times/);
+  });
+});

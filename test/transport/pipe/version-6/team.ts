@@ -1,0 +1,105 @@
+import type { Upload } from '../../../../src/file-store/upload.ts';
+import type { ChatLimits } from '../../../../src/chat/state/records.ts';
+import type { FileService } from '../../../../src/transport/pipe/files.ts';
+import { copyOf } from '../../../chat/snapshot/carry.ts';
+import { NEXT, NEXT_RULES } from '../../../support/next-rules.ts';
+import { PipeHarness, type Person } from '../pipe-harness.ts';
+
+/** ann, ben and cleo in #hall, on plain connections, under a version of the rules. */
+export class Team {
+  readonly chat: PipeHarness;
+  readonly ann: Person;
+  readonly ben: Person;
+  readonly cleo: Person;
+  readonly #uploads = new Map<string, Upload>();
+  /** Answers of the file service that are due. */
+  readonly #due: (() => void)[] = [];
+  #devices = 0;
+
+  constructor(version = NEXT, limits: Partial<ChatLimits> = {}) {
+    const files: FileService = {
+      site: null,
+      makeKey: () => 'key',
+      ticketFor: (_account, _bytes, done) => done({ ticket: 'ticket' }),
+      secure: (id, account, done) => {
+        const upload = this.#uploads.get(id);
+        this.#due.push(() => done(upload?.account === account ? upload : null));
+      },
+    };
+    this.chat = new PipeHarness({}, limits, NEXT_RULES.slice(0, version), undefined, [], { files });
+    [this.ann, this.ben, this.cleo] = [
+      this.chat.person('ann'),
+      this.chat.person('ben'),
+      this.chat.person('cleo'),
+    ];
+    this.ann.says('create|#hall');
+    for (const it of [this.ben, this.cleo]) it.says('join|#hall');
+    for (const it of [this.ann, this.ben, this.cleo]) it.read();
+  }
+
+  get machine() {
+    return this.chat.cluster.machine;
+  }
+
+  get last(): number {
+    return this.machine.conversations()?.last ?? 0;
+  }
+
+  account(name: string) {
+    return this.machine.credentialById(`${name}123`)!.account;
+  }
+
+  /** A device of the account that has read what it got at its login. `first`: lines before its hello. */
+  device(
+    name: string,
+    ...first: readonly string[]
+  ): { readonly device: Person; readonly atLogin: readonly string[] } {
+    const device = this.chat.n2.connect();
+    this.#devices += 1;
+    device.says(...first, `hello|${`${this.#devices}`.padStart(22, 'd')}|1|device`);
+    return { device, atLogin: device.says(`#1|0|${name}123`) };
+  }
+
+  /** The lines of the reply to a tagged command, without the tag. The last one begins with its code. */
+  ask(person: Person, line: string, tag = 't'): readonly string[] {
+    const lines = [...person.says(`#${tag}|${line}`)];
+    for (let due = this.#due.shift(); due !== undefined; due = this.#due.shift()) {
+      due();
+      lines.push(...person.says());
+    }
+    return lines
+      .filter((it) => it.startsWith(`#${tag}|`))
+      .map((it) => it.slice(tag.length + 2).replace(/^\+\|/, ''));
+  }
+
+  /** The last line of that reply. */
+  outcome(person: Person, line: string): string {
+    return this.ask(person, line).at(-1) ?? '';
+  }
+
+  /** The line of `chats` about a conversation. */
+  summary(person: Person, conversation = '#hall'): string {
+    return this.ask(person, 'chats').find((it) => it.startsWith(`${conversation}|`)) ?? '';
+  }
+
+  /** Returns the ID of a new upload. */
+  upload(by: string, more: Partial<Upload> = {}): string {
+    const id = `${this.#uploads.size + 1}`.padStart(32, '0');
+    const look = { type: 'image/png', width: 64, height: 64 };
+    this.#uploads.set(id, {
+      id,
+      name: `${this.#uploads.size + 1}.png`,
+      bytes: 100,
+      checksum: '',
+      account: this.account(by),
+      ...look,
+      ...more,
+    });
+    return id;
+  }
+
+  /** The machine of a node that has loaded a snapshot of the present state. */
+  restored() {
+    return copyOf(this.machine, NEXT_RULES);
+  }
+}
