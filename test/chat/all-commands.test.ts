@@ -58,7 +58,10 @@ function deleteEverybody(chat: Chat): void {
   chat.do(NODE, { kind: 'unbring', by: 'root', from: '', origins: origins.filter((it) => it !== '') });
   for (const name of chat.names())
     chat.do(NODE, { kind: 'operate', by: 'root', order: { kind: 'delete', name } });
-  for (let at = 0; at < SMALL.storedMessages; at += 1) chat.do(NODE, { kind: 'trim' });
+  for (let at = 0; at < SMALL.storedMessages; at += 1) {
+    chat.do(NODE, { kind: 'depart' });
+    chat.do(NODE, { kind: 'trim' });
+  }
 }
 
 /** Kinds of records that belong to the chat, and to nobody in it. */

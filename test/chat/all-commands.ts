@@ -318,6 +318,7 @@ export class AllCommands {
 
       clock: this.#wallTime,
       trim: none,
+      depart: none,
       rest: none,
       configure: () => ({
         limits: {
