@@ -2,6 +2,7 @@ import { visibleText } from '../chat/text/visible-text.ts';
 import type { AccessReview, Exposure, StaleAccount } from './access.ts';
 import type { Archive, ArchivePerson } from './archive.ts';
 import type { Gap } from './earlier-import.ts';
+import { NOTHING_LOST, lostRightsReport, type LostRights } from './lost-rights.ts';
 import type { Plan } from './plan.ts';
 import { counted, dayOf, section, someOf, type Commands } from './report.ts';
 
@@ -11,6 +12,8 @@ import { counted, dayOf, section, someOf, type Commands } from './report.ts';
 export interface Differences {
   readonly review: AccessReview;
   readonly gaps: readonly Gap[];
+  /** What the import takes away. `review` describes the cluster after that. */
+  readonly lost?: LostRights;
   /** By the origin of a room that allows more than the export: who joined it, including people who have left it again. */
   readonly joined: ReadonlyMap<string, readonly string[]>;
 }
@@ -27,7 +30,9 @@ export function accessReport(
       ...roomAccess(plan),
       ...sharedMail(plan, commands),
     ]),
+    ...section('revokes', lostRightsReport(differences?.lost ?? NOTHING_LOST, archive.format)),
     ...section('fix access', differences === null ? [] : toFix(archive, differences, commands)),
+    ...section('appends', appended(differences?.gaps ?? [])),
     ...section('cannot add', cannotAdd(differences?.gaps ?? [], commands)),
   ];
 }
@@ -189,6 +194,16 @@ function gapLines(gaps: readonly Gap[], adjective: string): readonly string[] {
     ...gaps.filter(isNamed).map((gap) => line(gap.room, [gap])),
     ...(others.length > 0 ? [line(counted(others.length, 'private conversation'), others)] : []),
   ];
+}
+
+function appended(gaps: readonly Gap[]): readonly string[] {
+  const late = gaps.filter(({ reason }) => reason === 'late');
+  return late.length === 0
+    ? []
+    : [
+        ...gapLines(late, 'newer'),
+        'Somebody has posted there since the last import. These follow as unread messages that begin with their original time.',
+      ];
 }
 
 function cannotAdd(gaps: readonly Gap[], { again }: Commands): readonly string[] {

@@ -3,7 +3,7 @@ import type { Archive, ArchivePerson, ArchiveRoom } from './archive.ts';
 import { originOf, type Plan, type PlannedRoom } from './plan.ts';
 
 /*
- * Compares the access that an earlier import granted with the access that an export grants. An import never takes access away by itself.
+ * Compares the access that an earlier import granted with the access that an export grants. `lost-rights.ts` chooses what an import takes away by itself.
  */
 
 /** An imported room that allows more here than in the export. */
@@ -14,7 +14,7 @@ export interface Exposure {
   readonly isOpen: boolean;
   /** It is archived there, but not here. */
   readonly isWritable: boolean;
-  /** Members and invited people who cannot read it there. Banned accounts are left out. */
+  /** Members and invited people who cannot read it there. Banned accounts are left out, and so are those known to be invited here. */
   readonly outsiders: readonly KnownPerson[];
   /** The export does not say who belongs in it, so nobody counts as an outsider. */
   readonly hasUnknownMembers?: boolean;
@@ -60,7 +60,7 @@ export function reviewAccess(
   );
 
   function outsidersOf(
-    { members, invited }: RoomAccess,
+    { members, invited, invitedBy = [], entry: here }: RoomAccess,
     { what, entry }: PlannedRoom,
   ): readonly KnownPerson[] {
     if (entry === 'open' || !listsMembers(what) || exported.size === 0) return [];
@@ -69,7 +69,12 @@ export function reviewAccess(
       person !== undefined &&
       person.standing !== 'left' &&
       (listed.has(person.id) || (what.kind === 'open' && what.team?.members?.has(person.id) === true));
+    const hasAccess = (account: number): boolean =>
+      mayRead(exported.get(accounts.get(account)?.origin ?? ''));
+    // While the room is open, people without access can invite each other.
+    const guests = new Set(invitedBy.filter(([, by]) => here !== 'open' || hasAccess(by)).map(([it]) => it));
     return [...members, ...invited]
+      .filter((account) => !guests.has(account))
       .flatMap((account) => accounts.get(account) ?? [])
       .filter(({ origin, isBanned }) => isBanned !== true && !mayRead(exported.get(origin)));
   }

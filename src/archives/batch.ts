@@ -46,6 +46,8 @@ export interface Batch {
   readonly authors: { account: number; name: string }[];
   readonly lines: BatchLine[];
   readonly opening: Opening | null;
+  readonly isLate?: true;
+  readonly displayName?: string;
 }
 
 const MAX_LINES = 500;
@@ -57,6 +59,9 @@ interface Destination {
   readonly beginning: Beginning;
   /** The time of its last imported line. */
   readonly lastMs: number;
+  /** The lines go behind those that were written here, and get the present time. */
+  readonly isLate?: boolean;
+  readonly displayName?: string;
 }
 
 /** Gathers lines for one command. */
@@ -100,7 +105,7 @@ export class BatchMaker {
       laterMs: line.atMs - this.#lastMs,
       answersBeforeMs: line.answersMs === 0 ? 0 : line.atMs - line.answersMs,
       kind: line.kind,
-      text,
+      text: this.#destination.isLate === true ? withTime(text, line.atMs) : text,
       reactions,
       file: uploaded && storedOf(uploaded),
       isPinned: line.isPinned,
@@ -110,10 +115,15 @@ export class BatchMaker {
   }
 
   made(opening: Opening | null): Batch {
-    const { origin, beginning, lastMs } = this.#destination;
-    return { origin, beginning, after: lastMs, authors: this.#people, lines: this.#lines, opening };
+    const { origin, beginning, lastMs, isLate, displayName = '' } = this.#destination;
+    const newer = { ...(isLate === true && { isLate }), ...(displayName !== '' && { displayName }) };
+    return { origin, beginning, after: lastMs, authors: this.#people, lines: this.#lines, opening, ...newer };
   }
 }
+
+/** A code block, quote or list must begin its line. */
+const withTime = (text: string, atMs: number): string =>
+  `[${new Date(atMs).toISOString().slice(0, 16).replace('T', ' ')} UTC]${/^(?:[\p{L}@]|\/files\/)/u.test(text) ? ' ' : '\n'}${text}`;
 
 const storedOf = ({ id, name, type, bytes, checksum }: UploadedFile): BatchLine['file'] => ({
   id,

@@ -3,7 +3,7 @@ import { mailKey } from '../chat/state/people.ts';
 import type { ImportFacts, ImportedLines } from '../chat/views/whole-views.ts';
 import { leaks, type AccessReview } from './access.ts';
 import type { Archive } from './archive.ts';
-import { originOf } from './plan.ts';
+import { isUnwritten, lateAfter, originOf } from './plan.ts';
 import type { Survey } from './survey.ts';
 
 /* What an earlier import of the same workspace means for this one. */
@@ -55,8 +55,8 @@ export function withReusedNames(
 export interface Gap {
   /** Empty for a direct conversation. */
   readonly room: string;
-  /** `older`: than the last imported message. `written`: somebody has posted here since. `exposed`: the wrong people could read them. */
-  readonly reason: 'older' | 'written' | 'exposed';
+  /** `older`: than the last imported message. `written`: somebody has posted here since. `exposed`: the wrong people could read them. `late`: they are added, but behind the posts here. */
+  readonly reason: 'older' | 'written' | 'exposed' | 'late';
   readonly count: number;
   readonly firstMs: number;
   readonly lastMs: number;
@@ -71,7 +71,7 @@ export type LinesHere = (origin: string) => Promise<Omit<ImportedLines, 'next'> 
 export async function findGaps(
   archive: Archive,
   { lines }: Survey,
-  facts: Pick<ImportFacts, 'rooms'>,
+  facts: Pick<ImportFacts, 'rooms' | 'limits'>,
   review: AccessReview,
   linesHere: LinesHere,
 ): Promise<readonly Gap[]> {
@@ -87,20 +87,22 @@ export async function findGaps(
   for (const [at, room] of rooms.entries()) {
     if (room === undefined) continue;
     const isRemovable = room.lastMs === room.broughtMs;
+    const isLate = lateAfter(room, times[at]?.length ?? 0, facts.limits.historyLines) !== null;
     const add = (reason: Gap['reason'], missing: readonly number[]): void => {
       const [count, firstMs = 0, lastMs = 0] = [missing.length, missing[0], missing.at(-1)];
       if (count > 0) gaps.push({ room: room.name, reason, count, firstMs, lastMs, isRemovable });
     };
     const older = times[at]?.filter((ms) => ms <= room.broughtMs) ?? [];
-    const newer = times[at]?.slice(older.length) ?? [];
+    const newer = times[at]?.filter((ms) => ms > (room.lateMs ?? room.broughtMs)) ?? [];
     const here = older.length === 0 ? null : await linesHere(room.origin);
     const present = new Set(here?.times ?? older);
     add(
       'older',
       older.filter((ms) => !present.has(ms)),
     );
-    if (!isRemovable) add('written', newer);
+    if (!isLate && !isUnwritten(room)) add('written', newer);
     else if (exposed.has(room.origin)) add('exposed', newer);
+    else if (isLate) add('late', newer);
   }
   return gaps;
 }

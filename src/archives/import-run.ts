@@ -14,6 +14,8 @@ import { leaks, reviewAccess } from './access.ts';
 import {
   authorName,
   authorNames,
+  isUnwritten,
+  lateAfter,
   originOf,
   topicOf,
   type Plan,
@@ -80,6 +82,9 @@ interface RoomProgress {
   isToOpen: boolean;
   /** Accounts that wrote there. */
   readonly wrote: Set<number>;
+  /** Its lines go behind those that were written here. */
+  readonly isLate: boolean;
+  readonly displayName: string;
 }
 
 /** Brings an archive into a cluster. It may be broken off at any time, and run again: what is there is not brought twice. */
@@ -92,6 +97,7 @@ export class ImportRun {
   readonly #accounts = new Map<string, number>();
   #authorNames: ReadonlyMap<string, string> = new Map();
   #rooms: readonly RoomProgress[] = [];
+  #takesUpdates = false;
   #lines = 0;
   #known = 0;
   #leftBehind = 0;
@@ -117,6 +123,7 @@ export class ImportRun {
     if (newcomers.length > 0)
       await this.#target.welcome(newcomers, this.#archive.origin, (people) => this.#tell({ people }));
     const facts = await this.#target.facts();
+    this.#takesUpdates = facts.takesUpdates === true;
     const byOrigin = new Map(facts.people.map(({ origin, account }) => [origin, account]));
     for (const person of this.#archive.people) {
       const account = byOrigin.get(originOf(this.#archive, person));
@@ -165,8 +172,12 @@ export class ImportRun {
     const aside = [...this.#plan.aside].find(([old]) => old.toLowerCase() === name.toLowerCase())?.[1] ?? '';
     const isDeserted = members.size === 0 && entry !== 'open';
     const lines = this.#found.linesOf[at] ?? 0;
+    const lateMs = lateAfter(there, lines, facts.limits.historyLines);
+    const isWritten = lateMs === null && there !== undefined && !isUnwritten(there);
     return {
       planned,
+      isLate: lateMs !== null,
+      displayName: planned.displayName ?? '',
       origin,
       beginning:
         as === 'pair'
@@ -176,8 +187,8 @@ export class ImportRun {
             : { kind: 'room', name, topic: topicOf(planned), aside },
       members,
       opened: there?.isComing === false ? there : null,
-      lastMs: there?.broughtMs ?? 0,
-      standing: isDeserted ? 'deserted' : there?.lastMs === there?.broughtMs ? 'open' : 'written',
+      lastMs: there?.lateMs ?? there?.broughtMs ?? 0,
+      standing: isDeserted ? 'deserted' : isWritten ? 'written' : 'open',
       toSkip: lines - facts.limits.historyLines,
       // Archives list conversations in which nobody ever said a word.
       isToOpen: as !== 'pair' && !isDeserted && there?.isComing !== false && (as === 'room' || lines > 0),
@@ -315,7 +326,10 @@ export class ImportRun {
 
   #reactionsTo({ reactions }: PlacedLine): BatchLine['reactions'] {
     return reactions.slice(0, MAX_EMOJI).flatMap(({ emoji, by }) => {
-      const accounts = [...new Set(by.flatMap((id) => this.#accounts.get(id) ?? []))];
+      const known = [...new Set(by)].map((id) => this.#accounts.get(id) ?? 0);
+      // Each 0 is somebody without an account. They come last, so that the limit drops them first.
+      const nameless = this.#takesUpdates ? known.filter((it) => it === 0) : [];
+      const accounts = [...new Set(known.filter((it) => it !== 0)), ...nameless];
       return accounts.length === 0 ? [] : [{ emoji, by: accounts.slice(0, MAX_REACTIONS) }];
     });
   }

@@ -202,6 +202,7 @@ class RecordWriter {
         this.#addUser(sender, from);
         for (const account of margin?.reactions.flatMap(({ by }) => by) ?? []) reacting.add(account);
       }
+    // Account 0 stands for people who had left before an import.
     for (const account of reacting) this.#addUser(account, '');
   }
 

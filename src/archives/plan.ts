@@ -1,4 +1,4 @@
-import { accountName } from '../chat/text/visible-text.ts';
+import { accountName, profileFault } from '../chat/text/visible-text.ts';
 import { mailKey } from '../chat/state/people.ts';
 import type { ImportFacts, KnownPerson, KnownRoom } from '../chat/views/whole-views.ts';
 import type { Archive, ArchivePerson, ArchiveRoom, Names } from './archive.ts';
@@ -40,6 +40,8 @@ interface Membership {
 /** `name` begins with `#`, and is empty for a conversation without a name of its own. */
 export interface PlannedRoom extends Planned<ArchiveRoom>, Membership {
   readonly as: RoomForm;
+  /** The original name, if the cluster can show it and `name` does not. */
+  readonly displayName?: string;
 }
 
 export interface Plan extends Names {
@@ -47,6 +49,8 @@ export interface Plan extends Names {
   /** The IDs of the people who are put into rooms. Others may still have an account from an earlier import. */
   readonly admitted: ReadonlySet<string>;
   readonly rooms: readonly PlannedRoom[];
+  /** See `ImportFacts`. */
+  readonly takesUpdates?: boolean;
   /** People of the archive whose names others have here, or the same people. */
   readonly doubtful: readonly string[];
   /** Those of them who were imported before, with another email address. */
@@ -66,7 +70,7 @@ export const originOf = (
 /** Finds a name for everybody and everything. An account that exists is never taken for the same person by its name alone. Pure. */
 export function planFor(
   archive: Pick<Archive, 'origin' | 'storedIds' | 'people' | 'rooms'>,
-  facts: Pick<ImportFacts, 'people' | 'rooms'>,
+  facts: Pick<ImportFacts, 'people' | 'rooms' | 'takesUpdates'>,
   choices: Choices,
 ): Plan {
   const guests = new Set(choices.guests?.map((name) => name.toLowerCase()));
@@ -99,7 +103,8 @@ export function planFor(
   return {
     people: withSharedMail(people, facts.people),
     admitted,
-    rooms,
+    rooms: facts.takesUpdates === true ? withDisplayNames(rooms, facts.rooms) : rooms,
+    takesUpdates: facts.takesUpdates === true,
     doubtful,
     readdressed,
     met,
@@ -282,9 +287,45 @@ const lettersOf = (name: string): string =>
     .toLowerCase()
     .replaceAll(/[^\p{L}\p{N}]/gu, '');
 
-/** The topic of a room. It begins with the original name if the name here does not show it. */
-export function topicOf({ what: { name, title = name, topic }, name: here }: PlannedRoom): string {
-  const parts = lettersOf(here).includes(lettersOf(title)) ? [topic] : [title, topic];
+/** A display name also finds its room, so it must differ from all other names. */
+function withDisplayNames(
+  rooms: readonly PlannedRoom[],
+  known: readonly KnownRoom[],
+): readonly PlannedRoom[] {
+  const names = [...known, ...rooms].flatMap(({ name, displayName = '' }) => [name.slice(1), displayName]);
+  const taken = new Set(['', ...names].map((it) => it.toLowerCase()));
+  return rooms.map((room) => {
+    const { name, title = name } = room.what;
+    const displayName = title.normalize('NFC').replaceAll(/\s+/g, ' ').trim();
+    const isFree = !taken.has(displayName.toLowerCase()) && profileFault('name', displayName) === null;
+    if (room.as !== 'room' || room.is !== 'new' || !isFree) return room;
+    taken.add(displayName.toLowerCase());
+    return { ...room, displayName };
+  });
+}
+
+/** Whether its last line is an imported one with its own time, so that more can follow it. */
+export const isUnwritten = ({ lastMs, broughtMs, lateMs = broughtMs }: KnownRoom): boolean =>
+  lastMs === broughtMs && lateMs === broughtMs;
+
+/**
+ * The original time after which lines go behind those that were written here. Null if they need not or cannot: they must displace none.
+ * @param lines how many the export has for the conversation.
+ */
+export function lateAfter(room: KnownRoom | undefined, lines: number, historyLines: number): number | null {
+  return room === undefined || isUnwritten(room) || room.lines + lines > historyLines
+    ? null
+    : (room.lateMs ?? null);
+}
+
+/** The topic of a room. It begins with the original name if the names here do not show it. */
+export function topicOf({
+  what: { name, title = name, topic },
+  name: here,
+  displayName,
+}: PlannedRoom): string {
+  const parts =
+    displayName !== undefined || lettersOf(here).includes(lettersOf(title)) ? [topic] : [title, topic];
   const text = parts.filter((it) => it.trim() !== '').join(': ');
   return text.replaceAll(/\s+/g, ' ').trim().slice(0, MAX_TOPIC);
 }

@@ -139,10 +139,17 @@ export function someOf(names: readonly string[]): string {
   return `${names.slice(0, MAX_NAMES).join(', ')}${more > 0 ? `, and ${more.toLocaleString('en')} more` : ''}`;
 }
 
-function whatIsLost({ notes }: Archive, { reactions }: Survey, { people }: Plan): readonly string[] {
+function whatIsLost(
+  { notes }: Archive,
+  { reactions }: Survey,
+  { people, takesUpdates }: Plan,
+): readonly string[] {
   const accounts = new Set(people.map(({ what }) => what.id));
   const orphans = [...reactions].reduce((sum, [id, count]) => sum + (accounts.has(id) ? 0 : count), 0);
-  return [...notes.lost, ['reactions by people without an account', orphans] as const]
+  return [
+    ...notes.lost,
+    ['reactions by people without an account', takesUpdates === true ? 0 : orphans] as const,
+  ]
     .filter(([, count]) => count > 0)
     .map(([what, count]) => `${what}: ${count.toLocaleString('en')}`);
 }

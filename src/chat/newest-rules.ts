@@ -16,3 +16,5 @@ export const VERSION_WITH_COMMENTS = 6;
 export const VERSION_WITH_DEPARTURES = 6;
 /** From this version on, the log has the settings that all nodes share. */
 export const VERSION_WITH_SHARED_SETTINGS = 6;
+/** From this version on, a newer export takes away rights, and adds lines behind those that were written here. */
+export const VERSION_WITH_IMPORT_UPDATES = 6;

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { Argument, Command, InvalidArgumentError } from 'commander';
-import { NEWEST, VERSION_WITH_SHARED_SETTINGS } from '../chat/newest-rules.ts';
+import { NEWEST, VERSION_WITH_IMPORT_UPDATES, VERSION_WITH_SHARED_SETTINGS } from '../chat/newest-rules.ts';
 import type { ReplayOptions } from './replay.ts';
 import type { OrderKind } from '../chat/orders/order.ts';
 import { programFile } from '../config/folders.ts';
@@ -292,7 +292,7 @@ function addBackupCommands(program: Command, ends: Ends): void {
 
 /** Adds what brings a chat here from elsewhere, and what takes it there. */
 function addMoving(program: Command, ends: Ends): void {
-  program
+  const importing = program
     .command('import')
     .description('import a Slack or Mattermost export (a dry run without --yes)')
     .argument('<file>', 'the export: a zip file, an unpacked folder, or a .jsonl file')
@@ -315,6 +315,11 @@ function addMoving(program: Command, ends: Ends): void {
     .option(...ASK_OPTION)
     .action(async (file: string, options: ImportOptions) =>
       ends((await import('./moving/import-command.ts')).importCommand(file, options)),
+    );
+  if (VERSION_WITH_IMPORT_UPDATES <= NEWEST)
+    importing.option(
+      '--keep-access',
+      'do not take away rights that people have lost since an earlier import',
     );
   program
     .command('export')

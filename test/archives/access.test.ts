@@ -1,12 +1,12 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { accessReport } from '../../src/archives/access-report.ts';
 import { reviewAccess } from '../../src/archives/access.ts';
-import { findGaps, withEarlierOrigin, withReusedNames } from '../../src/archives/earlier-import.ts';
+import { withReusedNames } from '../../src/archives/earlier-import.ts';
 import { planFor } from '../../src/archives/plan.ts';
 import { whoIsWho } from '../../src/archives/report.ts';
-import { openArchive, survey } from '../../src/archives/survey.ts';
-import { n1, nextChat, send, type Chat } from '../chat/harness.ts';
-import { importInto, type ImportChoices } from './import-target.ts';
+import { openArchive } from '../../src/archives/survey.ts';
+import { n1, send, type Chat } from '../chat/harness.ts';
+import { chatOfVersion5, dryRunIn, importInto, type ImportChoices } from './import-target.ts';
 import { READ_BYTES, Workplace, type Contents } from './made-archives.ts';
 
 let place: Workplace;
@@ -14,7 +14,7 @@ let chat: Chat;
 let exports = 0;
 beforeEach(() => {
   place = new Workplace();
-  chat = nextChat({ storedMessages: 10_000, stateBytes: 10_000_000 });
+  chat = chatOfVersion5({ storedMessages: 10_000, stateBytes: 10_000_000 });
   chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: Date.now() });
 });
 afterEach(() => place.remove());
@@ -45,24 +45,7 @@ function texts(name: string): readonly string[] {
 }
 
 /** What the command prints about access and earlier imports. */
-async function report(contents: Contents): Promise<string> {
-  const whole = chat.machine.whole();
-  const facts = whole.facts();
-  const archive = withEarlierOrigin(await openArchive(folderWith(contents), READ_BYTES), facts);
-  const plan = planFor(archive, facts, { same: null, takeNames: false });
-  const found = await survey(archive, plan, () => undefined);
-  const review = reviewAccess(archive, plan, facts);
-  const gaps = await findGaps(archive, found, facts, review, async (origin) =>
-    whole.importedLines(origin, 0),
-  );
-  found.lines.close();
-  const joined = new Map(facts.rooms.map(({ origin }) => [origin, whole.importedLines(origin, 0).joined]));
-  const commands = {
-    cluster: (words: string, name = '') => `$ ${words} ${name}`,
-    again: (more: string) => `$ import ${more}`,
-  };
-  return accessReport(archive, plan, { review, gaps, joined }, commands).join('\n');
-}
+const report = (contents: Contents): Promise<string> => dryRunIn(chat, folderWith(contents));
 
 const user = (name: string, more: object = {}): object => ({ id: name, name, team_id: 'T1', ...more });
 const channel = (name: string, members: readonly string[], more: object = {}): object => ({

@@ -4,7 +4,7 @@ import { writeMattermost } from '../../src/archives/mattermost-writer.ts';
 import { originOf } from '../../src/archives/plan.ts';
 import { accountIndex } from '../../src/chat/ids.ts';
 import { n1, nextChat, send, type Chat, type Seat } from '../chat/harness.ts';
-import { importInto, type ImportChoices } from './import-target.ts';
+import { chatOfVersion5, importInto, type ImportChoices } from './import-target.ts';
 import { SLACK_PEOPLE, Workplace, slackWith, type Contents } from './made-archives.ts';
 
 const NODE: Seat = { node: n1, number: 0 };
@@ -91,7 +91,9 @@ describe('an import', () => {
     expect([read('ann', '#general'), read('ann', '#other')]).toEqual([HELLO, [['ben', 'there']]]);
   });
 
-  it('brings what a later export has more, but not behind what was written here', async () => {
+  it('brings what a later export has more, but under version 5 not behind what was written here', async () => {
+    chat = chatOfVersion5({});
+    chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: Date.now() });
     const rooms = (more: Contents = {}): Contents =>
       slackWith({
         'channels.json': ['general', 'other'].map((name) => ({ id: `C-${name}`, name, members: ['U1'] })),

@@ -1,12 +1,16 @@
 import { createHash } from 'node:crypto';
 import type { Archive } from '../../src/archives/archive.ts';
 import { ImportRun, type Batch, type Imported, type ImportTarget } from '../../src/archives/import-run.ts';
-import { withEarlierOrigin, withReusedNames } from '../../src/archives/earlier-import.ts';
+import { accessReport } from '../../src/archives/access-report.ts';
+import { reviewAccess } from '../../src/archives/access.ts';
+import { afterRevoking, findLostRights, revokeLostRights } from '../../src/archives/lost-rights.ts';
+import { findGaps, withEarlierOrigin, withReusedNames } from '../../src/archives/earlier-import.ts';
 import { originOf, planFor } from '../../src/archives/plan.ts';
 import { openArchive, survey } from '../../src/archives/survey.ts';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
 import { accountIndex } from '../../src/chat/ids.ts';
-import { n1, type Chat, type Seat } from '../chat/harness.ts';
+import type { ChatLimits } from '../../src/chat/state/records.ts';
+import { Chat, n1, type Seat } from '../chat/harness.ts';
 import { READ_BYTES } from './made-archives.ts';
 
 const NODE: Seat = { node: n1, number: 0 };
@@ -63,6 +67,35 @@ const clusterOf = (
   };
 };
 
+const linesOf = (chat: Chat) => async (origin: string) => chat.machine.whole().importedLines(origin, 0);
+
+/** What a dry run prints about access and earlier imports. */
+export async function dryRunIn(chat: Chat, path: string): Promise<string> {
+  const whole = chat.machine.whole();
+  const facts = whole.facts();
+  const archive = withEarlierOrigin(await openArchive(path, READ_BYTES), facts);
+  const plan = planFor(archive, facts, { same: null, takeNames: false });
+  const found = await survey(archive, plan, () => undefined);
+  const lost = await findLostRights(archive, found, plan, facts, linesOf(chat));
+  const after = afterRevoking(facts, lost);
+  const review = reviewAccess(archive, plan, after);
+  const gaps = await findGaps(archive, found, after, review, linesOf(chat));
+  found.lines.close();
+  const joined = new Map(facts.rooms.map(({ origin }) => [origin, whole.importedLines(origin, 0).joined]));
+  const commands = {
+    cluster: (words: string, name = '') => `$ ${words} ${name}`,
+    again: (more: string) => `$ import ${more}`,
+  };
+  return accessReport(archive, plan, { review, gaps, lost, joined }, commands).join('\n');
+}
+
+/** A chat under the last rules by which an import takes nothing away. */
+export function chatOfVersion5(limits: Partial<ChatLimits>): Chat {
+  const chat = new Chat(limits);
+  chat.machine.behaviourChanged(5);
+  return chat;
+}
+
 /** Brings an archive into a chat. */
 export async function importInto(chat: Chat, path: string, choices: ImportChoices = {}): Promise<Imported> {
   const facts = chat.machine.whole().facts();
@@ -75,6 +108,12 @@ export async function importInto(chat: Chat, path: string, choices: ImportChoice
   const plan = planFor(archive, facts, { same, guests, takeNames: false });
   const found = await survey(archive, plan, () => undefined);
   try {
+    const lost = await findLostRights(archive, found, plan, facts, linesOf(chat));
+    await revokeLostRights(lost, archive.format, {
+      revoke: async (it) => void chat.do(NODE, { kind: 'revoke-imported', by: 'root', ...it } as CommandBody),
+      ban: async (name, note) =>
+        void chat.do(NODE, { kind: 'operate', by: 'root', order: { kind: 'ban', name, note } }),
+    });
     return await new ImportRun(
       archive,
       found,

@@ -357,6 +357,16 @@ export class AllCommands {
       mailed: () => ({ account: this.#account(), upTo: this.#of<MessageId | 0>(0, this.#message()) }),
       bring: () => this.#bring(),
       unbring: () => ({ by: 'root', from: 'slack', origins: this.#some(3, this.#origin) }),
+      'revoke-imported': () => ({
+        by: 'root',
+        origin: this.#origin(),
+        members: this.#some(4, () => ({
+          account: this.#account(),
+          rank: this.#of('none', 'member', 'speaker'),
+        })),
+        closes: this.#in(3),
+        archives: this.#in(9),
+      }),
       'bring-people': () => ({
         by: 'root',
         from: 'slack',

@@ -18,14 +18,16 @@ import {
   word,
   type ValueOf,
 } from '../declare/field.ts';
-import { group, oneOf } from '../declare/group.ts';
+import { added, group, oneOf } from '../declare/group.ts';
 import { accountIndex, messageId, type ConversationIndex } from '../ids.ts';
+import { VERSION_WITH_IMPORT_UPDATES } from '../newest-rules.ts';
 import { broughtEnd, type BroughtEnd, type BroughtLine } from '../state/change-brought.ts';
 import type { Change } from '../state/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { TOPIC_SETTERS, WRITERS, isComing } from '../state/conversation.ts';
 import { shownNow } from '../state/conversation-tables.ts';
 import { fileLimits, storedFile } from '../state/margins.ts';
+import { nameKey } from '../state/people.ts';
 import { HISTORY_SHARE, IMPORT_SHARE } from '../state/retention.ts';
 import { nameOfTalk } from './talk.ts';
 
@@ -78,11 +80,21 @@ export const bring = internalCommand('bring', {
     authors: list(author),
     lines: list(line),
     opening: optional(opening),
+    /** The lines go behind those that were written here. `after` and the result are then the original time of the last line that came. */
+    isLate: added(flag),
+    /** For a room that begins, unless another room has it. */
+    displayName: added(text),
   },
   by: 'node',
   since: 5,
-  decide(state, _node, { origin, beginning, after, authors, lines, opening }) {
+  newer: {
+    since: VERSION_WITH_IMPORT_UPDATES,
+    isIn: ({ isLate, displayName }) => isLate !== undefined || displayName !== undefined,
+    until: 'this cluster does not support that part of an import yet',
+  },
+  decide(state, _node, { origin, beginning, after, authors, lines, opening, isLate, displayName = '' }) {
     const { conversations } = state;
+    if (isLate === true) return appendLate(state, origin, after, authors, lines);
     const known = conversations.broughtFrom(origin);
     const { broughtMs, lastMs, news } = known === undefined ? NOTHING : broughtEnd(state, known);
     // Behind what people wrote here only members come: what lies before a line that was brought goes with the import.
@@ -90,7 +102,7 @@ export const bring = internalCommand('bring', {
       return brought(state, origin, lastMs, []);
     const full = lines.length === 0 ? null : noSpaceToBring(state, lines.length);
     if (full !== null) return full;
-    const begun = known === undefined ? begin(state, origin, beginning) : [];
+    const begun = known === undefined ? begin(state, origin, beginning, displayName) : [];
     if ('result' in begun) return begun;
     const index = known ?? conversations.next;
     const placed = placedLines(state, after, authors, lines);
@@ -104,6 +116,32 @@ export const bring = internalCommand('bring', {
     ]);
   },
 });
+
+function appendLate(
+  state: ChatState,
+  origin: string,
+  after: number,
+  authors: readonly ValueOf<typeof author>[],
+  lines: readonly ValueOf<typeof line>[],
+): Decision<never> {
+  const { conversations } = state;
+  const index = conversations.broughtFrom(origin);
+  const it = index === undefined ? undefined : conversations.table.get(index);
+  if (it === undefined || (it.kind === 'room' && isComing(it))) return brought(state, origin, 0, []);
+  const lastMs = Math.max(it.lateMs, broughtEnd(state, it.index).broughtMs);
+  if (lastMs !== after || lines.length === 0) return brought(state, origin, lastMs, []);
+  const { historyLines } = conversations.limits;
+  // They would displace what people wrote here.
+  if (conversations.lines.size(it.index) + lines.length > historyLines)
+    return changeNothing({ kind: 'full', what: 'messages', limit: historyLines });
+  const placed = placedLines(state, after, authors, lines);
+  return (
+    noSpaceToBring(state, lines.length) ??
+    brought(state, origin, placed.at(-1)?.wallTimeMs ?? after, [
+      { kind: 'append-late-lines', conversation: it.index, lines: placed },
+    ])
+  );
+}
 
 const NOTHING: BroughtEnd = { broughtMs: 0, lastMs: 0, news: [] };
 
@@ -130,7 +168,12 @@ function noSpaceToBring(state: ChatState, count: number): Decision<never> | null
 type Beginning = ValueOf<typeof beginning>;
 
 /** The conversation with the next index. Nobody is in a room, or finds it, until it is complete. */
-function begin(state: ChatState, origin: string, beginning: Beginning): readonly Change[] | Decision<never> {
+function begin(
+  state: ChatState,
+  origin: string,
+  beginning: Beginning,
+  displayName: string,
+): readonly Change[] | Decision<never> {
   const { conversations, accounts } = state;
   if (beginning.kind === 'pair') {
     const { one, other } = beginning;
@@ -146,8 +189,13 @@ function begin(state: ChatState, origin: string, beginning: Beginning): readonly
   const there = roomCalled(state, name);
   const isFree = aside !== '' && roomCalled(state, aside) === null;
   if (there !== null && !isFree) return refuse('room-taken', name);
+  // Only a name can be set aside.
+  if (there !== null && nameKey(`#${there.displayName}`) === nameKey(name)) return refuse('room-taken', name);
+  const shown = `#${displayName}`;
+  const isShown = roomCalled(state, shown) === null && nameKey(shown) !== nameKey(aside);
   const room = {
     name,
+    displayName: isShown ? displayName : '',
     topic,
     origin,
     entry: 'invited',

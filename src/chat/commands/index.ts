@@ -73,6 +73,7 @@ import { topic } from './topic.ts';
 import { depart } from './depart.ts';
 import { trim } from './trim.ts';
 import { unblock } from './unblock.ts';
+import { revokeImported } from './revoke-imported.ts';
 import { unbring } from './unbring.ts';
 import { unhook } from './unhook.ts';
 import { unpin } from './unpin.ts';
@@ -198,6 +199,7 @@ const INTERNAL = [
   bring,
   bringPeople,
   unbring,
+  revokeImported,
 ] as const;
 
 /** Everything that the log may hold. */

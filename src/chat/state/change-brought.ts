@@ -1,12 +1,13 @@
 import { textInPlace, type TextInPlace } from '../bytes/byte-writer.ts';
 import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { ChatState } from './chat-state.ts';
-import { alterConversation, dropLine, endConversation, noteHour, shorten } from './change-lines.ts';
+import { addLine, alterConversation, dropLine, endConversation, noteHour, shorten } from './change-lines.ts';
 import { setPlace } from './change-conversations.ts';
 import { isNowHistory } from './conversation-tables.ts';
 import { memberOf, placeFact, type Side } from './conversation.ts';
 import { MAX_PINS, Margin, pinsOf, setMargin, setPins, type Reaction, type StoredFile } from './margins.ts';
 import type { LineKind } from './message-codec.ts';
+import { touchDevices } from './presence.ts';
 import { unpin } from './retention.ts';
 
 /** A line that was written elsewhere, with all that belongs to it. */
@@ -60,6 +61,39 @@ export function bringLines(
   showFrom(state, index, before, messageId(state.messages.length));
 }
 
+/** Adds lines behind those that were written here, like new ones: with the present time, and unread. `lateMs` keeps the original time of the last. */
+export function appendLateLines(
+  state: ChatState,
+  index: ConversationIndex,
+  late: readonly BroughtLine[],
+): void {
+  const { broughtMs } = broughtEnd(state, index);
+  /** Lines of this command, by their original times. */
+  const added = new Map<number, MessageId>();
+  for (const { kind, sender, from, wallTimeMs, answersMs, text, reactions, file } of late) {
+    const isImported = answersMs > 0 && answersMs <= broughtMs;
+    const about = isImported ? lineAt(state, index, answersMs) : (added.get(answersMs) ?? 0);
+    const id = addLine(state, index, { kind, sender, from, about, text });
+    if (id === null) return;
+    added.set(wallTimeMs, id);
+    const given = reactions.filter(({ by }) => by.length > 0);
+    if (given.length > 0 || file !== null)
+      setMargin(state, { ...Margin.create({ message: id }), reactions: given, file });
+  }
+  alterConversation(state, index, (it) => {
+    it.lateMs = late.at(-1)?.wallTimeMs ?? it.lateMs;
+  });
+  const it = state.conversations.table.get(index);
+  if (it?.kind === 'room') state.roomsWithNews.add(index);
+  else if (it !== undefined) for (const { account } of [it.first, it.second]) touchDevices(state, account);
+}
+
+/** The account no longer reads the room, so its devices are told to ask for their rooms again. */
+export function revokePlace(state: ChatState, room: ConversationIndex, account: AccountIndex): void {
+  setPlace(state, room, account, null);
+  state.news.renamed(account);
+}
+
 /** What is said of people and rooms, and not by them. */
 const NEWS: ReadonlySet<LineKind> = new Set(['joined', 'left', 'topic', 'owner', 'room']);
 const MAX_NEWS = 256;
@@ -96,10 +130,7 @@ export function endBrought(state: ChatState, index: ConversationIndex, most: num
     return;
   }
   const there = [...(it?.places.keys() ?? [])];
-  for (const account of there) {
-    setPlace(state, index, account, null);
-    state.news.renamed(account);
-  }
+  for (const account of there) revokePlace(state, index, account);
   if (there.length === 0) endConversation(state, index);
 }
 

@@ -31,7 +31,7 @@ import {
   remember,
   setApp,
 } from './change-accounts.ts';
-import { bringLines, endBrought, type BroughtLine } from './change-brought.ts';
+import { appendLateLines, bringLines, endBrought, revokePlace, type BroughtLine } from './change-brought.ts';
 import { dropLine, rewrite, type NewLine, type Rewritten } from './change-lines.ts';
 import {
   setFileLimits,
@@ -227,6 +227,12 @@ const CHANGES = {
     state: ChatState,
     it: Has<{ conversation: ConversationIndex; lines: readonly BroughtLine[] }>,
   ) => bringLines(state, it.conversation, it.lines),
+  'append-late-lines': (
+    state: ChatState,
+    it: Has<{ conversation: ConversationIndex; lines: readonly BroughtLine[] }>,
+  ) => appendLateLines(state, it.conversation, it.lines),
+  'revoke-place': (state: ChatState, it: Has<{ room: ConversationIndex; account: AccountIndex }>) =>
+    revokePlace(state, it.room, it.account),
   'end-brought': (state: ChatState, it: Has<{ conversation: ConversationIndex; most: number }>) =>
     endBrought(state, it.conversation, it.most),
   'set-owner': (state: ChatState, it: Has<{ room: ConversationIndex; owner: AccountIndex }>) =>

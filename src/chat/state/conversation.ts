@@ -207,6 +207,10 @@ export const memberOf = (room: Readonly<Room>, account: AccountIndex): Member | 
   return place?.kind === 'member' ? place : null;
 };
 
+/** Whose invitation gave an account its place; undefined if it came otherwise, or before version 6 of the rules. */
+export const inviterOf = (place: Place | undefined): AccountIndex | undefined =>
+  place?.kind === 'member' ? place.invitedBy : place?.kind === 'invited' ? place.by : undefined;
+
 /** How far an account has read a conversation. */
 export interface Marks {
   readonly readUpTo: MessageId;

@@ -289,12 +289,16 @@ function reactionsFor(viewer: Viewer, id: MessageId, mostNames: number): Message
     const shown = blocks.length === 0 ? by : by.filter(isShown);
     // The account's own name comes first, so that it always knows what it gave.
     const named = new Set([...(shown.includes(account) ? [account] : []), ...shown.slice(0, mostNames)]);
+    named.delete(WITHOUT_ACCOUNT);
     const names = [...named].slice(0, mostNames).map((it) => state.accounts.get(it)?.name ?? '');
     return shown.length === 0 ? [] : [{ emoji, count: shown.length, names }];
   };
   const reactions = ofLivingAccounts(state, state.margins.get(id)?.reactions ?? []);
   return { id, conversation: nameFor(state, account, conversation), reactions: reactions.flatMap(summary) };
 }
+
+/** Stands for each person who reacted in an imported chat and has no account here. */
+const WITHOUT_ACCOUNT = 0 as AccountIndex;
 
 /** By a message's reactions, which are replaced and never changed. `deleted`: how many accounts had been deleted then. */
 const living = new WeakMap<
@@ -312,7 +316,7 @@ function ofLivingAccounts(
   if (known?.deleted === deleted) return known.reactions;
   const reactions = together(stored).map(({ emoji, by }) => ({
     emoji,
-    by: by.filter((it) => accounts.get(it) !== undefined),
+    by: by.filter((it) => it === WITHOUT_ACCOUNT || accounts.get(it) !== undefined),
   }));
   living.set(stored, { deleted, reactions });
   return reactions;
@@ -323,7 +327,9 @@ function together(reactions: readonly Reaction[]): readonly Reaction[] {
   const known = new Map<string, readonly AccountIndex[]>();
   for (const { emoji: written, by } of reactions) {
     const emoji = emojiOf(written) ?? written;
-    known.set(emoji, [...new Set([...(known.get(emoji) ?? []), ...by])]);
+    const all = [...(known.get(emoji) ?? []), ...by];
+    const nameless = all.filter((it) => it === WITHOUT_ACCOUNT);
+    known.set(emoji, [...new Set(all.filter((it) => it !== WITHOUT_ACCOUNT)), ...nameless]);
   }
   return Array.from(known, ([emoji, by]) => ({ emoji, by }));
 }

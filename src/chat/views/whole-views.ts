@@ -5,10 +5,15 @@ import {
   type ConversationIndex,
   type MessageId,
 } from '../ids.ts';
-import { VERSION_WITH_HISTORY_ON_DISK, VERSION_WITH_IMPORTS } from '../newest-rules.ts';
+import {
+  VERSION_WITH_HISTORY_ON_DISK,
+  VERSION_WITH_IMPORTS,
+  VERSION_WITH_IMPORT_UPDATES,
+} from '../newest-rules.ts';
 import { broughtEnd } from '../state/change-brought.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import {
+  inviterOf,
   isComing,
   isOperatorOf,
   memberOf,
@@ -18,6 +23,7 @@ import {
 } from '../state/conversation.ts';
 import { UPLOAD_KEY, fileLimits, isPinned, type Margin } from '../state/margins.ts';
 import type { StoredLine } from '../state/message-codec.ts';
+import { roomEventIn, type RoomEvent } from '../text/room-events.ts';
 import { isText } from './who-sees.ts';
 
 /** An account, for those who move the whole chat elsewhere. */
@@ -44,6 +50,8 @@ export interface ImportFacts {
   readonly takes: boolean;
   /** Present if the text of history does not count against `stateBytes`. */
   readonly isTextExempt?: true;
+  /** Present if it takes late lines, revocations, display names and reactions without an account. */
+  readonly takesUpdates?: true;
   readonly people: readonly KnownPerson[];
   readonly rooms: readonly KnownRoom[];
   /** Where people find the chat page; not known to the state. */
@@ -87,6 +95,10 @@ export interface RoomAccess extends Pick<Room, 'entry' | 'writes'> {
   /** Without webhooks, which only post. */
   readonly members: readonly number[];
   readonly invited: readonly number[];
+  /** Those of both lists who were invited here, and by whom. This and the next fields are missing before version 6 of the rules. */
+  readonly invitedBy?: readonly (readonly [account: number, by: number])[];
+  readonly operators?: readonly number[];
+  readonly speakers?: readonly number[];
 }
 
 /** A page of the lines of an imported conversation. */
@@ -95,6 +107,8 @@ export interface ImportedLines {
   readonly times: readonly number[];
   /** The names of the people who joined after the import. */
   readonly joined: readonly string[];
+  /** What was changed about the room here. Older nodes omit it. */
+  readonly events?: readonly RoomEvent[];
   /** The `after` of the next page. Null on the last one. */
   readonly next: number | null;
 }
@@ -110,6 +124,9 @@ export interface KnownRoom {
   readonly lastMs: number;
   /** The time of the last line that an import has brought; 0: none has. */
   readonly broughtMs: number;
+  /** The original time of the last line that came, for the next late one. Missing if the cluster takes none, or if that line is gone. */
+  readonly lateMs?: number;
+  readonly displayName?: string;
   /** Whether an import still brings lines for it, and nobody is in it. */
   readonly isComing: boolean;
   /** What an import brought it for, as of a person. */
@@ -216,6 +233,10 @@ export class WholeViews {
     return this.#state.rules >= VERSION_WITH_IMPORTS;
   }
 
+  get takesUpdates(): boolean {
+    return this.#state.rules >= VERSION_WITH_IMPORT_UPDATES;
+  }
+
   facts(): ImportFacts {
     const people = [...this.knownPeople()].filter((it) => it !== undefined);
     const rooms = [...this.knownRooms()].filter((it) => it !== undefined);
@@ -231,6 +252,7 @@ export class WholeViews {
     return {
       takes: this.takesImports,
       ...(this.#state.rules >= VERSION_WITH_HISTORY_ON_DISK && { isTextExempt: true }),
+      ...(this.takesUpdates && { takesUpdates: true }),
       history: conversations.history.messages,
       fileBytes: this.#state.files.bytes,
       limits: {
@@ -274,7 +296,11 @@ export class WholeViews {
       it.origin === ''
         ? { broughtMs: 0, lastMs: this.#state.conversations.lines.latestMs(it.index) }
         : broughtEnd(this.#state, it.index);
+    const lateMs = Math.max(it.lateMs, broughtMs);
+    const isKnown = this.takesUpdates && it.origin !== '' && (lateMs > 0 || it.shownFrom === 0);
     return {
+      ...(isKnown && { lateMs }),
+      ...(isRoom && it.displayName !== '' && { displayName: it.displayName }),
       name: isRoom ? it.name : '',
       lines: this.linesIn(it.index),
       lastMs,
@@ -290,7 +316,16 @@ export class WholeViews {
     for (const [account, { kind }] of places)
       if (kind === 'invited') invited.push(account);
       else if (kind === 'member' && !this.#state.hooks.has(account)) members.push(account);
-    return { entry, writes, owner, members, invited };
+    const access = { entry, writes, owner, members, invited };
+    if (!this.takesUpdates) return access;
+    const [invitedBy, operators, speakers]: [[number, number][], number[], number[]] = [[], [], []];
+    for (const [account, place] of places) {
+      const by = inviterOf(place);
+      if (by !== undefined) invitedBy.push([account, by]);
+      if (place.kind === 'member' && place.rank === 'operator') operators.push(account);
+      else if (place.kind === 'member' && place.speaks) speakers.push(account);
+    }
+    return { ...access, invitedBy, operators, speakers };
   }
 
   /** The lines after a message ID in the conversation with this origin. */
@@ -306,6 +341,7 @@ export class WholeViews {
       joined: lines
         .filter(({ kind, sender }) => kind === 'joined' && !hooks.has(sender))
         .map(({ from }) => from),
+      events: lines.flatMap(({ kind, text }) => (kind === 'room' ? (roomEventIn(text) ?? []) : [])),
       next: ids.length < LINES_PER_PAGE ? null : (ids.at(-1) ?? null),
     };
   }

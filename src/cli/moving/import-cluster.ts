@@ -5,6 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Archive, ArchiveFile, ArchivePerson } from '../../archives/archive.ts';
 import type { Batch, BatchAnswer, ImportTarget, UploadedFile } from '../../archives/import-run.ts';
+import type { Revocation, RightsTarget } from '../../archives/lost-rights.ts';
 import { originOf, type PlannedPerson } from '../../archives/plan.ts';
 import { profileFault, saidText, visibleText } from '../../chat/text/visible-text.ts';
 import type { ImportFacts, ImportedLines } from '../../chat/views/whole-views.ts';
@@ -39,7 +40,7 @@ const MAX_BREAKS = 3;
 const AT_ONCE = 100;
 
 /** The running cluster, for an import. Every node is as good as another, and what failed is asked of the next one. */
-export class ImportCluster implements ImportTarget {
+export class ImportCluster implements ImportTarget, RightsTarget {
   readonly #from: string;
   readonly #archive: Archive | null;
   readonly #links: LinkedFiles | null;
@@ -157,7 +158,11 @@ export class ImportCluster implements ImportTarget {
       const query = new URLSearchParams({ origin, after: `${after}` });
       pages.push((await this.#ask(`/import/lines?${query.toString()}`)) as ImportedLines);
     }
-    return { times: pages.flatMap(({ times }) => times), joined: pages.flatMap(({ joined }) => joined) };
+    return {
+      times: pages.flatMap(({ times }) => times),
+      joined: pages.flatMap(({ joined }) => joined),
+      events: pages.flatMap(({ events = [] }) => events),
+    };
   }
 
   async bring(batch: Batch): Promise<BatchAnswer> {
@@ -165,6 +170,14 @@ export class ImportCluster implements ImportTarget {
     if (answer.code === 'done') return { kind: 'done', lastMs: answer.lastMs };
     if (answer.why === 'taken' || answer.why === 'full') return { kind: answer.why };
     throw new CliError(`the cluster rejected a part of the import: ${answer.message}`);
+  }
+
+  async revoke(revocation: Revocation): Promise<void> {
+    await this.#ask('/import/revoke', { ...revocation });
+  }
+
+  async ban(name: string, reason: string): Promise<void> {
+    await this.#ask(`/people/${encodeURIComponent(name)}/ban`, { reason });
   }
 
   /** Ends what came from there, unless somebody has written in it since. Gives how many conversations have ended. */

@@ -3,6 +3,7 @@ import { reviewAccess, type AccessReview } from '../../archives/access.ts';
 import type { Archive } from '../../archives/archive.ts';
 import { findGaps, withEarlierOrigin, withReusedNames, type Gap } from '../../archives/earlier-import.ts';
 import { FullError, ImportRun, type Imported } from '../../archives/import-run.ts';
+import { NOTHING_LOST, afterRevoking, findLostRights, revokeLostRights } from '../../archives/lost-rights.ts';
 import { planFor, type Choices, type Plan } from '../../archives/plan.ts';
 import { counted, lossesIn, reportOn, whoIsWho, type Commands } from '../../archives/report.ts';
 import { openArchive, survey, type Survey } from '../../archives/survey.ts';
@@ -23,6 +24,8 @@ export interface ImportOptions extends ClusterOptions {
   readonly guests?: string;
   readonly restrict?: string;
   readonly takeNames?: boolean;
+  /** No rights are taken away. */
+  readonly keepAccess?: boolean;
   /** False: files that the export only links to are not downloaded. */
   readonly files?: boolean;
   readonly undo?: boolean;
@@ -107,6 +110,7 @@ function commandsFor(file: string, options: ImportOptions): Commands {
   const choices = [
     passed('same', 'guests'),
     options.takeNames === true ? ' --take-names' : '',
+    options.keepAccess === true ? ' --keep-access' : '',
     options.files === false ? ' --no-files' : '',
     options.readMb === USUAL_READ_MB ? '' : ` --read-mb ${options.readMb}`,
   ].join('');
@@ -147,11 +151,19 @@ async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFac
   const isUndecided = plan.doubtful.length > 0 && options.same === undefined;
   if (options.yes === true && isUndecided) throw new CliError(`nothing was imported. ${whoIsWho(plan)}`);
   await withSurvey(job, async (found) => {
-    const review = reviewAccess(archive, plan, facts);
-    const gaps = await findGaps(archive, found, facts, review, async (origin) =>
+    const lost =
+      options.keepAccess === true
+        ? NOTHING_LOST
+        : await findLostRights(archive, found, plan, facts, (origin) => cluster.linesOf(origin));
+    // Before the messages, which the people who lose access must not read.
+    const revokes = options.yes === true && lost.rooms.length + lost.banned.length > 0;
+    if (revokes) await revokeLostRights(lost, archive.format, cluster);
+    const after = revokes ? await cluster.facts() : afterRevoking(facts, lost);
+    const review = reviewAccess(archive, plan, after);
+    const gaps = await findGaps(archive, found, after, review, async (origin) =>
       review.isIncomplete ? null : cluster.linesOf(origin),
     );
-    const differences = { review, gaps, joined: await whoJoined(cluster, review) };
+    const differences = { review, gaps, lost, joined: await whoJoined(cluster, review) };
     if (options.yes !== true) {
       const next = facts.takes
         ? `To import${isUndecided ? ' them as different people' : ''}: ${commands.again(`${isUndecided ? '--same nobody ' : ''}--yes`)}`
@@ -202,8 +214,9 @@ async function bringIn(
   }
 }
 
-function summaryOf(done: Imported, gaps: readonly Gap[], accounts: number): readonly string[] {
-  const sum = (some: readonly Gap[]): number => some.reduce((all, { count }) => all + count, 0);
+function summaryOf(done: Imported, all: readonly Gap[], accounts: number): readonly string[] {
+  const gaps = all.filter(({ reason }) => reason !== 'late');
+  const sum = (some: readonly Gap[]): number => some.reduce((total, { count }) => total + count, 0);
   const present = done.known - sum(gaps.filter(({ reason }) => reason === 'older'));
   const reported = new Set(gaps.map(({ room }) => (/^#[^~]+$/.test(room) ? room : 'a private conversation')));
   const lines: readonly (readonly [count: number, text: string])[] = [

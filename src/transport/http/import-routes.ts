@@ -3,7 +3,9 @@ import { setImmediate } from 'node:timers/promises';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import type { CommandBody } from '../../chat/commands/index.ts';
+import { MAX_REVOKED, revokeImported } from '../../chat/commands/revoke-imported.ts';
 import { accountIndex, type AccountIndex } from '../../chat/ids.ts';
+import { NEWEST } from '../../chat/newest-rules.ts';
 import { TOPIC_SETTERS, WRITERS } from '../../chat/state/conversation.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
 import { nameFault, profileFault } from '../../chat/text/visible-text.ts';
@@ -21,7 +23,10 @@ import {
 } from './admin-answers.ts';
 import { admits } from './admin-guard.ts';
 
-type ImportCommand = Extract<CommandBody, { readonly kind: 'bring' | 'bring-people' | 'unbring' }>;
+type ImportCommand = Extract<
+  CommandBody,
+  { readonly kind: 'bring' | 'bring-people' | 'unbring' | 'revoke-imported' }
+>;
 
 /** What the routes of an import need of a node. */
 export interface ImportSource {
@@ -105,6 +110,12 @@ const BatchBody = z.strictObject({
       topics: z.enum(TOPIC_SETTERS),
     })
     .nullable(),
+  isLate: z.literal(true).optional(),
+  displayName: z
+    .string()
+    .min(1)
+    .refine((name) => profileFault('name', name) === null)
+    .optional(),
 });
 
 const PeopleBody = z.strictObject({
@@ -125,6 +136,13 @@ const PeopleBody = z.strictObject({
 });
 
 const UndoBody = z.strictObject({ from: short, origins: z.array(short.min(1)).max(500) });
+
+const RevokeBody = z.strictObject({
+  origin: short.min(1),
+  members: z.array(z.strictObject({ account, rank: z.enum(['none', 'member', 'speaker']) })).max(MAX_REVOKED),
+  closes: z.boolean(),
+  archives: z.boolean(),
+});
 
 const LinesQuery = z.strictObject({ origin: short.min(1), after: z.coerce.number().pipe(whole).default(0) });
 
@@ -213,6 +231,19 @@ export function addImportRoutes(
     const count = result.kind === 'ordered' ? result.count : 0;
     return reply.send({ code: 'done', message: `Removed ${count}.`, count });
   });
+  if (revokeImported.since <= NEWEST)
+    app.post('/import/revoke', options, async (request, reply) => {
+      const body = read(request, reply, RevokeBody);
+      if (body === null) return reply;
+      const by = request.operator;
+      note(by, `${request.method} ${request.url}`);
+      const result = await submit(reply, { kind: 'revoke-imported', by, ...body });
+      if (result === null) return reply;
+      return send(
+        reply,
+        result.kind === 'ordered' ? { code: 'done', message: `Changed ${result.count}.` } : NOT_YET,
+      );
+    });
   app.post('/import/ticket', options, async (request, reply) => {
     const body = read(request, reply, TicketBody);
     if (body === null) return reply;

@@ -134,6 +134,7 @@ export type OutsideCommand = Extract<
       | 'bring'
       | 'bring-people'
       | 'unbring'
+      | 'revoke-imported'
       | 'sign-uploads'
       | 'limit-chat'
       | 'unsay'

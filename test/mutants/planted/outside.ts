@@ -11,6 +11,22 @@ export const outsideBugs: readonly Mutant[] = [
     replace: '',
   },
   {
+    name: 'late-lines-come-twice',
+    origin: plantedByUs,
+    breaks: 'An import that is repeated after a lost answer appends its late lines again.',
+    file: 'src/chat/commands/bring.ts',
+    find: 'if (lastMs !== after || lines.length === 0) return',
+    replace: 'if (lines.length === 0) return',
+  },
+  {
+    name: 'revocation-keeps-the-owner',
+    origin: plantedByUs,
+    breaks: 'The owner of an imported room stays in it, although a newer export no longer lists them.',
+    file: 'src/chat/commands/revoke-imported.ts',
+    find: '  if (stays(room.owner)) return room.owner;\n',
+    replace: '  if (room.owner > 0) return room.owner;\n',
+  },
+  {
     name: 'unfinished-import-stays',
     origin: plantedByUs,
     breaks: 'What was half imported cannot be taken back: its room stays, and nobody is in it.',

@@ -15,7 +15,7 @@ const SINCE = {
   ...since(5, ['unread', 'unsay', 'limit-chat', 'talk', 'answer']),
   ...since(5, ['app', 'unapp', 'log-in-app', 'vouch', 'renew-password']),
   ...since(5, ['bring', 'bring-people', 'unbring', 'rest']),
-  ...since(6, ['comment', 'depart']),
+  ...since(6, ['comment', 'depart', 'revoke-imported']),
 };
 type Known = Extract<CommandBody, { readonly kind: keyof typeof SINCE }>;
 
@@ -28,6 +28,7 @@ const OF_NODES = [
   'bring',
   'bring-people',
   'unbring',
+  'revoke-imported',
   'rest',
   'depart',
 ] as const;
@@ -44,7 +45,9 @@ export const isOfNode = (body: CommandBody): body is OfNode =>
 
 /** Whether the command, and every word in it, is one of this version of the rules. */
 export const isReadBy = (version: number, body: Known): boolean =>
-  SINCE[body.kind] <= version && (version >= 5 || !isNewer(body));
+  SINCE[body.kind] <= version && (version >= 5 || !isNewer(body)) && (version >= 6 || !isLateImport(body));
+
+const isLateImport = (body: Known): boolean => body.kind === 'bring' && body.isLate === true;
 
 /** Words of version 5 in older commands. */
 const isNewer = (body: Known): boolean =>

@@ -18,7 +18,15 @@ const NOTHING: Then = () => undefined;
  */
 export class Promises {
   /** How often a run came to it. */
-  readonly counts = { peopleBrought: 0, importsEnded: 0, loggedOutByRest: 0, addresses: 0, letters: 0 };
+  readonly counts = {
+    peopleBrought: 0,
+    importsEnded: 0,
+    revoked: 0,
+    lateLines: 0,
+    loggedOutByRest: 0,
+    addresses: 0,
+    letters: 0,
+  };
   readonly #machine: ChatMachine;
   /** Who was mailed what they missed, and has not been there since: where in the log that was noted. */
   readonly #mailed = new Map<number, number>();
@@ -38,6 +46,10 @@ export class Promises {
           if (result.kind === 'ordered') this.counts.peopleBrought += result.count;
           this.#nobodyTwice(body);
         };
+      case 'bring':
+        return body.isLate === true ? this.#lateOnce(body) : NOTHING;
+      case 'revoke-imported':
+        return this.#onlyTakesAway(body);
       case 'unbring':
         return this.#keepsWhatPeopleWrote();
       case 'rest':
@@ -81,6 +93,49 @@ export class Promises {
     );
     if (twice !== undefined)
       throw new BrokenInvariant('Nobody Is Brought Twice', `${twice.displayName} has two accounts`);
+  }
+
+  #lateOnce({ origin }: Of<'bring'>): Then {
+    const whole = this.#machine.whole();
+    const late = (): readonly string[] =>
+      [...whole.rooms(), ...whole.pairs()]
+        .filter((it) => it.origin === origin)
+        .flatMap(({ index }) => Array.from(whole.textsIn(index), ({ text }) => text))
+        .filter((text) => text.startsWith('late '));
+    const before = late().length;
+    return () => {
+      const after = late();
+      this.counts.lateLines += Math.max(0, after.length - before);
+      if (new Set(after).size < after.length)
+        throw new BrokenInvariant('An Import Comes Once', `${origin} has the lines ${after.join(', ')}`);
+    };
+  }
+
+  #onlyTakesAway({ origin, members }: Of<'revoke-imported'>): Then {
+    const accessNow = () =>
+      this.#machine
+        .whole()
+        .facts()
+        .rooms.find((it) => it.origin === origin && !it.isComing)?.access;
+    const before = accessNow();
+    return (result) => {
+      if (before === undefined || result.kind !== 'ordered') return;
+      this.counts.revoked += result.count;
+      const after = accessNow();
+      if (after?.members.includes(after.owner) !== true)
+        throw new BrokenInvariant('What People Wrote Stays', `${origin} has lost its owner`);
+      const invitedHere = new Set(before.entry === 'open' ? [] : before.invitedBy?.map(([it]) => it));
+      const isListed = (it: number): boolean =>
+        members.some(({ account }) => account === it) &&
+        this.#machine.whole().nameOf(accountIndex(it)) !== undefined;
+      const staying = before.members.filter((it) => !isListed(it) || invitedHere.has(it));
+      const expected = new Set([...staying, ...(after.members.length === 1 ? [after.owner] : [])]);
+      if (after.members.length !== expected.size || after.members.some((it) => !expected.has(it)))
+        throw new BrokenInvariant(
+          'A Newer Export Removes Who Lost Access',
+          `${origin} has the members ${after.members.join()}, not ${[...expected].join()}`,
+        );
+    };
   }
 
   #keepsWhatPeopleWrote(): Then {

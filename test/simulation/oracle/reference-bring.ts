@@ -2,7 +2,7 @@ import { plainText } from '../../../src/chat/bytes/byte-writer.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { noteReader } from './reference-reading.ts';
-import { newRoom } from './reference-rooms.ts';
+import { newRoom, say } from './reference-rooms.ts';
 import type { ReferenceState } from './reference-state.ts';
 import type { RefConversation, RefRoom, ReferenceTalk } from './reference-talk.ts';
 
@@ -30,7 +30,7 @@ const broughtFor = (talk: ReferenceTalk, origins: readonly string[]): readonly R
 export function bring(
   state: ReferenceState,
   talk: ReferenceTalk,
-  { origin, beginning, after, authors, lines, opening }: Bring,
+  { origin, beginning, after, authors, lines, opening, isLate }: Bring,
   said: ChatResult,
 ): ChatResult {
   const brought = (wallTimeMs: number): ChatResult => ({
@@ -43,6 +43,20 @@ export function bring(
   });
   const [known] = broughtFor(talk, [origin]);
   const { there, came, added, isWritten } = partsOf(talk, known);
+  const lineOf = ({ by, kind, text }: Bring['lines'][number]) => {
+    const { account = 0, name = '' } = authors[by] ?? {};
+    const author = state.accounts.get(account);
+    return { kind, sender: author?.index ?? 0, from: author?.name ?? name, about: 0, text: plainText(text) };
+  };
+  if (isLate === true) {
+    if (known === undefined || (known.kind === 'room' && known.owner === 0)) return brought(0);
+    const lateMs = Math.max(known.lateMs ?? 0, came.at(-1)?.wallTimeMs ?? 0);
+    if (lateMs !== after) return brought(lateMs);
+    if (said.kind !== 'done') return said;
+    for (const line of lines) talk.add(known, lineOf(line));
+    known.lateMs = lines.reduce((ms, { laterMs }) => ms + laterMs, after);
+    return brought(known.lateMs);
+  }
   const lastMs = (isWritten ? there : came).at(-1)?.wallTimeMs ?? 0;
   if (lastMs !== after || (lines.length > 0 && isWritten)) return brought(lastMs);
   if (said.kind !== 'done') return said;
@@ -50,13 +64,9 @@ export function bring(
   const last = there.at(-1)?.id ?? 0;
   for (const { id } of lines.length > 0 ? added : []) talk.remove(id);
   let wallTimeMs = after;
-  for (const { by, laterMs, kind, text } of lines) {
-    wallTimeMs += laterMs;
-    const { account = 0, name = '' } = authors[by] ?? {};
-    const author = state.accounts.get(account);
-    const from = author?.name ?? name;
-    const line = { kind, sender: author?.index ?? 0, from, about: 0, text: plainText(text) };
-    talk.add(conversation, line, 0, wallTimeMs);
+  for (const line of lines) {
+    wallTimeMs += line.laterMs;
+    talk.add(conversation, lineOf(line), 0, wallTimeMs);
   }
   if (lines.length > 0) showFrom(talk, conversation, last);
   if (opening !== null && conversation.kind === 'room') open(state, talk, conversation, opening);
@@ -100,6 +110,38 @@ export function unbring(talk: ReferenceTalk, { origins }: Of<'unbring'>): ChatRe
   const count = ending.length;
   return { kind: 'ordered', subject: `${count} ${count === 1 ? 'conversation' : 'conversations'}`, count };
 }
+
+/** Members go, and the room may close. The simulator demotes nobody. The machine says who goes, and `Promises` checks its choice. */
+export function revokeImported(
+  state: ReferenceState,
+  talk: ReferenceTalk,
+  { origin, closes }: Of<'revoke-imported'>,
+  said: ChatResult,
+): ChatResult {
+  const [room] = broughtFor(talk, [origin]);
+  if (room?.kind !== 'room' || room.owner === 0 || said.kind !== 'ordered') return said;
+  for (const person of said.subject.split(',').flatMap((name) => state.accountCalled(name) ?? [])) {
+    if (room.places.get(person.index)?.kind === 'member') say(talk, room, person, 'left', OPERATOR);
+    room.places.delete(person.index);
+  }
+  if (!room.places.has(room.owner)) {
+    const people = [...room.places].flatMap(([account, place]) =>
+      place.kind === 'member' && !talk.hooks.has(account) && state.accounts.has(account)
+        ? [{ account, ...place }]
+        : [],
+    );
+    const byAge = people.sort((a, b) => a.since - b.since || a.account - b.account);
+    room.owner = (byAge.find(({ rank }) => rank === 'operator') ?? byAge[0])?.account ?? 0;
+  }
+  if (closes && room.entry === 'open') {
+    room.entry = 'invited';
+    const text = 'closed the room: people need an invitation';
+    talk.add(room, { kind: 'room', sender: 0, from: OPERATOR, about: 0, text });
+  }
+  return said;
+}
+
+const OPERATOR = 'an operator';
 
 /** Whoever had read everything still has. */
 function showFrom(talk: ReferenceTalk, conversation: RefConversation, before: number): void {

@@ -6,7 +6,7 @@ import type { ChatResult, Mail } from '../../../src/chat/state/result.ts';
 import type { MessageId } from '../../../src/chat/ids.ts';
 import { mailOf } from '../../chat/mail-of.ts';
 import { isKnown, isOfNode, isReadBy, type OfNode } from './known-commands.ts';
-import { bring, bringPeople, unbring } from './reference-bring.ts';
+import { bring, bringPeople, revokeImported, unbring } from './reference-bring.ts';
 import { arrive, deliver, devicesOf, forget, pushMailbox, receive } from './reference-mail.ts';
 import { changePassword, judge, operate, ReferencePeople, setPassword, unsay } from './reference-people.ts';
 import { changeApps, letIn, rest } from './reference-logins.ts';
@@ -132,6 +132,8 @@ export class ReferenceChat {
         return bring(state, talk, body, said);
       case 'bring-people':
         return bringPeople(state, body);
+      case 'revoke-imported':
+        return revokeImported(state, talk, body, said);
       case 'unbring':
         return unbring(talk, body);
       case 'depart':

@@ -24,6 +24,8 @@ interface Common {
   origin?: string;
   /** Devices are shown nothing before this line: it came from elsewhere. */
   shownFrom?: number;
+  /** When the last line was written that came behind those of people here. */
+  lateMs?: number;
   /** `ended`: nobody can read it, and what is left of its lines is let go. */
   standing: 'living' | 'ended' | 'gone';
 }

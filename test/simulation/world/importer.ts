@@ -1,5 +1,5 @@
 import type { ArchivePerson, ArchiveRoom } from '../../../src/archives/archive.ts';
-import { originOf, planFor, type Planned } from '../../../src/archives/plan.ts';
+import { isUnwritten, lateAfter, originOf, planFor, type Planned } from '../../../src/archives/plan.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { accountIndex } from '../../../src/chat/ids.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
@@ -49,11 +49,14 @@ const ARCHIVE = {
 const SAME = ['d0', 'd1'];
 
 const LINES = 7;
+/** Those of newer exports, which come behind what people wrote here. */
+const LATE_LINES = 6;
 const LINES_AT_ONCE = 3;
 const BEGAN_MS = 1_600_000_000_000;
 const LINE_MS = 1_000;
 
-const textOf = ({ id }: ArchiveRoom, line: number): string => `old ${id} ${line}`;
+const textOf = ({ id }: ArchiveRoom, line: number): string =>
+  `${line < LINES ? 'old' : 'late'} ${id} ${line}`;
 
 /** An operator who imports a chat and takes that back, again and again. The program is killed at any moment, and typed anew. */
 export class Importer {
@@ -150,6 +153,28 @@ export class Importer {
         opening.push({ ...partOf(room, beginning, lastMs, []), opening: openingOf(room, accountOf) });
     }
     for (const it of opening) yield it;
+    if (facts.takesUpdates === true) yield* this.#update(facts);
+  }
+
+  /** A newer export: some people have left the room, which may be private now, and it has more lines. */
+  *#update({ rooms }: ImportFacts): Asking {
+    for (const room of ARCHIVE.rooms) {
+      const origin = originOf(ARCHIVE, room);
+      const known = rooms.find((it) => it.origin === origin && !it.isComing);
+      if (known?.access !== undefined && this.#stream.chance(0.5)) {
+        const gone = [...known.access.members, ...known.access.invited].filter(() =>
+          this.#stream.chance(0.4),
+        );
+        const members = gone.map((it) => ({ account: accountIndex(it), rank: 'none' as const }));
+        const closes = this.#stream.chance(0.3);
+        yield { kind: 'revoke-imported', by: 'mover', origin, members, closes, archives: false };
+      }
+      const after = lateAfter(known, 0, Infinity);
+      if (after === null || after >= BEGAN_MS + (LINES + LATE_LINES) * LINE_MS) continue;
+      const next = Math.max(LINES, (after - BEGAN_MS) / LINE_MS + 1);
+      const beginning = { kind: 'room', name: '#none', topic: '', aside: '' } as const;
+      yield { ...partOf(room, beginning, after, [next, next + 1]), isLate: true };
+    }
   }
 
   #welcome(newcomers: readonly Planned<ArchivePerson>[], facts: ImportFacts | null): OutsideCommand {
@@ -206,7 +231,7 @@ function* bringLines(
   author: number,
 ): Generator<OutsideCommand, number | null, ChatResult> {
   let lastMs = known?.broughtMs ?? 0;
-  if (known !== undefined && known.lastMs !== lastMs) return null;
+  if (known !== undefined && !isUnwritten(known)) return null;
   for (let first = 0; first < LINES; first += LINES_AT_ONCE) {
     const part = Array.from({ length: LINES_AT_ONCE }, (_, place) => first + place).filter(
       (line) => line < LINES && BEGAN_MS + line * LINE_MS > lastMs,

@@ -1,0 +1,201 @@
+import { MAX_REVOKED } from '../chat/commands/revoke-imported.ts';
+import type { RoomEvent } from '../chat/text/room-events.ts';
+import type { ImportFacts, KnownPerson, KnownRoom, RoomAccess } from '../chat/views/whole-views.ts';
+import { reviewAccess } from './access.ts';
+import type { Archive } from './archive.ts';
+import type { LinesHere } from './earlier-import.ts';
+import { originOf, type Plan, type PlannedRoom } from './plan.ts';
+import { counted, someOf } from './report.ts';
+import type { Survey } from './survey.ts';
+
+/* The rights that an earlier import granted and a newer export does not. What people have decided here stays, and `access.ts` reports it. */
+
+interface Revoked extends Pick<KnownPerson, 'account' | 'name'> {
+  /** The most that they keep. */
+  readonly rank: 'none' | 'member' | 'speaker';
+}
+
+interface RoomLoss {
+  readonly room: KnownRoom;
+  readonly members: readonly Revoked[];
+  readonly closes: boolean;
+  readonly archives: boolean;
+}
+
+export interface LostRights {
+  readonly rooms: readonly RoomLoss[];
+  /** The accounts of people who were deactivated. */
+  readonly banned: readonly string[];
+  /** Why nothing is taken away although the export says so, as a sentence. */
+  readonly doubt?: string;
+}
+
+export const NOTHING_LOST: LostRights = { rooms: [], banned: [] };
+
+/** The body of `POST /import/revoke`. */
+export interface Revocation extends Pick<RoomLoss, 'closes' | 'archives'> {
+  readonly origin: string;
+  readonly members: readonly Omit<Revoked, 'name'>[];
+}
+
+export interface RightsTarget {
+  revoke(revocation: Revocation): Promise<void>;
+  ban(name: string, reason: string): Promise<void>;
+}
+
+export async function findLostRights(
+  archive: Archive,
+  { lastMs }: Pick<Survey, 'lastMs'>,
+  plan: Plan,
+  facts: ImportFacts,
+  linesHere: LinesHere,
+): Promise<LostRights> {
+  if (facts.takesUpdates !== true) return NOTHING_LOST;
+  const isOurs = ({ origin }: KnownPerson | KnownRoom): boolean => origin.startsWith(`${archive.origin} `);
+  const review = reviewAccess(archive, plan, facts);
+  const exposures = new Map(review.exposures.map((it) => [it.room.origin, it]));
+  const planned = new Map(plan.rooms.map((room) => [originOf(archive, room.what), room]));
+  const ids = new Map(archive.people.map((person) => [originOf(archive, person), person.id]));
+  const people = new Map(facts.people.map((it) => [it.account, { ...it, id: ids.get(it.origin) }]));
+
+  const rooms: RoomLoss[] = [];
+  for (const room of facts.rooms) {
+    const [{ access }, there] = [room, planned.get(room.origin)];
+    if (access === undefined || there === undefined || room.isComing) continue;
+    const { isOpen = false, isWritable = false, outsiders = [] } = exposures.get(room.origin) ?? {};
+    const demoted = demotedIn(access, there, archive.format, people);
+    if (!exposures.has(room.origin) && demoted.length === 0) continue;
+    const { joined = [], events = [] } = (await linesHere(room.origin)) ?? {};
+    const closes = isOpen && !events.some(({ kind }) => kind === 'opened');
+    // Releases before version 6 did not store who was invited here. In a room by invitation, they are the ones who joined.
+    const isImported = (it: KnownPerson): boolean =>
+      isOurs(it) && !joined.includes(it.name) && !access.invited.includes(it.account);
+    const removed = isOpen && !closes ? [] : outsiders.filter((it) => closes || isImported(it));
+    const members = [
+      ...removed.map(({ account, name }): Revoked => ({ account, name, rank: 'none' })),
+      ...demoted.filter(({ name }) => !isPromoted(name, events) && !removed.some((it) => it.name === name)),
+    ];
+    // A team that has moved may archive its old channels.
+    const archives = isWritable && room.lastMs === room.broughtMs && !events.some(isUnarchiving);
+    if (closes || archives || members.length > 0) rooms.push({ room, members, closes, archives });
+  }
+
+  const banned = review.accounts.filter(({ standing }) => standing === 'left').map(({ name }) => name);
+  if (rooms.length + banned.length === 0) return NOTHING_LOST;
+  if (facts.rooms.some((it) => isOurs(it) && Math.max(it.broughtMs, it.lateMs ?? 0) > lastMs + SAME_TIME_MS))
+    return { ...NOTHING_LOST, doubt: 'This export ends before an earlier one, so no access is taken away.' };
+  if (2 * banned.length > facts.people.filter((it) => isOurs(it) && it.isBanned !== true).length)
+    return {
+      ...NOTHING_LOST,
+      doubt: 'Most people are deactivated in this export, so no access is taken away.',
+    };
+  return { rooms, banned };
+}
+
+/** Messages of one millisecond get consecutive times when they are imported. */
+const SAME_TIME_MS = 60_000;
+
+const isUnarchiving = ({ kind }: RoomEvent): boolean => kind === 'writes-all' || kind === 'writes-operators';
+
+const isPromoted = (name: string, events: readonly RoomEvent[]): boolean =>
+  events.some((it) => (it.kind === 'made-operator' || it.kind === 'voiced') && it.name === name);
+
+/** Members with a higher rank here than in the export. Slack's export has no operators. */
+function demotedIn(
+  { owner, operators = [], speakers = [], invitedBy = [] }: RoomAccess,
+  { what }: PlannedRoom,
+  format: Archive['format'],
+  people: ReadonlyMap<number, KnownPerson & { readonly id: string | undefined }>,
+): readonly Revoked[] {
+  const invited = new Set(invitedBy.map(([account]) => account));
+  const ranked = [...(format === 'Slack' ? [] : operators), ...(what.writes === 'operators' ? speakers : [])];
+  return ranked.flatMap((account): readonly Revoked[] => {
+    const { id, name = '' } = people.get(account) ?? {};
+    if (id === undefined || account === owner || invited.has(account)) return [];
+    const rank = what.ranks.get(id) ?? 'member';
+    return rank === 'operator' || (rank === 'speaker' && speakers.includes(account))
+      ? []
+      : [{ account, name, rank }];
+  });
+}
+
+/** Takes the rights away. It may be repeated. */
+export async function revokeLostRights(
+  { rooms, banned }: LostRights,
+  format: Archive['format'],
+  target: RightsTarget,
+): Promise<void> {
+  for (const name of banned) await target.ban(name, `deactivated in ${format}`);
+  for (const { room, members, closes, archives } of rooms) {
+    // The owner goes last, so that the room passes to somebody who stays.
+    const left = members
+      .map(({ account, rank }) => ({ account, rank }))
+      .toSorted(
+        (a, b) => Number(a.account === room.access?.owner) - Number(b.account === room.access?.owner),
+      );
+    do {
+      const some = left.splice(0, MAX_REVOKED);
+      // Once the room is closed, invitations protect the members who accepted them.
+      const isLast = left.length === 0;
+      await target.revoke({
+        origin: room.origin,
+        members: some,
+        closes: closes && isLast,
+        archives: archives && isLast,
+      });
+    } while (left.length > 0);
+  }
+}
+
+/** The cluster as it will be, for a dry run. Pure. */
+export function afterRevoking(facts: ImportFacts, { rooms, banned }: LostRights): ImportFacts {
+  const losses = new Map(rooms.map((it) => [it.room.origin, it]));
+  const isBanned = new Set(banned);
+  return {
+    ...facts,
+    people: facts.people.map((it) => (isBanned.has(it.name) ? { ...it, isBanned: true } : it)),
+    rooms: facts.rooms.map((room) => {
+      const [{ access }, loss] = [room, losses.get(room.origin)];
+      if (access === undefined || loss === undefined) return room;
+      const removed = new Set(
+        loss.members.filter(({ rank }) => rank === 'none').map(({ account }) => account),
+      );
+      const staying = access.members.filter((it) => !removed.has(it));
+      const after: RoomAccess = {
+        ...access,
+        entry: loss.closes ? 'invited' : access.entry,
+        writes: loss.archives ? 'nobody' : access.writes,
+        members: staying.length > 0 ? staying : [access.owner],
+        invited: access.invited.filter((it) => !removed.has(it)),
+      };
+      return { ...room, access: after };
+    }),
+  };
+}
+
+/** A sentence for each loss. They are true before and after the import. */
+export function lostRightsReport(
+  { rooms, banned, doubt }: LostRights,
+  format: Archive['format'],
+): readonly string[] {
+  const list = (title: string, names: readonly string[]): readonly string[] =>
+    names.length === 0 ? [] : [`${title}: ${names.join(', ')}`];
+  const namesOf = (test: (loss: RoomLoss) => boolean): readonly string[] =>
+    rooms.filter(test).map(({ room }) => room.name);
+  const closed = namesOf((it) => it.closes);
+  const archived = namesOf((it) => it.archives);
+  return [
+    ...(doubt === undefined ? [] : [doubt]),
+    ...list(`Ban ${counted(banned.length, 'account')} of people who are deactivated in ${format}`, banned),
+    ...(closed.length === 0 ? [] : [`Close rooms that are private in ${format}: ${someOf(closed)}`]),
+    ...(archived.length === 0 ? [] : [`Archive rooms that are archived in ${format}: ${someOf(archived)}`]),
+    ...rooms.flatMap(({ room, members }) => {
+      const named = (isRemoved: boolean): readonly string[] =>
+        members.filter(({ rank }) => (rank === 'none') === isRemoved).map(({ name }) => name);
+      return [
+        ...list(`Remove from ${room.name}`, named(true)),
+        ...list(`Demote in ${room.name}`, named(false)),
+      ];
+    }),
+  ];
+}

@@ -1,0 +1,118 @@
+import { changeNothing, internalCommand } from '../decide/command.ts';
+import { roomLine } from '../decide/rooms.ts';
+import { account, flag, list, text, word } from '../declare/field.ts';
+import { group } from '../declare/group.ts';
+import { accountIndex, type AccountIndex } from '../ids.ts';
+import { VERSION_WITH_IMPORT_UPDATES } from '../newest-rules.ts';
+import type { Change } from '../state/change.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import { shownNow } from '../state/conversation-tables.ts';
+import { inviterOf, isComing, type Member, type Room } from '../state/conversation.ts';
+import { roomEventText, type RoomEvent } from '../text/room-events.ts';
+
+/** Members of one command. Further ones are ignored. */
+export const MAX_REVOKED = 100;
+
+const OPERATOR = { index: accountIndex(0), name: 'an operator' };
+
+/**
+ * Takes away rights in an imported room that a newer export no longer grants. It never grants one, so it may be repeated. The result names the accounts that it
+ * changed.
+ */
+export const revokeImported = internalCommand('revoke-imported', {
+  code: 92,
+  fields: {
+    by: text,
+    origin: text,
+    /** `rank`: the most that the account may keep. */
+    members: list(group('revoked', { account, rank: word('none', 'member', 'speaker') })),
+    closes: flag,
+    archives: flag,
+  },
+  by: 'node',
+  since: VERSION_WITH_IMPORT_UPDATES,
+  decide(state, _node, { by, origin, members, closes, archives }) {
+    const index = state.conversations.broughtFrom(origin);
+    const room = index === undefined ? undefined : state.conversations.table.get(index);
+    if (room?.kind !== 'room' || room.talk !== null || isComing(room)) return NOTHING;
+    const wanted = new Map(members.slice(0, MAX_REVOKED).map((it) => [it.account, it.rank]));
+    // While the room is open, people without access can invite each other.
+    for (const it of wanted.keys())
+      if (state.hooks.has(it) || (room.entry !== 'open' && inviterOf(room.places.get(it)) !== undefined))
+        wanted.delete(it);
+    const owner = ownerAfter(state, room, (it) => wanted.get(it) !== 'none');
+    const names: string[] = [];
+    const changes: Change[] = owner === room.owner ? [] : [{ kind: 'set-owner', room: room.index, owner }];
+    for (const [it, rank] of wanted) {
+      const [person, place] = [state.accounts.get(it), room.places.get(it)];
+      if (person === undefined || it === owner) continue;
+      const out = { kind: 'revoke-place', room: room.index, account: it } as const;
+      const before = changes.length;
+      if (place?.kind === 'invited' && rank === 'none') changes.push(out);
+      else if (place?.kind === 'member' && rank === 'none')
+        changes.push(roomLine(room.index, person, 'left', OPERATOR.name), out);
+      else if (place?.kind === 'member') changes.push(...demotion(room, person, place, rank === 'speaker'));
+      if (changes.length > before) names.push(person.name);
+    }
+    if (closes && room.entry === 'open')
+      changes.push(
+        { kind: 'set-room', room: room.index, to: { entry: 'invited' } },
+        event(room, { kind: 'closed' }),
+      );
+    if (archives && room.writes !== 'nobody')
+      changes.push(
+        { kind: 'set-room', room: room.index, to: { writes: 'nobody' } },
+        event(room, { kind: 'writes-nobody' }),
+      );
+    if (changes.length === 0) return NOTHING;
+    const deed = {
+      number: state.people.deedsEver + 1,
+      atMs: shownNow(state),
+      by,
+      what: 'revoke',
+      subject: room.name,
+      note: `by an import${names.length === 0 ? '' : `: ${names.join(', ')}`}`,
+    } as const;
+    return {
+      result: { kind: 'ordered', subject: names.join(','), count: names.length },
+      changes: [...changes, { kind: 'note-deed', deed }],
+    };
+  },
+});
+
+const NOTHING = changeNothing({ kind: 'ordered', subject: '', count: 0 });
+
+const event = (room: Readonly<Room>, it: RoomEvent): Change =>
+  roomLine(room.index, OPERATOR, 'room', roomEventText(it));
+
+/** The owner, or else the longest-standing operator or member who stays. If nobody stays, the owner does: a room would end with its last member. */
+function ownerAfter(
+  state: ChatState,
+  room: Readonly<Room>,
+  stays: (account: AccountIndex) => boolean,
+): AccountIndex {
+  if (stays(room.owner)) return room.owner;
+  const candidates = [...room.places].flatMap(([it, place]) =>
+    place.kind === 'member' && stays(it) && state.accounts.get(it) !== undefined && !state.hooks.has(it)
+      ? [{ it, order: place.rank === 'operator' ? 0 : 1, since: place.since }]
+      : [],
+  );
+  // Imported members share `since`, and the order of `places` differs after a snapshot.
+  return (
+    candidates.toSorted((a, b) => a.order - b.order || a.since - b.since || a.it - b.it)[0]?.it ?? room.owner
+  );
+}
+
+function demotion(
+  room: Readonly<Room>,
+  { index, name }: { readonly index: AccountIndex; readonly name: string },
+  place: Member,
+  maySpeak: boolean,
+): readonly Change[] {
+  const speaks = maySpeak && (place.speaks || place.rank === 'operator');
+  if (place.rank === 'member' && speaks === place.speaks) return [];
+  return [
+    { kind: 'set-place', room: room.index, account: index, place: { ...place, rank: 'member', speaks } },
+    event(room, { kind: place.rank === 'operator' ? 'made-member' : 'silenced', name }),
+  ];
+}
