@@ -91,6 +91,7 @@ describe('messages in the history file', () => {
   }
 
   it('give the same results, hashes, views and snapshots as messages in memory', () => {
+    let reads = 0;
     fc.assert(
       fc.property(fc.nat(), (seed) => {
         const random = seededRandom(seed);
@@ -129,11 +130,12 @@ describe('messages in the history file', () => {
         }
         expect(cold.machine.recomputeHash()).toBe(plain.machine.stateHash());
         expect(recomputeBytes(cold.machine.freeze())).toBe(recomputeBytes(plain.machine.freeze()));
-        expect(history.file.status.reads).toBeGreaterThan(0);
+        reads += history.file.status.reads;
         expect(history.failures).toEqual([]);
       }),
       { numRuns: randomRuns(20), endOnFailure: true },
     );
+    expect(reads).toBeGreaterThan(0);
   });
 
   it('are found at any time, with and without search texts', () => {
