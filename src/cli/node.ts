@@ -17,7 +17,7 @@ import { operatorWays } from './credentials.ts';
 import { joinCluster, type AddressOptions } from './join-cluster.ts';
 import { checkedNodeId, configToRun, configToStart, preflight, withConfigKey } from './preflight.ts';
 import { openNodeLog } from './node-log.ts';
-import { journalPrefix, tellSystemd } from './systemd.ts';
+import { feedWatchdog, journalPrefix, tellSystemd } from './systemd.ts';
 import { DiskError } from '../files/disk.ts';
 import { ListenError } from '../transport/listen-error.ts';
 import type { Address } from '../config/address.ts';
@@ -147,7 +147,9 @@ interface Run {
 async function runNode(run: Run, parent: ParentChannel | null): Promise<number> {
   const { logger } = run;
   let running: RunningNode | null = null;
+  const stopKeepAlives = feedWatchdog(logger);
   const stopInOrder = async (reason: string): Promise<number> => {
+    stopKeepAlives();
     logger.info({ reason }, 'stopping');
     // Nothing is lost by leaving a start half done: a node may die at any moment.
     if (running === null || (await stopInTime(running.stop())) === 'in-order') {

@@ -1,4 +1,4 @@
-import { execFile } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { fstatSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
@@ -39,6 +39,33 @@ export async function tellSystemd(
  */
 const isReady = ({ standing, leader, incarnation }: NodeStatus): boolean =>
   standing === 'starting' || (standing === 'voting' && leader !== null && incarnation !== null);
+
+/** One late keep-alive must not be enough to have the node killed. */
+const KEEP_ALIVES_PER_TIMEOUT = 4;
+
+/**
+ * Sends keep-alives from the event loop, so that systemd restarts a node that hangs. Does nothing without `WatchdogSec=`. Call it before the node loads its
+ * data: starting a process blocks the event loop longer as the heap grows, so one shell is started now and sends them all.
+ * @returns a function that stops them.
+ */
+export function feedWatchdog(logger: Pick<Logger, 'error'>): () => void {
+  const timeoutMs = Number(process.env['WATCHDOG_USEC']) / 1_000;
+  if (!(timeoutMs > 0)) return () => undefined;
+  const shell = spawn('/bin/sh', ['-c', 'while read -r _; do systemd-notify WATCHDOG=1; done'], {
+    stdio: ['pipe', 'ignore', 'inherit'],
+  });
+  const timer = setInterval(() => shell.stdin.write('\n'), timeoutMs / KEEP_ALIVES_PER_TIMEOUT).unref();
+  const fail = (error: Error): void => {
+    clearInterval(timer);
+    logger.error({ err: error }, 'cannot send keep-alives to systemd, which will restart this node');
+  };
+  shell.on('error', fail).unref();
+  shell.stdin.on('error', fail);
+  return () => {
+    clearInterval(timer);
+    shell.stdin.end();
+  };
+}
 
 /** Priorities of syslog by the levels of the log, which are those of pino. */
 const PRIORITIES: Readonly<Record<number, number>> = { 10: 7, 20: 7, 30: 6, 40: 4, 50: 3, 60: 2 };

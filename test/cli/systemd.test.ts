@@ -11,8 +11,9 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { journalPrefix, tellSystemd } from '../../src/cli/systemd.ts';
+import { feedWatchdog, journalPrefix, tellSystemd } from '../../src/cli/systemd.ts';
 import type { NodeStatus } from '../../src/transport/http/node-status.ts';
+import { until } from '../support/until.ts';
 import { statusWith } from '../transport/http/statuses.ts';
 
 let folder: string;
@@ -76,6 +77,32 @@ it('a node logs an error if systemd-notify fails or is missing', async () => {
   rmSync(join(folder, 'systemd-notify'));
   await tellSystemd(nodeWith(VOTING), logger);
   expect(logger.error).toHaveBeenCalledTimes(2);
+});
+
+describe('the watchdog', () => {
+  afterEach(() => void vi.useRealTimers());
+
+  it('gets four keep-alives within its timeout, and none after the node has begun to stop', async () => {
+    install(`echo "$@" >> '${notified}'`);
+    vi.stubEnv('WATCHDOG_USEC', '60000000');
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+    const stop = feedWatchdog(logger);
+    vi.advanceTimersByTime(60_000);
+    stop();
+    expect(vi.getTimerCount()).toBe(0);
+    const expected = 'WATCHDOG=1\n'.repeat(4);
+    await until(
+      'all have arrived',
+      () => existsSync(notified) && readFileSync(notified, 'utf8') === expected,
+    );
+  });
+
+  it.each([undefined, '', '0', 'soon'])('gets none if WATCHDOG_USEC is %j', (timeout) => {
+    vi.stubEnv('WATCHDOG_USEC', timeout);
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+    feedWatchdog(logger);
+    expect(vi.getTimerCount()).toBe(0);
+  });
 });
 
 it('log lines get a priority only if they go to the journal', () => {
