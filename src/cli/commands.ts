@@ -11,6 +11,7 @@ import type { BenchOptions } from './bench.ts';
 import type { DoctorOptions } from './doctor.ts';
 import type { InitOptions } from './init.ts';
 import type { SecretOptions } from './keys.ts';
+import { addMachineCommands } from './machine/commands.ts';
 import type { ImportOptions } from './moving/import-command.ts';
 import type { NodeOptions } from './node.ts';
 import { asTypedHere } from './output.ts';
@@ -110,6 +111,7 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
       ends((await import('./replay.ts')).replayCommand(file, options)),
     );
   addMembers(program, ends);
+  addMachineCommands((name) => program.command(name).option(...CONFIG_OPTION), ends, wholeNumber);
   program
     .command('transfer')
     .description('transfer leadership to another node')

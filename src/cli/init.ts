@@ -3,6 +3,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { isIP } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { formatAddress, formatHost, mendedAddress, parseAddress } from '../config/address.ts';
 import { programFile } from '../config/folders.ts';
 import { resolveConfig } from '../config/load-config.ts';
@@ -10,7 +11,10 @@ import { IDENTITY_FILE } from '../files/disk.ts';
 import { adoptPath, makeFolder } from '../files/durable-files.ts';
 import { SECRET_FILE_NAME, writeSecretFile } from '../keys/secret-file.ts';
 import { newSecret } from '../keys/cluster-keys.ts';
-import { CliError, EXIT, inFolder, say, shellPath, shellQuote, unitOfNodes } from './output.ts';
+import { askCluster } from './ask-cluster.ts';
+import { requireUnit, ssh } from './machine/system.ts';
+import { judgeCluster } from './status.ts';
+import { CliError, EXIT, complain, inFolder, say, shellPath, shellQuote, unitOfNodes } from './output.ts';
 import { copyCommands, steps } from './keys.ts';
 import { isThisMachine } from './preflight.ts';
 import type { NodeConfig } from '../config/cluster-config.ts';
@@ -32,8 +36,7 @@ const SUBFOLDER = 'cluster';
 /** `conclave init HOST…`: writes one configuration and one secret for the machines of a new cluster, and says what to type next. */
 export async function initCommand(hosts: readonly string[], options: InitOptions): Promise<number> {
   const unit = unitOfNodes();
-  if (options.start === true && unit === null)
-    throw new CliError('--start needs the Conclave systemd unit on every machine. Run init without --start.');
+  if (options.start === true) requireUnit('--start', 'Run init without --start.');
   const folder = folderFor(options);
   const isHere = folder === process.cwd();
   const [configFile, secretFile] = [join(folder, CONFIG_FILE), join(folder, SECRET_FILE_NAME)];
@@ -49,6 +52,7 @@ export async function initCommand(hosts: readonly string[], options: InitOptions
   const text = `${JSON.stringify(written, null, 2)}\n`;
   // Validate before anything is written.
   const { nodes } = resolveConfig(text, configFile);
+  if (options.start === true) checkMachines(nodes, [configFile, secretFile]);
   makeFolder(folder);
   writeSecretFile(secretFile, { secrets: [newSecret()], plainPeers: 'refused', operators: [] });
   writeFileSync(configFile, text, { flag: 'wx' });
@@ -103,8 +107,26 @@ function withFullPaths({ data, cert, key }: InitOptions): InitOptions {
   return Object.fromEntries(given);
 }
 
-/** Runs the commands that `init` would print. `ssh` uses the operator's keys and asks its usual questions. */
-function startAll(nodes: readonly NodeConfig[], files: readonly string[]): number {
+/** Copying must not replace the secret of a cluster that exists already. @throws {CliError} */
+function checkMachines(nodes: readonly NodeConfig[], files: readonly string[]): void {
+  const look = `command -v conclave; ls ${files.map(shellQuote).join(' ')} 2> /dev/null; true`;
+  for (const host of nodes.map(({ peer }) => peer.host).filter((host) => !isThisMachine(host))) {
+    const found = ssh(host, look)?.split('\n');
+    if (found === undefined)
+      throw new CliError(`cannot log in to ${host} with ssh. Fix that, or run init without --start.`);
+    const taken = files.find((file) => found.includes(file));
+    if (taken !== undefined)
+      throw new CliError(`${taken} already exists on ${host}. For a new cluster, move it away.`);
+    if (!found.some((line) => line.endsWith('/conclave')))
+      throw new CliError(`Conclave is not installed on ${host}. Install it, then run this again.`);
+  }
+}
+
+const FOUNDED_WITHIN_MS = 60_000;
+const POLL_EVERY_MS = 200;
+
+/** Runs the commands that `init` would print, and waits until all nodes follow a leader. */
+async function startAll(nodes: readonly NodeConfig[], files: readonly [string, string]): Promise<number> {
   const starts = nodes.map(
     ({ id, peer: { host } }) =>
       `${isThisMachine(host) ? '' : `ssh ${host} `}systemctl enable --now ${unitOfNodes()}${id}`,
@@ -117,8 +139,21 @@ function startAll(nodes: readonly NodeConfig[], files: readonly string[]): numbe
         `that command failed. Both files were created. Fix the cause, then run:\n${commands.slice(at).join('\n')}`,
       );
   }
-  say('', 'To check the cluster: npx --no conclave status');
-  return EXIT.ok;
+  for (const givesUpAt = performance.now() + FOUNDED_WITHIN_MS; ; await sleep(POLL_EVERY_MS)) {
+    const { healthy, followers, line } = judgeCluster((await askCluster({ config: files[0] })).answers);
+    if (healthy && followers === nodes.length) {
+      const page = nodes.slice(0, 1).map(pageOf).join('');
+      say('', `The cluster is running: ${line}`, ...adviceOn(nodes.length), `To chat, open ${page}`);
+      return EXIT.ok;
+    }
+    if (performance.now() > givesUpAt) {
+      complain(
+        `conclave: the nodes have started, but the cluster is incomplete (${line}).`,
+        `Check that ports ${PORTS.peer} and ${PORTS.http} are open between the machines, then run: npx --no conclave status`,
+      );
+      return EXIT.failed;
+    }
+  }
 }
 
 /** The majority of an even number grows, and what it survives does not. */
@@ -173,7 +208,7 @@ export function configFor(
     );
   if ((cert === undefined) !== (key === undefined))
     throw new CliError('--cert and --key must be used together.');
-  const plain = hosts.map(checkedHost);
+  const plain = hosts.map(checkedHost).map(formatHost);
   const twice = plain.find((host, place) => plain.indexOf(host) !== place);
   if (twice !== undefined)
     throw new CliError(
@@ -196,13 +231,13 @@ export function configFor(
   };
 }
 
-/** A name or an address, with brackets if it needs them. */
-function checkedHost(text: string): string {
+/** A host name or an IP address, without brackets. @throws {CliError} if it is neither. */
+export function checkedHost(text: string): string {
   const plain = text.replace(/^\[|\]$/g, '').toLowerCase();
   const isPort = plain.includes(':') && isIP(plain) === 0;
   // A name with a dot behind it, or with letters beyond ASCII, is written as it is looked up.
   const address = parseAddress(mendedAddress(`${formatHost(plain)}:1`).text);
-  if (!isPort && address !== undefined) return formatHost(address.host);
+  if (!isPort && address !== undefined) return address.host;
   throw new CliError(`${text}: must be an IP address or a host name, without a port.`);
 }
 

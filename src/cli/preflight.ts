@@ -152,11 +152,17 @@ export function withConfigKey(error: unknown, config: ClusterConfig, node: NodeC
 }
 
 /** Whether this machine has the address, under whatever name. */
-const canListenOn = (host: string): Promise<boolean> =>
+export const canListenOn = (host: string): Promise<boolean> =>
   tryToListen({ host, port: 0 }).then(
     () => true,
     () => false,
   );
+
+/** The first of these nodes whose peer address belongs to this machine. */
+export async function nodeOfThisMachine(nodes: readonly NodeConfig[]): Promise<NodeConfig | undefined> {
+  const areHere = await Promise.all(nodes.map(({ peer }) => canListenOn(peer.host)));
+  return nodes[areHere.indexOf(true)];
+}
 
 /** Changes nothing: of a folder that does not exist yet, the one in which it would be made is looked at. */
 function checkDataFolder(config: ClusterConfig, folder: string): void {

@@ -28,6 +28,7 @@ import type { CompanyLogins } from '../logins/company-logins.ts';
 import { addLoginRoutes, addMailRoutes, type MailSource } from './login-routes.ts';
 import { ClientAddresses, HttpGate, type ProxyRules, type SiteNode } from './http-gate.ts';
 import type { StatusSource } from './node-status.ts';
+import { addRestartRoutes } from './restart-routes.ts';
 import type { IrcServer } from '../irc/irc-server.ts';
 import type { PipeServer } from '../pipe/pipe-server.ts';
 import { ircSocketHandler, openWebSockets, pipeSocketHandler, type SocketHandler } from './web-sockets.ts';
@@ -256,6 +257,7 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
   if (metrics !== undefined) addMetricsRoute(app, metrics);
   addTargetsRoute(app, source);
   addAdminRoutes(app, admin);
+  addRestartRoutes(app, source, admin);
   if (events !== undefined) addEventsRoute(app, events, new ClientAddresses(proxies));
   if (hooks !== undefined) addHookRoute(app, hooks, new ClientAddresses(proxies));
   if (logins !== undefined) addLoginRoutes(app, logins, new ClientAddresses(proxies));

@@ -336,6 +336,8 @@ export const HTTP_STEPS: Readonly<Record<string, Step>> = Object.fromEntries([
     request((attempt) => attempt.http('POST', '/members/n1/replace', {}), REFUSED),
   ],
   ['DELETE /members/:id', request((attempt) => attempt.http('DELETE', '/members/n9'), /^\d/)],
+  ['POST /members/:id/restart', request((attempt) => attempt.http('POST', '/members/n1/restart', {}), /^\d/)],
+  ['DELETE /members/:id/restart', request((attempt) => attempt.http('DELETE', '/members/n1/restart'))],
   post('/transfer', {}, /^\d/),
   post('/upgrade', {}, /^\d/),
   post('/snapshot', {}),

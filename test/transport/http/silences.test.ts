@@ -103,6 +103,8 @@ describe('a connection is not silent for longer than it may be', () => {
       if (method === 'GET' || method === 'HEAD' || url === '/files' || url.endsWith('/unsay')) continue;
       // An import is refused at once here: this cluster has none of the rules for it.
       if (url.startsWith('/import')) continue;
+      // Restart permits and links to the replay involve no other node.
+      if (url.endsWith('/restart') || url.startsWith('/replay')) continue;
       Object.assign(seen, { asked: 0, answer: '' });
       const path = url.replace(':number', '1').replace(/:[a-z]+/g, 'zoe');
       void app

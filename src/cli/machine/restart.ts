@@ -1,0 +1,123 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { DO_NOT_RESTART } from '../../node/start-check.ts';
+import { administer, whomToAsk, type AdminRequest } from '../admin-request.ts';
+import { askCluster } from '../ask-cluster.ts';
+import { membersOf, type NodeAnswer } from '../ask-node.ts';
+import { operatorWays } from '../credentials.ts';
+import { CliError, EXIT, complain, say } from '../output.ts';
+import { checkedNodeId, configToRun, nodeOfThisMachine } from '../preflight.ts';
+import { judgeCluster } from '../status.ts';
+import { failureOf, requireUnit, systemctl } from './system.ts';
+
+export interface RestartOptions {
+  readonly config?: string;
+  /** Seconds to wait for the cluster. */
+  readonly wait: number;
+}
+
+/** What a restart needs from the cluster. */
+export interface RestartCluster {
+  ask(): Promise<readonly NodeAnswer[]>;
+  /** Sends a request to the leader among these nodes. Never rejects. */
+  tell(answers: readonly NodeAnswer[], request: AdminRequest): Promise<{ code: string; message: string }>;
+}
+
+const POLL_EVERY_MS = 500;
+/** Leaders of 0.5.3 and earlier have no permit. Nodes then take turns this far apart, in the order of the members. */
+const STAGGER_MS = 10_000;
+
+/** `conclave restart [ID]`: restarts a node of this machine without interrupting the chat. @returns 1 if it was not restarted, or did not start. */
+export async function restartCommand(given: string | undefined, options: RestartOptions): Promise<number> {
+  const template = requireUnit('restart', 'Stop the node and start it again.');
+  const id = given === undefined ? await ownId(options) : checkedNodeId(given);
+  const unit = `${template}${id}`;
+  const cluster = clusterOf(options);
+  const startedAt = performance.now();
+  for (let told = ''; ; await sleep(POLL_EVERY_MS)) {
+    const waitedMs = performance.now() - startedAt;
+    const obstacle = await takeTurn(id, cluster, waitedMs);
+    if (obstacle === null) break;
+    if (waitedMs > options.wait * 1_000) {
+      complain(
+        `conclave: ${id} was not restarted. ${obstacle}`,
+        `To restart it anyway: systemctl restart ${unit}`,
+      );
+      return EXIT.failed;
+    }
+    if (obstacle !== told) say(`Waiting to restart ${id}. ${obstacle}`);
+    told = obstacle;
+  }
+  const hasStarted = systemctl('restart', unit);
+  await cluster.tell(await cluster.ask(), { method: 'DELETE', path: `/members/${id}/restart` });
+  if (!hasStarted) complain(`conclave: ${id} did not restart. ${failureOf(unit)}`);
+  return hasStarted ? EXIT.ok : EXIT.failed;
+}
+
+async function ownId(options: RestartOptions): Promise<string> {
+  const { file, nodes } = configToRun(options, process.cwd());
+  const own = await nodeOfThisMachine(nodes);
+  if (own !== undefined) return own.id;
+  throw new CliError(`${file} lists no node of this machine. Name one: npx --no conclave restart ID`);
+}
+
+function clusterOf(options: RestartOptions): RestartCluster {
+  const ways = operatorWays(options);
+  return {
+    // A node reports an error in its configuration as an alarm.
+    ask: async () => (await askCluster({ ...options, onFault: () => undefined }, ways)).answers,
+    tell: async (answers, request) => {
+      const http = whomToAsk(answers, membersOf(answers));
+      if (http === null) return { code: 'no-leader', message: 'No node responds.' };
+      return administer(http, request, ways).catch(({ message }: Error) => ({ code: 'unknown', message }));
+    },
+  };
+}
+
+/**
+ * One attempt to get the leader's permit. A leader first transfers leadership, because the permit would not survive its restart.
+ * @returns null if the node may restart now, or else a sentence about what it waits for.
+ * @throws {CliError} if the node is unknown, or would not start again.
+ */
+export async function takeTurn(
+  id: string,
+  cluster: RestartCluster,
+  waitedMs: number,
+): Promise<string | null> {
+  const before = await cluster.ask();
+  const own = before.find(({ node }) => node === id);
+  if (own === undefined)
+    throw new CliError(`unknown node ${id} (nodes: ${before.map(({ node }) => node).join(', ')}).`);
+  const alarm = own.kind === 'up' ? own.status.alarms.find((it) => it.startsWith(DO_NOT_RESTART)) : undefined;
+  if (alarm !== undefined) throw new CliError(`${id}: ${alarm}`);
+  const members = membersOf(before);
+  // One or two voters can never spare one, and a cluster that has not started has nothing to interrupt.
+  const voters = members.filter(({ role }) => role === 'voter').length;
+  if (voters < 3 && before.some(({ kind }) => kind === 'up')) return null;
+  const obstacle = whyNeeded(id, before);
+  if (obstacle !== null) return obstacle;
+
+  const permit = await cluster.tell(before, { method: 'POST', path: `/members/${id}/restart` });
+  if (permit.code === 'not-found') {
+    const place = members.findIndex((member) => member.id === id);
+    return waitedMs >= place * STAGGER_MS ? null : 'The nodes before it go first.';
+  }
+  if (permit.code !== 'done') return permit.message;
+
+  // The previous holder may have failed to start since the first look.
+  const after = await cluster.ask();
+  const { leader, term } = judgeCluster(after);
+  const late =
+    whyNeeded(id, after) ?? (term === judgeCluster(before).term ? null : 'The leader has changed.');
+  if (late !== null || leader !== id) return late;
+  const transfer = await cluster.tell(after, { method: 'POST', path: '/transfer' });
+  return transfer.code === 'done' ? 'It has transferred leadership.' : transfer.message;
+}
+
+/** Why the chat would stop without this node; null if it would not. */
+function whyNeeded(id: string, answers: readonly NodeAnswer[]): string | null {
+  const { spare, line } = judgeCluster(answers);
+  const others = answers.map((it): NodeAnswer =>
+    it.node === id ? { kind: 'down', node: it.node, why: '' } : it,
+  );
+  return spare > 0 || judgeCluster(others).healthy ? null : `The cluster needs it (${line}).`;
+}

@@ -1,0 +1,66 @@
+/* The programs and facts of the operating system that `init --start`, `join` and `restart` use. */
+
+import { spawnSync } from 'node:child_process';
+import { createSocket } from 'node:dgram';
+import { lookup } from 'node:dns/promises';
+import { once } from 'node:events';
+import { CliError, say, unitOfNodes } from '../output.ts';
+
+/** The systemd template of the nodes, such as `conclave@`. @throws {CliError} with `instead` if Conclave was installed without one. */
+export function requireUnit(command: string, instead: string): string {
+  const unit = unitOfNodes();
+  if (unit === null) throw new CliError(`${command} needs the Conclave systemd unit. ${instead}`);
+  return unit;
+}
+
+/** Prints and runs `systemctl`. Its errors go to the terminal. @returns whether it succeeded. */
+export function systemctl(...args: readonly string[]): boolean {
+  say(`systemctl ${args.join(' ')}`);
+  return spawnSync('systemctl', args, { stdio: 'inherit' }).status === 0;
+}
+
+export const isActive = (unit: string): boolean => spawnSync('systemctl', ['is-active', unit]).status === 0;
+
+/** Stops and disables a unit that did not start, so that systemd neither retries it nor lists it as failed. */
+export function abandon(unit: string): void {
+  spawnSync('systemctl', ['disable', '--now', unit]);
+  spawnSync('systemctl', ['reset-failed', unit]);
+}
+
+/** Why the unit failed: the line that a node prints before it exits, or else where to look. */
+export function failureOf(unit: string): string {
+  const { stdout } = spawnSync('journalctl', ['-u', unit, '-o', 'cat', '-n', '10'], { encoding: 'utf8' });
+  const line = (stdout ?? '').split('\n').findLast((it) => it.startsWith('conclave: '));
+  return line?.slice('conclave: '.length) ?? `Read its log: journalctl -u ${unit} -o cat -n 20`;
+}
+
+/**
+ * Runs a shell command on another machine. `ssh` uses the operator's keys, and asks its usual questions at the terminal.
+ * @returns its output, or null if it failed.
+ */
+export function ssh(host: string, command: string, input = ''): string | null {
+  const { status, stdout } = spawnSync('ssh', ['-o', 'ConnectTimeout=10', '--', host, command], {
+    input,
+    encoding: 'utf8',
+    stdio: ['pipe', 'pipe', 'inherit'],
+  });
+  return status === 0 ? stdout : null;
+}
+
+/** The local address from which this machine reaches `host`. Connecting a UDP socket sends nothing. */
+export async function addressTowards(host: string): Promise<string> {
+  const refuse = (cause: unknown): never => {
+    throw new CliError(`cannot find a route to ${host}. Pass this machine's address with --address.`, {
+      cause,
+    });
+  };
+  const { address, family } = await lookup(host).catch(refuse);
+  const socket = createSocket(family === 6 ? 'udp6' : 'udp4');
+  try {
+    socket.connect(1, address);
+    await once(socket, 'connect').catch(refuse);
+    return socket.address().address;
+  } finally {
+    socket.close();
+  }
+}
