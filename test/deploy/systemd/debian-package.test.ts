@@ -1,0 +1,356 @@
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import type { MemberStatus, NodeStatus } from '../../../src/transport/http/node-status.ts';
+import { PERMIT_MS } from '../../../src/transport/http/restart-routes.ts';
+import { IS_DEEP } from '../../support/random-runs.ts';
+import { until } from '../../support/until.ts';
+import { Child, Lab, hasProgram, whyNoMachines, type Machine } from './machines.ts';
+
+const repository = fileURLToPath(new URL('../../..', import.meta.url));
+const whyNot = IS_DEEP ? whyNoMachines() : 'it needs TEST_DEPTH=deep';
+if (IS_DEEP && whyNot !== null) process.stderr.write(`Skipping the test under a real systemd: ${whyNot}.\n`);
+
+const INSTALL = 'apt-get install -y --allow-downgrades /srv/shared';
+const TLS = '/etc/conclave/tls';
+
+let folder: string;
+let lab: Lab | undefined;
+/** The machines of n1, n2 and n3, and a spare one that runs the clients. */
+let [m1, m2, m3, spare] = [] as unknown as [Machine, Machine, Machine, Machine];
+let hasFailed = false;
+let chats = 0;
+
+/** Builds current.deb, and next.deb with the same files and a later version. Packing rewrites package.json, so it uses a copy of the clone. */
+async function build(shared: string): Promise<void> {
+  const clone = join(folder, 'clone');
+  for (const name of readdirSync(repository))
+    if (!/^(\.git|node_modules|test|data|coverage|.*\.deb)$/.test(name))
+      cpSync(join(repository, name), join(clone, name), { recursive: true });
+  symlinkSync(join(repository, 'node_modules'), join(clone, 'node_modules'));
+  const env = { ...process.env, DPKG_DEB_COMPRESSOR_TYPE: 'none', npm_config_prefer_offline: 'true' };
+  const script = `npm run pack:deb
+    mv conclave_*.deb "$0/current.deb"
+    dpkg-deb --raw-extract "$0/current.deb" next
+    sed -i 's/^Version: .*/&.1/' next/DEBIAN/control
+    dpkg-deb --build next "$0/next.deb"
+    cp deploy/debian/repository.sh "$0"
+    ssh-keygen -q -t ed25519 -N '' -f "$0/id_ed25519"`;
+  await new Child('sh', ['-ec', script, shared], env, clone).succeed();
+  cpSync(new URL('chatter.mjs', import.meta.url), join(shared, 'chatter.mjs'));
+}
+
+/** Lets root log in from the other machines, also after a reboot. */
+const SET_UP_SSH = `
+  mkdir -p -m 700 /root/.ssh /etc/dropbear
+  install -m 600 /srv/shared/id_ed25519 /root/.ssh/
+  cp /srv/shared/id_ed25519.pub /root/.ssh/authorized_keys
+  echo 'StrictHostKeyChecking accept-new' > /root/.ssh/config
+  rm -f /etc/dropbear/*_host_key
+  dropbearkey -t ed25519 -f /etc/dropbear/dropbear_ed25519_host_key
+  printf '[Service]\\nType=forking\\nExecStart=dropbear -s\\n[Install]\\nWantedBy=multi-user.target\\n' > /etc/systemd/system/logins.service
+  systemctl enable --now logins`;
+
+const certificateFor = (address: string): string => `
+  mkdir -p ${TLS}
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=chat -addext subjectAltName=IP:${address} -keyout ${TLS}/key.pem -out ${TLS}/cert.pem
+  chown -R conclave ${TLS}`;
+
+const property = (machine: Machine, node: string, name: string): Promise<string> =>
+  machine.run(`systemctl show --value --property=${name} conclave@${node}`);
+
+const untilLogged = (machine: Machine, options: string, text: string): Promise<boolean> =>
+  until(`the journal has "${text}"`, async () =>
+    (await machine.run(`journalctl -o cat ${options}`)).includes(text),
+  );
+
+/** Asks without starting a program first, so that the node gets no extra time. */
+const askStatus = ({ address }: Machine): string =>
+  `exec 3<> /dev/tcp/${address}/8001; printf 'GET /status HTTP/1.0\\r\\nHost: ${address}:8001\\r\\n\\r\\n' >&3; tail -n 1 <&3`;
+const statusOf = async (machine: Machine): Promise<NodeStatus> =>
+  JSON.parse(await machine.run(askStatus(machine))) as NodeStatus;
+
+const untilComplete = (machine = m1): Promise<boolean> =>
+  until('the cluster can lose a node', async () =>
+    (await machine.attempt('conclave status')).output.includes('can lose 1 more'),
+  );
+
+const cluster = (): readonly (readonly [Machine, string])[] => [
+  [m1, 'n1'],
+  [m2, 'n2'],
+  [m3, 'n3'],
+];
+
+const leader = (): Promise<readonly [Machine, string]> =>
+  until('there is a leader', async () => {
+    const { leader } = await statusOf(m1);
+    return cluster().find(([, node]) => node === leader);
+  });
+
+/** Checks that every message sent before, during and after the action arrives once and in order. */
+async function whileChatting(action: () => Promise<unknown>): Promise<void> {
+  const nodes = cluster().map(([{ address }]) => `${address}:6666`);
+  const chatter = spare.start(
+    `/usr/lib/conclave/node /srv/shared/chatter.mjs /usr/lib/conclave/dist/client/index.js chat${++chats} ${nodes.join(' ')}`,
+  );
+  await chatter.untilPrinted('sending');
+  await action();
+  await untilComplete();
+  const report = (await chatter.succeed()).split('\n').at(-1) ?? '';
+  const { sent, arrived } = JSON.parse(report) as { sent: number; arrived: readonly number[] };
+  expect(arrived).toEqual(Array.from({ length: sent }, (_, number) => number));
+}
+
+describe.runIf(whyNot === null)(
+  `the Debian package under systemd${whyNot === null ? '' : ` (skipped: ${whyNot})`}`,
+  () => {
+    beforeAll(async () => {
+      folder = mkdtempSync(join(tmpdir(), 'conclave-deb-'));
+      const shared = join(folder, 'shared');
+      mkdirSync(shared);
+      await build(shared);
+      lab = new Lab();
+      await lab.boot(4, shared);
+      [m1, m2, m3, spare] = lab.machines as [Machine, Machine, Machine, Machine];
+      await Promise.all(lab.machines.map((machine) => machine.run(SET_UP_SSH)));
+    });
+
+    // Each test starts from the cluster that the previous one left.
+    beforeEach(({ skip, onTestFailed }) => {
+      skip(hasFailed, 'an earlier step has failed');
+      onTestFailed(async () => {
+        hasFailed = true;
+        for (const machine of lab?.machines ?? []) {
+          const { output } = await machine
+            .attempt('journalctl -n 40 -u "conclave@*"')
+            .catch(() => ({ output: '' }));
+          process.stderr.write(`Journal of ${machine.address}:\n${output}\n`);
+        }
+      });
+    });
+
+    afterAll(async () => {
+      try {
+        await lab?.remove();
+      } finally {
+        rmSync(folder, { recursive: true, force: true });
+      }
+    });
+
+    const init = (): string =>
+      `conclave init --start --cert ${TLS}/cert.pem --key ${TLS}/key.pem ${m1.address} ${m2.address} ${m3.address}`;
+    const install = (machine: Machine): Promise<string> =>
+      machine.run(`${INSTALL}/current.deb${certificateFor(machine.address)}`);
+
+    it('init --start creates nothing while a machine lacks the package, or has a secret already', async () => {
+      await Promise.all([m1, m2, spare].map(install));
+      expect((await m1.attempt(init())).output).toContain(`Conclave is not installed on ${m3.address}`);
+      await install(m3);
+      await m3.run('touch /etc/conclave/cluster.secret.json');
+      expect((await m1.attempt(init())).output).toContain(
+        `cluster.secret.json already exists on ${m3.address}`,
+      );
+      await m3.run('rm /etc/conclave/cluster.secret.json');
+      expect(await m1.run('ls /etc/conclave')).toBe('tls');
+    });
+
+    it("init --start starts three nodes that run as their own user, with the package's Node.js", async () => {
+      expect(await m1.run(init())).toContain('can lose 1 more');
+      for (const [machine, node] of cluster()) {
+        const process = `/proc/${await property(machine, node, 'MainPID')}`;
+        expect(await machine.run(`stat -c %U ${process}; readlink ${process}/exe`)).toBe(
+          'conclave\n/usr/lib/conclave/node',
+        );
+        expect(await machine.run('stat -c "%U %a" /etc/conclave/cluster.secret.json')).toBe('conclave 600');
+      }
+    });
+
+    it('systemctl restart returns only when the node votes again', async () => {
+      const before = await statusOf(m2);
+      const after = JSON.parse(await m2.run(`systemctl restart conclave@n2; ${askStatus(m2)}`)) as NodeStatus;
+      expect(after.standing).toBe('voting');
+      expect(after.incarnation).toBeGreaterThan(before.incarnation ?? 0);
+    });
+
+    it('systemctl restart fails if the secret is unreadable, and systemd does not retry', async () => {
+      await m2.run('chown root /etc/conclave/cluster.secret.json');
+      expect((await m2.attempt('systemctl restart conclave@n2')).code).toBe(1);
+      await until('the unit has failed', async () => (await property(m2, 'n2', 'ActiveState')) === 'failed');
+      expect(await property(m2, 'n2', 'ExecMainStatus')).toBe('2');
+      await untilLogged(m2, '-p err', 'conclave: /etc/conclave/cluster.secret.json');
+      await m2.run('chown conclave /etc/conclave/cluster.secret.json');
+    });
+
+    it('conclave restart leaves a node running while another one is down', async () => {
+      const before = await property(m1, 'n1', 'InvocationID');
+      const { code, output } = await m1.attempt('conclave restart --wait 1');
+      expect([code, output]).toEqual([
+        1,
+        expect.stringContaining('n1 was not restarted. The cluster needs it'),
+      ]);
+      expect(await property(m1, 'n1', 'InvocationID')).toBe(before);
+    });
+
+    it('systemctl start fails if a port is in use, and systemd retries until it is free', async () => {
+      await m2.run(`systemd-run --unit=squatter --socket-property=ListenStream=${m2.address}:6696 true`);
+      expect((await m2.attempt('systemctl start conclave@n2')).code).toBe(1);
+      await m2.run('systemctl stop squatter.socket');
+      await untilComplete();
+    });
+
+    it('a killed leader comes back, and no message is lost', () =>
+      whileChatting(async () => {
+        const [machine, node] = await leader();
+        const before = await property(machine, node, 'InvocationID');
+        await machine.run(`systemctl kill --kill-whom=main --signal=KILL conclave@${node}`);
+        await until(
+          'systemd has restarted it',
+          async () => ![before, ''].includes(await property(machine, node, 'InvocationID')),
+        );
+      }));
+
+    it("the leader's machine reboots, and no message is lost", () =>
+      whileChatting(async () => (await leader())[0].reboot()));
+
+    it('the watchdog gets keep-alives, and restarts a node that stands still', async () => {
+      const dropIn = '/etc/systemd/system/conclave@n3.service.d';
+      const restart = 'systemctl daemon-reload; systemctl restart conclave@n3';
+      const fedAt = (): Promise<string> => property(m3, 'n3', 'WatchdogTimestampMonotonic');
+      await until('n3 is active', async () => (await property(m3, 'n3', 'ActiveState')) === 'active');
+      const [invocation, first] = [await property(m3, 'n3', 'InvocationID'), await fedAt()];
+      await until('a keep-alive arrives', async () => (await fedAt()) !== first);
+      expect(await property(m3, 'n3', 'InvocationID')).toBe(invocation);
+
+      await m3.run(
+        `mkdir ${dropIn}; printf '[Service]\\nWatchdogSec=3\\n' > ${dropIn}/short.conf; ${restart}`,
+      );
+      // On a busy machine, so short a timeout may have expired already.
+      await m3.attempt('systemctl kill --kill-whom=main --signal=STOP conclave@n3');
+
+      await untilLogged(m3, '', 'conclave@n3.service: Watchdog timeout');
+      // The signal may then have stopped its successor, which has no watchdog before it is ready.
+      await m3.attempt('systemctl kill --kill-whom=main --signal=CONT conclave@n3');
+      await untilComplete();
+      await m3.run(`rm -r ${dropIn}; ${restart}`);
+    });
+
+    it('three machines that are upgraded at once restart one at a time, and no message is lost', async () => {
+      await untilComplete();
+      const transfers = async (): Promise<number> => {
+        const logs = await Promise.all(
+          cluster().map(([machine]) => machine.run('journalctl --sync; journalctl -o cat -t conclave')),
+        );
+        return logs.join('').split('POST /transfer').length - 1;
+      };
+      const [termBefore, transfersBefore] = [(await statusOf(m1)).term, await transfers()];
+      await whileChatting(() =>
+        Promise.all(cluster().map(([machine]) => machine.run(`${INSTALL}/next.deb`))),
+      );
+
+      const downtimes: (readonly [number, number])[] = [];
+      for (const [machine, node] of cluster()) {
+        // The old process would run a deleted file.
+        expect(await machine.run(`readlink /proc/${await property(machine, node, 'MainPID')}/exe`)).toBe(
+          '/usr/lib/conclave/node',
+        );
+        const at = async (name: string): Promise<number> =>
+          Number(await property(machine, node, `${name}TimestampMonotonic`));
+        downtimes.push([await at('ActiveExit'), await at('ActiveEnter')]);
+      }
+      downtimes.sort(([a], [b]) => a - b);
+      const overlaps = downtimes.filter(([from], place) => from < (downtimes[place - 1]?.[1] ?? 0));
+      // A busy machine causes elections, and a restart permit ends with its term.
+      const elections = (await statusOf(m1)).term - termBefore - ((await transfers()) - transfersBefore);
+      const hasOutlastedPermit = downtimes.some(([from, to]) => to - from > (PERMIT_MS * 1_000) / 2);
+      if (elections <= 0 && !hasOutlastedPermit) expect(overlaps).toEqual([]);
+    });
+
+    it('apt remove stops the node and keeps its data, and installing again starts it', async () => {
+      const folderOf = async (): Promise<string | undefined> =>
+        (await statusOf(m2)).members.find(({ id }) => id === 'n2')?.folderId;
+      const before = await folderOf();
+      await m2.run('apt-get remove -y conclave; test -d /var/lib/conclave/n2');
+      expect(await property(m2, 'n2', 'MainPID')).toBe('0');
+      await m2.run(`${INSTALL}/current.deb`);
+      expect(await property(m2, 'n2', 'ActiveState')).toBe('active');
+      expect(await folderOf()).toBe(before);
+    });
+
+    it('apt purge deletes everything, and join brings the empty machine back under its old ID', async () => {
+      await m2.run('apt-get purge -y conclave');
+      expect(
+        await m2.run(
+          'find /etc/conclave /var/lib/conclave /usr/lib/conclave /etc/systemd/system -path "*conclave*" 2> /dev/null || true',
+        ),
+      ).toBe('');
+      await install(m2);
+      await whileChatting(async () =>
+        expect(await m2.run(`conclave join ${m1.address} --replace n2`)).toContain('n2 is a voter'),
+      );
+    });
+
+    const replaceN3 = (): string => `conclave join ${m1.address} --replace n3`;
+    const members = async (): Promise<readonly string[]> =>
+      (JSON.parse(await m1.run('conclave members --json')) as MemberStatus[])
+        .map(({ id, role }) => `${id} ${role}`)
+        .toSorted();
+
+    it("join changes nothing if the certificate is another machine's, or the node cannot start", async () => {
+      await spare.run(certificateFor(m3.address));
+      expect(await spare.attempt(replaceN3())).toEqual({
+        code: 2,
+        output: expect.stringContaining(`is for ${m3.address}, not for this machine (${spare.address})`),
+      });
+      await spare.run(`${certificateFor(spare.address)}; chown root ${TLS}/key.pem`);
+      expect(await spare.attempt(replaceN3())).toEqual({
+        code: 2,
+        output: expect.stringContaining('n4 did not start'),
+      });
+      expect(
+        await spare.run('ls /etc/conclave; ls /var/lib/conclave; systemctl is-enabled conclave@n4 || true'),
+      ).toBe('tls\ndisabled');
+      expect(await members()).toEqual(['n1 voter', 'n2 voter', 'n3 voter']);
+    });
+
+    it('join replaces a dead machine, updates every configuration, and can be repeated', async () => {
+      await spare.run(certificateFor(spare.address));
+      await whileChatting(async () => {
+        await m3.run('systemctl disable --now conclave@n3');
+        expect(await spare.run(replaceN3())).toContain('n4 is a voter, and n3 has been removed');
+      });
+      await until(
+        'n1 lists the new members',
+        async () => (await members()).join() === 'n1 voter,n2 voter,n4 voter',
+      );
+      const config = await spare.run('cat /etc/conclave/cluster.config.json');
+      expect(config).toContain(`"clientTls": "${spare.address}:6696"`);
+      expect(config).not.toContain(m3.address);
+      for (const machine of [m1, m2])
+        expect(await machine.run('cat /etc/conclave/cluster.config.json')).toBe(config);
+      expect(await spare.run(replaceN3())).toContain('n4 is a voter');
+    });
+
+    it.runIf(whyNot === null && ['gpg', 'gpg-agent', 'dpkg-scanpackages'].every(hasProgram))(
+      'apt upgrades from a signed repository (skipped without gpg and dpkg-dev)',
+      async () => {
+        await m3.run(`
+        apt-get purge -y conclave
+        export GNUPGHOME=$(mktemp -d)
+        gpg --batch --passphrase '' --quick-generate-key ops@example.com ed25519
+        publish() { /srv/shared/repository.sh /srv/apt ops@example.com /srv/shared/$1; }
+        publish current.deb
+        echo 'deb [signed-by=/srv/apt/conclave.asc] file:/srv/apt ./' > /etc/apt/sources.list
+        apt-get update; apt-get install -y conclave
+        publish next.deb
+        gpgconf --kill gpg-agent
+        rm /var/lib/apt/lists/*InRelease
+        apt-get update; apt-get upgrade -y`);
+        expect(await m3.run("dpkg-query --show --showformat '${Version}' conclave")).toMatch(
+          /\+node24\.\d+\.\d+\.1$/,
+        );
+      },
+    );
+  },
+);
