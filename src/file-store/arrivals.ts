@@ -6,26 +6,26 @@ import { SerialQueue } from './file-folder.ts';
 
 const CHUNK_BYTES = 64 * 1_024;
 
-/** Where the bytes of an arrival are: first aside, then under the name of the file. */
+/** The temporary file of an upload in progress. */
 interface ArrivingFile {
   readonly path: string;
   readonly bytes: number;
 }
 
 /**
- * A file that arrives, for those who pass it on meanwhile: each reads it from the disk at a pace of its own, so that a slow node delays nobody and nothing waits in
- * memory. Whoever makes one must end it: with `whole` or `breakOff`.
+ * An upload in progress, which can be forwarded to other nodes while it arrives. Each reader reads from the disk at its own pace, so a slow node
+ * delays no other and nothing is buffered. The creator must end it with `whole` or `breakOff`.
  */
 export class Arrival {
   readonly #keptAt: string;
   #file: ArrivingFile | null = null;
   #state: 'arriving' | 'broken' | Upload = 'arriving';
   #waiting: (() => void)[] = [];
-  /** Rejects when somebody else ends the arrival, with the reason. */
+  /** Rejects with the reason when the upload is aborted. */
   readonly stopped: Promise<never>;
   #stop: (why: Error) => void = () => undefined;
 
-  /** @param keptAt where the file is once it is whole. */
+  /** @param keptAt the path of the finished file. */
   constructor(keptAt: string) {
     this.#keptAt = keptAt;
     this.stopped = new Promise((_, reject) => {
@@ -55,14 +55,14 @@ export class Arrival {
     this.grew();
   }
 
-  /** Of one that is whole, nothing changes. @param why for whoever sends it, and does not know yet. */
+  /** Aborts the upload, unless it is complete. @param why the error for the uploader. */
   breakOff(why: Error): void {
     if (this.#state === 'arriving') this.#state = 'broken';
     this.#stop(why);
     this.grew();
   }
 
-  /** All bytes, as they come, and then what is known of them. Throws when the arrival breaks off. */
+  /** Yields the bytes as they arrive, and returns the metadata. Throws if the upload is aborted. */
   async *read(): AsyncGenerator<Uint8Array, Upload> {
     let handle: FileHandle | null = null;
     try {
@@ -93,11 +93,11 @@ export class Arrival {
   }
 }
 
-/** Those who wait until a file is here. */
+/** Callers that wait for a file to reach this node. */
 export class FileWaiters {
   readonly #waiting = new Map<string, Set<() => void>>();
 
-  /** Resolves when it has come, or when the time is up. */
+  /** Resolves when the file has arrived, or after the timeout. */
   async wait(id: string, withinMs: number): Promise<void> {
     const waiting = this.#waiting.get(id) ?? new Set();
     this.#waiting.set(id, waiting);
@@ -122,14 +122,14 @@ export class FileWaiters {
   }
 }
 
-/** Shorter rests would be less exact than they are long. */
+/** Timers are too imprecise for shorter pauses. */
 const LEAST_REST_MS = 10;
-/** After the disk has written files for some time, it is left to the log for so many times as long. */
+/** After writing files, the disk is left to the log for this many times as long. */
 const RESTS = 4;
-/** However busy the machine is, files arrive: a disk may stand still for seconds. */
+/** Caps the pause, so that uploads continue after a disk has stalled for seconds. */
 const LONGEST_REST_MS = 250;
 
-/** Bounds how fast bytes are taken, all files together: what people write goes first. The busier the disk and the machine are, the longer each write takes, and the rest after it. */
+/** Limits the combined rate of incoming files, so that messages have priority. On a busy disk, each write is followed by a longer pause. */
 export class Throttle {
   readonly #bytesPerMs: number;
   /** When all bytes so far would have arrived if they came at exactly this pace. */
@@ -139,13 +139,13 @@ export class Throttle {
     this.#bytesPerMs = bytesPerSecond / 1_000;
   }
 
-  /** Resolves when it is time for more. @param busyMs for how long the disk was busy with files since the last call. */
+  /** Resolves when more bytes may be read. @param busyMs how long the disk was busy with files since the last call. */
   async took(bytes: number, busyMs = 0): Promise<void> {
     const restMs = this.restAfter(bytes, busyMs, performance.now());
     if (restMs >= LEAST_REST_MS) await sleep(restMs);
   }
 
-  /** How long nothing is to be taken now. */
+  /** How long to pause before reading more. */
   restAfter(bytes: number, busyMs: number, nowMs: number): number {
     const forDiskMs = Math.min(LONGEST_REST_MS, RESTS * busyMs);
     this.#dueAtMs = Math.max(nowMs, this.#dueAtMs) + Math.max(bytes / this.#bytesPerMs, forDiskMs);
@@ -153,12 +153,12 @@ export class Throttle {
   }
 }
 
-/** Of one account, and of all together, on one node. A page sends each file as soon as it is uploaded. */
+/** Limits of unsent uploads on one node. The chat page sends each file as soon as it is uploaded. */
 const MAX_BYTES_OF_ACCOUNT = 250 * 2 ** 20;
 const MAX_BYTES_IN_ALL = 2 ** 30;
-/** A file takes more room than its bytes: what is noted beside it, and names in the folder. */
+/** The minimum that a file counts as, because of its metadata file and folder entries. */
 const LEAST_OF_FILE = 8_192;
-/** As long as there is room, each account may take a part of what is left: so a few that take all they can leave room to everybody else. */
+/** An account may use this share of the remaining space, so a few accounts cannot take all of it. */
 const SHARE = 1 / 3;
 
 interface Held {
@@ -166,14 +166,14 @@ interface Held {
   readonly bytes: number;
 }
 
-/** Uploads that were not sent yet: without a limit, one account could fill the disk with them. */
+/** Counts uploads that no message refers to yet. Without a limit, one account could fill the disk with them. */
 export class UnsentUploads {
-  /** Those that are here, by their IDs, and those that arrive, by whatever stands for them. */
+  /** Finished uploads are keyed by ID, and unfinished ones by their `Arrival`. */
   readonly #held = new Map<unknown, Held>();
   readonly #byAccount = new Map<number, number>();
   #all = 0;
 
-  /** @param of its ID, or something that stands for it as long as it arrives. @param bytes that are here by now. */
+  /** @param of the file's ID, or its `Arrival`. @param bytes received so far. */
   add(of: unknown, account: number, bytes: number): void {
     this.forget(of);
     const held = { account, bytes: Math.max(bytes, LEAST_OF_FILE) };
@@ -181,7 +181,7 @@ export class UnsentUploads {
     this.#count(held, 1);
   }
 
-  /** It was sent, or removed. */
+  /** Stops counting an upload that was sent or removed. */
   forget(of: unknown): void {
     const held = this.#held.get(of);
     if (held === undefined) return;
@@ -189,7 +189,7 @@ export class UnsentUploads {
     this.#count(held, -1);
   }
 
-  /** Whether the account may leave another file here. @param of this one, of which a part is here already. */
+  /** Whether the account may store another upload. @param of an upload in progress, which is not counted. */
   hasRoom(account: number, of?: unknown): boolean {
     const part = this.#held.get(of)?.bytes ?? 0;
     const own = (this.#byAccount.get(account) ?? 0) - part;
@@ -204,15 +204,15 @@ export class UnsentUploads {
   }
 }
 
-/** Telephones put a small picture and notes before the size of the large one. */
+/** Phones store a thumbnail and metadata before the picture's dimensions. */
 const LOOK_BYTES = 512 * 1_024;
-/** A look takes a few milliseconds. */
+/** An inspection normally takes a few milliseconds. */
 const TIMEOUT_S = 10;
 const IDLE_MS = 30_000;
 
 /**
- * Tells what a file is by its beginning. The libraries that decode it run in a thread of their own, so that no file can keep the chat waiting: what takes too long
- * there, or breaks it, is ended with the thread, and is a file of an unknown type.
+ * Detects a file's type and dimensions from its first bytes. The decoders run in a worker thread, so no file can block the node. If one crashes or
+ * times out, the thread is ended and the type is unknown.
  */
 export class FileLooker {
   readonly #begin: () => Worker;
@@ -222,7 +222,7 @@ export class FileLooker {
   #idle: NodeJS.Timeout | null = null;
   #state: 'open' | 'closed' = 'open';
 
-  /** @param begin begins a thread that runs `file-look.ts`. */
+  /** @param begin starts a thread that runs `file-look.ts`. */
   constructor(begin: () => Worker, timeoutS = TIMEOUT_S) {
     this.#timeoutS = timeoutS;
     this.#begin = begin;
@@ -239,7 +239,7 @@ export class FileLooker {
     });
   }
 
-  /** A look that has begun finds nothing then. */
+  /** An inspection in progress reports an unknown type. */
   close(): Promise<void> {
     this.#state = 'closed';
     return this.#end();
@@ -255,7 +255,7 @@ export class FileLooker {
   async #ask(start: Uint8Array): Promise<FileLook> {
     const worker = (this.#worker ??= this.#beginThread());
     const look = await new Promise<FileLook | null>((resolve) => {
-      // Counted, as a machine that was paused has lost no patience.
+      // Counts ticks instead of elapsed time, so that a paused machine does not cause a timeout.
       let seconds = 0;
       const timer = setInterval(() => {
         seconds += 1;

@@ -18,16 +18,16 @@ export interface FileStoreOptions {
   readonly self: NodeId;
   readonly folder: FileFolder;
   readonly peers: FilePeers;
-  /** Null as long as the cluster knows no files. */
+  /** Null while the cluster's rules do not support files. */
   readonly named: () => NamedFiles | null;
   readonly members: () => readonly FileMember[];
-  /** Whether this node has applied all that was in the log when its process began. */
+  /** Whether this node has applied everything that the log held when it started. */
   readonly isCurrent: () => boolean;
-  /** What a file is, by its beginning. Never takes long, and never throws for what is in the file. */
+  /** Detects a file's type from its first bytes. It takes bounded time, and no content makes it throw. */
   readonly lookAt: (path: string) => Promise<FileLook>;
-  /** Says what an operator should know. */
+  /** Logs a warning for the operator. */
   readonly warn: (sentence: string) => void;
-  /** How often it looks by itself; 250 ms unless given. If it is longer, call `look` whenever the process is awake. */
+  /** The interval of background checks, 250 ms by default. With a longer one, call `look` whenever the process wakes. */
   readonly lookEveryMs?: number;
 }
 
@@ -39,7 +39,7 @@ interface Uploads {
   take(id: string, body: Readable, known: () => Upload | null): Promise<void>;
 }
 
-/** Brings files to the other nodes and fetches them there, as the keeper decides. */
+/** Sends files to other nodes and fetches files from them, as `FileKeeper` decides. */
 export class Copies {
   readonly #options: FileStoreOptions;
   readonly #keeper: FileKeeper;
@@ -62,7 +62,7 @@ export class Copies {
       }
       this.#keeper.copied(id, to);
     } catch {
-      // It is tried again until the time is up; why a node cannot be reached, its links say.
+      // The keeper retries until its deadline. The peer links already log why a node is unreachable.
       this.#keeper.notCopied(id, to, Date.now());
     }
   }
@@ -81,7 +81,7 @@ export class Copies {
     }
   }
 
-  /** Whether the other node has it. */
+  /** Returns false if the other node lacks the file. */
   async #fetchFrom(from: NodeId, id: string): Promise<boolean> {
     const answer = await this.#options.peers.fetch(from, id);
     if (answer === null) return false;
@@ -92,12 +92,12 @@ export class Copies {
       await this.#uploads.take(id, body, () => upload);
       return true;
     } finally {
-      // Nobody reads what was not taken.
+      // Closes the stream if it was not read to its end.
       body.destroy();
     }
   }
 
-  /** An upload that another node took in: the client has come here since. */
+  /** Fetches an upload from the node that received it, after the client has moved to this one. */
   async fetchUnsent(id: string): Promise<void> {
     const { members, self, peers } = this.#options;
     for (const { id: from } of members()) {
@@ -105,12 +105,12 @@ export class Copies {
       try {
         if (await peers.holdsUnsent(from, id, null)) await this.#fetchFrom(from, id);
       } catch {
-        // Perhaps another one has it.
+        // Try the next node.
       }
     }
   }
 
-  /** Replaces a file whose bytes are not those that were sent. Until then it stays: half a picture is better than none. */
+  /** Replaces a corrupt file with another node's copy. The corrupt file is still served until then. */
   async mend({ id, name }: NamedFile): Promise<void> {
     const { members, self, warn } = this.#options;
     for (const { id: from } of members()) {
@@ -122,14 +122,14 @@ export class Copies {
           `the file ${name} was corrupt on this node's disk, and was replaced with the copy from ${from}`,
         );
       } catch {
-        // Perhaps another one has it.
+        // Try the next node.
       }
     }
     if (this.#find(id) !== null)
       warn(`the file ${name} is corrupt on this node's disk, and no reachable node has a copy`);
   }
 
-  /** Two uploads may have had one ID, with different bytes, on two nodes. A message has one of them. */
+  /** Replaces the local file if its checksum differs from the message's. Two nodes can each have received a different upload under one ID. */
   async compare(id: string): Promise<void> {
     const there = await this.#options.folder.checksumThere(id);
     const named = this.#find(id);

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { createHash, randomBytes } from 'node:crypto';
 import { FileFolderError, explain, isFileId, readUpload, type NamedFile, type Upload } from './upload.ts';
 
-/** Room that is left to the log: uploads are refused before the chat has to stop. */
+/** Disk space reserved for the log. Uploads are refused before the chat has to stop. */
 export const ROOM_FOR_THE_LOG = 512 * 2 ** 20;
 const LOOK_FOR_ROOM_EVERY_BYTES = 16 * 2 ** 20;
 
@@ -15,17 +15,17 @@ export interface HeldFile {
 }
 
 /**
- * The bytes of files, each as `ID` in one folder, with what is known of it beside it. A file under its own name is whole and durable. Only its owner may read the
- * folder.
+ * The folder of uploaded files. Each is stored as `ID`, with its metadata in `ID.json`. A file under its final name is complete and durable. Only the
+ * owner can read the folder.
  */
 export class FileFolder {
   readonly path: string;
-  /** All that is written here. */
+  /** All writes go through this queue. */
   readonly writing = new SerialQueue();
-  /** Paths of what this process has begun. */
+  /** The temporary files of this process. */
   readonly unfinished = new Set<string>();
   readonly #leaveFree: number;
-  /** Written since somebody looked how much room there is, by all files together. */
+  /** Bytes written since the last check of free space. */
   #grown = 0;
 
   constructor(path: string, leaveFree = ROOM_FOR_THE_LOG) {
@@ -33,7 +33,7 @@ export class FileFolder {
     this.#leaveFree = leaveFree;
   }
 
-  /** Removes what an earlier process left unfinished, and makes durable what it had finished just before it died. */
+  /** Removes the temporary files of an earlier process, and syncs the files that it finished just before it died. */
   clean(): Promise<void> {
     return this.writing
       .run(async () => {
@@ -49,7 +49,7 @@ export class FileFolder {
       .catch(explain);
   }
 
-  /** All files that are whole. One look after the other: thousands at once would keep the log waiting. */
+  /** Lists complete files. It checks one at a time, because thousands of parallel calls would delay the log. */
   async list(): Promise<readonly HeldFile[]> {
     const files: HeldFile[] = [];
     for (const name of await this.#names()) {
@@ -68,7 +68,7 @@ export class FileFolder {
     }
   }
 
-  /** Another text as soon as somebody has removed or replaced the folder. */
+  /** A value that changes when the folder is removed or replaced. */
   async identity(): Promise<string> {
     try {
       const { dev, ino } = await stat(this.path);
@@ -82,7 +82,7 @@ export class FileFolder {
     return join(this.path, id);
   }
 
-  /** What is known of a file besides its bytes; null if nothing is. */
+  /** A file's metadata; null if it is missing or unreadable. */
   async notes(id: string): Promise<Upload | null> {
     try {
       return readUpload(await readFile(`${this.fileOf(id)}${NOTES}`, 'utf8'));
@@ -91,13 +91,13 @@ export class FileFolder {
     }
   }
 
-  /** What the bytes of a file had as their checksum when they came; null if there is no file, or nobody knows. */
+  /** The checksum recorded when the file arrived; null if the file or its metadata is missing. */
   async checksumThere(id: string): Promise<string | null> {
     const notes = await this.notes(id);
     return notes === null || (await this.look(id)) === null ? null : notes.checksum;
   }
 
-  /** Begins a file. @throws {FileFolderError} `full` if the disk has no room for so many bytes. */
+  /** Creates a temporary file. @throws {FileFolderError} `full` if the disk lacks space for `bytes`. */
   async begin(id: string, bytes = 0): Promise<IncomingFile> {
     await this.#make();
     await this.checkRoom(bytes);
@@ -111,11 +111,11 @@ export class FileFolder {
       throw new FileFolderError('full', 'this node has no disk space for more files');
   }
 
-  /** So many bytes are about to be written. @throws {FileFolderError} `full` */
+  /** Counts bytes before they are written, and checks free space periodically. @throws {FileFolderError} `full` */
   async grows(bytes: number): Promise<void> {
     this.#grown += bytes;
     if (this.#grown < LOOK_FOR_ROOM_EVERY_BYTES) return;
-    // If there is none, everybody who goes on writing is told.
+    // On a full disk the counter is not reset, so every later write fails too.
     await this.checkRoom(bytes);
     this.#grown = 0;
   }
@@ -127,7 +127,7 @@ export class FileFolder {
     });
   }
 
-  /** Not with the folders above it: if the data folder is gone, it is not for this to make another. */
+  /** Creates the folder, but not its parents. A data folder that was removed must not be recreated here. */
   async #make(): Promise<void> {
     try {
       await mkdir(this.path, { mode: 0o700 });
@@ -149,14 +149,14 @@ export class FileFolder {
   }
 }
 
-/** What is still arriving. A file with this ending was left behind by a process that died. */
+/** The suffix of a file that is still arriving, or that a crashed process left behind. */
 const PART = '.part';
-/** What is known of a file lies beside it, under its name with this ending. */
+/** The suffix of a file's metadata. */
 const NOTES = '.json';
-/** Files are synced after so many bytes: with more to write at once, the disk would make the log wait. */
+/** Syncing larger amounts at once would delay the log's own syncs. */
 const SYNC_EVERY_BYTES = 2 ** 20;
 
-/** A file as it arrives. Its bytes are at `path` from the first one on, so that they can be passed on meanwhile. */
+/** A file that is being written. Its bytes can be read at `path` meanwhile. */
 export class IncomingFile {
   readonly id: string;
   readonly path: string;
@@ -189,7 +189,7 @@ export class IncomingFile {
     return this.#bytes;
   }
 
-  /** One call after the other. @throws {FileFolderError} `full` */
+  /** Calls must not overlap. @throws {FileFolderError} `full` */
   async write(chunk: Uint8Array): Promise<void> {
     const { writing } = this.#folder;
     await this.#folder.grows(chunk.byteLength);
@@ -208,15 +208,15 @@ export class IncomingFile {
     await writing.run(() => this.#handle.datasync()).catch(explain);
   }
 
-  /** Of all bytes: no more may come. */
+  /** The SHA-256 of the file. No write may follow. */
   checksum(): string {
     return (this.#checksum ??= this.#hash.digest('hex'));
   }
 
   /**
-   * Gives the file its name, durably.
-   * @param meant the checksum that a message names, which decides if two files came under one ID; null: none does yet, and the first one stays.
-   * @throws {FileFolderError} `damaged` if the bytes are others than those that are meant, `taken` if there is another file of that name.
+   * Syncs the file and gives it its final name.
+   * @param meant the checksum in the message, which decides between two uploads with one ID. If it is null, the first upload stays.
+   * @throws {FileFolderError} `damaged` if the bytes do not match `upload`, `taken` if a different file has this ID.
    */
   async keep(upload: Upload, meant: string | null = null): Promise<void> {
     const checksum = this.checksum();
@@ -238,7 +238,7 @@ export class IncomingFile {
     this.#folder.unfinished.delete(this.path);
   }
 
-  /** Leaves nothing of what has arrived. */
+  /** Deletes the temporary file. */
   async drop(): Promise<void> {
     await this.#handle.close().catch(() => undefined);
     await rm(this.path, { force: true }).catch(() => undefined);
@@ -275,7 +275,7 @@ async function syncFolder(path: string): Promise<void> {
   }
 }
 
-/** Does one thing after the other. So files never take more than one of the few threads that the log is written with, too. */
+/** Runs tasks one at a time. File I/O thus uses only one thread of the pool that it shares with the log. */
 export class SerialQueue {
   #last: Promise<unknown> = Promise.resolve();
   #busyMs = 0;
@@ -286,7 +286,7 @@ export class SerialQueue {
     return done;
   }
 
-  /** For how long there was something to do since the last call. */
+  /** The time spent in tasks since the last call. */
   takeBusyMs(): number {
     const busyMs = this.#busyMs;
     this.#busyMs = 0;
@@ -303,10 +303,10 @@ export class SerialQueue {
   }
 }
 
-/** Read with each step. Four steps a second read 10 GB in a day. */
+/** The bytes read in each step. Four steps a second read 10 GB in a day. */
 const STEP_BYTES = 32 * 1_024;
 
-/** Reads the files on this disk one after the other, a little at a time: disks forget, and nobody would notice until the last good copy is gone. */
+/** Slowly verifies the checksums of all stored files, to find corruption while another node still has a good copy. */
 export class Scrubber {
   readonly #folder: FileFolder;
   readonly #named: () => Iterable<NamedFile>;
@@ -316,8 +316,8 @@ export class Scrubber {
   #isAtWork = false;
 
   /**
-   * @param named the files on this disk that messages have. It is read on as their turn comes.
-   * @param onDamaged the bytes of this file are not those that were sent.
+   * @param named the local files that messages refer to. It is iterated lazily.
+   * @param onDamaged called for a file whose checksum is wrong.
    */
   constructor(folder: FileFolder, named: () => Iterable<NamedFile>, onDamaged: (file: NamedFile) => void) {
     this.#folder = folder;
@@ -325,7 +325,7 @@ export class Scrubber {
     this.#onDamaged = onDamaged;
   }
 
-  /** Reads on. @returns whether a round has ended: all files were read. */
+  /** Reads the next piece. @returns whether all files have now been read. */
   async step(): Promise<boolean> {
     if (this.#isAtWork) return false;
     this.#isAtWork = true;
@@ -346,7 +346,7 @@ export class Scrubber {
   async *#scrub(): AsyncGenerator<void, void> {
     for (const file of this.#named()) {
       const checksum = yield* this.#read(file.id);
-      // A file that is gone is looked after elsewhere.
+      // `FileKeeper` handles missing files.
       if (checksum !== null && checksum !== file.checksum) this.#onDamaged(file);
     }
   }
@@ -364,7 +364,7 @@ export class Scrubber {
         yield;
       }
     } catch {
-      // The disk cannot read it any more.
+      // An unreadable file counts as corrupt.
       return '';
     } finally {
       await handle.close();

@@ -1,13 +1,13 @@
 import type { NodeId } from '../base/ordered-log.ts';
 
-/** What is to be done with the bytes of a file. The shell answers each `copy` and `fetch` once. */
+/** A task for `FileStore`, which reports the outcome of each `copy` and `fetch` once. */
 export type FileTask =
-  /** Bring it to another node, unless that one has it: from the disk, or as it arrives. Answered by `copied` or `notCopied`. */
+  /** Send the file to a node that lacks it, from the disk or as it arrives. The outcome is `copied` or `notCopied`. */
   | { readonly kind: 'copy'; readonly id: string; readonly to: NodeId }
-  /** Get it from another node. Answered by `fetched` or `notFetched`. */
+  /** Fetch the file from another node. The outcome is `fetched` or `notFetched`. */
   | { readonly kind: 'fetch'; readonly id: string; readonly from: NodeId }
   | { readonly kind: 'remove'; readonly id: string }
-  /** A majority has it on disk, or it could not be brought there in time. Told once for each `spread`. */
+  /** A majority has the file on disk, or the deadline has passed. Emitted once for each `spread`. */
   | { readonly kind: 'settled'; readonly id: string; readonly outcome: 'safe' | 'failed' };
 
 export interface FileMember {
@@ -15,34 +15,35 @@ export interface FileMember {
   readonly role: 'voter' | 'learner';
 }
 
+/** The progress of copying one file to a majority. */
 interface Spread {
   readonly stored: Set<NodeId>;
   readonly copying: Set<NodeId>;
-  /** Those that could not be reached, or did not take it. */
+  /** Nodes that were unreachable or refused the file. */
   readonly failed: Map<NodeId, Miss>;
-  /** Null while it arrives: whoever sends it may take their time. */
+  /** Null while the file is still arriving, because an upload may be slow. */
   dueAtMs: number | null;
 }
 
 interface Miss {
-  /** How often it went wrong. */
+  /** Failed attempts so far. */
   tries: number;
   notBeforeMs: number;
 }
 
 /** A missing file. The other nodes are asked for it in rounds. */
 interface MissingFile extends Miss {
-  /** How many of them have said in this round that they have not got it. */
+  /** How many nodes reported in this round that they lack it. */
   absent: number;
 }
 
-/** What a node lacks, as far as it knows. */
+/** Counts of the files that this node lacks. */
 export interface Lack {
-  /** Files that messages have, and this node has not. */
+  /** Files that messages refer to, and that are not on this disk. */
   readonly missing: number;
-  /** Of these: they were sent more than a minute ago, and another node may have them. */
+  /** Missing files that were sent over a minute ago, and that another node may have. */
   readonly overdue: number;
-  /** Of these: each of the other nodes has said that it has not got them, either. */
+  /** Missing files that every other node lacks too. */
   readonly lost: number;
   /** Files that were sent within the last minute, missing or not. */
   readonly recent: number;
@@ -52,40 +53,40 @@ export interface Lack {
 const SPREAD_WITHIN_MS = 30_000;
 const COPY_AGAIN_MS = 250;
 const FETCHES_AT_ONCE = 2;
-/** A full disk may lack thousands of files: without a rest, each would be tried in turn, without end. */
+/** The pause after a full disk. Without it, the node would try thousands of missing files in a loop. */
 const NO_ROOM_REST_MS = 2_000;
 /** A file that was sent so recently may still be on its way to the last nodes. */
 export const RECENT_MS = 60_000;
 const LONGEST_WAIT_MS = 60_000;
-/** What no message names is kept for so long: somebody may be about to send it. */
+/** How long a file without a message is kept, because its message may still come. */
 export const UNNAMED_FOR_MS = 24 * 3_600_000;
-/** An upload can be sent for so long: afterwards a node may have removed it. */
+/** How long an upload can be attached to a message. Later, a node may have removed it. */
 export const SENT_WITHIN_MS = UNNAMED_FOR_MS / 2;
 
 /**
- * Decides for one node what becomes of the bytes of files: who gets a copy, what is fetched, what is removed. The log says which files there are. A machine without I/O: what
- * happens comes in, what to do goes out.
+ * Decides which files this node copies, fetches and removes. A file is *named* if a message in the log refers to it. This class does no I/O: it
+ * receives events and emits `FileTask`s.
  */
 export class FileKeeper {
   readonly #self: NodeId;
   readonly #act: (task: FileTask) => void;
   #members: readonly FileMember[] = [];
-  /** On this disk, whole, and since when. */
+  /** The complete files on this disk, and when each arrived. */
   readonly #held = new Map<string, number>();
-  /** Files that messages have, as far as this node has applied the log. */
+  /** The files that messages refer to, as of the last applied entry. */
   #named = new Set<string>();
-  /** On their way to this disk from somebody who brings them, and from how many. */
+  /** Files that are being received, and the number of senders of each. */
   readonly #arriving = new Map<string, number>();
   readonly #spreads = new Map<string, Spread>();
   readonly #missing = new Map<string, MissingFile>();
   /** Missing files that no other node had in the last round. */
   readonly #lost = new Set<string>();
-  /** Files that were sent a short time ago, and until when they count as such. */
+  /** Recently sent files, and until when each counts as recent. */
   readonly #recent = new Map<string, number>();
   readonly #fetching = new Set<string>();
-  /** Somebody waits for them. */
+  /** Missing files that a download is waiting for. */
   readonly #urgent = new Set<string>();
-  /** Nothing is fetched before. */
+  /** Fetching is paused until this time. */
   #restsUntilMs = 0;
 
   constructor(self: NodeId, act: (task: FileTask) => void) {
@@ -93,11 +94,11 @@ export class FileKeeper {
     this.#act = act;
   }
 
-  /** What this node has not got. */
+  /** Counts the missing files. */
   lack(nowMs: number): Lack {
     for (const [id, untilMs] of this.#recent) if (nowMs >= untilMs) this.#recent.delete(id);
     const missing = this.#missing.size;
-    // A single node has nobody to ask.
+    // In a cluster of one node, a missing file is lost.
     const lost = this.#others.length === 0 ? missing : this.#lost.size;
     let arriving = 0;
     for (const id of this.#recent.keys()) if (this.#missing.has(id) && !this.#lost.has(id)) arriving += 1;
@@ -112,7 +113,7 @@ export class FileKeeper {
     return this.#named.has(id);
   }
 
-  /** Who belongs to the cluster now. */
+  /** Sets the current members of the cluster. */
   setMembers(members: readonly FileMember[]): void {
     const isNew =
       members.length !== this.#members.length || members.some(({ id }, at) => id !== this.#members[at]?.id);
@@ -123,29 +124,29 @@ export class FileKeeper {
 
   // ---- the disk ----
 
-  /** All that are on this disk. */
+  /** The IDs of the files on this disk. */
   get held(): IterableIterator<string> {
     return this.#held.keys();
   }
 
-  /** Somebody brings the file: a client, or another node. Ends with `endArrival`. */
+  /** A client or another node has begun to send the file. Ends with `endArrival`. */
   beginArrival(id: string): void {
     this.#arriving.set(id, (this.#arriving.get(id) ?? 0) + 1);
   }
 
-  /** Nothing more comes from one of those who brought it, whether it was whole or not. */
+  /** One sender has finished or failed. */
   endArrival(id: string): void {
     const others = (this.#arriving.get(id) ?? 0) - 1;
     if (others > 0) this.#arriving.set(id, others);
     else this.#arriving.delete(id);
   }
 
-  /** The client that uploads it here has come to an end too early, or its bytes could not be stored. */
+  /** A client's upload was interrupted, or could not be stored. */
   uploadFailed(id: string): void {
     if (this.#spreads.has(id)) this.#settle(id, 'failed');
   }
 
-  /** It is on this disk, whole and durable. */
+  /** The file is complete and durable on this disk. */
   addHeld(id: string, sinceMs: number, nowMs: number): void {
     this.#held.set(id, sinceMs);
     this.#forgetMissing(id);
@@ -156,7 +157,7 @@ export class FileKeeper {
     this.#judge(id);
   }
 
-  /** It is not on this disk any more. */
+  /** The file has disappeared from this disk. */
   removeHeld(id: string): void {
     this.#held.delete(id);
     if (this.#named.has(id)) this.#miss(id);
@@ -164,21 +165,21 @@ export class FileKeeper {
 
   // ---- the log ----
 
-  /** Messages have these files, and no others. */
+  /** Replaces the set of files that messages refer to. */
   setNamed(ids: Iterable<string>): void {
     this.#named = new Set(ids);
     for (const id of this.#missing.keys()) if (!this.#named.has(id)) this.#forgetMissing(id);
     for (const id of this.#named) this.#miss(id);
   }
 
-  /** A message brought it. @param recentUntilMs if it was sent a short time ago. */
+  /** A message refers to the file. @param recentUntilMs set if it was sent recently. */
   addNamed(id: string, recentUntilMs: number | null = null): void {
     this.#named.add(id);
     if (recentUntilMs !== null) this.#recent.set(id, recentUntilMs);
     this.#miss(id);
   }
 
-  /** Its message is gone, or it had to make room. */
+  /** The file's message was deleted, or the file was evicted to free space. */
   removeNamed(id: string): void {
     this.#named.delete(id);
     this.#recent.delete(id);
@@ -188,7 +189,7 @@ export class FileKeeper {
 
   // ---- copies ----
 
-  /** Has a majority get the file: one that arrives here, or that is on this disk. */
+  /** Starts copying a file to a majority. It must be on this disk, or arriving. */
   spread(id: string, nowMs: number): void {
     if (this.#spreads.has(id)) return;
     const isHere = this.#held.has(id);
@@ -219,7 +220,7 @@ export class FileKeeper {
 
   // ---- what is missing ----
 
-  /** Somebody wants to see it: it comes before all others. */
+  /** Gives a missing file priority, because a download waits for it. */
   want(id: string, nowMs: number): void {
     const miss = this.#missing.get(id);
     if (miss === undefined) return;
@@ -228,15 +229,15 @@ export class FileKeeper {
     this.#fetch(nowMs);
   }
 
-  /** It is on this disk: `addHeld` was called before. */
+  /** A fetch has succeeded. Call `addHeld` first. */
   fetched(id: string, nowMs: number): void {
     this.#fetching.delete(id);
-    // Its message was deleted on the way.
+    // The message was deleted during the fetch.
     if (!this.#named.has(id) && this.#held.delete(id)) this.#act({ kind: 'remove', id });
     this.#fetch(nowMs);
   }
 
-  /** @param why `absent`: that node has answered that it has not got the file. `no-room`: this one cannot store any. */
+  /** A fetch has failed. @param why `absent`: the other node lacks the file. `no-room`: this node cannot store files. */
   notFetched(id: string, why: 'absent' | 'failed' | 'no-room', nowMs: number): void {
     this.#fetching.delete(id);
     if (why === 'no-room') {
@@ -248,7 +249,7 @@ export class FileKeeper {
     miss.tries += 1;
     if (why === 'absent') miss.absent += 1;
     const others = Math.max(1, this.#others.length);
-    // All others are asked in a row; then there is a pause, longer each time.
+    // Each round asks every other node. The pause between rounds doubles.
     const rounds = Math.floor(miss.tries / others);
     if (miss.tries % others === 0) {
       if (miss.absent >= others) this.#lost.add(id);
@@ -256,14 +257,14 @@ export class FileKeeper {
       miss.absent = 0;
       miss.notBeforeMs = nowMs + Math.min(LONGEST_WAIT_MS, 250 * 2 ** Math.min(rounds, 10));
       this.#urgent.delete(id);
-      // Those that can be fetched now come first, so that none of these is looked at in vain.
+      // Moves the file to the end, so that those which can be fetched now come first.
       this.#missing.delete(id);
       this.#missing.set(id, miss);
     }
     this.#fetch(nowMs);
   }
 
-  /** @param isCurrent whether this node has applied all that was in the log when its process began: before, it cannot know what is named. */
+  /** @param isCurrent whether this node has caught up with the log. Until then, its set of named files is incomplete. */
   tick(nowMs: number, isCurrent: boolean): void {
     for (const [id, spread] of this.#spreads) {
       if (spread.dueAtMs !== null && nowMs >= spread.dueAtMs) this.#settle(id, 'failed');
@@ -272,7 +273,7 @@ export class FileKeeper {
     if (isCurrent) this.#fetch(nowMs);
   }
 
-  /** Removes what no message has named for a day. To be called now and then. */
+  /** Removes files that have had no message for a day. Call it periodically. */
   sweep(nowMs: number): void {
     for (const [id, sinceMs] of this.#held) {
       if (this.#named.has(id) || this.#spreads.has(id) || nowMs - sinceMs < UNNAMED_FOR_MS) continue;
@@ -300,7 +301,7 @@ export class FileKeeper {
     const spread = this.#spreads.get(id);
     if (spread === undefined) return;
     for (const { id: to, role } of this.#others) {
-      // Learners fetch it once a message has it.
+      // Learners fetch the file once a message refers to it.
       if (role !== 'voter' || spread.stored.has(to) || spread.copying.has(to)) continue;
       if (nowMs < (spread.failed.get(to)?.notBeforeMs ?? 0)) continue;
       spread.copying.add(to);

@@ -3,12 +3,10 @@ import { fileTypeFromBuffer } from 'file-type';
 import probe from 'probe-image-size/sync.js';
 import { UNKNOWN_LOOK, type FileLook } from './upload.ts';
 
-/*
- * Runs in a thread of its own (`FileLooker` begins it): libraries that decode what people send may take long, or never end.
- */
+/* The worker thread of `FileLooker`. Decoders can be slow on uploaded files, or never return. */
 
 const { avif, bmp, gif, jpeg, png, webp } = probe.parsers;
-/** What reads the size of a picture, for the kinds that browsers show. */
+/** The parsers of picture dimensions, for the types that browsers show. */
 const PARSERS = new Map([
   ['image/png', png],
   ['image/apng', png],
@@ -21,8 +19,8 @@ const PARSERS = new Map([
   ['image/heif', avif],
 ]);
 /**
- * The parser looks through a WebP picture to its end, as a camera may have noted there how it was held. Of a large one only the beginning is here. Its first 30
- * bytes have the size, and are a picture of their own once their lengths say so.
+ * Turns the first 30 bytes of a WebP file, which hold its dimensions, into a complete file. The parser otherwise reads to the end to find the
+ * orientation, and only the beginning of a large file is available.
  */
 function withoutEnd(start: Uint8Array): Uint8Array {
   const header = Uint8Array.from(start.subarray(0, 30));
@@ -32,10 +30,10 @@ function withoutEnd(start: Uint8Array): Uint8Array {
   return header;
 }
 
-/** Pictures lie on their side, by what the camera noted. */
+/** From this Exif orientation on, width and height are swapped. */
 const FIRST_TURNED = 5;
 
-/** Never throws for what is in the file. */
+/** Detects the type and dimensions. No content makes it throw. */
 export async function lookAtBytes(start: Uint8Array): Promise<FileLook> {
   const type = await typeOf(start);
   return { type, ...sizeOf(type, start) };

@@ -20,7 +20,7 @@ interface Incoming {
   readonly account: number;
   readonly name: string;
   readonly body: AsyncIterable<Uint8Array>;
-  /** As announced; 0 if nobody has said. */
+  /** The announced length; 0 if there is none. */
   readonly expectedBytes: number;
   readonly mostBytes: number;
 }
@@ -29,22 +29,22 @@ const TOO_MANY_UNSENT = 'too many files were uploaded but never sent: send them,
 const MANY_UPLOAD = 'too many uploads are in progress: try again in a moment';
 const TICK_MS = 250;
 const SWEEP_EVERY_MS = 3_600_000;
-/** The folder is compared with what is known of it: somebody may have removed files. */
+/** How often the folder is listed, to notice files that were removed by hand. */
 const LIST_EVERY_MS = 300_000;
-/** A folder that is gone is noticed sooner: `conclave status` counts copies. */
+/** A removed folder is noticed sooner, because `conclave status` counts copies. */
 const POLL_EVERY_MS = 2_000;
 const SCRUB_EVERY_MS = 24 * 3_600_000;
 const MAX_ARRIVALS = 64;
 const MAX_ARRIVALS_OF_ACCOUNT = MAX_ARRIVALS / 2;
-/** Of all files that arrive. A faster disk and network would take time from the chat. */
+/** The limit for all incoming files together. A higher rate would slow the chat. */
 const BYTES_PER_SECOND = 5_000_000;
 
-/** Until when a file counts as recent; null if it does not. A node that was cut off hears of files long after they were sent. */
+/** Until when a file counts as recent; null if it does not. A node that was cut off learns of files long after they were sent. */
 function recentUntil(sentMs: number, nowMs: number): number | null {
   return Math.abs(nowMs - sentMs) < RECENT_MS ? nowMs + RECENT_MS : null;
 }
 
-/** The files of one node: takes them in, brings them to the others, fetches what it lacks, and removes what no message has any more. */
+/** Stores the files of one node. It receives uploads, replicates them, fetches missing files, and removes those whose message is gone. */
 export class FileStore {
   readonly #options: FileStoreOptions;
   readonly #keeper: FileKeeper;
@@ -55,7 +55,7 @@ export class FileStore {
   readonly #unsent = new UnsentUploads();
   readonly #throttle = new Throttle(BYTES_PER_SECOND);
   readonly #waiters = new FileWaiters();
-  /** What is under way, and must have ended before this is closed. */
+  /** The operations in progress, which `close` waits for. */
   readonly #work = new Set<Promise<unknown>>();
   #hearsNewOnly = false;
   #ticker: NodeJS.Timeout | null = null;
@@ -81,7 +81,7 @@ export class FileStore {
     );
   }
 
-  /** Looks what there is, and begins to keep it. */
+  /** Scans the folder, and starts the background checks. */
   async begin(): Promise<void> {
     const { folder, warn } = this.#options;
     await folder.clean().catch((error: Error) => warn(error.message));
@@ -89,24 +89,24 @@ export class FileStore {
     this.#ticker = setInterval(() => this.#tick(), this.#options.lookEveryMs ?? TICK_MS);
   }
 
-  /** Looks at what is to be done, unless it has a moment ago. */
+  /** Runs the background checks, unless they ran a moment ago. */
   look(): void {
     const isAtWork = this.#state === 'open' && this.#ticker !== null;
     if (isAtWork && Date.now() - this.#tickedAtMs >= TICK_MS) this.#tick();
   }
 
-  /** The folder with the bytes, each file under its ID. */
+  /** The folder in which each file is stored under its ID. */
   get path(): string {
     return this.#options.folder.path;
   }
 
-  /** What this node has not got of the files that messages have, by all that it has applied of the log. */
+  /** Counts the files that this node lacks, as of the last applied entry. */
   lack(): Lack {
     this.#hear();
     return this.#keeper.lack(Date.now());
   }
 
-  /** Resolves when nothing is written any more. Whoever brings or takes files must have been cut off before. */
+  /** Resolves when all writes have ended. Close the connections that transfer files first. */
   async close(): Promise<void> {
     this.#state = 'closed';
     if (this.#ticker !== null) clearInterval(this.#ticker);
@@ -119,13 +119,13 @@ export class FileStore {
   }
 
   /**
-   * Takes in a file from a client. Resolves once a majority has it on disk.
-   * @throws {UploadError | FileFolderError} Then nothing of it is left here.
+   * Stores a client's upload. Resolves once a majority has it on disk.
+   * @throws {UploadError | FileFolderError} after removing the partial file.
    */
   async receive(incoming: Incoming): Promise<Upload> {
     const { id, account } = incoming;
     if (this.#find(id) !== null) throw new UploadError('sent-already', 'this file was already sent');
-    // Whoever sends it again has given up the first try.
+    // A repeated upload replaces the first attempt.
     const before = this.#arrivals.get(id);
     if (before !== undefined)
       this.#breakOff(id, before.arrival, new UploadError('broken-off', 'the upload was restarted'));
@@ -145,7 +145,7 @@ export class FileStore {
     }
   }
 
-  /** When all places are taken, the account with the most uploads gives up its oldest one. */
+  /** Whether the account may start an upload. At the limit, the oldest upload of the account with the most is aborted. */
   #makePlaceFor(account: number): boolean {
     const counts = new Map<number, number>();
     for (const { account: owner } of this.#arrivals.values()) counts.set(owner, (counts.get(owner) ?? 0) + 1);
@@ -185,7 +185,7 @@ export class FileStore {
       await file.keep(upload);
       this.#holds(upload);
       if ((await settled) === 'safe') return upload;
-      // Nobody can send it, and it would count as one that nobody has sent.
+      // The upload cannot be sent, and must not count against the account's limit.
       if (this.#find(id) === null) this.#keeper.removeNamed(id);
       throw new UploadError('not-spread', 'the file could not be copied to a majority of the nodes');
     } catch (error) {
@@ -196,7 +196,7 @@ export class FileStore {
     }
   }
 
-  /** Why this account cannot upload a file of so many bytes now, as a sentence; null: it can. */
+  /** Why this account cannot upload a file of this size now, as a sentence; null if it can. */
   async whyNot(account: number, bytes: number): Promise<string | null> {
     if (!this.#unsent.hasRoom(account)) return TOO_MANY_UNSENT;
     try {
@@ -207,10 +207,7 @@ export class FileStore {
     }
   }
 
-  /**
-   * Reads what somebody sends although it was refused: closed at once, the connection would break before the refusal is read. Whoever goes on for more than
-   * `mostBytes` is cut off.
-   */
+  /** Reads and discards a refused upload, up to `mostBytes`. Closing at once would reset the connection before the client reads the refusal. */
   async passOver(body: AsyncIterable<Uint8Array>, mostBytes: number): Promise<void> {
     let passed = 0;
     try {
@@ -220,11 +217,11 @@ export class FileStore {
         if (passed > mostBytes) return;
       }
     } catch {
-      // It was broken off.
+      // The client has disconnected.
     }
   }
 
-  /** Takes in a file from another node. @throws {UploadError | FileFolderError} */
+  /** Stores a copy from another node. @throws {UploadError | FileFolderError} */
   take(id: string, body: AsyncIterable<Uint8Array>, known: () => Upload | null): Promise<void> {
     return this.#track(this.#take(id, body, known));
   }
@@ -251,8 +248,8 @@ export class FileStore {
   }
 
   /**
-   * Makes sure that a majority has an upload that is about to be sent, wherever it was taken in. Null if there is none of that ID that this account may
-   * send.
+   * Ensures that a majority has an upload before its message is submitted, whichever node received it. Returns null if this account cannot send an
+   * upload with this ID.
    */
   async secure(id: string, account: number): Promise<Upload | null> {
     const { folder } = this.#options;
@@ -266,17 +263,17 @@ export class FileStore {
     return (await settled) === 'safe' ? upload : null;
   }
 
-  /** Whether this node has it and no message has it. @param checksum of the file that is meant, if somebody knows. */
+  /** Whether this node has the file, and no message refers to it. @param checksum the expected one, if known. */
   async holdsUnsent(id: string, checksum: string | null): Promise<boolean> {
     if (!this.#keeper.has(id) || this.#keeper.isNamed(id)) return false;
     return checksum === null || checksum === (await this.#options.folder.checksumThere(id));
   }
 
-  /** Resolves with the path of a file that a message has, once it is here; null if it cannot be had in time. */
+  /** Resolves with the path of a message's file, and fetches it if necessary; null after the timeout. */
   async find(id: string, withinMs: number): Promise<string | null> {
     const path = this.#options.folder.fileOf(id);
     const held = await this.#options.folder.look(id);
-    // When the node has just begun, the folder may not have been read to its end.
+    // Just after a start, the scan of the folder may not have reached this file.
     if (held !== null && !this.#keeper.has(id)) this.#isHere(id, held.sinceMs);
     if (held !== null) return path;
     if (this.#keeper.has(id)) this.#keeper.removeHeld(id);
@@ -287,7 +284,7 @@ export class FileStore {
     return this.#keeper.has(id) ? path : null;
   }
 
-  /** For another node: what is known of a file, and its bytes. Null if it is not here. */
+  /** Opens a file for another node. Returns null if it is not here. */
   async open(id: string): Promise<{ readonly upload: Upload; readonly body: Readable } | null> {
     const { folder } = this.#options;
     const held = await folder.look(id);
@@ -302,9 +299,9 @@ export class FileStore {
     return this.#options.named()?.find(id) ?? null;
   }
 
-  /** The files on this disk that messages have. */
+  /** The files on this disk that messages refer to. */
   *#heldAndNamed(): Generator<NamedFile> {
-    // What comes meanwhile has its turn in the next round.
+    // Files that arrive meanwhile are checked in the next round.
     const ids = Array.from(this.#keeper.held);
     for (const id of ids) {
       const file = this.#find(id);
@@ -335,12 +332,12 @@ export class FileStore {
     if (await this.#scrubber.step()) this.#scrubbedAtMs = nowMs;
   }
 
-  /** What has the log said since? */
+  /** Passes the log's new and deleted files to the keeper. */
   #hear(): void {
     const named = this.#options.named();
     const news = named?.takeNews();
     if (named === null || news === undefined) return;
-    // What was in the log when this process began may have been on a disk that is lost.
+    // Files from before the start never count as recent, because their disk may have been lost.
     const isNew = this.#hearsNewOnly;
     this.#hearsNewOnly = this.#options.isCurrent();
     if (news.kind === 'everything') {
@@ -359,7 +356,7 @@ export class FileStore {
 
   async #listIfReplaced(): Promise<void> {
     const folder = await this.#options.folder.identity();
-    // It may have come and gone since the last look.
+    // The folder may have been created and removed since the last check.
     const isGone = folder === '' && this.#keeper.held.next().done !== true;
     if (folder !== this.#folder || isGone) await this.#list();
   }
@@ -370,7 +367,7 @@ export class FileStore {
     this.#folder = await folder.identity();
     const files = await folder.list();
     const there = new Set(files.map(({ id }) => id));
-    // One that has come since is not in the list.
+    // A file that arrived during the listing is not in it, so each is checked again.
     for (const id of this.#keeper.held)
       if (!there.has(id) && (await folder.look(id)) === null) this.#keeper.removeHeld(id);
     for (const { id, bytes, sinceMs } of files) {
@@ -380,7 +377,7 @@ export class FileStore {
     return files;
   }
 
-  /** Those that were there when this process began. */
+  /** Counts the unsent uploads that an earlier process left. */
   async #countUnsent(files: readonly HeldFile[]): Promise<void> {
     for (const { id, sinceMs } of files) {
       if (Date.now() - sinceMs > UNNAMED_FOR_MS || this.#find(id) !== null) continue;
@@ -391,7 +388,7 @@ export class FileStore {
 
   #do(task: FileTask): void {
     const { id } = task;
-    // Nothing new is begun then.
+    // No new work starts after `close`.
     if (this.#state === 'closed' && task.kind !== 'settled') return;
     switch (task.kind) {
       case 'copy':
@@ -419,7 +416,7 @@ export class FileStore {
   ): Promise<void> {
     const { folder } = this.#options;
     const pieces = body[Symbol.asyncIterator]();
-    // Whoever sends nothing for long has to hear, too, that the upload was ended.
+    // An abort must also end an upload whose client has stalled.
     const next = (): Promise<IteratorResult<Uint8Array>> => Promise.race([pieces.next(), arrival.stopped]);
     try {
       for (let piece = await next(); piece.done !== true; piece = await next()) {
@@ -439,7 +436,7 @@ export class FileStore {
     if (arrival.isBroken) await arrival.stopped;
   }
 
-  /** It has just been written. */
+  /** Records a file that has just been written. */
   #holds({ id, account, bytes }: Upload): void {
     if (this.#find(id) === null) this.#unsent.add(id, account, bytes);
     this.#isHere(id, Date.now());
@@ -466,7 +463,7 @@ export class FileStore {
     for (const settle of waiting) settle(outcome);
   }
 
-  /** An upload has ended too early, or was not taken. */
+  /** Aborts an upload that was interrupted or refused. */
   #breakOff(id: string, arrival: Arrival, why: Error): void {
     arrival.breakOff(why);
     if (this.#arrivals.get(id)?.arrival !== arrival) return;
@@ -474,7 +471,7 @@ export class FileStore {
     this.#keeper.uploadFailed(id);
   }
 
-  /** Notes that this is under way, so that `close` waits for it. */
+  /** Registers an operation, so that `close` waits for it. */
   #track<Done>(work: Promise<Done>): Promise<Done> {
     const over = (): void => void this.#work.delete(work);
     this.#work.add(work);
@@ -482,7 +479,7 @@ export class FileStore {
     return work;
   }
 
-  /** The same for what no caller waits for: if it fails, the operator is told. */
+  /** Tracks an operation that no caller awaits, and logs its failure. */
   #inBackground(work: Promise<unknown>): void {
     this.#track(work).catch((error: Error) => this.#options.warn(error.message));
   }

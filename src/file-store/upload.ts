@@ -1,17 +1,17 @@
 import type { Readable } from 'node:stream';
 import type { NodeId } from '../base/ordered-log.ts';
 
-/** What can be told from the beginning of a file, whatever its name says. */
+/** A file's type and dimensions, detected from its first bytes and not from its name. */
 export interface FileLook {
   readonly type: string;
-  /** Of a picture, as it is shown. */
+  /** The displayed size of a picture; null for other files. */
   readonly width: number | null;
   readonly height: number | null;
 }
 
 export const UNKNOWN_LOOK: FileLook = { type: 'application/octet-stream', width: null, height: null };
 
-/** What a node knows of the bytes of a file, besides the bytes. */
+/** The metadata of an uploaded file. */
 export interface Upload extends FileLook {
   /** 32 hex digits. */
   readonly id: string;
@@ -19,7 +19,7 @@ export interface Upload extends FileLook {
   readonly bytes: number;
   /** SHA-256, in hex. */
   readonly checksum: string;
-  /** Who uploaded it, by the number of the account. Nobody else may send it. */
+  /** The uploader's account number. Only that account may send the file. */
   readonly account: number;
 }
 
@@ -28,7 +28,7 @@ const CHECKSUM = /^[0-9a-f]{64}$/;
 
 export const isFileId = (id: unknown): id is string => typeof id === 'string' && ID.test(id);
 
-/** Reads what another node, or an earlier process, has written; null if it is no such thing. */
+/** Parses metadata from the disk or another node. Returns null if it is invalid. */
 export function readUpload(json: string): Upload | null {
   const it = parsed(json);
   const { id, name, type, bytes, checksum, width, height, account } = it;
@@ -51,7 +51,7 @@ function parsed(json: string): Readonly<Record<string, unknown>> {
 
 export type UploadFault = 'too-large' | 'broken-off' | 'sent-already' | 'not-spread' | 'too-many';
 
-/** Why an upload was not taken. */
+/** An upload was refused or interrupted. */
 export class UploadError extends Error {
   override readonly name = 'UploadError';
   readonly code: UploadFault;
@@ -62,10 +62,10 @@ export class UploadError extends Error {
   }
 }
 
-/** `unwritable`: the system refuses, for another reason than a full disk. */
+/** `unwritable`: any error of the system other than a full disk. */
 export type FileFolderFault = 'full' | 'damaged' | 'taken' | 'gone' | 'unwritable';
 
-/** Why the bytes of a file could not be kept or found. */
+/** A file could not be stored or found. */
 export class FileFolderError extends Error {
   override readonly name = 'FileFolderError';
   readonly code: FileFolderFault;
@@ -76,7 +76,7 @@ export class FileFolderError extends Error {
   }
 }
 
-/** Throws what the system said about a disk, in words for an operator. */
+/** Rethrows a system error as a `FileFolderError` with a message for operators. */
 export function explain(cause: unknown): never {
   if (cause instanceof FileFolderError) throw cause;
   const { code, message } = cause as NodeJS.ErrnoException;
@@ -85,10 +85,10 @@ export function explain(cause: unknown): never {
   throw new FileFolderError('unwritable', `this node cannot write files (${message})`, { cause });
 }
 
-/** A file that a message has, as the log says. */
+/** A file that a message in the log refers to. */
 export type NamedFile = Pick<Upload, 'id' | 'name' | 'type' | 'bytes' | 'checksum'>;
 
-/** The log, as far as files are concerned. */
+/** The files that messages refer to, according to the applied log. */
 export interface NamedFiles {
   find(id: string): NamedFile | null;
   all(): Iterable<NamedFile>;
@@ -99,15 +99,15 @@ export interface NamedFiles {
     | { readonly kind: 'some'; readonly came: readonly string[]; readonly went: readonly string[] };
 }
 
-/** All bytes of a file, and then what is known of it. */
+/** Yields a file's bytes, and returns its metadata. */
 export type FileSource = AsyncGenerator<Uint8Array, Upload>;
 
-/** The other nodes, as far as files are concerned. All reject when a node cannot be reached, or does not do it. */
+/** File transfers with other nodes. Every method rejects if the node is unreachable or refuses. */
 export interface FilePeers {
   /** Resolves once the other node has the file on its disk. */
   bring(to: NodeId, id: string, source: FileSource): Promise<void>;
-  /** Whether the other node has it, and no message has it there. @param checksum of the file that is meant, if somebody knows. */
+  /** Whether the other node has the file, and no message there refers to it. @param checksum the expected one, if known. */
   holdsUnsent(at: NodeId, id: string, checksum: string | null): Promise<boolean>;
-  /** Null if the other node says that it has not got the file. */
+  /** Resolves with null if the other node lacks the file. */
   fetch(from: NodeId, id: string): Promise<{ readonly upload: Upload; readonly body: Readable } | null>;
 }
