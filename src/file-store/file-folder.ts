@@ -2,7 +2,8 @@ import { existsSync } from 'node:fs';
 import { mkdir, open, readFile, readdir, rename, rm, stat, statfs, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { createHash, randomBytes } from 'node:crypto';
-import { FileFolderError, explain, isFileId, readUpload, type NamedFile, type Upload } from './upload.ts';
+import { FileFolderError, explain, isFileId, readUpload, type Upload } from './upload.ts';
+import { SerialQueue } from './serial-queue.ts';
 
 /** Disk space reserved for the log. Uploads are refused before the chat has to stop. */
 export const ROOM_FOR_THE_LOG = 512 * 2 ** 20;
@@ -272,102 +273,5 @@ async function syncFolder(path: string): Promise<void> {
     await handle.sync();
   } finally {
     await handle.close();
-  }
-}
-
-/** Runs tasks one at a time. File I/O thus uses only one thread of the pool that it shares with the log. */
-export class SerialQueue {
-  #last: Promise<unknown> = Promise.resolve();
-  #busyMs = 0;
-
-  run<Done>(work: () => Promise<Done>): Promise<Done> {
-    const done = this.#last.then(() => this.#time(work));
-    this.#last = done.catch(() => undefined);
-    return done;
-  }
-
-  /** The time spent in tasks since the last call. */
-  takeBusyMs(): number {
-    const busyMs = this.#busyMs;
-    this.#busyMs = 0;
-    return busyMs;
-  }
-
-  async #time<Done>(work: () => Promise<Done>): Promise<Done> {
-    const beganMs = performance.now();
-    try {
-      return await work();
-    } finally {
-      this.#busyMs += performance.now() - beganMs;
-    }
-  }
-}
-
-/** The bytes read in each step. Four steps a second read 10 GB in a day. */
-const STEP_BYTES = 32 * 1_024;
-
-/** Slowly verifies the checksums of all stored files, to find corruption while another node still has a good copy. */
-export class Scrubber {
-  readonly #folder: FileFolder;
-  readonly #named: () => Iterable<NamedFile>;
-  readonly #onDamaged: (file: NamedFile) => void;
-  readonly #buffer = Buffer.alloc(STEP_BYTES);
-  #round: AsyncGenerator<void, void> | null = null;
-  #isAtWork = false;
-
-  /**
-   * @param named the local files that messages refer to. It is iterated lazily.
-   * @param onDamaged called for a file whose checksum is wrong.
-   */
-  constructor(folder: FileFolder, named: () => Iterable<NamedFile>, onDamaged: (file: NamedFile) => void) {
-    this.#folder = folder;
-    this.#named = named;
-    this.#onDamaged = onDamaged;
-  }
-
-  /** Reads the next piece. @returns whether all files have now been read. */
-  async step(): Promise<boolean> {
-    if (this.#isAtWork) return false;
-    this.#isAtWork = true;
-    try {
-      this.#round ??= this.#scrub();
-      const { done = false } = await this.#round.next();
-      if (done) this.#round = null;
-      return done;
-    } finally {
-      this.#isAtWork = false;
-    }
-  }
-
-  async close(): Promise<void> {
-    await this.#round?.return();
-  }
-
-  async *#scrub(): AsyncGenerator<void, void> {
-    for (const file of this.#named()) {
-      const checksum = yield* this.#read(file.id);
-      // `FileKeeper` handles missing files.
-      if (checksum !== null && checksum !== file.checksum) this.#onDamaged(file);
-    }
-  }
-
-  /** @returns its checksum; null if it is gone. */
-  async *#read(id: string): AsyncGenerator<void, string | null> {
-    const handle = await open(this.#folder.fileOf(id), 'r').catch(() => null);
-    if (handle === null) return null;
-    try {
-      const hash = createHash('sha256');
-      for (;;) {
-        const { bytesRead } = await handle.read(this.#buffer, 0, STEP_BYTES, null);
-        if (bytesRead === 0) return hash.digest('hex');
-        hash.update(this.#buffer.subarray(0, bytesRead));
-        yield;
-      }
-    } catch {
-      // An unreadable file counts as corrupt.
-      return '';
-    } finally {
-      await handle.close();
-    }
   }
 }

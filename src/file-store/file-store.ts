@@ -2,7 +2,9 @@
 
 import { createReadStream } from 'node:fs';
 import type { Readable } from 'node:stream';
-import { Arrival, Throttle, UnsentUploads, FileWaiters } from './arrivals.ts';
+import { Arrival, FileWaiters } from './arrivals.ts';
+import { UnsentUploads } from './unsent-uploads.ts';
+import { Throttle } from './throttle.ts';
 import { Copies, type FileStoreOptions } from './copies.ts';
 import { FileFolderError, UploadError, type NamedFile, type Upload } from './upload.ts';
 import {
@@ -13,7 +15,8 @@ import {
   type FileTask,
   type Lack,
 } from './file-keeper.ts';
-import { Scrubber, type HeldFile, type IncomingFile } from './file-folder.ts';
+import type { HeldFile, IncomingFile } from './file-folder.ts';
+import { Scrubber } from './scrubber.ts';
 
 interface Incoming {
   readonly id: string;

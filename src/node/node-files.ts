@@ -6,7 +6,7 @@ import type { ChatViews } from '../chat/views/chat-views.ts';
 import type { AccountIndex } from '../chat/ids.ts';
 import { programFile } from '../config/folders.ts';
 import { FileFolder } from '../file-store/file-folder.ts';
-import { FileLooker } from '../file-store/arrivals.ts';
+import { FileLooker } from '../file-store/file-looker.ts';
 import { SENT_WITHIN_MS } from '../file-store/file-keeper.ts';
 import { FileStore } from '../file-store/file-store.ts';
 import type { Upload } from '../file-store/upload.ts';

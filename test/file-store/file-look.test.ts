@@ -5,7 +5,7 @@ import { Worker } from 'node:worker_threads';
 import fc from 'fast-check';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
 import { lookAtBytes } from '../../src/file-store/file-look.ts';
-import { FileLooker } from '../../src/file-store/arrivals.ts';
+import { FileLooker } from '../../src/file-store/file-looker.ts';
 import { beginLooking } from '../../src/node/node-files.ts';
 import { asFromTelephone } from '../web/media-bytes.ts';
 import { randomRuns } from '../support/random-runs.ts';

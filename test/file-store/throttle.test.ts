@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Throttle } from '../../src/file-store/arrivals.ts';
+import { Throttle } from '../../src/file-store/throttle.ts';
 
 const MEGABYTE = 1_000_000;
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { UnsentUploads } from '../../src/file-store/arrivals.ts';
+import { UnsentUploads } from '../../src/file-store/unsent-uploads.ts';
 
 const MEGABYTE = 2 ** 20;
 

@@ -1,0 +1,96 @@
+import { open } from 'node:fs/promises';
+import type { Worker } from 'node:worker_threads';
+import { UNKNOWN_LOOK, type FileLook } from './upload.ts';
+import { SerialQueue } from './serial-queue.ts';
+
+/** Phones store a thumbnail and metadata before the picture's dimensions. */
+const LOOK_BYTES = 512 * 1_024;
+/** An inspection normally takes a few milliseconds. */
+const TIMEOUT_S = 10;
+const IDLE_MS = 30_000;
+
+/**
+ * Detects a file's type and dimensions from its first bytes. The decoders run in a worker thread, so no file can block the node. If one crashes or
+ * times out, the thread is ended and the type is unknown.
+ */
+export class FileLooker {
+  readonly #begin: () => Worker;
+  readonly #timeoutS: number;
+  readonly #turns = new SerialQueue();
+  #worker: Worker | null = null;
+  #idle: NodeJS.Timeout | null = null;
+  #state: 'open' | 'closed' = 'open';
+
+  /** @param begin starts a thread that runs `file-look.ts`. */
+  constructor(begin: () => Worker, timeoutS = TIMEOUT_S) {
+    this.#timeoutS = timeoutS;
+    this.#begin = begin;
+  }
+
+  lookAt(path: string): Promise<FileLook> {
+    return this.#turns.run(async () => {
+      if (this.#idle !== null) clearTimeout(this.#idle);
+      const start = await beginningOf(path);
+      if (this.#state === 'closed') return UNKNOWN_LOOK;
+      const look = await this.#ask(start);
+      this.#idle = setTimeout(() => void this.#end(), IDLE_MS).unref();
+      return look;
+    });
+  }
+
+  /** An inspection in progress reports an unknown type. */
+  close(): Promise<void> {
+    this.#state = 'closed';
+    return this.#end();
+  }
+
+  async #end(): Promise<void> {
+    if (this.#idle !== null) clearTimeout(this.#idle);
+    const worker = this.#worker;
+    this.#worker = null;
+    await worker?.terminate();
+  }
+
+  async #ask(start: Uint8Array): Promise<FileLook> {
+    const worker = (this.#worker ??= this.#beginThread());
+    const look = await new Promise<FileLook | null>((resolve) => {
+      // Counts ticks instead of elapsed time, so that a paused machine does not cause a timeout.
+      let seconds = 0;
+      const timer = setInterval(() => {
+        seconds += 1;
+        if (seconds > this.#timeoutS) end(null);
+      }, 1_000);
+      const gone = (): void => end(null);
+      const end = (found: FileLook | null): void => {
+        clearInterval(timer);
+        worker.off('message', end).off('exit', gone);
+        resolve(found);
+      };
+      worker.once('message', end).once('exit', gone);
+      worker.postMessage(start, []);
+    });
+    if (look === null) await this.#end();
+    return look ?? UNKNOWN_LOOK;
+  }
+
+  #beginThread(): Worker {
+    const worker = this.#begin();
+    // An error ends the thread.
+    worker
+      .on('error', () => undefined)
+      .once('exit', () => {
+        if (this.#worker === worker) this.#worker = null;
+      });
+    return worker;
+  }
+}
+
+async function beginningOf(path: string): Promise<Uint8Array> {
+  const file = await open(path, 'r');
+  try {
+    const { buffer, bytesRead } = await file.read(new Uint8Array(LOOK_BYTES), 0, LOOK_BYTES, 0);
+    return buffer.slice(0, bytesRead);
+  } finally {
+    await file.close();
+  }
+}

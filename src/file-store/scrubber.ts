@@ -1,0 +1,73 @@
+import { open } from 'node:fs/promises';
+import { createHash } from 'node:crypto';
+import type { NamedFile } from './upload.ts';
+import type { FileFolder } from './file-folder.ts';
+
+/** The bytes read in each step. Four steps a second read 10 GB in a day. */
+const STEP_BYTES = 32 * 1_024;
+
+/** Slowly verifies the checksums of all stored files, to find corruption while another node still has a good copy. */
+export class Scrubber {
+  readonly #folder: FileFolder;
+  readonly #named: () => Iterable<NamedFile>;
+  readonly #onDamaged: (file: NamedFile) => void;
+  readonly #buffer = Buffer.alloc(STEP_BYTES);
+  #round: AsyncGenerator<void, void> | null = null;
+  #isAtWork = false;
+
+  /**
+   * @param named the local files that messages refer to. It is iterated lazily.
+   * @param onDamaged called for a file whose checksum is wrong.
+   */
+  constructor(folder: FileFolder, named: () => Iterable<NamedFile>, onDamaged: (file: NamedFile) => void) {
+    this.#folder = folder;
+    this.#named = named;
+    this.#onDamaged = onDamaged;
+  }
+
+  /** Reads the next piece. @returns whether all files have now been read. */
+  async step(): Promise<boolean> {
+    if (this.#isAtWork) return false;
+    this.#isAtWork = true;
+    try {
+      this.#round ??= this.#scrub();
+      const { done = false } = await this.#round.next();
+      if (done) this.#round = null;
+      return done;
+    } finally {
+      this.#isAtWork = false;
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.#round?.return();
+  }
+
+  async *#scrub(): AsyncGenerator<void, void> {
+    for (const file of this.#named()) {
+      const checksum = yield* this.#read(file.id);
+      // `FileKeeper` handles missing files.
+      if (checksum !== null && checksum !== file.checksum) this.#onDamaged(file);
+    }
+  }
+
+  /** @returns its checksum; null if it is gone. */
+  async *#read(id: string): AsyncGenerator<void, string | null> {
+    const handle = await open(this.#folder.fileOf(id), 'r').catch(() => null);
+    if (handle === null) return null;
+    try {
+      const hash = createHash('sha256');
+      for (;;) {
+        const { bytesRead } = await handle.read(this.#buffer, 0, STEP_BYTES, null);
+        if (bytesRead === 0) return hash.digest('hex');
+        hash.update(this.#buffer.subarray(0, bytesRead));
+        yield;
+      }
+    } catch {
+      // An unreadable file counts as corrupt.
+      return '';
+    } finally {
+      await handle.close();
+    }
+  }
+}
