@@ -253,7 +253,7 @@ class RecordWriter {
     const channel = {
       team: this.#team,
       name: this.#channels.get(index),
-      display_name: name.slice(1),
+      display_name: room.displayName || name.slice(1),
       type: this.#isPublic(room) ? 'O' : 'P',
       header: cut(topic, MAX_HEADER),
       purpose: '',

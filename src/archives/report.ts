@@ -109,7 +109,8 @@ function whatChanges({ format, people }: Archive, { answers }: Survey, plan: Pla
   const talks = plan.rooms.filter(({ as, is }) => as === 'talk' && is === 'new').length;
   const planned = new Set(plan.people.map(({ what }) => what.id));
   const left = people.filter(({ id, standing }) => standing === 'left' && !planned.has(id)).length;
-  const renamed = [...plan.rooms, ...plan.people].flatMap(({ what, name, is }) =>
+  const rooms = plan.rooms.filter(({ displayName }) => displayName === undefined);
+  const renamed = [...rooms, ...plan.people].flatMap(({ what, name, is }) =>
     is !== 'new' || name === '' || what.name === '' || sameName(what.name, name)
       ? []
       : [`${visibleText(what.name)} becomes ${name}`],

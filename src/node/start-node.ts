@@ -314,6 +314,7 @@ async function openServices(
       get publicUrls() {
         return config.nodes.flatMap(({ publicUrl = [] }) => publicUrl);
       },
+      isShared: () => config.shared !== undefined,
       onTrouble: (proxy, why) => alarms.httpProxy(proxy, why),
     },
     onProxied: () => alarms.proxiedWithoutSecret(),

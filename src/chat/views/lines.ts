@@ -90,7 +90,7 @@ export const reactionFields = ({ reactions }: MessageReactions): string =>
 
 /** The same for a person. */
 export const reactionLine = ({ id, reactions }: MessageReactions): string =>
-  `[${id} ${reactions.map(({ emoji, count, names }) => `${emoji} ${count}: ${names.join(', ')}`).join('; ')}]`;
+  `[${id} ${reactions.map(({ emoji, count, names }) => `${emoji} ${count}${names.length === 0 ? '' : ': '}${names.join(', ')}`).join('; ')}]`;
 
 /** A conversation in a list: for programs, or for people. */
 export const chatLine = (it: ChatSummary, reader: 'program' | 'person'): string =>

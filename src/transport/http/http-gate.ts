@@ -137,6 +137,8 @@ export interface ProxyRules {
   readonly httpProxies?: readonly string[] | undefined;
   /** Where browsers reach nodes through a proxy, such as `https://chat.example.com`. */
   readonly publicUrls?: readonly string[] | undefined;
+  /** Whether the log has these settings, and not the file. */
+  readonly isShared?: () => boolean;
   /** All clients of this proxy count as one address. `why`: the end of a sentence that begins with the proxy. */
   readonly onTrouble?: (proxy: string, why: string) => void;
 }
@@ -203,7 +205,9 @@ export class ClientAddresses {
       if (forwarded !== '' && (this.#rules.publicUrls ?? NONE).length > 0)
         this.#rules.onTrouble?.(
           direct,
-          'is not named in strangers.httpProxies of the configuration. If it is yours, add it there',
+          this.#rules.isShared?.() === true
+            ? `is not named in strangers.httpProxies. If it is yours, run npx --no conclave settings strangers.httpProxies=${[...(this.#rules.httpProxies ?? NONE), direct].join(',')}`
+            : 'is not named in strangers.httpProxies of the configuration. If it is yours, add it there',
         );
       return direct;
     }

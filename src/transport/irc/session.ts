@@ -436,9 +436,9 @@ export class IrcSession {
     return this.context.guestList.whyWas(deed, this.context.clock.wallTimeMs());
   }
 
-  /** `ann!ann@conclave`, as the source of what ann does: the same on all nodes, as bots know their owner by it. */
+  /** `ann!ann@conclave`, as the source of what ann does: the same on all nodes, as bots know their owner by it. `an operator` is no account, and becomes the server. */
   maskOf(name: string): string {
-    return `${name}!${this.userOf(name)}@${HOST}`;
+    return name.includes(' ') ? this.context.server : `${name}!${this.userOf(name)}@${HOST}`;
   }
 
   userOf(name: string): string {

@@ -38,6 +38,17 @@ describe('whose connection it is', () => {
     expect(troubles).toEqual([expect.stringMatching(`^${address} is not named in strangers.httpProxies`)]);
   });
 
+  it('names the command that adds a proxy once the log has the settings', () => {
+    const said: string[] = [];
+    const rules = { httpProxies: ['10.0.0.7'], publicUrls: ['https://a.example'], isShared: () => true };
+    new ClientAddresses({ ...rules, onTrouble: (_, why) => said.push(why) }).of({
+      socket: { remoteAddress: '10.0.0.8' },
+      headers: { 'x-forwarded-for': '192.0.2.1' },
+      httpVersion: '1.1',
+    });
+    expect(said).toEqual([expect.stringMatching(/settings strangers\.httpProxies=10\.0\.0\.7,10\.0\.0\.8$/)]);
+  });
+
   it('takes little memory for as long as a connection is open', () => {
     const headers = { 'x-forwarded-for': `${'192.0.2.1, '.repeat(1_000)}203.0.113.9` };
     const sender = senderOf({ socket: { remoteAddress: '10.0.0.7' }, headers, httpVersion: '1.1' });

@@ -291,6 +291,31 @@ test('what an operator of the server removed is told by the server', async () =>
   await next.stop();
 });
 
+test('the server kicks a member who lost access in a newer export', async () => {
+  const next = await IrcChat.start(NEXT);
+  const [ann, eve] = [await next.enter('ann9'), await next.enter('eve9')];
+  const [owner, member] = ['ann9', 'eve9'].map((name) => next.machine.credentialById(`${name}123`)!.account);
+  const members = [owner!, member!].map((account) => ({ account, rank: 'member' as const }));
+  const opening = { members, entry: 'invited', shows: 'all', writes: 'all', topics: 'all' } as const;
+  const beginning = { kind: 'room', name: '#den', topic: '', aside: '' } as const;
+  const origin = 'slack T1 C1';
+  await new Promise((done) =>
+    next.node.submit({ kind: 'bring', origin, beginning, after: 0, authors: [], lines: [], opening }, done),
+  );
+  for (const client of [ann, eve]) {
+    client.say('JOIN #den');
+    await client.until(/ 366 /);
+  }
+  const gone = [{ account: member!, rank: 'none' as const }];
+  next.node.submit(
+    { kind: 'revoke-imported', by: 'root', origin, members: gone, closes: false, archives: false },
+    () => undefined,
+  );
+  await ann.until(/^:n1\.conclave KICK #den eve9 /);
+  await eve.until(/ PART #den/);
+  await next.stop();
+});
+
 test('in version 5 a room can be moderated, and its topic be left to operators', async () => {
   const next = await IrcChat.start(5);
   const [ann, bob] = [await next.enter('ann'), await next.enter('bob')];
