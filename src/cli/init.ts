@@ -80,6 +80,10 @@ export async function initCommand(hosts: readonly string[], options: InitOptions
         : [certificateStep(options.cert, options.key)]),
       ['Start the node on each machine:', nodes.map(({ id, peer }) => `${start(id)}   # on ${peer.host}`)],
       ['Check the cluster from any of the machines:', [there('npx --no conclave status')]],
+      [
+        'Once the page has HTTPS, turn on push notifications, so that phones ring (or: push off):',
+        [there('npx --no conclave people push on --contact you@example.com')],
+      ],
     ]),
     '',
     ...adviceOn(nodes.length),
