@@ -1,7 +1,7 @@
 /* The settings that all nodes must agree on. From version 6 of the chat's rules on, the log has them, and their keys in the files have no effect. */
 
 import { parse } from 'jsonc-parser';
-import type { z } from 'zod';
+import { z } from 'zod';
 import { MAX_SHARED_CHARACTERS } from '../chat/state/settings-and-hooks.ts';
 import { longestFrame, nearestKey } from './check-cluster.ts';
 import type { ClusterConfig } from './cluster-config.ts';
@@ -29,6 +29,8 @@ const inGroup = <Value>(group: string, values: Readonly<Record<string, Value>>):
 const SCHEMAS: ReadonlyMap<string, z.ZodType> = new Map<string, z.ZodType>([
   [PUBLIC_URL, NodeSchema.shape.publicUrl],
   ['openAccounts', OpenAccountsSchema],
+  // The chat's rules read it, so it has no key in the file.
+  ['invitationsPerUser', z.number().int().min(0).max(100).default(0)],
   ...inGroup<z.ZodType>('strangers', StrangersSchema.shape),
   ...inGroup<z.ZodType>('limits', ClientLimitsSchema.shape),
 ]);

@@ -248,6 +248,7 @@ export class AllCommands {
       collect: () => ({ id: this.#id() }),
       delete: () => ({ id: this.#id() }),
       app: () => ({ name: of('irssi', 'Irssi', 'bot'), key: this.#key() }),
+      invitation: () => ({ key: this.#key() }),
       unapp: () => ({ name: of('irssi', 'bot') }),
       mail: none,
 
@@ -430,7 +431,9 @@ export class AllCommands {
         password: '',
       }),
       address: () => ({ ...named(), mail: of('', this.#address()) }),
-      settings: () => ({ values: [{ name: of('movedFrom', 'publicUrl'), value: of(null, '"n1"') }] }),
+      settings: () => ({
+        values: [{ name: of('movedFrom', 'publicUrl', 'invitationsPerUser'), value: of(null, '"n1"', '2') }],
+      }),
     };
   }
 }

@@ -32,6 +32,7 @@ import { hello } from './hello.ts';
 import { hook } from './hook.ts';
 import { hooks } from './hooks.ts';
 import { history } from './history.ts';
+import { invitation } from './invitation.ts';
 import { invite } from './invite.ts';
 import { join } from './join.ts';
 import { leave } from './leave.ts';
@@ -102,6 +103,7 @@ export const SPOKEN = [
   vouch,
   mail,
   register,
+  invitation,
   found,
   talk,
   join,

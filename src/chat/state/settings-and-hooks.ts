@@ -33,6 +33,12 @@ export const MAX_SHARED = 64;
 /** Of a name and its value together. */
 export const MAX_SHARED_CHARACTERS = 4_096;
 
+/** How many unused invitations to sign up each user may have; 0: only operators invite. */
+export function invitationsPerUser({ settings }: WithSettings): number {
+  const text = settings.get(`${SHARED}invitationsPerUser`)?.value ?? '';
+  return /^\d{1,3}$/.test(text) ? Number(text) : 0;
+}
+
 /** The shared settings by name, each as JSON. In no particular order. */
 export const sharedSettings = ({ settings }: WithSettings): ReadonlyMap<string, string> =>
   new Map(

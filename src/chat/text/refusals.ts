@@ -167,6 +167,8 @@ export const REFUSALS = {
   'not-a-picture': ['invalid', 'a picture is a PNG, JPEG, GIF or WebP file of up to {limit} KiB'],
   'too-many-pictures': ['full', 'there are already {limit} pictures, the limit of this server'],
   'too-many-blocks': ['full', 'you have blocked people {limit} times within the stored history, the limit'],
+  'invitations-by-operators': ['denied', 'only the operators of this server can invite people to sign up'],
+  'too-many-invitations-of-yours': ['full', 'you already have {limit} unused invitations, the limit'],
 } as const satisfies Readonly<Record<string, readonly [ReplyCode, string, string?]>>;
 
 export type Refusal = keyof typeof REFUSALS;

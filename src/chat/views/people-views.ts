@@ -28,7 +28,13 @@ import {
   type Registration,
 } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
-import { NO_PASSWORD, sharedSettings, type Hook, type Subscription } from '../state/settings-and-hooks.ts';
+import {
+  invitationsPerUser,
+  NO_PASSWORD,
+  sharedSettings,
+  type Hook,
+  type Subscription,
+} from '../state/settings-and-hooks.ts';
 import type { HookSummary } from './conversation-types.ts';
 import { hookSummary } from './room-views.ts';
 import { endOfQuietHours } from '../text/quiet-hours.ts';
@@ -80,6 +86,11 @@ export class PeopleViews {
 
   get registration(): Registration {
     return this.#state.people.registration;
+  }
+
+  /** Whether users may create invitations to sign up. */
+  get mayUsersInvite(): boolean {
+    return invitationsPerUser(this.#state) > 0;
   }
 
   /** Valid invitations, the oldest first. */

@@ -269,6 +269,7 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
     return {
       nodes: nodes(),
       registration: people?.registration ?? 'open',
+      mayUsersInvite: people?.mayUsersInvite === true,
       company: people?.provider?.name ?? null,
       mail: (people?.mailServer ?? null) === null ? 'none' : 'sent',
     };

@@ -86,6 +86,7 @@ interface PageFacts {
   readonly nodes: readonly SiteNode[];
   /** Who may create an account. */
   readonly registration: Registration;
+  readonly mayUsersInvite?: boolean;
   /** What people call the company at which they can log in; null: there is none. */
   readonly company?: string | null;
   /** Whether people can get mail. */
@@ -93,12 +94,14 @@ interface PageFacts {
 }
 
 /** A page as it is sent. */
-function pageHtml(html: string, { nodes, registration, company = null, mail = 'none' }: PageFacts): string {
+function pageHtml(html: string, known: PageFacts): string {
+  const { nodes, registration, mayUsersInvite = false, company = null, mail = 'none' } = known;
   const meta = (name: string, content: string): string =>
     `<meta name="conclave-${name}" content="${escapeAttribute(content)}" />`;
   const facts = [
     meta('nodes', JSON.stringify(nodes)),
     meta('registration', registration),
+    ...(mayUsersInvite ? [meta('invitations', 'users')] : []),
     ...(company === null ? [] : [meta('company', company)]),
     ...(mail === 'none' ? [] : [meta('mail', mail)]),
   ];

@@ -21,6 +21,7 @@ import {
   clientKeyOf,
   fingerprintOf,
   hookKeyOf,
+  invitationKeyOf,
   passKeyOf,
 } from './client-identity.ts';
 import { subscribe } from './push-subscription.ts';
@@ -146,6 +147,9 @@ export class RequestRunner {
         return;
       case 'app':
         this.submit(connection, item, { kind: 'app', name: request.name, key: appKeyOf(request.code) });
+        return;
+      case 'invitation':
+        this.submit(connection, item, { kind: 'invitation', key: invitationKeyOf(request.code) });
         return;
       case 'hook': {
         const { kind, room, name, code } = request;

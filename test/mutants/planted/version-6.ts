@@ -79,6 +79,15 @@ export const version6Bugs: readonly Mutant[] = [
     heldBy: ROOMS,
   },
   {
+    name: 'users-invite-without-limit',
+    origin: plantedByUs,
+    breaks: 'A user creates more invitations to sign up than the operator allows.',
+    file: 'src/chat/commands/invitation.ts',
+    find: 'own.length >= limit',
+    replace: 'own.length > limit',
+    heldBy: 'test/chat/people/user-invitations.test.ts',
+  },
+  {
     name: 'others-use-up-talks',
     origin: plantedByUs,
     breaks: "Others use up a user's places for group conversations.",

@@ -5,7 +5,7 @@ import { Button } from '../../shared/controls.tsx';
 import type { ChatState, OwnAccount } from '../model/chat-state.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import { randomName } from '../session/connection.ts';
-import { Ask, AskFirst } from '../view/dialog-parts.tsx';
+import { Ask, AskFirst, Copyable } from '../view/dialog-parts.tsx';
 import { Field, Icon } from '../view/elements.tsx';
 import { daysAgo, shortDay } from '../view/text.tsx';
 import { say } from '../words/all.ts';
@@ -162,7 +162,6 @@ interface AppPasswordsProps {
 function AppPasswords({ account, session }: AppPasswordsProps): JSX.Element {
   const [apps, setApps] = useState<readonly AppPassword[]>([]);
   const [made, setMade] = useState<{ readonly name: string; readonly code: string } | null>(null);
-  const [copied, setCopied] = useState('');
   const load = useCallback(async () => {
     setApps(((await session.linesOf('apps')) ?? []).map(readAppPassword));
   }, [session]);
@@ -186,18 +185,7 @@ function AppPasswords({ account, session }: AppPasswordsProps): JSX.Element {
         <Ask label={say('programName')} button={say('make')} maxLength={64} onAnswer={make} />
         {made !== null && (
           <div class="new-address" role="status">
-            <label class="field">
-              {say('appCode', { name: made.name })}
-              <input readOnly value={made.code} onFocus={({ currentTarget }) => currentTarget.select()} />
-            </label>
-            {/* Only pages that came by HTTPS, or from this machine, may copy. */}
-            {'clipboard' in navigator && (
-              <Button
-                onClick={() => void navigator.clipboard.writeText(made.code).then(() => setCopied(made.code))}
-              >
-                {say(copied === made.code ? 'copied' : 'copy')}
-              </Button>
-            )}
+            <Copyable label={say('appCode', { name: made.name })} text={made.code} />
             <p class="soft">{say('appHow', { account })}</p>
           </div>
         )}

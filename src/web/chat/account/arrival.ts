@@ -1,7 +1,7 @@
 import { Store } from '../session/store.ts';
 
 /** What the server says of the chat in the head of its page; null: nothing. */
-export const factOf = (name: 'registration' | 'company' | 'mail'): string | null =>
+export const factOf = (name: 'registration' | 'invitations' | 'company' | 'mail'): string | null =>
   globalThis.document?.querySelector(`meta[name="conclave-${name}"]`)?.getAttribute('content') ?? null;
 
 /** A link in a mail to somebody who has forgotten the password. The ticket serves as a one-time password. */

@@ -13,6 +13,7 @@ import {
 import { displayName, findNames, lettersOf, shownName, talkName } from '../model/names.ts';
 import { folded } from '../../../chat/text/search-terms.ts';
 import { shortTime, spokenText } from '../view/text.tsx';
+import { InviteColleague } from '../account/invite-colleague.tsx';
 import { search } from './search-dialog.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Avatar, Dialog } from '../view/elements.tsx';
@@ -61,6 +62,7 @@ export function Directory({ of, state, session, onClose }: DirectoryProps): JSX.
           {say(state.isLoaded ? 'nothingCalled' : 'loading')}
         </p>
       )}
+      {of === 'people' && <InviteColleague session={session} />}
     </Dialog>
   );
 }

@@ -127,6 +127,25 @@ export function Ask({
   );
 }
 
+/** A link or a secret to pass on, with a button that copies it. */
+export function Copyable({ label, text }: { readonly label: string; readonly text: string }): JSX.Element {
+  const [copied, setCopied] = useState('');
+  return (
+    <>
+      <label class="field">
+        {label}
+        <input readOnly value={text} onFocus={({ currentTarget }) => currentTarget.select()} />
+      </label>
+      {/* Only pages that came by HTTPS, or from this machine, may copy. */}
+      {'clipboard' in navigator && (
+        <Button onClick={() => void navigator.clipboard.writeText(text).then(() => setCopied(text))}>
+          {say(copied === text ? 'copied' : 'copy')}
+        </Button>
+      )}
+    </>
+  );
+}
+
 /** What was typed into dialogs that were closed before it was sent. */
 const kept = new Map<string, string>();
 

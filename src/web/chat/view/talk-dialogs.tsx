@@ -11,7 +11,7 @@ import { Dialog } from './elements.tsx';
 import { NamesContext } from './text.tsx';
 import { NewMessageDialog } from '../finding/new-message.tsx';
 import { RoomPeople } from './room-people.tsx';
-import { Ask, AskFirst, Options, Sections, type Section } from './dialog-parts.tsx';
+import { Ask, AskFirst, Copyable, Options, Sections, type Section } from './dialog-parts.tsx';
 import { randomName } from '../session/connection.ts';
 import { Button } from '../../shared/controls.tsx';
 import { roomName } from '../model/room-name.ts';
@@ -318,24 +318,9 @@ const dateOf = (time: string): string =>
 
 /** The address cannot be looked up again. */
 function NewAddress({ name, address }: { readonly name: string; readonly address: string }): JSX.Element {
-  const [isCopied, setIsCopied] = useState(false);
-  // Only pages that came by HTTPS, or from this machine, may copy.
-  const canCopy = 'clipboard' in navigator;
   return (
     <div class="new-address" role="status">
-      <label class="field">
-        {say('addressFor', { name })}
-        <input readOnly value={address} onFocus={({ currentTarget }) => currentTarget.select()} />
-      </label>
-      {canCopy && (
-        <button
-          type="button"
-          class="button plain"
-          onClick={() => void navigator.clipboard.writeText(address).then(() => setIsCopied(true))}
-        >
-          {say(isCopied ? 'copied' : 'copy')}
-        </button>
-      )}
+      <Copyable label={say('addressFor', { name })} text={address} />
       <p class="soft">{say('tryIt')}</p>
       <pre>{`curl -d 'Hello' ${address}`}</pre>
     </div>

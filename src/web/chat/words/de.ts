@@ -128,6 +128,10 @@ export const de: Pick<Language, 'rest'> = {
     openRooms: 'Offene Räume',
     sayHello: 'Sag hallo',
     youAreInIt: 'Beigetreten',
+    inviteColleague: 'Jemanden in den Chat einladen',
+    linkForAll: 'Mit diesem Link können alle ein Konto anlegen.',
+    linkForCompany: 'Andere öffnen diesen Link und melden sich mit {name} an.',
+    linkForOne: 'Dieser Link gilt einmal, 7 Tage lang. Kopiere ihn jetzt, denn er wird nicht noch einmal angezeigt.',
     // A room that one is not in
     bannedFrom: 'Du bist aus {room} verbannt.',
     join: '{room} beitreten',

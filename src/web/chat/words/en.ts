@@ -131,6 +131,10 @@ export const rest = {
   openRooms: 'Open rooms',
   sayHello: 'Say hello',
   youAreInIt: 'Joined',
+  inviteColleague: 'Invite a colleague',
+  linkForAll: 'Anyone with this link can create an account.',
+  linkForCompany: 'Colleagues open this link and sign in with {name}.',
+  linkForOne: 'This link works once, within 7 days. Copy it now, because it won’t be shown again.',
   // A room that one is not in
   bannedFrom: 'You are banned from {room}.',
   join: 'Join {room}',

@@ -128,6 +128,10 @@ export const es: Pick<Language, 'rest'> = {
     openRooms: 'Salas abiertas',
     sayHello: 'Saluda',
     youAreInIt: 'Miembro',
+    inviteColleague: 'Invitar a alguien al chat',
+    linkForAll: 'Cualquiera con este enlace puede crear una cuenta.',
+    linkForCompany: 'Tus colegas abren este enlace e inician sesión con {name}.',
+    linkForOne: 'Este enlace sirve una vez, durante 7 días. Cópialo ahora, porque no volverá a mostrarse.',
     // A room that one is not in
     bannedFrom: 'Tienes vetada la entrada a {room}.',
     join: 'Entrar en {room}',

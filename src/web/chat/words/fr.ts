@@ -128,6 +128,10 @@ export const fr: Pick<Language, 'rest'> = {
     openRooms: 'Salons ouverts',
     sayHello: 'Dites bonjour',
     youAreInIt: 'Membre',
+    inviteColleague: 'Inviter quelqu’un sur le chat',
+    linkForAll: 'Toute personne qui a ce lien peut créer un compte.',
+    linkForCompany: 'Vos collègues ouvrent ce lien et se connectent avec {name}.',
+    linkForOne: 'Ce lien sert une seule fois, pendant 7 jours. Copiez-le maintenant, car il ne sera plus affiché.',
     // A room that one is not in
     bannedFrom: 'Vous êtes banni de {room}.',
     join: 'Rejoindre {room}',

@@ -1,0 +1,54 @@
+import { changeNothing, command, done, refuse } from '../decide/command.ts';
+import { noSpace } from '../decide/limits.ts';
+import { refuseApp } from '../decide/logins.ts';
+import { digest } from '../declare/field.ts';
+import { fault } from '../declare/line.ts';
+import { decideOrder } from '../orders/index.ts';
+import { DAY_MS } from '../orders/order.ts';
+import { MAX_INVITATIONS } from '../state/people.ts';
+import { invitationsPerUser } from '../state/settings-and-hooks.ts';
+
+const CODE = /^[A-Za-z0-9]{16,128}$/;
+const VALID_MS = 7 * DAY_MS;
+/** The other half stays free for operators. */
+const MAX_OF_USERS = MAX_INVITATIONS / 2;
+
+/** A user creates an invitation to sign up, for one account. Operators allow that with the setting `invitationsPerUser`, and see it in their journal. */
+export const invitation = command('invitation', {
+  code: 96,
+  /** `key`: what is stored of the code. */
+  fields: { key: digest },
+  by: 'account',
+  since: 6,
+  decide(state, { index: inviter, name }, { key }, from) {
+    const refusal = refuseApp(from) ?? noSpace(state);
+    if (refusal !== null) return refusal;
+    if (state.people.registration === 'closed') return refuse('registration-closed', '');
+    const limit = invitationsPerUser(state);
+    if (limit === 0) return refuse('invitations-by-operators', '');
+    const ofUsers = [...state.people.invitations.values()].filter(
+      (it) => it.inviter !== 0 && it.uses > 0 && it.untilMs >= state.atMs,
+    );
+    const own = ofUsers.filter((it) => it.inviter === inviter);
+    if (own.some((it) => it.key === key)) return done('invitation-made', { subject: name }, []);
+    if (own.length >= limit) return refuse('too-many-invitations-of-yours', '', limit);
+    if (ofUsers.length >= MAX_OF_USERS) return refuse('too-many-invitations', '', MAX_OF_USERS);
+    const order = { kind: 'invite', key, uses: 1, forMs: VALID_MS, note: `from ${name}`, inviter } as const;
+    const { result, changes } = decideOrder(state, null, { by: `user ${name}`, order }, from);
+    return result.kind === 'ordered'
+      ? done('invitation-made', { subject: name }, changes)
+      : changeNothing(result);
+  },
+
+  line: 'invitation|code',
+  read(rest) {
+    const code = rest?.trim() ?? '';
+    return CODE.test(code)
+      ? { code }
+      : fault('invitation takes a random code of 16 to 128 letters and digits');
+  },
+  help: 'let one person sign up with a random code of your choice',
+  terminal: null,
+  says: { 'invitation-made': 'one person can sign up with this code within 7 days' },
+  about: 'account',
+});

@@ -1,0 +1,49 @@
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { Button } from '../../shared/controls.tsx';
+import type { ChatSession } from '../session/chat-session.ts';
+import { randomName } from '../session/connection.ts';
+import { Copyable } from '../view/dialog-parts.tsx';
+import { say } from '../words/all.ts';
+import { factOf } from './arrival.ts';
+
+/** Gives the user a link with which a colleague can sign up. Shows nothing where only operators can invite. */
+export function InviteColleague({ session }: { readonly session: ChatSession }): JSX.Element | null {
+  const [link, setLink] = useState('');
+  const [problem, setProblem] = useState('');
+  const [isBusy, setIsBusy] = useState(false);
+  const needsCode = factOf('registration') === 'invited' && factOf('invitations') === 'users';
+  const company = factOf('registration') === 'open' ? null : factOf('company');
+  if (!needsCode && company === null && factOf('registration') !== 'open') return null;
+  const invite = async (): Promise<void> => {
+    if (!needsCode) return setLink(`${location.origin}/`);
+    const code = randomName();
+    setIsBusy(true);
+    const outcome = await session.command(`invitation|${code}`);
+    setIsBusy(false);
+    setProblem(outcome.kind === 'done' ? '' : outcome.why);
+    if (outcome.kind === 'done') setLink(`${location.origin}/#invitation=${code}`);
+  };
+  const label = needsCode
+    ? say('linkForOne')
+    : company === null
+      ? say('linkForAll')
+      : say('linkForCompany', { name: company });
+  return (
+    <>
+      {link !== '' && (
+        <div class="new-address" role="status">
+          <Copyable label={label} text={link} />
+        </div>
+      )}
+      {(link === '' || needsCode) && (
+        <Button disabled={isBusy} onClick={() => void invite()}>
+          {say('inviteColleague')}
+        </Button>
+      )}
+      <p class="problem" role="alert">
+        {problem}
+      </p>
+    </>
+  );
+}

@@ -1,0 +1,64 @@
+import { beforeEach, expect, it } from 'vitest';
+import type { Order } from '../../../src/chat/orders/index.ts';
+import { MAX_INVITATIONS } from '../../../src/chat/state/people.ts';
+import type { ChatResult } from '../../../src/chat/state/result.ts';
+import { n1, nextChat, type Chat, type Seat } from '../harness.ts';
+
+let chat: Chat;
+let ann: Seat;
+
+const operate = (order: Order): ChatResult =>
+  chat.do({ node: n1, number: 0 }, { kind: 'operate', by: 'root', order });
+const allow = (value: string | null): ChatResult =>
+  operate({ kind: 'settings', values: [{ name: 'invitationsPerUser', value }] });
+const invite = (key: string, by = ann): ChatResult => chat.do(by, { kind: 'invitation', key });
+const register = (invitation: string, name: string): ChatResult =>
+  chat.do(chat.seat(), { kind: 'register', invitation, name, passwordHash: null });
+
+beforeEach(() => {
+  chat = nextChat();
+  ann = chat.person('ann');
+  allow('2');
+});
+
+it.each([null, '0', '"2"', '-1'])('users cannot invite while the setting is %s', (value) => {
+  allow(value);
+  expect(invite('a')).toMatchObject({ why: 'invitations-by-operators' });
+});
+
+it('users cannot invite while sign-up is closed', () => {
+  operate({ kind: 'registration', registration: 'closed' });
+  expect(invite('a')).toMatchObject({ why: 'registration-closed' });
+});
+
+it("a user's invitation creates one account, which remembers that user", () => {
+  operate({ kind: 'registration', registration: 'invited' });
+  for (const _ of ['first', 'repeated']) expect(invite('a')).toMatchObject({ deed: 'invitation-made' });
+  expect(register('a', 'ben')).toMatchObject({ kind: 'created' });
+  expect(register('a', 'cleo')).toMatchObject({ why: 'no-invitation' });
+  expect(chat.machine.people()?.called('ben')?.invitedBy).toBe(
+    chat.machine.credentialById('ann123')?.account,
+  );
+});
+
+it('only unused invitations count against the limit of a user', () => {
+  for (const key of ['a', 'b']) invite(key);
+  expect(invite('c')).toMatchObject({ why: 'too-many-invitations-of-yours', limit: 2 });
+  register('a', 'ben');
+  expect(invite('c')).toMatchObject({ deed: 'invitation-made' });
+});
+
+it('users leave half of all invitations to operators', () => {
+  allow('999');
+  for (let count = 0; count < MAX_INVITATIONS / 2; count += 1) invite(`${count}`);
+  expect(invite('more')).toMatchObject({ why: 'too-many-invitations' });
+  const order = { kind: 'invite', key: 'root', uses: 1, forMs: 1, note: '', inviter: undefined } as const;
+  expect(operate(order)).toMatchObject({ kind: 'ordered' });
+});
+
+it('an app password cannot invite', () => {
+  chat.do(ann, { kind: 'app', name: 'irssi', key: 'key' });
+  const app = chat.seat();
+  chat.do(app, { kind: 'log-in-app', id: 'ann123', key: 'key', after: 0 });
+  expect(invite('a', app)).toMatchObject({ why: 'only-logs-in' });
+});
