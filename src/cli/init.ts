@@ -32,6 +32,8 @@ export interface InitOptions {
 
 const CONFIG_FILE = 'cluster.config.json';
 const SUBFOLDER = 'cluster';
+const PUSH_STEP = 'Once the page has HTTPS, turn on push notifications for phones:';
+const PUSH_ON = 'npx --no conclave people push on --contact you@example.com';
 
 /** `conclave init HOST…`: writes one configuration and one secret for the machines of a new cluster, and says what to type next. */
 export async function initCommand(hosts: readonly string[], options: InitOptions): Promise<number> {
@@ -80,10 +82,7 @@ export async function initCommand(hosts: readonly string[], options: InitOptions
         : [certificateStep(options.cert, options.key)]),
       ['Start the node on each machine:', nodes.map(({ id, peer }) => `${start(id)}   # on ${peer.host}`)],
       ['Check the cluster from any of the machines:', [there('npx --no conclave status')]],
-      [
-        'Once the page has HTTPS, turn on push notifications, so that phones ring (or: push off):',
-        [there('npx --no conclave people push on --contact you@example.com')],
-      ],
+      [PUSH_STEP, [there(PUSH_ON)]],
     ]),
     '',
     ...adviceOn(nodes.length),
@@ -147,7 +146,13 @@ async function startAll(nodes: readonly NodeConfig[], files: readonly [string, s
     const { healthy, followers, line } = judgeCluster((await askCluster({ config: files[0] })).answers);
     if (healthy && followers === nodes.length) {
       const page = nodes.slice(0, 1).map(pageOf).join('');
-      say('', `The cluster is running: ${line}`, ...adviceOn(nodes.length), `To chat, open ${page}`);
+      say(
+        '',
+        `The cluster is running: ${line}`,
+        ...adviceOn(nodes.length),
+        `${PUSH_STEP} ${PUSH_ON}`,
+        `To chat, open ${page}`,
+      );
       return EXIT.ok;
     }
     if (performance.now() > givesUpAt) {

@@ -25,6 +25,7 @@ it('conclave init makes a cluster that starts, and takes commands from whoever h
   const made = await Command.run(['init', '127.0.0.1'], folder);
   expect([made.code, made.stderr]).toEqual([0, '']);
   expect(made.stdout).toContain(`cd ${realpathSync(folder)} && ${BIN} node n1`);
+  expect(made.stdout).toContain(`${BIN} people push on`);
   expect(statSync(join(folder, 'cluster.secret.json')).mode & 0o777).toBe(0o600);
 
   const again = await Command.run(['init', '127.0.0.1'], folder);
