@@ -53,6 +53,9 @@ export function formatLogLine(line: string, paint: Colours): string {
   return [head, message, fields].filter((part) => part !== '').join(' ');
 }
 
+/** Whether a line of a node's log is below a warning. */
+export const isRoutine = (line: string): boolean => Number(parseRecord(line)?.['level']) < 40;
+
 function parseRecord(line: string): Readonly<Record<string, unknown>> | null {
   if (!line.startsWith('{')) return null;
   try {

@@ -11,7 +11,7 @@ import {
   type Style,
 } from './output.ts';
 import { onStopSignals, writeWithoutWaiting } from './process-end.ts';
-import { formatLogLine, writeIfRoom } from './node-log.ts';
+import { formatLogLine, isRoutine, writeIfRoom } from './node-log.ts';
 import { configToRun, howToStop, preflight, stillRunning, type StartOptions } from './preflight.ts';
 import { quorumOf, type ClusterConfig, type NodeConfig } from '../config/cluster-config.ts';
 import type { NodeId } from '../base/ordered-log.ts';
@@ -38,14 +38,17 @@ export async function upCommand(options: StartOptions): Promise<number> {
   writeWithoutWaiting();
   const config = configToRun(options, process.cwd());
   await preflight(config, config.nodes);
-  // What is to be known of a configuration's own folder the nodes say.
-  if (config.dataDirBy !== 'file')
+  // In a terminal, the routine lines of a start would push the summary off the screen.
+  const startupLog = process.stdout.isTTY && config.log.level === 'info' ? 'warnings' : 'all';
+  // The nodes log the notices about a configuration's own folder.
+  if (config.dataDirBy !== 'file' || startupLog === 'warnings')
     for (const notice of config.notices ?? []) process.stdout.write(`${notice}\n`);
   const raised = raiseCluster({
     config,
     folder: process.cwd(),
     paint: coloursFor(process.stdout),
     write: (text) => writeIfRoom(process.stdout, asTypedHere(text)),
+    startupLog,
   });
   onStopSignals({ stop: () => raised.stop(), stopNow: () => raised.kill() });
   const outcome = await raised.outcome;
@@ -62,6 +65,7 @@ export async function upCommand(options: StartOptions): Promise<number> {
 }
 
 const STILL_WAITING_AFTER_MS = 10_000;
+const NUMBERS = ['one', 'two', 'three', 'four', 'five', 'six', 'seven'];
 
 interface RaiseOptions {
   readonly config: ClusterConfig;
@@ -69,6 +73,8 @@ interface RaiseOptions {
   readonly folder: string;
   readonly paint: Colours;
   readonly write: (text: string) => void;
+  /** What is printed after the summary of the log that was held back. Default: all. */
+  readonly startupLog?: 'all' | 'warnings';
   /** Another program in place of the node's, for tests. */
   readonly program?: string;
 }
@@ -129,6 +135,8 @@ class TerminalCluster implements RaisedCluster {
   }
 
   begin(): void {
+    const count = this.#options.config.nodes.length;
+    this.#options.write(`Starting ${NUMBERS[count - 1] ?? count} ${count === 1 ? 'node' : 'nodes'}…\n`);
     this.#cluster.startAll();
     void this.#tellWhenReady();
   }
@@ -144,6 +152,7 @@ class TerminalCluster implements RaisedCluster {
   #end(ending: Outcome): void {
     if (this.#ending !== null) return;
     this.#ending = ending;
+    this.#output.release();
     this.#over.abort();
     void this.#stopAll(ending).then(() => this.#resolve(ending));
   }
@@ -169,6 +178,7 @@ class TerminalCluster implements RaisedCluster {
       const verdict = await this.#cluster.untilReady(this.#over.signal);
       const [outsiders, page] = await Promise.all([this.#cluster.outsiders(), this.#buttons.open()]);
       this.#output.block(this.#banner(verdict.line, outsiders, page));
+      this.#output.release(this.#options.startupLog);
     } catch {
       // It ended before it was ready, and that has been told already.
     } finally {
@@ -177,6 +187,7 @@ class TerminalCluster implements RaisedCluster {
   }
 
   async #tellWhatIsMissing(): Promise<void> {
+    this.#output.release();
     const verdict = await this.#cluster.verdict();
     this.#output.block(this.#options.paint('yellow', `Not ready yet: ${verdict.line}.`));
   }
@@ -306,12 +317,15 @@ function byName(address: Address): Address {
 
 const COLOURS: readonly Style[] = ['cyan', 'magenta', 'yellow', 'blue', 'green', 'red', 'gray'];
 
-/** Puts what several nodes say into one readable stream: every line begins with the name of its node, in its colour. */
+const MAX_HELD_LINES = 1_000;
+
+/** Merges the nodes' logs, with each node's name before its lines. Holds them back until the start has succeeded or gone wrong. */
 class NodeOutput {
   readonly #nodes: readonly NodeId[];
   readonly #paint: Colours;
   readonly #write: (text: string) => void;
   readonly #width: number;
+  #held: (readonly [node: NodeId, line: string])[] | null = [];
 
   /** @param write takes whole lines, their ends included. */
   constructor(nodes: readonly NodeId[], paint: Colours, write: (text: string) => void) {
@@ -323,11 +337,20 @@ class NodeOutput {
 
   /** A line that a node has written, JSON or not. */
   nodeLine(node: NodeId, line: string): void {
-    this.#write(`${this.#prefix(node)} ${formatLogLine(line, this.#paint)}\n`);
+    if (this.#held === null) this.#write(`${this.#prefix(node)} ${formatLogLine(line, this.#paint)}\n`);
+    else if (this.#held.push([node, line]) >= MAX_HELD_LINES) this.release();
+  }
+
+  /** Prints the lines that were held back, and holds no more. */
+  release(which: RaiseOptions['startupLog'] = 'all'): void {
+    const held = this.#held ?? [];
+    this.#held = null;
+    for (const [node, line] of held) if (which === 'all' || !isRoutine(line)) this.nodeLine(node, line);
   }
 
   /** Something that is told about a node, not by it. */
   aboutNode(node: NodeId, sentence: string): void {
+    this.release();
     this.#write(`${this.#prefix(node)} ${this.#paint('bold', sentence)}\n`);
   }
 

@@ -66,11 +66,17 @@ switch (behaviour) {
   case 'run':
     run();
     break;
+  case 'warns':
+    log(30, 'reading the log');
+    log(40, 'the disk is slow');
+    run();
+    break;
   case 'removed':
     log(30, `is process ${process.pid}`);
     run();
     break;
   case 'cannot-start':
+    log(30, 'reading the log');
     fail('nodes[1].client in /x/cluster.config.json: 127.0.0.1:6667 is in use.', 2);
     break;
   case 'disk-fails':

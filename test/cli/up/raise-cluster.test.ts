@@ -31,7 +31,10 @@ afterEach(async () => {
 });
 
 /** Raises three fake nodes. */
-async function raise(behaviour: Readonly<Record<string, string>> = {}): Promise<RaisedCluster> {
+async function raise(
+  behaviour: Readonly<Record<string, string>> = {},
+  startupLog: 'all' | 'warnings' = 'all',
+): Promise<RaisedCluster> {
   const ports = await findFreePorts(9);
   const at = (place: number): string => `127.0.0.1:${ports[place]}`;
   const nodes = ['n1', 'n2', 'n3'].map((id, n) => ({
@@ -48,6 +51,7 @@ async function raise(behaviour: Readonly<Record<string, string>> = {}): Promise<
     folder,
     paint: withoutColours,
     program,
+    startupLog,
     write: (text) => {
       printed += text;
       for (const look of lookers.splice(0)) look();
@@ -73,12 +77,27 @@ describe('raising all nodes of a configuration', () => {
   it('tells what each node says, and who leads once all are ready; stops all when asked', async () => {
     const cluster = await raise();
     await untilPrinted(/Conclave is up: leader n1, term 1, can lose 1 more node\./);
-    for (const node of ['n1', 'n2', 'n3'])
-      expect(printed).toMatch(new RegExp(`^${node} \\| .*listening$`, 'm'));
+    expect(printed).toMatch(/^Starting three nodes…\n\nConclave is up/);
+    for (const node of ['n1', 'n2', 'n3']) await untilPrinted(new RegExp(`^${node} \\| .*listening$`, 'm'));
     cluster.stop();
     expect(await cluster.outcome).toEqual({ kind: 'stopped' });
     for (const node of ['n1', 'n2', 'n3'])
       expect(printed).toMatch(new RegExp(`^${node} \\| .*stopping$`, 'm'));
+  });
+
+  it('can skip the routine lines of a start, but no warning and no later line', async () => {
+    const cluster = await raise({ n2: 'warns' }, 'warnings');
+    await untilPrinted(/Ctrl-C stops all nodes\.[^]*^n2 \| .*the disk is slow$/m);
+    cluster.stop();
+    await cluster.outcome;
+    expect(printed).not.toContain('reading the log');
+    expect(printed).toMatch(/^n2 \| .*stopping$/m);
+  });
+
+  it('prints the whole log of a start that fails', async () => {
+    const cluster = await raise({ n1: 'warns', n2: 'cannot-start', n3: 'cannot-start' }, 'warnings');
+    await untilPrinted(/^n[23] \| .*reading the log$/m);
+    expect(await cluster.outcome).toMatchObject({ kind: 'cannot-start' });
   });
 
   it('waits for members only, and has another one neither counted nor brought back', async () => {
