@@ -7,7 +7,7 @@ import { down, unproved, up } from './answers.ts';
 const render = (answers: readonly NodeAnswer[]): string =>
   `\n${renderStatus(answers, judgeCluster(answers), withoutColours)}\n`;
 
-it('the table shows every node, and the dead one too', () => {
+it('the verdict comes first, and the table shows every node, also a dead one', () => {
   expect(
     render([
       up('n1', { appliedIndex: 118, stateHash: '00ff00ff00ff', connections: 12 }),
@@ -15,16 +15,16 @@ it('the table shows every node, and the dead one too', () => {
       down('n3'),
     ]),
   ).toBe(`
+degraded: leader n2, term 7, cannot lose another node
+
 NODE  ROLE      TERM  LEADER  COMMIT  APPLIED  LAST  LAG  CONN  HASH       PID  NOTE
 n1    follower     7  n2         120      118   121    2    12  00ff00ff  4711
 n2    leader       7  n2         120      120   121    0     2  9f86d081    99
 n3    down         -  -            -        -     -    -     -  -            -  127.0.0.1:8003 refuses connections
-
-degraded: leader n2, term 7, cannot lose another node
 `);
 });
 
-it('a node that waits says for what, and warnings follow the verdict', () => {
+it('a node that waits says for what, and warnings follow the table', () => {
   expect(
     render([
       up('n1', { role: 'starting', leader: null, term: 0, waitingFor: 'n3', alarms: ['look at me'] }),
@@ -32,12 +32,13 @@ it('a node that waits says for what, and warnings follow the verdict', () => {
       down('n3'),
     ]),
   ).toBe(`
+down: no majority, 1 of 3 nodes up, need 2 (missing: n2, n3)
+
 NODE  ROLE      TERM  LEADER  COMMIT  APPLIED  LAST  LAG  CONN  HASH       PID  NOTE
 n1    starting     0  -          120      120   121    0     2  9f86d081  4711  waiting for n3
 n2    down         -  -            -        -     -    -     -  -            -  127.0.0.1:8003 refuses connections
 n3    down         -  -            -        -     -    -     -  -            -  127.0.0.1:8003 refuses connections
 
-down: no majority, 1 of 3 nodes up, need 2 (missing: n2, n3)
 warning: n1: look at me
 `);
 });

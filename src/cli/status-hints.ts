@@ -1,0 +1,129 @@
+/* The next step of a change that is under way: a new secret, a setting that needs a restart, an upgrade. */
+
+import { parseAddress } from '../config/address.ts';
+import { isLoopback } from '../transport/http/admin-guard.ts';
+import { DO_NOT_RESTART } from '../node/start-check.ts';
+import { inWords } from '../node/in-words.ts';
+import type { KeysStatus, NodeStatus, WaitingSetting } from '../transport/http/node-status.ts';
+import { membersOf, type NodeAnswer } from './ask-node.ts';
+import { commandToRestart } from './output.ts';
+
+/** What the nodes' files of secrets say together: a change that can be ended is a hint, files that differ are a warning. Pure. */
+interface KeysVerdict {
+  readonly hints: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+const NOTHING: KeysVerdict = { hints: [], warnings: [] };
+const NO_SECRET =
+  'the cluster has no secret, so traffic between nodes is not encrypted. To create one: npx --no conclave secret new';
+
+/** For nodes of release 0.3.0, which raise no alarm about it. Earlier releases do not know secrets: their operators are told after the upgrade. */
+const isElsewhere = ({ keys, members, alarms }: NodeStatus): boolean =>
+  keys === null &&
+  !alarms.some((alarm) => alarm.includes('conclave secret new')) &&
+  members.some(({ peer }) => {
+    const { host = '' } = parseAddress(peer) ?? {};
+    return host !== '' && host !== 'localhost' && !isLoopback(host);
+  });
+
+export function judgeKeys(up: readonly NodeStatus[]): KeysVerdict {
+  const files = new Map<string, string[]>();
+  for (const { node, keys } of up) {
+    const file = keys?.file ?? '';
+    files.set(file, [...(files.get(file) ?? []), node]);
+  }
+  if (files.size > 1) return { hints: [], warnings: [theyDiffer(files)] };
+  const [keys] = up.map((status) => status.keys ?? null);
+  if (keys === null || keys === undefined)
+    return up.some(isElsewhere) ? { hints: [NO_SECRET], warnings: [] } : NOTHING;
+  if (!isChanging(keys)) return NOTHING;
+  return {
+    hints: [
+      'all running nodes have the new secret. To complete the change, run npx --no conclave secret finish',
+    ],
+    warnings: [],
+  };
+}
+
+/** The cluster takes up a secret, or another one than before. */
+const isChanging = ({ secrets, plainPeers }: KeysStatus): boolean => secrets > 1 || plainPeers === 'taken';
+
+function theyDiffer(files: ReadonlyMap<string, readonly string[]>): string {
+  const without = files.get('') ?? [];
+  const others = [...files].filter(([file]) => file !== '').map(([, nodes]) => inWords(nodes));
+  if (without.length > 0 && others.length === 1)
+    return `${inWords(without)} ${without.length === 1 ? 'has' : 'have'} no secret yet, but ${others.join()} ${others[0]?.includes(' and ') === true ? 'have' : 'has'} one. Copy cluster.config.json and cluster.secret.json there, and restart the node`;
+  return `cluster.secret.json differs between machines (${[...files.values()].map((nodes) => inWords(nodes)).join('; ')}). Copy the newest to the others; running nodes reload it`;
+}
+
+/** How many settings are named before the rest is counted. */
+const MAX_NAMED = 6;
+
+/** Which nodes take up at their next start what their files say, why, and what to type. Pure. */
+export function restartHints(up: readonly NodeStatus[]): readonly string[] {
+  const nodesBy = new Map<string, string[]>();
+  for (const { node, waitingSettings = [], alarms } of up) {
+    if (waitingSettings.length === 0 || alarms.some((alarm) => alarm.startsWith(DO_NOT_RESTART))) continue;
+    const why = whyRestarted(waitingSettings, node);
+    nodesBy.set(why, [...(nodesBy.get(why) ?? []), node]);
+  }
+  return [...nodesBy].map(([why, nodes]) => {
+    const [first = ''] = nodes;
+    const which = nodes.length === 1 ? first : `${inWords(nodes)}, one at a time`;
+    return `restart ${which}: ${why}. On the machine of ${first}: ${commandToRestart(first, up)}`;
+  });
+}
+
+function whyRestarted(waiting: readonly WaitingSetting[], node: string): string {
+  const named = waiting.slice(0, MAX_NAMED);
+  const others = waiting.length - named.length;
+  const nameOf = ({ key }: WaitingSetting): string =>
+    key.startsWith(`${node}.`) ? key.slice(node.length + 1) : key;
+  const fresh = named.filter(({ inForce }) => inForce === null).map(nameOf);
+  return [
+    ...(fresh.length === 0
+      ? []
+      : [`${fresh.join(', ')} ${fresh.length === 1 ? 'is' : 'are'} new in the file`]),
+    ...named.flatMap((setting) => {
+      const { inForce, inFile } = setting;
+      if (inForce === null) return [];
+      return inFile === null
+        ? `${nameOf(setting)} was removed from the file`
+        : `${nameOf(setting)} changed from ${inForce} to ${inFile}`;
+    }),
+    ...(others === 0 ? [] : [`and ${others} more`]),
+  ].join('; ');
+}
+
+/** How far an upgrade has come, and what is to be done next; nothing if no node reads more than is written. Pure. */
+export function upgradeHints(answers: readonly NodeAnswer[]): readonly string[] {
+  const members = membersOf(answers);
+  const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
+  // A node that has just started learns from its log what the cluster writes.
+  const current = up.filter(({ incarnation }) => incarnation !== null);
+  if (current.length === 0) return [];
+  const written = Math.max(...current.map(({ versions }) => versions.writes));
+  const readable = Math.max(...up.map(({ versions }) => versions.highestReadable));
+  if (members.length === 0 || readable <= written) return [];
+  const reading = (status: NodeStatus): boolean => status.versions.highestReadable === readable;
+  const done = namesOf(up.filter(reading));
+  const behind = namesOf(up.filter((status) => !reading(status)));
+  const silent = members.map(({ id }) => id).filter((id) => !up.some(({ node }) => node === id));
+  if (behind.length + silent.length === 0)
+    return [
+      `all nodes support data format ${readable}, but still use format ${written}. To switch, run npx --no conclave upgrade`,
+    ];
+  const stand = [
+    `${inWords(done)} ${done.length === 1 ? 'supports' : 'support'} data format ${readable}`,
+    ...(behind.length === 0 ? [] : [`${inWords(behind)} ${behind.length === 1 ? 'does' : 'do'} not`]),
+    ...(silent.length === 0 ? [] : [`${inWords(silent)} ${silent.length === 1 ? 'is' : 'are'} down`]),
+  ];
+  return [
+    `an upgrade is in progress: ${stand.join(', ')}. Once all nodes support it, run npx --no conclave upgrade`,
+  ];
+}
+
+function namesOf(statuses: readonly NodeStatus[]): readonly string[] {
+  return statuses.map(({ node }) => node);
+}
