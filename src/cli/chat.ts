@@ -2,7 +2,7 @@ import type { ClientNode } from '../client/client-types.ts';
 import { parseNodeList } from '../client/nodes.ts';
 import { interactiveChat, pipedChat } from '../client/terminal/terminal-chat.ts';
 import { dialAddress } from '../config/address.ts';
-import { CliError, EXIT, coloursFor } from './output.ts';
+import { CliError, EXIT, coloursFor, withoutColours } from './output.ts';
 import { configToRun } from './preflight.ts';
 
 interface ChatOptions {
@@ -30,6 +30,7 @@ export async function chatCommand(options: ChatOptions): Promise<number> {
       output: stdout,
       dim: (text) => paint('dim', text),
       bold: (text) => paint('bold', text),
+      paint: paint === withoutColours ? undefined : paint,
     });
     return complete ? EXIT.ok : EXIT.failed;
   }

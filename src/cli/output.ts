@@ -1,6 +1,7 @@
 import { basename, delimiter, dirname, join, relative, sep } from 'node:path';
 import type { WriteStream } from 'node:tty';
 import { styleText } from 'node:util';
+import type { TextStyle } from '../client/terminal/styled-text.ts';
 import type { ClusterConfig } from '../config/cluster-config.ts';
 import { PROGRAM_FOLDER, isWithin } from '../config/folders.ts';
 import { configFilePath } from '../config/load-config.ts';
@@ -188,7 +189,7 @@ export const visibleJson = (json: string): string =>
 /** A value for programs. */
 export const jsonLine = (value: unknown): string => visibleJson(JSON.stringify(value));
 
-export type Style = 'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'blue' | 'magenta' | 'cyan' | 'gray';
+export type Style = TextStyle | 'red' | 'green' | 'blue' | 'magenta' | 'gray';
 
 /** Colours a text, or leaves it as it is. */
 export type Colours = (style: Style, text: string) => string;

@@ -2,12 +2,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough, Writable } from 'node:stream';
-import type { ReadStream, WriteStream } from 'node:tty';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createClient, type Change, type ChatClient } from '../../src/client/index.ts';
-import { interactiveChat, pipedChat } from '../../src/client/terminal/terminal-chat.ts';
+import { pipedChat } from '../../src/client/terminal/terminal-chat.ts';
 import { serveChat, type ServedChat } from '../support/served-chat.ts';
 import { until } from '../support/until.ts';
+import { fakeTerminal } from './terminal/fake-terminal.ts';
 
 let chat: ServedChat;
 let ann: ChatClient;
@@ -48,39 +48,8 @@ function chatOf(name: string, conversation: string) {
   return chat.machine.conversations()!.chatCalled(account, conversation)!;
 }
 
-function terminal(options: { readonly stateFile?: string } = {}) {
-  const input = Object.assign(new PassThrough(), { setRawMode: () => undefined });
-  let screen = '';
-  const output = Object.assign(new PassThrough(), { columns: 120 }).on('data', (it) => (screen += it));
-  const ended = interactiveChat(
-    { nodes: nodes(), ...options },
-    {
-      input: input as unknown as ReadStream,
-      output: output as unknown as WriteStream,
-      dim: String,
-      bold: String,
-    },
-  );
-  const shows = (text: string) => until(`the screen shows ${text}`, () => screen.includes(text));
-  const type = async (line: string, expected: string): Promise<void> => {
-    input.write(`${line}\r`);
-    await shows(expected);
-  };
-  return {
-    type,
-    shows,
-    screen: () => screen,
-    texts: () => screen.match(/<\d+>/g) ?? [],
-    async logIn(name: string): Promise<void> {
-      await type(`/login ${name}`, 'Password');
-      await type('', `${name}> `);
-    },
-    quit(): Promise<boolean> {
-      input.write('/quit\r');
-      return ended;
-    },
-  };
-}
+const terminal = (options: { readonly stateFile?: string } = {}) =>
+  fakeTerminal({ nodes: nodes(), ...options });
 
 describe('a bot', () => {
   it('gets every missed line once and in order, and holds a bounded number of them', async () => {

@@ -110,7 +110,7 @@ export class Keyboard {
   /** What readline reads: keys, without what was pasted. */
   #keys = new PassThrough();
   #history: string[] = [];
-  #prompt = '> ';
+  #prompt: string;
   /** What stands in the last line while a password is asked for. */
   #question: string | null = null;
   /** What was pasted and waits for Enter. */
@@ -119,7 +119,8 @@ export class Keyboard {
   readonly #letters = new StringDecoder();
   readonly #onKeys = (chunk: Buffer): void => this.#took(this.#letters.write(chunk));
 
-  constructor(input: ReadStream, output: WriteStream, listener: KeyboardListener) {
+  constructor(input: ReadStream, output: WriteStream, listener: KeyboardListener, prompt = '> ') {
+    this.#prompt = prompt;
     this.#input = input;
     this.#output = output;
     this.#listener = listener;
@@ -148,12 +149,17 @@ export class Keyboard {
     this.#readline.prompt(true);
   }
 
-  /** Asks for a line that is not shown; null if it was cancelled. */
-  async askHidden(question: string): Promise<string | null> {
+  /** Asks for a line that is not shown; null if it was cancelled. Keys are hidden at once, even if the question comes later. */
+  async askHidden(question: string | Promise<string>): Promise<string | null> {
     this.#pause();
-    this.#question = question;
-    this.#output.write(`\r\u001b[J${question}`);
+    let isAnswered = false;
+    void Promise.resolve(question).then((text) => {
+      if (isAnswered) return;
+      this.#question = text;
+      this.#output.write(`\r${CLEAR_BELOW}${text}`);
+    });
     const answer = await this.#readHidden();
+    isAnswered = true;
     this.#question = null;
     this.#output.write('\n');
     this.#open();

@@ -12,6 +12,7 @@ import { beginningOf } from '../../chat/text/letters.ts';
 import { readAppPassword, readPerson } from '../people.ts';
 import { readReactions, type Reaction } from '../messages.ts';
 import { readChat, readHook, readMember, readOutsider, readRoom, type Room } from '../rooms.ts';
+import { styledText, type Paint } from './styled-text.ts';
 
 /** `id=12;at=2026-01-01T12:00:00.000Z;state=pushed`: the line of a reply to `3` that is for programs. */
 const SEND_FACTS = /^id=(\d+);at=[^;|]*;state=(pushed|kept|said)$/;
@@ -30,6 +31,10 @@ export function presentDelivery(reply: ClientReply, partner: string): string {
   // `pushed` only means that the recipient is online, not that the message has arrived.
   return state === 'kept' ? `${partner} is offline: saved in their mailbox` : `sent to ${partner}`;
 }
+
+/** Whether a text went to a mailbox, because its recipient is offline. */
+export const wasKept = (reply: ClientReply): boolean =>
+  reply.lines.some((line) => SEND_FACTS.exec(line)?.[2] === 'kept');
 
 /** ID of the line that a command has added to a conversation; 0: none. */
 export const sentId = (reply: ClientReply): number =>
@@ -66,6 +71,17 @@ function isFacts(reply: ClientReply, line: string): boolean {
 /** How many characters of a message are quoted. */
 const MAX_QUOTED = 40;
 
+/** How a terminal shows lines of conversations. Scripts get them plain. */
+export interface Look {
+  /** Missing where colours are off: markup then stays as it was typed. */
+  readonly paint?: Paint | undefined;
+  readonly dim: (text: string) => string;
+  /** How to show an author, by the account's name. */
+  readonly author: (name: string) => string;
+}
+
+const PLAIN: Look = { dim: (text) => text, author: (name) => name };
+
 /** What helps to show lines of conversations. */
 export interface Known {
   /** How a message reads, by its number. */
@@ -73,6 +89,7 @@ export interface Known {
   /** The reactions to a message, in words. */
   readonly reactionsTo: (id: number) => string;
   readonly numbers: 'shown' | 'hidden';
+  readonly look?: Look | undefined;
 }
 
 const NOTHING_KNOWN: Known = { textOf: () => undefined, reactionsTo: () => '', numbers: 'hidden' };
@@ -143,8 +160,9 @@ const PRESENTERS: Readonly<Record<string, (fields: string, known: Known) => stri
   },
 };
 
-const alsoCalled = (name: string, displayName: string): string =>
-  displayName === '' ? name : `${name} (${saidText(displayName)})`;
+/** The account's name comes first, because anyone can choose any display name. */
+export const alsoCalled = (name: string, displayName: string): string =>
+  displayName === '' || displayName === name ? name : `${name} (${saidText(displayName)})`;
 
 /** `👍 ann, bob and 3 others  🎉 ann` */
 const presentReactions = (reactions: readonly Reaction[]): string =>
@@ -174,34 +192,41 @@ const presentNothing = ({ line }: ClientReply): string => NOTHING[line.split('|'
 function presentLine(
   fields: string,
   where: 'here' | 'anywhere',
-  { textOf, reactionsTo, numbers }: Known,
+  { textOf, reactionsTo, numbers, look }: Known,
 ): string {
   const line = parseConversationLine(fields);
   if (line === undefined) return saidText(fields);
   const { id, about } = line;
-  return `${numbers === 'shown' ? `${id}  ` : ''}${presentSaid(line, where, textOf(about))}${reactionsTo(id)}`;
+  return `${numbers === 'shown' ? `${id}  ` : ''}${presentSaid(line, where, textOf(about), look)}${reactionsTo(id)}`;
 }
 
 /** A line of a conversation: `14:05 ann: hello`. `anywhere`: names the conversation. `before`: how the message read that it is about. */
-export function presentSaid(line: ConversationLine, where: 'here' | 'anywhere', before?: string): string {
+export function presentSaid(
+  line: ConversationLine,
+  where: 'here' | 'anywhere',
+  before?: string,
+  look = PLAIN,
+): string {
   const { conversation, from, kind, text } = line;
-  const when = presentWhen(line.time);
+  const when = look.dim(presentWhen(line.time));
   const isText = kind === 'text' || kind === 'edited' || kind === 'notice';
-  if (where === 'here') return `${when} ${whatHappened(line, before)}`;
-  if (conversation.startsWith('#') || kind === 'clearing')
-    return `${when} ${conversation} ${whatHappened(line, before)}`;
+  const what = whatHappened(line, before, look);
+  if (where === 'here') return `${when} ${what}`;
+  if (conversation.startsWith('#') || kind === 'clearing') return `${when} ${conversation} ${what}`;
   // It must not look like something that was said in a room.
   if (conversation === from)
-    return `${when} ${isText ? `${from}, to you${answering(line, before)}: ${shownText(text)}` : whatHappened(line, before)}`;
+    return `${when} ${isText ? `${look.author(from)}, to you${answering(line, before)}: ${shownText(text, look)}` : what}`;
   // The person's own message, sent from another device.
-  return `${when} to ${conversation}, ${whatHappened(line, before)}`;
+  return `${when} to ${conversation}, ${what}`;
 }
 
 /** `ann on "lunch at 12?": yes` */
 const answering = ({ about }: ConversationLine, before: string | undefined): string =>
   about === 0 ? '' : before === undefined ? ' in reply' : ` on ${quoted(before)}`;
 
-const shownText = (text: string): string => saidLines(plainFileText(text)).replaceAll('\n', '\n  ');
+/** Further lines are indented, so that none can pass for a message of its own. */
+const shownText = (text: string, { paint }: Look): string =>
+  (paint === undefined ? saidLines(plainFileText(text)) : styledText(text, paint)).replaceAll('\n', '\n  ');
 
 /** A message, by its first words. */
 export function quoted(text: string): string {
@@ -209,9 +234,12 @@ export function quoted(text: string): string {
   return `"${saidText(beginning)}${beginning === text ? '' : '…'}"`;
 }
 
-function whatHappened(line: ConversationLine, before?: string): string {
-  const { kind, conversation, from, text } = line;
-  const shown = shownText(text);
+const HAS_MARKUP: ReadonlySet<string> = new Set(['text', 'edited', 'notice', 'edit']);
+
+function whatHappened(line: ConversationLine, before: string | undefined, look: Look): string {
+  const { kind, conversation, text } = line;
+  const from = look.author(line.from);
+  const shown = shownText(text, HAS_MARKUP.has(kind) ? look : PLAIN);
   switch (kind) {
     case 'deleted':
       return `${from} (deleted)`;
@@ -228,11 +256,11 @@ function whatHappened(line: ConversationLine, before?: string): string {
     case 'deletion':
       return `${text === '' ? from : shown} deleted ${before === undefined ? 'a message' : quoted(before)}${text === '' ? '' : ` of ${from}`}`;
     case 'invitation':
-      return conversation === from
+      return conversation === line.from
         ? `${from} invited you to ${shown}: /join ${shown}`
         : `${from} invited ${conversation} to ${shown}`;
     case 'removal':
-      return conversation === from
+      return conversation === line.from
         ? `${from} removed you from ${shown}`
         : `${from} removed ${conversation} from ${shown}`;
     case 'room':

@@ -92,8 +92,7 @@ export function asDevice(line: string): string {
     : [...parts.slice(0, bars), escapeText(parts.slice(bars).join('|'))].join('|');
 }
 
-export const WELCOME =
-  'Start with /create NAME or /login NAME. Then /to NAME opens a conversation. /help lists all commands.';
+export const WELCOME = '/to NAME or /to #ROOM opens a conversation. /help lists all commands.';
 
 /** So wide is the column of what is typed, and the text. */
 const TYPED = 22;

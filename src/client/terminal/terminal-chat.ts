@@ -9,13 +9,16 @@ import { isConversationLine, type ConversationLine, type PushedMessage } from '.
 import { WELCOME, completions } from './slash-commands.ts';
 import { TypedChat, type Audience, type LineOutcome } from './typed-chat.ts';
 import { Keyboard } from './keyboard.ts';
-import { presentMessage, presentReply, presentSaid, presentTime } from './present.ts';
+import { DisplayNames } from './display-names.ts';
+import { alsoCalled, presentMessage, presentReply, presentSaid, presentTime, type Look } from './present.ts';
+import type { Paint } from './styled-text.ts';
 import { Talks, isSame } from './talks.ts';
 import { passwordQuestion } from './typed-line.ts';
-import { visibleText } from '../../chat/text/visible-text.ts';
+import { accountName, nameFault, visibleText } from '../../chat/text/visible-text.ts';
 import type { ClientStatus } from '../client-types.ts';
 
 const CLOSE_WAIT_MS = 3_000;
+const NAME_PROMPT = 'Your name: ';
 
 export interface Terminal {
   readonly input: ReadStream;
@@ -24,6 +27,8 @@ export interface Terminal {
   readonly dim: (text: string) => string;
   /** Makes a text bold, likewise. */
   readonly bold: (text: string) => string;
+  /** Renders markup. Missing where colours are off. */
+  readonly paint?: Paint | undefined;
 }
 
 /**
@@ -32,7 +37,7 @@ export interface Terminal {
  */
 export async function interactiveChat(
   options: Pick<ClientOptions, 'nodes' | 'stateFile'>,
-  { input, output, dim, bold }: Terminal,
+  { input, output, dim, bold, paint }: Terminal,
 ): Promise<boolean> {
   const leaving = new AbortController();
   const talks = new Talks();
@@ -42,19 +47,32 @@ export async function interactiveChat(
   let before: Promise<unknown> = Promise.resolve();
   let password: string | null = null;
   let typedBefore = '';
+  const names = new DisplayNames((line) => client.send(line));
+  const look: Look = { paint, dim, author: (name) => alsoCalled(name, names.of(name)) };
+  /** For a line that mentions or answers the person. */
+  const calling: Look = {
+    ...look,
+    author: (name) => bold(paint?.('yellow', look.author(name)) ?? look.author(name)),
+  };
   output.write(`${WELCOME}\n`);
-  const keyboard = new Keyboard(input, output, {
-    line: (typed) => void follow(entered(typed)),
-    pasted: (text) => void follow(inTurn(() => chat.say(text))),
-    complete: (line) => completions(line, talks.partner, (command) => client.send(command)),
-    end: () => leaving.abort(),
-  });
+  const keyboard = new Keyboard(
+    input,
+    output,
+    {
+      line: (typed) => void follow(entered(typed)),
+      pasted: (text) => void follow(inTurn(() => chat.say(text))),
+      complete: (line) => completions(line, talks.partner, (command) => client.send(command)),
+      end: () => leaving.abort(),
+    },
+    NAME_PROMPT,
+  );
   const audience: Audience = {
     who: 'person',
     print: (text) => keyboard.print(text),
     whisper: (text) => keyboard.print(dim(text)),
     explain: (text) => keyboard.print(text),
     askPassword: () => Promise.resolve(password),
+    lookFor: (authors) => new Promise((resolve) => names.whenKnown(authors, () => resolve(look))),
   };
   const news = clientNotices(audience);
   const client = createCommandClient({
@@ -65,15 +83,22 @@ export async function interactiveChat(
     onNotice(name, text) {
       news.onNotice?.(name, text);
       const change = readChange(name, text);
+      if (change?.kind === 'profile') names.forget(change.name);
       if (change !== null) chat.changed(change);
       showPrompt();
     },
     onStatus(status) {
       news.onStatus?.(status);
       // Nodes do not repeat the notices that a client missed.
+      if (status.kind === 'connected') names.reset();
       if (status.kind === 'connected' && client.login !== null) chat.changed({ kind: 'chats' });
     },
-    onMessage: (message) => hear(message),
+    onExpired(expiry) {
+      news.onExpired?.(expiry);
+      showPrompt();
+    },
+    onMessage: (message) =>
+      names.whenKnown(isConversationLine(message) ? [message.from] : [], () => hear(message)),
   });
   const chat = new TypedChat(client, audience, talks);
 
@@ -81,6 +106,8 @@ export async function interactiveChat(
     const login = client.login?.replace(/123$/, '') ?? null;
     return login !== null && isSame(login, talks.name) ? talks.name : login;
   };
+
+  showPrompt();
 
   /** The meaning of a line depends on the outcome of earlier lines, so they are processed in order. */
   function inTurn(act: () => Promise<LineOutcome>): Promise<LineOutcome> {
@@ -94,6 +121,8 @@ export async function interactiveChat(
     const isRepeated = typed.trim() === typedBefore;
     typedBefore = typed.trim();
     if (/^\/(help|quit|exit|bye)\s*$/i.test(typed)) return chat.enter(typed);
+    if (client.login === null && typedUnanswered === 0 && /^\s*[^\s/]/.test(typed))
+      return enteredName(typed.trim());
     const question = passwordQuestion(typed, { login: client.login, isRepeated });
     if (question === null) return inTurn(() => chat.enter(typed));
     // At once: what is typed next must not be taken for a message.
@@ -104,8 +133,37 @@ export async function interactiveChat(
     });
   }
 
+  /** Logs in, or creates the account if there is none. */
+  async function enteredName(name: string): Promise<LineOutcome> {
+    if (/^(help|quit|exit|bye)$/i.test(name)) return chat.enter(`/${name}`);
+    const fault = nameFault(name);
+    if (fault !== null) {
+      keyboard.print(
+        `${fault}\nTry ${accountName([name, 'user'], () => false)}. /name sets a display name later.`,
+      );
+      return 'not-sent';
+    }
+    const found = chat.accountId(name);
+    const answer = await keyboard.askHidden(
+      found.then((id) =>
+        id === null
+          ? `${name} is a new account. Choose a password (Enter: none, Ctrl-C: back): `
+          : `Password for ${name} (Enter: none): `,
+      ),
+    );
+    if (answer === null) return 'not-sent';
+    return inTurn(async () => {
+      const id = await found;
+      password = answer;
+      const outcome = await chat.enter(id === null ? `/create ${name}` : `/login ${id ?? `${name}123`}`);
+      if (id === undefined && outcome === 'refused') audience.whisper(`to sign up, type /create ${name}`);
+      return outcome;
+    });
+  }
+
   function showPrompt(): void {
-    if (!leaving.signal.aborted) keyboard.setPrompt(talks.prompt(me(), keyboard.columns));
+    if (leaving.signal.aborted) return;
+    keyboard.setPrompt(me() === null ? NAME_PROMPT : talks.prompt(me(), keyboard.columns));
   }
 
   async function follow(outcome: Promise<LineOutcome>): Promise<void> {
@@ -138,8 +196,10 @@ export async function interactiveChat(
     const isUnwanted = where === 'elsewhere' && talks.isMuted(line.conversation);
     if (isUnwanted) return talks.skipped(line.conversation);
     if (!isKnown) {
-      const shown = presentSaid(line, where === 'here' ? 'here' : 'anywhere', talks.textOf(line.about));
-      keyboard.print(talks.calls(line, me()) ? bold(shown) : shown);
+      const how = talks.calls(line, me()) ? calling : look;
+      keyboard.print(
+        presentSaid(line, where === 'here' ? 'here' : 'anywhere', talks.textOf(line.about), how),
+      );
     }
     talks.shown(line);
     talks.paged(line.conversation, [line.id]);
@@ -154,6 +214,7 @@ export async function interactiveChat(
   );
   const left = client.unanswered;
   const outcome = await client.close(CLOSE_WAIT_MS);
+  names.flush();
   keyboard.close();
   output.write(
     outcome === 'all-answered' ? '\nGoodbye\n' : `\nGoodbye; ${left} of your commands got no reply.\n`,

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { nameInLogin } from '../../chat/text/read-replies.ts';
+import { nameInLogin, namesInList } from '../../chat/text/read-replies.ts';
 import { escapeText, saidText } from '../../chat/text/visible-text.ts';
 import type { ClientReply } from '../client-types.ts';
 import type { CommandClient } from '../create-client.ts';
@@ -11,7 +11,16 @@ import { parseConversationLine } from '../server-line.ts';
 import { Coalescer } from './coalescer.ts';
 import { fileToSend, pathsMeant } from './file-to-send.ts';
 import { asDevice, helpFor, isAboutConversations } from './slash-commands.ts';
-import { isAnswered, presentFields, presentReply, quoted, sentId, type Known } from './present.ts';
+import {
+  isAnswered,
+  presentFields,
+  presentReply,
+  quoted,
+  sentId,
+  wasKept,
+  type Known,
+  type Look,
+} from './present.ts';
 import { deliveryInWords, isSame, knownOf, linesIn, replyInWords, Talks, withoutChanges } from './talks.ts';
 import { readTypedLine, type TypedLine } from './typed-line.ts';
 
@@ -27,6 +36,8 @@ export interface Audience {
   explain(text: string): void;
   /** Asks for a password that is not shown; null if the person would rather not. */
   askPassword(question: string): Promise<string | null>;
+  /** How to show lines by these authors. Without it, they are plain. */
+  lookFor?(authors: readonly string[]): Promise<Look>;
 }
 
 export type LineOutcome =
@@ -59,6 +70,8 @@ export class TypedChat {
   /** The account that is deleted if the next line says so again. */
   #toDelete: string | null = null;
   #typedBefore = '';
+  /** The recipient of the last text, if that went to a mailbox. */
+  #offline: string | null = null;
 
   constructor(client: Speaker, audience: Audience, talks = new Talks()) {
     this.#client = client;
@@ -194,9 +207,19 @@ export class TypedChat {
     // Rooms are checked later, and deleted accounts are called name~number.
     if (this.#audience.who === 'script' || /^#|~\d+$/.test(name)) return 'yes';
     if (!NAME.test(name)) return 'no';
-    const called = name.replace(/123$/, '').replaceAll('.', '\\.');
-    const reply = await this.#ask(`2|(?i)${called}(123)?`);
-    return reply?.code === 'not-found' ? 'no' : 'yes';
+    return (await this.#askForName(name))?.code === 'not-found' ? 'no' : 'yes';
+  }
+
+  /** The ID of the account with this name or ID; null if there is none, undefined if the cluster does not tell. */
+  async accountId(name: string): Promise<string | null | undefined> {
+    const reply = await this.#askForName(name);
+    if (reply?.code !== 'ok') return reply?.code === 'not-found' ? null : undefined;
+    const ids = namesInList(reply.text).map((it) => `${it}123`);
+    return ids.find((id) => isSame(id, `${name}123`)) ?? ids.find((id) => isSame(id, name)) ?? null;
+  }
+
+  #askForName(name: string): Promise<ClientReply | null> {
+    return this.#ask(`2|(?i)${name.replace(/123$/, '').replaceAll('.', '\\.')}(123)?`);
   }
 
   /** Shows the latest lines and the unread ones, unless they are on the screen. Returns the refusal if the user is not in the room. */
@@ -266,9 +289,10 @@ export class TypedChat {
 
   /** A person can answer what they read, so they see its number. Scripts get the lines as they are. */
   async #known(reply: ClientReply | null, numbers: Known['numbers']): Promise<Known | undefined> {
-    return reply?.code === 'ok' && this.#audience.who === 'person' && this.#client.as === 'device'
-      ? knownOf(reply, numbers, this.talks, (line) => this.#ask(line))
-      : undefined;
+    if (reply?.code !== 'ok' || this.#audience.who !== 'person' || this.#client.as !== 'device')
+      return undefined;
+    const known = await knownOf(reply, numbers, this.talks, (line) => this.#ask(line));
+    return { ...known, look: await this.#audience.lookFor?.(linesIn(reply).map(({ from }) => from)) };
   }
 
   /** Handles a change of reactions, read marks or notification levels. */
@@ -433,10 +457,20 @@ export class TypedChat {
   #answered(reply: ClientReply | null, show: 'reply' | 'delivery', known?: Known): LineOutcome {
     if (reply === null) return 'not-sent';
     // What became of a text is an answer as well, which a script may want to read.
-    if (show === 'delivery' && reply.code === 'ok') this.#tellDelivery(deliveryInWords(reply, this.talks));
-    else this.#audience.print(presentFields(reply, known) ?? this.#inWords(reply));
+    if (show !== 'delivery' || reply.code !== 'ok')
+      this.#audience.print(presentFields(reply, known) ?? this.#inWords(reply));
+    else if (this.#isNews(reply)) this.#tellDelivery(deliveryInWords(reply, this.talks));
     if (!isAnswered(reply)) return 'unanswered';
     return reply.code === 'ok' ? 'answered' : 'refused';
+  }
+
+  /** A person learns only which message a reply answers, and, once, that the recipient is offline. */
+  #isNews(delivery: ClientReply): boolean {
+    const [word, to = ''] = delivery.line.split('|', 2);
+    if (this.#audience.who === 'script' || word === 'reply') return true;
+    const before = this.#offline;
+    this.#offline = wasKept(delivery) ? to : null;
+    return this.#offline !== null && !isSame(to, before);
   }
 
   #inWords(reply: ClientReply): string {

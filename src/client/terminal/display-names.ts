@@ -1,0 +1,81 @@
+import type { ClientReply } from '../client-types.ts';
+import { readPerson } from '../people.ts';
+
+/** How long lines wait for a display name. After that, they appear with the account's name alone. */
+const WAIT_MS = 1_000;
+/** Of names that are remembered, and of lines that wait. */
+const MAX = 10_000;
+
+interface Waiting {
+  readonly names: readonly string[];
+  readonly show: () => void;
+}
+
+/** Looks up the display names of authors, and holds their lines back meanwhile. */
+export class DisplayNames {
+  readonly #ask: (line: string) => Promise<ClientReply>;
+  /** By account name. Empty: the account has no display name. */
+  readonly #known = new Map<string, string>();
+  readonly #waiting: Waiting[] = [];
+  #state: 'idle' | 'asking' | 'overdue' = 'idle';
+  #isSubscribed = false;
+
+  constructor(ask: (line: string) => Promise<ClientReply>) {
+    this.#ask = ask;
+  }
+
+  of(name: string): string {
+    return this.#known.get(name) ?? '';
+  }
+
+  /** Calls `show` once these names are known, after all earlier calls. */
+  whenKnown(names: readonly string[], show: () => void): void {
+    this.#waiting.push({ names, show });
+    this.#drain();
+  }
+
+  /** This profile has changed. */
+  forget(name: string): void {
+    this.#known.delete(name);
+  }
+
+  /** For a new connection, which has no subscription and may have missed changes. */
+  reset(): void {
+    this.#known.clear();
+    this.#isSubscribed = false;
+  }
+
+  /** Shows all waiting lines now. */
+  flush(): void {
+    for (const { show } of this.#waiting.splice(0)) show();
+  }
+
+  #drain(): void {
+    if (this.#state === 'overdue' || this.#waiting.length > MAX) return this.flush();
+    while (this.#state === 'idle' && this.#waiting.length > 0) {
+      const unknown = this.#waiting[0]?.names.find((name) => !this.#known.has(name));
+      if (unknown === undefined) this.#waiting.shift()?.show();
+      else void this.#lookUp(unknown);
+    }
+  }
+
+  async #lookUp(name: string): Promise<void> {
+    this.#state = 'asking';
+    const timer = setTimeout(() => {
+      this.#state = 'overdue';
+      this.flush();
+    }, WAIT_MS).unref();
+    const ask = (line: string): Promise<ClientReply | null> => this.#ask(line).catch(() => null);
+    if (!this.#isSubscribed) {
+      this.#isSubscribed = true;
+      await ask('who|on');
+    }
+    // A cluster of an earlier version refuses this.
+    const reply = await ask(`people|@${name}`);
+    clearTimeout(timer);
+    if (this.#known.size >= MAX) this.#known.clear();
+    this.#known.set(name, reply?.code === 'ok' ? readPerson(reply.lines[0] ?? '').displayName : '');
+    this.#state = 'idle';
+    this.#drain();
+  }
+}

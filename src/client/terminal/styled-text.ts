@@ -1,0 +1,99 @@
+import { fileIn, plainFileText } from '../../chat/text/file-address.ts';
+import type { Markup } from '../../chat/text/marks.ts';
+import { markup } from '../../chat/text/markup.ts';
+import { saidLines, saidText } from '../../chat/text/visible-text.ts';
+
+export type TextStyle = 'bold' | 'dim' | 'italic' | 'strikethrough' | 'underline' | 'cyan' | 'yellow';
+
+/** Wraps a text in the escape sequences of a style. */
+export type Paint = (style: TextStyle, text: string) => string;
+
+/** Longer cells are not aligned, so that one of them cannot multiply the output. */
+const MAX_COLUMN = 30;
+
+const STYLES = { bold: 'bold', italic: 'italic', struck: 'strikethrough' } as const;
+
+/** A message with its markup rendered for a terminal. The only escape sequences in it are those of `paint`. */
+export function styledText(text: string, paint: Paint): string {
+  // The name and address of a file are not markup.
+  const { caption = text } = fileIn(text) ?? {};
+  const parts = markup(saidLines(caption));
+  const [first] = parts;
+  const start = first !== undefined && isBlock(first) ? '\n' : '';
+  return start + render(parts, [], paint) + saidLines(plainFileText(text).slice(caption.length));
+}
+
+const isBlock = ({ type }: Markup): boolean => ['block', 'quote', 'list', 'heading', 'table'].includes(type);
+
+const unstyled = (parts: readonly Markup[]): string => render(parts, [], (_style, text) => text);
+
+/** Each run of text gets all its styles anew, because terminals cannot nest them. */
+function render(parts: readonly Markup[], styles: readonly TextStyle[], paint: Paint): string {
+  const run = (text: string, ...more: readonly TextStyle[]): string =>
+    text.replace(/.+/g, (line) => [...styles, ...more].reduce((it, style) => paint(style, it), line));
+  const inside = (content: readonly Markup[], ...more: readonly TextStyle[]): string =>
+    render(content, [...new Set([...styles, ...more])], paint);
+  const one = (part: Markup): string => {
+    switch (part.type) {
+      case 'words':
+        return run(part.text);
+      case 'code':
+      case 'block':
+        return run(part.text, 'cyan');
+      case 'mention':
+      case 'room':
+        return run(part.name, 'bold');
+      case 'bold':
+      case 'italic':
+      case 'struck':
+        return inside(part.content, STYLES[part.type]);
+      case 'heading':
+        return inside(part.content, 'bold', 'underline');
+      case 'quote':
+        return inside(part.content).replace(/^/gm, paint('dim', '│ '));
+      case 'list':
+        return part.items
+          .map(({ number, content }) => {
+            const bullet = number === null ? '• ' : `${number}. `;
+            return bullet + inside(content).replaceAll('\n', `\n${' '.repeat(bullet.length)}`);
+          })
+          .join('\n');
+      case 'table': {
+        const widths: number[] = [];
+        for (const row of part.rows)
+          for (const [at, cell] of row.entries())
+            widths[at] = Math.min(MAX_COLUMN, Math.max(widths[at] ?? 0, unstyled(cell).length));
+        const aligned = (cell: readonly Markup[], at: number, isHeader: boolean): string => {
+          const text = isHeader ? inside(cell, 'bold') : inside(cell);
+          const gap = ' '.repeat(Math.max(0, (widths[at] ?? 0) - unstyled(cell).length));
+          return part.columns[at] === 'end' ? gap + text : text + gap;
+        };
+        return part.rows
+          .map((row, number) =>
+            row
+              .map((cell, at) => aligned(cell, at, number === 0))
+              .join('  ')
+              .trimEnd(),
+          )
+          .join('\n');
+      }
+      case 'link': {
+        // A label must not hide where a link leads.
+        const label = unstyled(part.content);
+        const isBare = [label, `http://${label}`].includes(part.url) || !part.url.startsWith('http');
+        return isBare
+          ? inside(part.content, 'underline')
+          : `${inside(part.content)} (${run(saidText(part.url), 'underline')})`;
+      }
+      default:
+        return part satisfies never;
+    }
+  };
+  const texts = parts.map(one);
+  return texts
+    .map((text, at) => {
+      const isApart = at > 0 && parts.slice(at - 1, at + 1).some(isBlock);
+      return isApart && !text.startsWith('\n') && texts[at - 1]?.endsWith('\n') !== true ? `\n${text}` : text;
+    })
+    .join('');
+}

@@ -1,0 +1,89 @@
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { createClient, type DeviceClient } from '../../../src/client/index.ts';
+import type { Paint } from '../../../src/client/terminal/styled-text.ts';
+import { serveChat, type ServedChat } from '../../support/served-chat.ts';
+import { until } from '../../support/until.ts';
+import { fakeTerminal, tagged } from './fake-terminal.ts';
+
+let chat: ServedChat;
+let ann: DeviceClient;
+
+beforeAll(async () => {
+  chat = await serveChat();
+  ann = createClient({ nodes: [chat.address], as: 'device', onMessage: () => undefined });
+  await ann.createAccount('ann');
+  await ann.setName('Anna Müller');
+  await ann.createRoom('#den');
+});
+
+afterAll(async () => {
+  await ann.close();
+  await chat.stop();
+});
+
+const open = (paint?: Paint) =>
+  fakeTerminal({ nodes: [{ id: 'n1', host: '127.0.0.1', port: chat.port }] }, paint);
+
+async function signedUp(name: string, paint?: Paint) {
+  const terminal = open(paint);
+  await terminal.type(name, `${name} is a new account`);
+  await terminal.type('', `${name}> `);
+  return terminal;
+}
+
+it('asks for a name, creates the account, and logs in to it the next time', async () => {
+  const first = open();
+  await first.shows('Your name: ');
+  await first.type('Zoë Weiß', 'Try Zoe.Weiss.');
+  await first.type('zoe', 'zoe is a new account');
+  await first.type('open sesame', 'zoe> ');
+  await first.quit();
+  const second = open();
+  await second.type('Zoe', 'Password for Zoe');
+  await second.type('wrong', 'Wrong password');
+  await second.type('zoe123', 'Password for zoe123');
+  await second.type('open sesame', 'zoe> ');
+  await second.quit();
+  expect(first.screen() + second.screen()).not.toContain('sesame');
+});
+
+it('creates no account for a mistyped name if the question is canceled', async () => {
+  const terminal = open();
+  await terminal.type('anm', 'anm is a new account');
+  await terminal.type('\u0003', 'back): \n');
+  await terminal.logIn('ann');
+  await terminal.quit();
+  expect(await ann.people('anm')).toEqual([]);
+});
+
+it('shows display names, dim times and markup, live and in results, and follows a new name', async () => {
+  const bob = await signedUp('bob', tagged);
+  await bob.type('/join #den', 'bob → #den');
+  await ann.send('#den', 'a **new** line');
+  await bob.shows('</> ann (Anna Müller): a <bold>new</> line');
+  expect(bob.screen()).toMatch(/<dim>[\w ]*\d\d:\d\d<\/> ann \(Anna Müller\): a <bold>new/);
+  await ann.setName('Anna Schmidt');
+  // The notice of the change comes before this reply.
+  await bob.type('/people schmidt', 'Anna Schmidt');
+  await ann.send('#den', 'hello @bob');
+  await bob.shows('<bold><yellow>ann (Anna Schmidt)</></>: hello <bold>@bob</>');
+  await bob.type('/search new', '</> #den ann (Anna Schmidt): a <bold>new</> line');
+  await bob.quit();
+});
+
+it('leaves markup as it was typed where colours are off', async () => {
+  const cleo = await signedUp('cleo');
+  await ann.send('cleo', '~~not~~ today');
+  await cleo.shows('to you: ~~not~~ today');
+  await cleo.quit();
+});
+
+it('confirms no message, and says once that the recipient is offline', async () => {
+  await (await signedUp('eve')).quit();
+  await until('eve is offline', async () => !(await ann.profile('eve')).isOnline);
+  const dan = await signedUp('dan');
+  await dan.type('/to ann one\rtwo\r/to eve three\rfour\r/list', 'Showing all accounts');
+  await dan.quit();
+  expect(dan.screen().match(/sent to \w+|(?:ann|eve) is offline/g)).toEqual(['eve is offline']);
+  expect((await ann.history('dan')).map(({ text }) => text)).toEqual(['one', 'two']);
+});
