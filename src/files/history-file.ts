@@ -22,7 +22,7 @@ const SIZES: HistoryFileSizes = {
 const MAX_READS = 2;
 /** Above this many queued writes, `put` blocks until one is written. That bounds the memory while a snapshot is loaded. */
 const MAX_QUEUED = 32;
-/** Bytes that nobody has retained for this many sweeps are released. Until then, a snapshot that is being written can still read them. */
+/** Bytes that nobody has retained for this many sweeps are released. Until then, a reader that began before can still finish. */
 const GRACE_SWEEPS = 6;
 
 /** A read of the history file failed or returned wrong bytes. */

@@ -11,6 +11,8 @@ export interface HistoryKeeperParts {
   readonly messages: () => ColdMessages;
   readonly prepare: PrepareSearch;
   readonly sweepEveryMs: number;
+  /** Sweeps wait for an open snapshot, which uses bytes that the current state does not retain. */
+  readonly isSnapshotOpen?: () => boolean;
 }
 
 /** The background work on the history file: retries writes, erases deleted text, and prepares searches. Works on one slab at a time. */
@@ -29,11 +31,11 @@ export class HistoryKeeper {
 
   /** To be called about once a second. A busy node prepares no searches, because that would take processor time from messages. */
   look(nowMs: number, load: 'idle' | 'busy'): void {
-    const { file, messages, sweepEveryMs } = this.#parts;
+    const { file, messages, sweepEveryMs, isSnapshotOpen } = this.#parts;
     this.#load = load;
     file.retry();
     this.#sweptAtMs ??= nowMs;
-    if (nowMs - this.#sweptAtMs >= sweepEveryMs) {
+    if (nowMs - this.#sweptAtMs >= sweepEveryMs && isSnapshotOpen?.() !== true) {
       this.#sweptAtMs = nowMs;
       messages().retain();
       file.sweep();

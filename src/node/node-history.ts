@@ -43,6 +43,7 @@ export function checkReserve(
 interface NodeHistoryParts {
   readonly folderPath: string;
   readonly machine: () => ChatMachine;
+  readonly isSnapshotOpen: () => boolean;
   readonly alarms: Alarms;
   readonly halt: (error: Error) => void;
 }
@@ -67,6 +68,7 @@ export class NodeHistory {
       messages: () => parts.machine().coldMessages,
       prepare: this.#thread.prepare,
       sweepEveryMs: HOUR_MS,
+      isSnapshotOpen: parts.isSnapshotOpen,
     });
   }
 

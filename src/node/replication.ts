@@ -131,6 +131,7 @@ export class Replication {
     this.history = new NodeHistory({
       folderPath: parts.folderPath,
       machine: () => this.machine,
+      isSnapshotOpen: () => this.node.isSnapshotOpen,
       alarms: parts.alarms,
       halt: (error) => parts.halt.because(error),
     });

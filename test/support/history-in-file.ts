@@ -16,12 +16,13 @@ export class SmallHistory {
   }
 
   /** Does the background work of a node that has nothing else to do, for this many hours. */
-  idle(machine: ChatMachine, hours = 0): void {
+  idle(machine: ChatMachine, hours = 0, isSnapshotOpen = false): void {
     const keeper = new HistoryKeeper({
       file: this.file,
       messages: () => machine.coldMessages,
       prepare: (slab, done) => done(searchTextsOf(slab)),
       sweepEveryMs: 3_600_000,
+      isSnapshotOpen: () => isSnapshotOpen,
     });
     for (let hour = 0; hour <= hours; hour++) {
       this.raw.settle();

@@ -147,6 +147,11 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     return this.#replica === null ? null : this.#recordingOf(this.#replica, null);
   }
 
+  /** Whether a snapshot is being taken or loaded. */
+  get isSnapshotOpen(): boolean {
+    return this.#replica?.snapshots.isBusy === true;
+  }
+
   // The peer network's inputs.
 
   greetingFor(peer: NodeId): Greeting {

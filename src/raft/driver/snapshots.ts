@@ -89,6 +89,11 @@ export class Snapshots<Result> {
     return this.#loader.isBusy;
   }
 
+  /** A snapshot is being taken or loaded, so a state other than the current one is in use. */
+  get isBusy(): boolean {
+    return this.#taker.isBusy || this.#loader.isBusy;
+  }
+
   /** The newest snapshot is damaged on this disk, up to this index, and no other has taken its place yet. */
   get damagedAt(): LogIndex | null {
     const damaged = this.#damaged;

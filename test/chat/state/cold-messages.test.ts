@@ -188,6 +188,24 @@ describe('messages in the history file', () => {
     expect(room.chat.machine.recomputeHash()).toBe(room.chat.machine.stateHash());
   });
 
+  it('stay readable for a snapshot that stalls for days', () => {
+    const room = new Room();
+    const { chat, history } = room;
+    const { machine } = chat;
+    room.fill(200);
+    const hash = machine.stateHash();
+    const stalled = machine.takeSnapshot();
+    // The state that follows shares no bytes with the snapshot.
+    restore(machine, piecesOf(machine));
+    history.idle(machine, 48, true);
+    const copy = new ChatMachine();
+    restore(
+      copy,
+      Array.from({ [Symbol.iterator]: () => stalled }, (piece) => piece.slice()),
+    );
+    expect([copy.stateHash(), history.failures]).toEqual([hash, []]);
+  });
+
   it('never reach the file if they are deleted while they are in memory', () => {
     const room = new Room();
     room.chat.do(room.ann, { kind: 'erase', message: messageId(room.say('a secret')) });
