@@ -199,8 +199,8 @@ export function judgeCopies(holders: readonly FileHolder[]): Copies {
     return { spare: null, lacking: [], lost: 0 };
   const newest = known.reduce((one, other) => (other.appliedIndex > one.appliedIndex ? other : one), first);
   // A node that is far behind has not even heard of some files.
-  const unheardBy = ({ count, isCatchingUp }: FilesStatus): number =>
-    Math.max(0, newest.count - (isCatchingUp === true ? 0 : (newest.recent ?? 0)) - count);
+  const unheardBy = ({ count }: FilesStatus): number =>
+    Math.max(0, newest.count - (newest.recent ?? 0) - count);
   // A file that one node has is not lost, even if the others do not know of that copy yet.
   const lost = Math.min(
     Math.max(...known.map((files) => files.lost ?? 0)),
@@ -216,14 +216,20 @@ export function judgeCopies(holders: readonly FileHolder[]): Copies {
     ? []
     : known
         .filter((files) => files.isCatchingUp === true || lackOf(files, files.missing) > 0)
-        .map((files) => ({ node: files.node, files: lackOf(files, files.missing) }));
+        .map((files) => ({
+          node: files.node,
+          files: files.isCatchingUp === true ? 0 : lackOf(files, files.missing),
+        }));
   return { spare: Math.max(0, known.length - lacking.length - 1), lacking, lost };
 }
 
 /** `n1 still lacks 1,203 files, n2 still lacks 12 files` */
 export const lackingText = ({ lacking }: Copies): string =>
   lacking
-    .map(({ node, files }) => `${node} still ${files === 0 ? 'catches up' : `lacks ${filesText(files)}`}`)
+    .map(
+      ({ node, files }) =>
+        `${node} ${files === 0 ? 'is still catching up' : `still lacks ${filesText(files)}`}`,
+    )
     .join(', ');
 
 /** `1,203 files` */

@@ -61,7 +61,7 @@ describe('what the verdict says of files, of which every node should have a copy
         led(lacks(1)),
         up('n3', has),
       ],
-      'cannot lose another node: n1 still lacks 5,000 files, n2 still lacks 1 file',
+      'cannot lose another node: n1 is still catching up, n2 still lacks 1 file',
     ],
   ])('%s', (_, answers, line) => {
     expect(judgeCluster(answers)).toMatchObject({ line: `leader n2, term 7, ${line}`, healthy: true });
