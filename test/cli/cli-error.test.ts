@@ -1,8 +1,13 @@
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { createServer } from 'node:net';
 import { expect, it } from 'vitest';
 import { explain } from '../../src/cli/output.ts';
 import { askHttp } from '../../src/cli/ask-node.ts';
 import { holderKey, newSecret, waysBy } from '../../src/keys/cluster-keys.ts';
+import { BIN } from '../support/command.ts';
 
 it('a node that does not take a key is one sentence, and no stack trace', async () => {
   const node = createServer((socket) => socket.on('error', () => undefined).end());
@@ -17,4 +22,17 @@ it('a node that does not take a key is one sentence, and no stack trace', async 
     sentence: expect.stringMatching(`^${at} rejected this command's key\\. The key was revoked, .*\\.$`),
     exitCode: 1,
   });
+});
+
+it.runIf(process.platform === 'linux')('a command in a deleted folder says so, without a stack trace', () => {
+  const script = 'cd "$1" && rmdir "$1" && exec "$2" "$3" status';
+  const folder = mkdtempSync(join(tmpdir(), 'conclave-deleted-'));
+  const { status, stderr } = spawnSync('sh', ['-c', script, 'sh', folder, process.execPath, BIN], {
+    encoding: 'utf8',
+    timeout: 60_000,
+  });
+  expect([status, stderr]).toEqual([
+    2,
+    'conclave: the current folder has been deleted. Change to another one.\n',
+  ]);
 });
