@@ -21,6 +21,7 @@ export interface NoAnswer {
 }
 
 const TIMEOUT_MS = 1_000;
+const SILENT = 'does not answer';
 const OK = 200;
 
 /** What version 0.1.0 does not say of itself, as it is: a cluster is upgraded node by node, and looked at meanwhile. */
@@ -42,6 +43,10 @@ export async function askNode(
   if (answer.status?.node !== node) return down(`${atOf(http)} is not node ${node}`);
   return { kind: 'up', node, status: answer.status };
 }
+
+/** Whether a node ran out of time. Unlike one whose port is closed, it may be running. */
+export const isSilent = (answer: NodeAnswer): boolean =>
+  answer.kind === 'down' && answer.why.endsWith(SILENT);
 
 /** What became of asking an address; `status` is null if it is no node that listens there. */
 type AddressAnswer =
@@ -245,7 +250,7 @@ function ask(at: string, path: string, asked: HttpRequest, way: Way): Promise<Ht
     function fail(error: Error): void {
       clearInterval(timer);
       if (error instanceof RequestError) return reject(error);
-      const why = looks === LOOKS ? 'does not answer' : whyNot(error);
+      const why = looks === LOOKS ? SILENT : whyNot(error);
       reject(new RequestError(why, wasSent, { cause: error }));
     }
   });
@@ -260,7 +265,7 @@ function provingBy(key: SharedKey, timeoutMs: number): NonNullable<RequestOption
       done(error, socket);
       socket.destroy();
     };
-    const timer = setTimeout(() => fail(new RequestError('does not answer', false)), timeoutMs);
+    const timer = setTimeout(() => fail(new RequestError(SILENT, false)), timeoutMs);
     const refuse = (cause?: Error): void =>
       fail(
         new UnprovedError(

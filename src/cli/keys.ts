@@ -11,6 +11,8 @@ import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
 import { configFilePath, loadConfig } from '../config/load-config.ts';
 import { decodeText } from '../config/config-error.ts';
 import { askCluster, askFrom } from './ask-cluster.ts';
+import { isSilent, type NodeAnswer } from './ask-node.ts';
+import { keysStatusOf } from '../node/node-keys.ts';
 import { isThisMachine } from './preflight.ts';
 import { programFile } from '../config/folders.ts';
 import { inWords } from '../node/in-words.ts';
@@ -89,6 +91,8 @@ function change(
 
 export interface SecretOptions {
   readonly config?: string;
+  /** For `finish`: nodes that need not respond, with commas. */
+  readonly without?: string;
 }
 
 const answer = (...lines: readonly string[]): number => {
@@ -214,12 +218,14 @@ export async function finishSecret(options: SecretOptions): Promise<number> {
   if (older.length === 0 && keys.plainPeers === 'refused')
     return answer(`Nothing to do: ${file} contains one secret, and nodes without it cannot connect.`);
   const nodes = await placesOfMembers(config);
-  const { answers } = await askCluster({ config: config.file });
+  const answers = await askPatiently(config, options.without?.split(',') ?? []);
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
-  const files = new Set(up.map((status) => status.keys?.file ?? null));
+  const behind = up.filter((status) => status.keys?.file !== keysStatusOf(keys).file).map(({ node }) => node);
   if (up.length === 0) throw new CliError('no node responds. Start the nodes first.');
-  if (files.size > 1 || files.has(null))
-    throw new CliError('not all nodes have the new secret yet. To see which: npx --no conclave status');
+  if (behind.length > 0)
+    throw new CliError(
+      `not all nodes have the new secret yet: ${file} is not in use on ${inWords(behind)}. For the next step: npx --no conclave status`,
+    );
   const down = answers.flatMap((answer) => (answer.kind === 'down' ? [answer.node] : []));
   // Their keys were made of the old secret.
   const operators = older.length === 0 ? keys.operators : [];
@@ -235,6 +241,25 @@ export async function finishSecret(options: SecretOptions): Promise<number> {
     '',
     ...steps([['Copy the file to the other machines:', copyCommands(nodes, [file])]]),
   );
+}
+
+/** Each try waits a second. */
+const TRIES = 10;
+
+/** Asks again while a node is silent, because it may be running with the old secret. */
+async function askPatiently(
+  { file }: ClusterConfig,
+  without: readonly string[],
+): Promise<readonly NodeAnswer[]> {
+  for (let tried = 1; ; tried += 1) {
+    const { answers } = await askCluster({ config: file });
+    const silent = answers.filter((it) => isSilent(it) && !without.includes(it.node)).map(({ node }) => node);
+    if (silent.length === 0) return answers;
+    if (tried === TRIES)
+      throw new CliError(
+        `${inWords(silent)} did not respond in time. A node that still has the old secret would be cut off, so try again. If the machine is down, run: npx --no conclave secret finish --without ${[...without, ...silent].join()}`,
+      );
+  }
 }
 
 /** What is to be typed, with a number and a sentence each. */

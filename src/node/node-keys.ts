@@ -28,6 +28,7 @@ class NodeKeys {
   #find: FindOperator;
   #ways: readonly Way[];
   #status: KeysStatus;
+  #operators: ClusterKeys['operators'];
   /** Called when the ways in which nodes connect have changed. */
   onWays: () => void = () => undefined;
 
@@ -38,7 +39,8 @@ class NodeKeys {
     const keys = parseSecretFile(bytes, file);
     this.#find = operatorFinder(keys);
     this.#ways = waysOf(keys);
-    this.#status = statusOf(keys);
+    this.#status = keysStatusOf(keys);
+    this.#operators = keys.operators;
     this.#checkRights(alarms);
     this.#watched = new WatchedFiles([file], [bytes], {
       changed: ([written]) => {
@@ -66,6 +68,12 @@ class NodeKeys {
 
   readonly findOperator: FindOperator = (identity) => this.#find(identity);
 
+  /** The key that is named like this account: `anna` or `anna-laptop` for Anna. */
+  operatorKeyOf(account: string): string | undefined {
+    const wanted = account.toLowerCase();
+    return this.#operators.find(({ name }) => name === wanted || name.split(/[._-]/).includes(wanted))?.name;
+  }
+
   close(): Promise<void> {
     return this.#watched.close();
   }
@@ -73,7 +81,8 @@ class NodeKeys {
   #take(keys: ClusterKeys): void {
     this.#find = operatorFinder(keys);
     this.#ways = waysOf(keys);
-    this.#status = statusOf(keys);
+    this.#status = keysStatusOf(keys);
+    this.#operators = keys.operators;
     this.onWays();
   }
 
@@ -108,7 +117,7 @@ const isOpenToOthers = ({ peer, client, http, clientTls, https, publicUrl }: Nod
 const waysOf = ({ secrets, plainPeers }: ClusterKeys): readonly Way[] =>
   waysBy(secrets.map(peerKey), plainPeers);
 
-function statusOf(keys: ClusterKeys): KeysStatus {
+export function keysStatusOf(keys: ClusterKeys): KeysStatus {
   const { secrets, plainPeers, operators } = keys;
   const [newest = ''] = secrets;
   const contents = JSON.stringify([secrets, plainPeers, operators.map(({ name, id }) => [name, id])]);

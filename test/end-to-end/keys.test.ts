@@ -117,6 +117,23 @@ describe.runIf(IS_DEEP)('a cluster that had no secret', () => {
     expect(crowd.raised.ids.map((id) => crowd.raised.process(id).pid)).toEqual(pids);
   });
 
+  it('does not finish a change of the secret while a node is too slow to tell which it has', async () => {
+    const slow = await crowd.raised.follower();
+    crowd.raised.signal(slow, 'SIGSTOP');
+    expect((await conclave('secret', 'new')).code).toBe(0);
+    const refused = await conclave('secret', 'finish').finally(() => crowd.raised.signal(slow, 'SIGCONT'));
+    expect([refused.code, readSecretFile(secretFile()).secrets.length]).toEqual([2, 2]);
+    expect(refused.stderr).toMatch(new RegExp(`secret finish --without .*${slow}`));
+    await untilKeys({ secrets: 2, plainPeers: 'refused' });
+    crowd.raised.signal(slow, 'SIGSTOP');
+    const finished = await conclave('secret', 'finish', '--without', slow).finally(() =>
+      crowd.raised.signal(slow, 'SIGCONT'),
+    );
+    expect(finished.stdout).toContain(`${slow} did not respond. Copy the file there`);
+    await untilKeys({ secrets: 1, plainPeers: 'refused' });
+    await crowd.untilHeard();
+  });
+
   it('keeps its keys when their file is spoiled, and says so, also of rights that are too wide', async () => {
     const before = readFileSync(secretFile());
     writeFileSync(secretFile(), before.subarray(0, 200));
