@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { Argument, Command, InvalidArgumentError } from 'commander';
+import { Argument, Command, InvalidArgumentError, Option } from 'commander';
 import { NEWEST, VERSION_WITH_IMPORT_UPDATES, VERSION_WITH_SHARED_SETTINGS } from '../chat/newest-rules.ts';
 import type { ReplayOptions } from './replay.ts';
 import type { OrderKind } from '../chat/orders/order.ts';
@@ -94,7 +94,19 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
     .option(...CONFIG_OPTION)
     .option(...ASK_OPTION)
     .option('--mail-to <address>', 'have each node send a test email to this address')
-    .action(async (options: DoctorOptions) => ends((await import('./doctor.ts')).doctorCommand(options)));
+    .addOption(
+      new Option(
+        '--bundle [file]',
+        'write a file to attach to a request for help, without messages or secrets',
+      )
+        .preset('conclave-bundle.txt')
+        .conflicts('mailTo'),
+    )
+    .action(async ({ bundle, ...options }: DoctorOptions & { bundle?: string }) =>
+      bundle === undefined
+        ? ends((await import('./doctor.ts')).doctorCommand(options))
+        : ends((await import('./bundle.ts')).bundleCommand(bundle, options)),
+    );
   program
     .command('replay')
     .description('write a page that shows the last election step by step')
@@ -361,6 +373,7 @@ function addKeysCommands(program: Command, ends: Ends): void {
   secret
     .command('finish')
     .description('stop accepting the old secret, once all nodes have the new one')
+    .option('--without <ids>', 'do not wait for these nodes, which do not respond (comma-separated)')
     .option(...CONFIG_OPTION)
     .action(async (options: SecretOptions) =>
       ends(secrets().then(({ finishSecret }) => finishSecret(options))),

@@ -6,7 +6,7 @@ import { ignoredWords, type IgnoredSetting } from '../config/shared-settings.ts'
 import { inWords } from '../node/in-words.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
 import type { ClusterAnswers } from './ask-cluster.ts';
-import { askHttp } from './ask-node.ts';
+import { askHttp, type NodeAnswer } from './ask-node.ts';
 
 export interface SettingsOf {
   /** A node, or the file of a configuration. */
@@ -74,27 +74,37 @@ export function ignoredSettings(
   };
 }
 
-const TIMEOUT_MS = 1_000;
+const TIMEOUT_MS = 5_000;
 
 /** What each node that is up answers at `/settings`. */
 export async function settingsOfNodes(
-  { answers, members, ways }: ClusterAnswers,
+  cluster: ClusterAnswers,
   config: ClusterConfig | null,
 ): Promise<readonly SettingsOf[]> {
-  const asked = answers.map(async ({ kind, node }) => {
-    const member = members.find(({ id }) => id === node)?.http ?? '';
-    const http = parseAddress(member) ?? config?.nodes.find(({ id }) => id === node)?.http;
-    if (kind === 'down' || http === undefined) return [];
-    try {
-      const at = formatAddress(dialAddress(http));
-      const reply = await askHttp(at, '/settings', { timeoutMs: TIMEOUT_MS, ways });
-      return reply.status === 200 ? [{ of: node, settings: reply.json() }] : [];
-    } catch {
-      // It answered a moment ago: what is wrong with it is told by the others.
-      return [];
-    }
-  });
-  return (await Promise.all(asked)).flat();
+  const asked = cluster.answers.map(async (answer) => ({
+    of: answer.node,
+    settings: await askPath(answer, '/settings', cluster, config),
+  }));
+  return (await Promise.all(asked)).filter(({ settings }) => settings !== undefined);
+}
+
+/** What a node responds to a GET request; undefined if it is down or refuses. */
+export async function askPath(
+  { kind, node }: NodeAnswer,
+  path: string,
+  { members, ways }: ClusterAnswers,
+  config: ClusterConfig | null,
+): Promise<unknown> {
+  const member = members.find(({ id }) => id === node)?.http ?? '';
+  const http = parseAddress(member) ?? config?.nodes.find(({ id }) => id === node)?.http;
+  if (kind === 'down' || http === undefined) return undefined;
+  try {
+    const reply = await askHttp(formatAddress(dialAddress(http)), path, { timeoutMs: TIMEOUT_MS, ways });
+    return reply.status === 200 ? reply.json() : undefined;
+  } catch {
+    // It answered a moment ago: what is wrong with it is told by the others.
+    return undefined;
+  }
 }
 
 const isAdvertised = (group: string): boolean => (ADVERTISED as readonly string[]).includes(group);

@@ -34,6 +34,20 @@ const OUTSIDE_TIMEOUT_MS = 30_000;
  * @returns the exit code: 0 if there is nothing to do, else 1.
  */
 export async function doctorCommand(options: DoctorOptions): Promise<number> {
+  const { findings, cluster } = await diagnose(options, 'all');
+  say(report(findings, cluster.answers, coloursFor(process.stdout)));
+  return findings.toDo.length === 0 ? EXIT.ok : EXIT.failed;
+}
+
+export interface Diagnosis {
+  readonly config: ClusterConfig | null;
+  readonly cluster: ClusterAnswers;
+  readonly settings: readonly SettingsOf[];
+  readonly findings: Findings;
+}
+
+/** @param scope `nodes-only` skips webhooks, sign-on and email, whose findings name users. */
+export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-only'): Promise<Diagnosis> {
   const faults: string[] = [];
   const config = configHere(options, (fault) => faults.push(fault.message));
   const quietly = { ...options, onFault: () => undefined };
@@ -41,8 +55,9 @@ export async function doctorCommand(options: DoctorOptions): Promise<number> {
   const here =
     config === null || faults.length > 0 ? [] : [{ of: config.file, settings: comparedSettings(config) }];
   const settings = [...here, ...(await settingsOfNodes(cluster, config))];
-  const webhooks = await webhooksOf(quietly);
-  const { wrong: outside, notes } = await outsideOf(cluster, options.mailTo ?? '');
+  const webhooks = scope === 'all' ? await webhooksOf(quietly) : [];
+  const { wrong: outside, notes } =
+    scope === 'all' ? await outsideOf(cluster, options.mailTo ?? '') : { wrong: [], notes: [] };
   const found = examine({
     ...cluster,
     config: faults.length > 0 ? null : config,
@@ -56,8 +71,7 @@ export async function doctorCommand(options: DoctorOptions): Promise<number> {
     toDo: [...unreported(faults, cluster.answers), ...found.toDo],
     known: [...(found.known ?? []), ...notes, ...(outside.length === 0 ? lettersTo(options.mailTo) : [])],
   };
-  say(report(findings, cluster.answers, coloursFor(process.stdout)));
-  return findings.toDo.length === 0 ? EXIT.ok : EXIT.failed;
+  return { config, cluster, settings, findings };
 }
 
 /** Only their reader knows whether they came. */
@@ -319,6 +333,7 @@ function fullInMs(freeBytes: number, { bytes, inMs }: DiskStatus['shrunk']): num
 
 /** Until older ones have gone, files may be above their limit by so much. */
 const ABOVE = 1 / 8;
+const MEGABYTE = 2 ** 20;
 
 /** Whether all nodes have all pictures and files, what they take, and how much more they may take. Pure. */
 function files(up: readonly NodeStatus[], { copies, spare, healthy }: Verdict): Findings {
@@ -350,11 +365,15 @@ function files(up: readonly NodeStatus[], { copies, spare, healthy }: Verdict): 
 function tooSmall({ files: held, disk }: NodeStatus): readonly string[] {
   if (held?.mostBytes === undefined || !disk) return [];
   const toCome = held.mostBytes * (1 + ABOVE) - held.bytes;
-  return disk.freeBytes >= toCome
-    ? []
-    : [
-        `the disk has ${sizeWords(disk.freeBytes)} free, but the file limit allows ${sizeWords(toCome)} more. Use a larger disk, or lower the limit, for example: npx --no conclave limits filesMB=2000`,
-      ];
+  if (disk.freeBytes >= toCome) return [];
+  const fitsMB = 100 * Math.floor((held.bytes + disk.freeBytes - LEAST_BYTES) / (1 + ABOVE) / MEGABYTE / 100);
+  const cure =
+    fitsMB * MEGABYTE > held.bytes
+      ? `, or lower the limit: npx --no conclave limits filesMB=${fitsMB}`
+      : ' or free up space. A limit that fits this disk would delete the oldest files';
+  return [
+    `the disk has ${sizeWords(disk.freeBytes)} free, but the file limit allows ${sizeWords(toCome)} more. Use a larger disk${cure}`,
+  ];
 }
 
 /** As the alert `ConclaveNoBackup` has it: one is made every night. */

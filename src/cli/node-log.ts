@@ -3,6 +3,7 @@ import type { Logger } from 'pino';
 import pino from 'pino';
 import type { ClusterConfig } from '../config/cluster-config.ts';
 import type { NodeId } from '../base/ordered-log.ts';
+import type { RecentLog } from '../node/recent-log.ts';
 import { asTypedHere, coloursFor, visibleJson, type Colours, type Style } from './output.ts';
 import { journalPrefix } from './systemd.ts';
 
@@ -13,14 +14,24 @@ const MAX_WAITING_BYTES = 1_048_576;
  * The log of a node, on standard output. A reader that stops reading, or goes away, costs lines and never stops the node.
  * @param form `lines`: readable, for a terminal. `json`: one JSON object a line, for programs.
  */
-export function openNodeLog(config: ClusterConfig, node: NodeId, form: 'lines' | 'json'): Logger {
+export function openNodeLog(
+  config: ClusterConfig,
+  node: NodeId,
+  form: 'lines' | 'json',
+  recent?: RecentLog,
+): Logger {
   const options = { level: config.log.level, base: { node } };
   const paint = coloursFor(process.stdout);
   const shown =
     form === 'json'
       ? forPrograms
       : (line: string) => `${formatLogLine(asTypedHere(line.trimEnd()), paint)}\n`;
-  return pino(options, { write: (line) => writeIfRoom(process.stdout, shown(line)) });
+  return pino(options, {
+    write(line) {
+      recent?.add(line);
+      writeIfRoom(process.stdout, shown(line));
+    },
+  });
 }
 
 /** A person reads them, too: `journalctl` leaves out lines with control characters. */

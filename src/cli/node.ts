@@ -4,6 +4,7 @@ import type { Socket } from 'node:net';
 import { getHeapStatistics } from 'node:v8';
 import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../config/cluster-config.ts';
 import { NODE_ID_PATTERN } from '../config/cluster-schema.ts';
+import { RecentLog } from '../node/recent-log.ts';
 import { THIS_RELEASE, type Release } from '../node/release.ts';
 import type { RunningNode } from '../node/start-node.ts';
 import { ConfigError, missingNodeError } from '../config/config-error.ts';
@@ -51,9 +52,10 @@ export async function nodeCommand(
     if (options.join === undefined) refuseMisspelledDataDir(config, node.id);
     await preflight(config, [node]);
     const lines = options.pretty === true || (process.stdout.isTTY && parent === null);
-    const logger = openNodeLog(config, node.id, lines ? 'lines' : 'json');
+    const recent = new RecentLog();
+    const logger = openNodeLog(config, node.id, lines ? 'lines' : 'json', recent);
     for (const sentence of sentences) logger.info(sentence);
-    return await runNode({ config, node, logger, release }, parent);
+    return await runNode({ config, node, logger, recent, release }, parent);
   } catch (error) {
     return report(error, parent);
   }
@@ -141,6 +143,7 @@ interface Run {
   readonly config: ClusterConfig;
   readonly node: NodeConfig;
   readonly logger: Logger;
+  readonly recent: RecentLog;
   readonly release: Release;
 }
 
@@ -177,13 +180,15 @@ async function runNode(run: Run, parent: ParentChannel | null): Promise<number> 
     onStopSignals({ stop, stopNow: () => resolve(EXIT.failed) });
     parent?.onParentGone(() => stop('the parent process exited'));
   });
-  return Promise.race([asked, live()]);
+  const code = await Promise.race([asked, live()]);
+  if (running !== null) run.recent.save(nodeDataDir(run.config, run.node.id));
+  return code;
 }
 
-async function startWithKey({ config, node, logger, release }: Run): Promise<RunningNode> {
+async function startWithKey({ config, node, logger, recent, release }: Run): Promise<RunningNode> {
   const { startNode } = await import('../node/start-node.ts');
   try {
-    return await startNode({ config, nodeId: node.id, logger, release });
+    return await startNode({ config, nodeId: node.id, logger, release, recentLog: recent.lines });
   } catch (error) {
     throw withConfigKey(error, config, node);
   }

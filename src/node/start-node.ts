@@ -50,6 +50,8 @@ interface StartNodeOptions {
   readonly nodeId: NodeId;
   readonly logger: Logger;
   readonly release: Release;
+  /** The last lines that `logger` has written. */
+  readonly recentLog?: readonly string[];
 }
 
 /** A node that runs in this process. */
@@ -119,7 +121,7 @@ const IRC_NEWS_PATH = '/irc-news';
 const FEW_CONNECTIONS = 1_000;
 
 async function openServices(
-  { config: read, logger, release }: StartNodeOptions,
+  { config: read, logger, release, recentLog = [] }: StartNodeOptions,
   self: NodeConfig,
   { folder, halt, alarms, watch, open }: Opened,
 ): Promise<RunningNode> {
@@ -255,6 +257,7 @@ async function openServices(
     files,
     site: ownSite,
     nodesOfSite,
+    operatorKeyOf: (account) => keys?.operatorKeyOf(account),
   };
   files.peerServer.takers.set(RESETS_PATH, (body) =>
     replication.loginsAndMail.accountMail.resets.receive(body),
@@ -274,7 +277,10 @@ async function openServices(
     listenHosts: await listenHosts(self.http),
     alsoOn: self.https === undefined ? [] : await listenHosts(self.https),
     source,
-    admin: adminSource(parts, () => openBackup(replication, folder, backupNotes)),
+    admin: {
+      ...adminSource(parts, () => openBackup(replication, folder, backupNotes)),
+      recentLog: () => recentLog,
+    },
     metrics: new NodeMetrics({
       raft: replication.raftCounts,
       pipe: service.counts,
@@ -384,6 +390,7 @@ interface NodeParts {
   readonly site: () => string | null;
   /** The same for all nodes. */
   readonly nodesOfSite: () => readonly SiteNode[];
+  readonly operatorKeyOf: (account: string) => string | undefined;
 }
 
 /** What the routes for operators ask of the node. */
@@ -416,6 +423,7 @@ function adminSource(parts: NodeParts, openBackup: NonNullable<AdminSource['open
       page: site,
       pages: () => [...new Set(nodesOfSite().map(({ url }) => url))],
       mail: (to, subject, text) => replication.loginsAndMail.accountMail.send({ to, subject, text }),
+      operatorKeyOf: parts.operatorKeyOf,
       views: () => replication.machine.people(),
       conversations: () => replication.machine.conversations(),
       operate: (by, order, done) => {

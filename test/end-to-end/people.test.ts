@@ -145,6 +145,20 @@ describe('conclave people', () => {
     expect(await typed('1|lena|secret')).toContain('Success');
   });
 
+  it('lists changes of limits in the journal, and no invitation for them', async () => {
+    const limits = (...changes: readonly string[]) => Command.run(['limits', ...changes], raised.folder);
+    expect((await limits('historyDays=900', 'fileMB=30')).code).toBe(0);
+    expect((await limits('historyDays=0')).code).not.toBe(0);
+    const journal = await until('the journal has the change', async () => {
+      const text = await printed('journal');
+      return text.includes('limits') ? text : undefined;
+    });
+    expect(journal.match(/this machine +limits .*/g)).toEqual([
+      expect.stringMatching(/ historyDays=900 fileMB=30$/),
+    ]);
+    expect(await printed('invitations')).not.toContain('historyDays');
+  });
+
   it('lets people change their own password, which logs them out elsewhere', async () => {
     const [here, there] = [await raised.connect('n1'), await raised.connect('n2')];
     await here.ask('1|kim|old|one');

@@ -26,6 +26,8 @@ export interface AdminSource {
   recording(): string | null;
   /** The page of `conclave replay`. Rejects with a message for the operator. */
   replayPage(): Promise<string>;
+  /** The last lines of its log. */
+  recentLog?(): readonly string[];
   /** `host:port` of a member's HTTP server; null if it is unknown. */
   httpOf(node: string): string | null;
   /** The limits of conversations; null before version 2 of the rules. */
@@ -87,6 +89,8 @@ export interface PeopleSource {
   pages?(): readonly string[];
   /** Sends a letter. `off`: the cluster has no mail server. */
   mail?(to: string, subject: string, text: string): 'sent' | 'off';
+  /** The name of the operator key that is named like this account, if there is one. */
+  operatorKeyOf?(account: string): string | undefined;
   /** Carries out an order on the whole cluster; calls back once. */
   operate(by: string, order: Order, done: TaskDone): void;
 }

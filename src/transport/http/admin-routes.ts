@@ -27,6 +27,7 @@ import {
   type AdminSource,
 } from './admin-answers.ts';
 import { admits } from './admin-guard.ts';
+import { limitsDeed, type AuditNote } from './audit-notes.ts';
 import { addImportRoutes } from './import-routes.ts';
 import { PeopleRequests, addPeopleRoutes, backupDeed } from './people-routes.ts';
 import { addSettingsRoute } from './settings-routes.ts';
@@ -47,6 +48,7 @@ export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void 
   app.get('/recording', admits('operators'), (_request, reply) =>
     reply.type('application/json').send(source.recording() ?? 'null'),
   );
+  app.get('/log', admits('operators'), () => ({ lines: source.recentLog?.() ?? [] }));
   app.post('/members', admits('own-machine'), (request, reply) =>
     requests.take(request, reply, NewMemberBody, (member) => ({ kind: 'add-member', member })),
   );
@@ -234,7 +236,12 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
     const why = await objection(source, changes);
     if (why !== null) return send(reply, why);
     source.note(request.operator, `${request.method} ${request.url}`);
-    return send(reply, await carryOut(source, changes));
+    const outcome = await carryOut(source, changes);
+    if (outcome.code === 'done' && changes.length > 0) {
+      const note = limitsDeed(request.operator, changes.map((change) => change.join('=')).join(' '));
+      await withSignsOfLife(reply, () => noteInJournal(source, note));
+    }
+    return send(reply, outcome);
   });
 }
 
@@ -308,7 +315,7 @@ function addBackupRoute(app: FastifyInstance, source: AdminSource): void {
     source.note(request.operator, 'GET /backup');
     const file = await withSignsOfLife(reply, async () => {
       const opened = await source.openBackup();
-      if (typeof opened === 'object') await noteInJournal(source, request.operator);
+      if (typeof opened === 'object') await noteInJournal(source, backupDeed(request.operator));
       return opened;
     });
     if (typeof file !== 'object') return send(reply, { code: 'refused', message: file });
@@ -318,10 +325,9 @@ function addBackupRoute(app: FastifyInstance, source: AdminSource): void {
   });
 }
 
-/** A backup that cannot be noted in the journal is made anyway: it is needed most when the cluster cannot write. The node's log mentions it in any case. */
-async function noteInJournal({ people, ...source }: AdminSource, operator: string): Promise<void> {
+/** An action stands even if it cannot be noted: a backup is needed most when the cluster cannot write. The node's log mentions it in any case. */
+async function noteInJournal({ people, ...source }: AdminSource, { by, order }: AuditNote): Promise<void> {
   if (people.views() === null) return;
-  const { by, order } = backupDeed(operator);
   await new PeopleRequests(people, source).order(by, order);
 }
 

@@ -29,8 +29,10 @@ import { addressesIn } from '../../chat/state/login-and-mail.ts';
 import { ExportPages, exportPage, shown, type ExportPage } from './person-export.ts';
 import { ADDRESS_LIST } from './address-list.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
-import type { Deed } from '../../chat/state/people.ts';
+import { shownDeed } from './audit-notes.ts';
 import { hashed } from '../pipe/password-hasher.ts';
+
+export { backupDeed } from './audit-notes.ts';
 
 /** Accounts that one page looks at: a list with few matches is read in several. */
 const MAX_LOOKS = 20_000;
@@ -157,7 +159,8 @@ function addOrderRoute(
           const webhooks = requests.webhooksOf(subject);
           const [page, pages] = [source.page?.() ?? null, source.pages?.() ?? []];
           const told = { subject, count, secret, page, pages, webhooks };
-          const message = says(told as never, withPath(body));
+          const key = kind === 'ban' || kind === 'delete' ? source.operatorKeyOf?.(subject) : undefined;
+          const message = says(told as never, withPath(body)) + (key === undefined ? '' : toRevoke(key));
           return done(
             `${message}${requests.mailed(withPath(body), page === null ? message : invitationTo(`${page}/#invitation=${secret}`, withPath(body)))}`,
             {
@@ -170,6 +173,9 @@ function addOrderRoute(
     },
   });
 }
+
+const toRevoke = (key: string): string =>
+  `\nThe operator key ${key} still works. If it is this user's, run on a machine of the cluster: npx --no conclave keys revoke ${key}`;
 
 /** What the cluster keeps of a secret. */
 async function storedOf(secret: string, as: OrderKind['secret']): Promise<string> {
@@ -353,32 +359,6 @@ const ListQuery = z.strictObject({
   max: z.coerce.number().int().min(1).max(1_000).default(100),
   name: z.string().max(64).default(''),
 });
-
-/** A mark that no operator's name can contain. */
-const MARK = ', backup';
-
-/** A deed as operators read it. */
-type ShownDeed = Omit<Deed, 'what'> & { readonly what: Deed['what'] | 'backup' };
-
-/**
- * Notes in the journal that an operator read the whole chat. The chat's rules know no such deed up to version 3, and must not learn one: so it is written as
- * an invitation that is already used up, and the operator's name gets a mark that no name can contain. Earlier releases show it as such.
- */
-export const backupDeed = (operator: string): { readonly by: string; readonly order: Order } => ({
-  by: `${operator}${MARK}`,
-  order: {
-    kind: 'invite',
-    key: invitationKeyOf(oneTimeSecret()),
-    uses: 0,
-    forMs: 0,
-    note: 'no invitation: the whole chat was read for a backup',
-  },
-});
-
-const shownDeed = (deed: Deed): ShownDeed =>
-  deed.what === 'invite' && deed.by.endsWith(MARK)
-    ? { ...deed, by: deed.by.slice(0, -MARK.length), what: 'backup', subject: 'the whole chat', note: '' }
-    : deed;
 
 /** No characters that are easily confused when read aloud or written down. */
 const LETTERS = 'abcdefghjkmnpqrstuvwxyz23456789';

@@ -126,6 +126,19 @@ describe('the doctor', () => {
     ]);
   });
 
+  it('advises a change of limits only while a majority of the disks can store it', () => {
+    const disk = { freeBytes: 5 * GB, sizeBytes: 100 * GB, shrunk: { bytes: 0, inMs: DAY_MS } };
+    const small = { ...WELL, disk, files: { count: 1, bytes: GB, missing: 0, mostBytes: 10 * GB } };
+    const full = { ...small, diskFull: true, disk: { ...disk, freeBytes: 0 } };
+    const advice = (third: Partial<NodeStatus>): string =>
+      examined({
+        answers: [up('n1', full), up('n2', { ...small, role: 'leader' }), up('n3', third)],
+      }).toDo.join('\n');
+    expect(advice(small)).toContain('conclave limits');
+    expect(advice(full)).toContain('read-only: disk full on n1 and n3');
+    expect(advice(full)).not.toContain('conclave limits');
+  });
+
   it('tells how much files take, and finds disks that are too small for their limit', () => {
     const held = { count: 1_200, bytes: 3 * GB, missing: 0, mostBytes: 10 * GB };
     const answers = nodes({ files: held });
@@ -136,7 +149,12 @@ describe('the doctor', () => {
     );
     const disk = { freeBytes: 5 * GB, sizeBytes: 100 * GB, shrunk: { bytes: 0, inMs: DAY_MS } };
     expect(toDo({ disk, files: held })).toEqual([
-      'n1: the disk has 5 GB free, but the file limit allows 8.3 GB more. Use a larger disk, or lower the limit, for example: npx --no conclave limits filesMB=2000',
+      'n1: the disk has 5 GB free, but the file limit allows 8.3 GB more. Use a larger disk, or lower the limit: npx --no conclave limits filesMB=5900',
+    ]);
+    expect(toDo({ disk: { ...disk, freeBytes: 1.2 * GB }, files: held })).toEqual([
+      expect.stringMatching(
+        /Use a larger disk or free up space\. A limit that fits this disk would delete the oldest files$/,
+      ),
     ]);
   });
 

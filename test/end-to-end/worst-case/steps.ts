@@ -288,9 +288,16 @@ export const HTTP_STEPS: Readonly<Record<string, Step>> = Object.fromEntries([
   ...['/status', '/healthz', '/readyz', '/metrics', '/metrics/targets', '/nodes', '/settings', '/limits'].map(
     (path) => [`GET ${path}`, request((attempt) => attempt.get(path), DONE, 100)] as const,
   ),
-  ...['/registration', '/invitations', '/webhooks', '/journal', '/files', '/import', '/recording'].map(
-    (path) => get(path, DONE, 1),
-  ),
+  ...[
+    '/registration',
+    '/invitations',
+    '/webhooks',
+    '/journal',
+    '/files',
+    '/import',
+    '/recording',
+    '/log',
+  ].map((path) => get(path, DONE, 1)),
   get('/people?name=nobody', DONE, 1),
   get('/replay', REFUSED),
   post('/replay/links', { token: 'a'.repeat(32) }),

@@ -1,0 +1,37 @@
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { NOTES_FOLDER } from '../files/disk.ts';
+
+export const RECENT_LINES = 300;
+const MAX_LINE_LENGTH = 8_000;
+
+const fileIn = (nodeFolder: string): string => join(nodeFolder, NOTES_FOLDER, 'last-log.jsonl');
+
+/** Lines with an `event` are about clients: they hold names and addresses, and a stranger can cause any number of them. */
+export const isAboutNode = (line: string): boolean =>
+  /^\{"level":[3-6]0,/.test(line) && !line.includes('"event":"');
+
+/** The last lines of a node's log, from `info` up, for `conclave doctor --bundle`. */
+export class RecentLog {
+  readonly lines: string[] = [];
+
+  add(line: string): void {
+    if (line.length > MAX_LINE_LENGTH || !isAboutNode(line)) return;
+    if (this.lines.push(line.trimEnd()) > RECENT_LINES) this.lines.shift();
+  }
+
+  /** To be called when the node exits. */
+  save(nodeFolder: string): void {
+    try {
+      // An earlier run may have been another user's.
+      rmSync(fileIn(nodeFolder), { force: true });
+      writeFileSync(fileIn(nodeFolder), this.lines.join('\n'), { mode: 0o600 });
+    } catch {
+      // A full or missing disk must not change how the node exits.
+    }
+  }
+}
+
+/** What a node saved at its last exit. Throws if there is no such file. */
+export const savedLog = (nodeFolder: string): readonly string[] =>
+  readFileSync(fileIn(nodeFolder), 'utf8').split('\n');

@@ -1,0 +1,45 @@
+/*
+ * Journal entries for actions that the chat's rules do not know, and that released rules must not learn. Each is written as an invitation that is already used
+ * up, and the operator's name gets a mark that no name can contain. Earlier releases show it as such.
+ */
+
+import { randomBytes } from 'node:crypto';
+import type { Order } from '../../chat/orders/index.ts';
+import type { Deed } from '../../chat/state/people.ts';
+import { invitationKeyOf } from '../pipe/client-identity.ts';
+
+const MARKED = /^(.*), (backup|limits)$/s;
+const PREFIX = 'no invitation: ';
+
+type Action = 'backup' | 'limits';
+
+export interface AuditNote {
+  readonly by: string;
+  readonly order: Order;
+}
+
+const noteOf = (operator: string, action: Action, text: string): AuditNote => ({
+  by: `${operator}, ${action}`,
+  order: {
+    kind: 'invite',
+    key: invitationKeyOf(randomBytes(16).toString('hex')),
+    uses: 0,
+    forMs: 0,
+    note: `${PREFIX}${text}`,
+  },
+});
+
+export const backupDeed = (operator: string): AuditNote =>
+  noteOf(operator, 'backup', 'the whole chat was read for a backup');
+
+/** @param changes such as `historyDays=30`. */
+export const limitsDeed = (operator: string, changes: string): AuditNote =>
+  noteOf(operator, 'limits', changes);
+
+/** An entry as operators read it. */
+export function shownDeed(deed: Deed): Omit<Deed, 'what'> & { readonly what: Deed['what'] | Action } {
+  const [, by, action] = MARKED.exec(deed.by) ?? [];
+  if (deed.what !== 'invite' || by === undefined) return deed;
+  const note = action === 'limits' ? deed.note.slice(PREFIX.length) : '';
+  return { ...deed, by, what: action as Action, subject: 'the whole chat', note };
+}
