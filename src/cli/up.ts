@@ -187,7 +187,7 @@ class TerminalCluster implements RaisedCluster {
   }
 
   async #tellWhatIsMissing(): Promise<void> {
-    this.#output.release();
+    this.#output.passWarnings();
     const verdict = await this.#cluster.verdict();
     this.#output.block(this.#options.paint('yellow', `Not ready yet: ${verdict.line}.`));
   }
@@ -326,6 +326,7 @@ class NodeOutput {
   readonly #write: (text: string) => void;
   readonly #width: number;
   #held: (readonly [node: NodeId, line: string])[] | null = [];
+  #passesWarnings = false;
 
   /** @param write takes whole lines, their ends included. */
   constructor(nodes: readonly NodeId[], paint: Colours, write: (text: string) => void) {
@@ -337,8 +338,15 @@ class NodeOutput {
 
   /** A line that a node has written, JSON or not. */
   nodeLine(node: NodeId, line: string): void {
-    if (this.#held === null) this.#write(`${this.#prefix(node)} ${formatLogLine(line, this.#paint)}\n`);
+    if (this.#held === null || (this.#passesWarnings && !isRoutine(line)))
+      this.#write(`${this.#prefix(node)} ${formatLogLine(line, this.#paint)}\n`);
     else if (this.#held.push([node, line]) >= MAX_HELD_LINES) this.release();
+  }
+
+  /** For a slow start: holds back only routine lines from now on. */
+  passWarnings(): void {
+    this.#passesWarnings = true;
+    for (const [node, line] of this.#held?.splice(0) ?? []) this.nodeLine(node, line);
   }
 
   /** Prints the lines that were held back, and holds no more. */

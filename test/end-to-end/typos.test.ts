@@ -36,5 +36,6 @@ it('node and up start with the last valid settings, and status and doctor name t
     up.signal('SIGTERM');
     await up.ended;
   });
-  await up.untilPrinted(/Conclave is up[^]*secretFile in .* The last valid settings are in use/);
+  await up.untilPrinted(/Conclave is up/);
+  await up.untilPrinted(/secretFile in .* The last valid settings are in use/);
 });

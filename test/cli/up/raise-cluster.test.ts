@@ -77,7 +77,7 @@ describe('raising all nodes of a configuration', () => {
   it('tells what each node says, and who leads once all are ready; stops all when asked', async () => {
     const cluster = await raise();
     await untilPrinted(/Conclave is up: leader n1, term 1, can lose 1 more node\./);
-    expect(printed).toMatch(/^Starting three nodes…\n\nConclave is up/);
+    expect(printed).toMatch(/^Starting three nodes…\n[^|]*Conclave is up/);
     for (const node of ['n1', 'n2', 'n3']) await untilPrinted(new RegExp(`^${node} \\| .*listening$`, 'm'));
     cluster.stop();
     expect(await cluster.outcome).toEqual({ kind: 'stopped' });
@@ -87,7 +87,8 @@ describe('raising all nodes of a configuration', () => {
 
   it('can skip the routine lines of a start, but no warning and no later line', async () => {
     const cluster = await raise({ n2: 'warns' }, 'warnings');
-    await untilPrinted(/Ctrl-C stops all nodes\.[^]*^n2 \| .*the disk is slow$/m);
+    await untilPrinted(/Ctrl-C stops all nodes\./);
+    await untilPrinted(/^n2 \| .*the disk is slow$/m);
     cluster.stop();
     await cluster.outcome;
     expect(printed).not.toContain('reading the log');
