@@ -23,6 +23,7 @@ import {
   upgradeHints,
   type Verdict,
 } from './status.ts';
+import { secretHints } from './status-hints.ts';
 import { filesText, lackingText } from '../transport/http/stream-message.ts';
 import { inWords } from '../node/in-words.ts';
 
@@ -187,6 +188,7 @@ export function examine(examination: Examination): Findings {
               ? `The cluster does not accept messages: ${verdict.line}`
               : `Users are split across clusters: ${verdict.line}`,
           ]),
+      ...secretHints(answers),
       ...verdict.warnings,
       ...judgeKeys(up).hints,
       ...restartHints(up),
@@ -224,7 +226,7 @@ function silentNodes(examination: Examination): readonly string[] {
   return answers.flatMap((answer) => {
     if (answer.kind === 'up') return [];
     return answer.isUnproved === true
-      ? [`${answer.node}: ${answer.why}. Copy the current cluster.secret.json to that machine`]
+      ? [`${answer.node}: ${answer.why}`]
       : [
           `${answer.node}: does not answer (${answer.why}). Start it on its machine: ${commandToStart(answer.node, up)}`,
         ];

@@ -57,6 +57,20 @@ function theyDiffer(files: ReadonlyMap<string, readonly string[]>): string {
   return `cluster.secret.json differs between machines (${[...files.values()].map((nodes) => inWords(nodes)).join('; ')}). Copy the newest to the others; running nodes reload it`;
 }
 
+/** Which way to copy the secret if nodes reject this command's key: from the majority to the others. Pure. */
+export function secretHints(answers: readonly NodeAnswer[]): readonly string[] {
+  const rejecting = answers
+    .filter((it) => it.kind === 'down' && it.isUnproved === true)
+    .map(({ node }) => node);
+  if (rejecting.length === 0) return [];
+  const accepting = answers.filter(({ kind }) => kind === 'up').map(({ node }) => node);
+  return rejecting.length > accepting.length
+    ? [
+        `this command's key is probably the wrong one. On a machine of the cluster, copy cluster.secret.json here from the machine of ${rejecting[0]}. Elsewhere, ask for a new operator key`,
+      ]
+    : [`copy cluster.secret.json from the machine of ${accepting[0]} to that of ${inWords(rejecting)}`];
+}
+
 /** How many settings are named before the rest is counted. */
 const MAX_NAMED = 6;
 

@@ -7,7 +7,7 @@ import { historyReport } from './history.ts';
 import { quorumOf } from '../config/cluster-config.ts';
 import { ROOM_FOR_THE_LOG } from '../file-store/file-folder.ts';
 import { inWords } from '../node/in-words.ts';
-import { judgeKeys, restartHints, upgradeHints } from './status-hints.ts';
+import { judgeKeys, restartHints, secretHints, upgradeHints } from './status-hints.ts';
 
 export { judgeKeys, restartHints, upgradeHints };
 
@@ -178,6 +178,7 @@ export function judgeCluster(answers: readonly NodeAnswer[]): Verdict {
     term: leader?.term ?? null,
     followers: followers.length,
     hints: [
+      ...secretHints(answers),
       ...upgradeHints(answers),
       ...judgeKeys(up).hints,
       ...restartHints(up),
@@ -209,7 +210,18 @@ export function splitBetween(up: readonly NodeStatus[]): string | null {
     up.filter(({ role }) => role === 'leader').map(({ clusterId, node }) => [clusterId, node]),
   );
   if (leaders.size < 2) return null;
-  return `there are ${leaders.size} clusters, led by ${inWords([...leaders.values()])}. Keep one running. Back up the other (npx --no conclave backup FILE --ask ADDRESS), then restart each of its nodes with an empty data folder`;
+  const nodesOf = (id: string | null): readonly string[] =>
+    up.filter(({ clusterId }) => clusterId === id).map(({ node }) => node);
+  // Every machine must name the same one to keep, so the choice does not depend on load.
+  const [kept = null, ...others] = [...leaders.keys()].toSorted(
+    (a, b) => nodesOf(b).length - nodesOf(a).length || (String(a) < String(b) ? -1 : 1),
+  );
+  const backups = others.map((id) => {
+    const { node, members = [] } = up.find((it) => it.node === leaders.get(id)) ?? {};
+    return `npx --no conclave backup ${node}.backup --ask ${members.find((it) => it.id === node)?.http ?? 'ADDRESS'}`;
+  });
+  const emptied = others.flatMap(nodesOf);
+  return `there are ${leaders.size} clusters, led by ${inWords([...leaders.values()])}. Keep that of ${inWords(nodesOf(kept))}, and change nothing there. Back up the other (${backups.join('; ')}). Then, on the ${emptied.length === 1 ? 'machine' : 'machines'} of ${inWords(emptied)}, stop the node, move its data folder away, and start it`;
 }
 
 /** Of several that call themselves leader, the one of the highest term: the others have not heard of it yet. */

@@ -53,7 +53,11 @@ class NodeKeys {
           alarms.file(file, `${(error as Error).message} The previous keys are still in use.`);
         }
       },
-      failed: () => alarms.file(file, `${file} cannot be read. The previous keys are still in use`),
+      failed: () =>
+        alarms.file(
+          file,
+          `${file} cannot be read. The previous keys are still in use, but do not restart this node. Copy the file to its machine from another one, and let the node's user read it`,
+        ),
     });
   }
 

@@ -65,6 +65,6 @@ export async function restartAlarm(
       await tryToListen({ host, port: ownPorts.has(port) ? 0 : port });
     return null;
   } catch (error) {
-    return `${DO_NOT_RESTART}, because it would fail to start: ${(error as Error).message}`;
+    return `${DO_NOT_RESTART}, because it would fail to start: ${(error as Error).message.replace(/^(\S+):0 /, '$1 ')}`;
   }
 }

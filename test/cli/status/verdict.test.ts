@@ -222,8 +222,19 @@ describe('the verdict on a cluster', () => {
     const alarms = ['n3 refuses this node: n1 belongs to another cluster. Move the data folder of n1 away'];
     const { healthy, line, warnings } = judgeCluster([up('n1', { alarms }), leader, up('n3', other)]);
     expect(healthy).toBe(false);
-    expect(line).toMatch(/^there are 2 clusters, led by n2 and n3\. Keep one running\. Back up the other/);
+    expect(line).toMatch(
+      /^there are 2 clusters, led by n2 and n3\. Keep that of n1 and n2, .* n3\.backup --ask .* on the machine of n3, stop the node/,
+    );
     expect(warnings.join()).not.toContain('Move the data folder');
+  });
+
+  it('advises copying the secret from the majority, also if that is not this machine', () => {
+    expect(judgeCluster([up('n1'), leader, unproved('n3')]).hints).toEqual([
+      'copy cluster.secret.json from the machine of n1 to that of n3',
+    ]);
+    expect(judgeCluster([up('n1'), unproved('n2'), unproved('n3')]).hints).toEqual([
+      expect.stringContaining('copy cluster.secret.json here from the machine of n2'),
+    ]);
   });
 
   it('warns when a disk is too full for pictures', () => {
