@@ -33,15 +33,13 @@ async function bundle(variables: Readonly<Record<string, string>> = {}): Promise
 
 describe.runIf(IS_DEEP)('conclave doctor --bundle', () => {
   beforeAll(async () => {
-    cluster = await RealCluster.raise({ secret });
+    // A password may take long on a busy machine.
+    cluster = await RealCluster.raise({ secret, timings: { commandTimeoutMs: 60_000 } });
     const ann = await cluster.connect('n1');
-    for (const line of [
-      '1|PLANTEDann|PLANTED-password',
-      'create|#PLANTED-room',
-      '3|#PLANTED-room|PLANTED message',
-      '0|PLANTEDann123|PLANTED-wrong',
-    ])
-      await ann.ask(line);
+    expect(await ann.ask('1|PLANTEDann|PLANTED-password')).toContain('Success');
+    await ann.ask('create|#PLANTED-room');
+    expect(await ann.ask('3|#PLANTED-room|PLANTED message')).toContain('sent to');
+    await ann.ask('0|PLANTEDann123|PLANTED-wrong');
     const hook =
       /\/hooks\/([\w-]+)/.exec(await conclave('people', 'hook', 'PLANTED-room', 'PLANTED-hook'))?.[1] ?? '';
     await fetch(`http://${formatAddress(cluster.node('n1').http)}/hooks/${hook}`, {
