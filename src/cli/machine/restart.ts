@@ -25,6 +25,7 @@ export interface RestartCluster {
 const POLL_EVERY_MS = 500;
 /** Leaders of 0.5.3 and earlier have no permit. Nodes then take turns this far apart, in the order of the members. */
 const STAGGER_MS = 10_000;
+const NOT_ITS_TURN = 'The nodes before it go first.';
 
 /** `conclave restart [ID]`: restarts a node of this machine without interrupting the chat. @returns 1 if it was not restarted, or did not start. */
 export async function restartCommand(given: string | undefined, options: RestartOptions): Promise<number> {
@@ -33,11 +34,12 @@ export async function restartCommand(given: string | undefined, options: Restart
   const unit = `${template}${id}`;
   const cluster = clusterOf(options);
   const startedAt = performance.now();
+  let unhinderedSince = startedAt;
   for (let told = ''; ; await sleep(POLL_EVERY_MS)) {
-    const waitedMs = performance.now() - startedAt;
-    const obstacle = await takeTurn(id, cluster, waitedMs);
+    const obstacle = await takeTurn(id, cluster, performance.now() - unhinderedSince);
     if (obstacle === null) break;
-    if (waitedMs > options.wait * 1_000) {
+    if (obstacle !== NOT_ITS_TURN) unhinderedSince = performance.now();
+    if (performance.now() - startedAt > options.wait * 1_000) {
       complain(
         `conclave: ${id} was not restarted. ${obstacle}`,
         `To restart it anyway: systemctl restart ${unit}`,
@@ -75,6 +77,7 @@ function clusterOf(options: RestartOptions): RestartCluster {
 
 /**
  * One attempt to get the leader's permit. A leader first transfers leadership, because the permit would not survive its restart.
+ * @param waitedMs for how long the cluster could have spared the node. Counted from the start, one slow restart would make all later nodes due at once.
  * @returns null if the node may restart now, or else a sentence about what it waits for.
  * @throws {CliError} if the node is unknown, or would not start again.
  */
@@ -99,7 +102,7 @@ export async function takeTurn(
   const permit = await cluster.tell(before, { method: 'POST', path: `/members/${id}/restart` });
   if (permit.code === 'not-found') {
     const place = members.findIndex((member) => member.id === id);
-    return waitedMs >= place * STAGGER_MS ? null : 'The nodes before it go first.';
+    return waitedMs >= place * STAGGER_MS ? null : NOT_ITS_TURN;
   }
   if (permit.code !== 'done') return permit.message;
 

@@ -267,6 +267,15 @@ describe.runIf(whyNot === null)(
       if (elections <= 0 && !hasOutlastedPermit) expect(overlaps).toEqual([]);
     });
 
+    it('an upgrade starts a node that has failed', async () => {
+      await m2.attempt('chown root /etc/conclave/cluster.secret.json; systemctl restart conclave@n2');
+      await until('the unit has failed', async () => (await property(m2, 'n2', 'ActiveState')) === 'failed');
+      await m2.run(
+        'chown conclave /etc/conclave/cluster.secret.json; /var/lib/dpkg/info/conclave.postinst configure 0.5.3',
+      );
+      expect(await property(m2, 'n2', 'ActiveState')).toBe('active');
+    });
+
     it('apt remove stops the node and keeps its data, and installing again starts it', async () => {
       const folderOf = async (): Promise<string | undefined> =>
         (await statusOf(m2)).members.find(({ id }) => id === 'n2')?.folderId;
