@@ -4,6 +4,7 @@ import { lookup as lookUp } from 'node:dns';
 import { BlockList, isIPv4, type LookupFunction } from 'node:net';
 import ece from 'http_ece';
 import { SignJWT, importJWK } from 'jose';
+import { runView } from '../base/run-view.ts';
 import type { AccountIndex, MessageId } from '../chat/ids.ts';
 import type { Subscription } from '../chat/state/settings-and-hooks.ts';
 import type { ChatViews } from '../chat/views/chat-views.ts';
@@ -131,9 +132,12 @@ export class PushNotices {
 
   async #send({ account, id, untilMs }: Waiting, browser: Subscription): Promise<void> {
     const { views, sender, submit, nowMs } = this.#parts;
+    const conversations = views.conversations();
+    if (conversations === null) return;
+    const concern = await runView(conversations.concern(account, id));
     const outside = views.outside();
     // Asked just before: it may have been read, deleted or muted meanwhile.
-    const notice = outside?.isOn === true ? outside.noticeFor(account, id) : null;
+    const notice = outside?.isOn === true ? outside.noticeFor(account, id, concern) : null;
     if (notice === null || outside === null || outside.key === null) return;
     const { key, contact, services } = outside;
     const sent = await sender.send(browser, notice, { key, contact, services });

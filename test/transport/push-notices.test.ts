@@ -68,6 +68,20 @@ describe('somebody without an open page', () => {
     expect(await pass(60_000)).toHaveLength(1);
   });
 
+  it('is told of replies in threads in which they wrote, unless they have replied since', async () => {
+    for (const name of ['ann', 'bob', 'cleo']) talk.type(name, name === 'ann' ? 'create|#tea' : 'join|#tea');
+    talk.type('ann', '3|#tea|who?');
+    const first = talk.views.last;
+    talk.type('bob', `reply|${first}|me`);
+    expect(await says('ann', `reply|${first}|thanks`)).toEqual([]);
+    talk.type('bob', `reply|${first}|welcome`);
+    expect(await pass(60_000)).toEqual([]);
+    leaves('bob');
+    expect(await says('ann', `reply|${first}|bring it`)).toEqual(['bob: ann in #tea: bring it']);
+    // Cleo never wrote there.
+    expect(await pass(60_000)).toHaveLength(1);
+  });
+
   it('is told the name of a file, and not its address', async () => {
     leaves('bob');
     const address = `/files/${'0a'.repeat(16)}/cat.jpg?bytes=10&type=image/jpeg`;

@@ -130,6 +130,28 @@ describe.skipIf(file === null || !IS_DEEP)('read marks and signing out (needs Ch
     expect(reader.problems).toEqual([]);
   });
 
+  it('replies in a thread share a row of Activity, which opens the thread and can mute it', async () => {
+    const { reader, page, room, writer } = await scene();
+    await reader.turnTo(room);
+    await reader.say('who has the stove?');
+    const first = await page.locator('.message[data-id]', { hasText: 'stove' }).getAttribute('data-id');
+    await page.getByRole('link', { name: 'Activity' }).click();
+    await page.getByRole('region', { name: 'Activity' }).waitFor();
+    await writer(`reply|${first}|not me`, `reply|${first}|or is it?`);
+    await page.getByRole('link', { name: /^Activity.*2/ }).waitFor();
+    const row = page.locator('.activity .entry', { hasText: 'or is it?' });
+    expect(await row.textContent()).toContain('not me');
+    await page.getByRole('button', { name: 'Mute this thread' }).click();
+    await row.waitFor({ state: 'detached' });
+    await page.reload();
+    await page.getByRole('button', { name: 'Your threads' }).click();
+    await page.getByRole('button', { name: 'Unmute this thread' }).waitFor();
+    expect(await page.title()).toBe('• Conclave');
+    await row.click();
+    await page.locator('.thread').getByText('or is it?').waitFor();
+    expect(reader.problems).toEqual([]);
+  });
+
   it('messages that arrive behind a dialog stay unread', async () => {
     const { reader, page, room, write, stored, skipped, untilUnread } = await scene();
     await write('hello');

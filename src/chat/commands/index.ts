@@ -2,7 +2,7 @@ import type { ClientRequest, Command, SpokenCommand } from '../decide/command.ts
 import type { Question } from '../views/question.ts';
 import type { ConnectionNumber } from '../ids.ts';
 import { acknowledge } from './acknowledge.ts';
-import { activity } from './activity.ts';
+import { activity, threads } from './activity.ts';
 import { activityRead, mute } from './activity-marks.ts';
 import { app, apps, logInApp, unapp } from './app.ts';
 import { answer, file } from './file.ts';
@@ -124,6 +124,7 @@ export const SPOKEN = [
   search,
   chats,
   activity,
+  threads,
   activityRead,
   mute,
   edit,

@@ -11,6 +11,10 @@ import { isText } from './who-sees.ts';
 const CHARACTERS_OF_LOOK = 200;
 export const looksFor = (text: string): number => 1 + Math.floor(text.length / CHARACTERS_OF_LOOK);
 
+/** Lines that are read before others have their turn. */
+const LOOKS = 250;
+/** An index begins this many lines before the newest one, which bounds its memory and the time to build it. */
+const INDEXED_LINES = 1_000_000;
 /** Whoever has written in more threads is looked up among all answers: it would take too long to begin with each thread. */
 const MANY_THREADS = 500;
 /** Fewer lines are remembered in any case, however many of them are gone. */
@@ -18,7 +22,9 @@ const FEW_LINES = 10_000;
 /** Messages in a block. One table of all would be copied whenever it outgrows its space. */
 const BLOCK = 1_024;
 
-interface Thread {
+export interface Thread {
+  /** The message that started it. */
+  readonly first: MessageId;
   readonly answers: IdList;
   /** The first message that each account wrote there. */
   readonly writers: Map<AccountIndex, MessageId>;
@@ -31,55 +37,121 @@ interface RoomIndex {
   readonly wrote: Map<AccountIndex, MessageId>;
 }
 
+/** Keeps a node's `ActivityIndex` up to date, and replaces it when most of its lines are gone or too old. */
+export class ActivityIndexer {
+  readonly #lines: number;
+  #index: ActivityIndex | null = null;
+
+  constructor(lines = INDEXED_LINES) {
+    this.#lines = lines;
+  }
+
+  /**
+   * Reads the new lines, without blocking on the history file. Does not yield if they are few and in memory. All callers share the progress.
+   * @returns null if `isLate` stopped it.
+   */
+  *current(
+    state: ChatState,
+    {
+      upTo = Infinity,
+      isLate,
+    }: { readonly upTo?: number; readonly isLate?: (() => boolean) | undefined } = {},
+  ): Generator<Pause, ActivityIndex | null> {
+    const { messages } = state;
+    if (this.#index === null || this.#index.taken > 2 * Math.min(messages.live, this.#lines) + FEW_LINES)
+      this.#index = new ActivityIndex(lastBefore(state, this.#lines));
+    const index = this.#index;
+    const isBehind = (): boolean => index.upTo < Math.min(upTo, messages.length);
+    while (isBehind()) {
+      const from = index.upTo;
+      const ids = idsAfter(state, from);
+      yield* loadWithSubjects(state, ids);
+      if (index.upTo === from) index.read(state, ids);
+      if (!isBehind()) break;
+      if (isLate?.() === true) return null;
+      yield;
+    }
+    return index;
+  }
+}
+
+/** The ID that this many stored lines follow; 0 if there are no more than that. */
+function lastBefore({ messages }: ChatState, lines: number): number {
+  if (messages.live <= lines) return 0;
+  const follow = (id: number): number => messages.countBetween(id + 1, messages.length + 1);
+  let [low, high] = [0, messages.length - lines];
+  if (follow(high) === lines) return high;
+  while (high - low > 1) {
+    const middle = Math.floor((low + high) / 2);
+    if (follow(middle) >= lines) low = middle;
+    else high = middle;
+  }
+  return low;
+}
+
+function idsAfter({ messages }: ChatState, after: number): readonly MessageId[] {
+  const ids: MessageId[] = [];
+  for (let id = after; id < messages.length && ids.length < LOOKS; ids.push(messageId(id)))
+    // After a restore, IDs continue hundreds of millions higher.
+    id = Math.min(messages.passGone(messageId(id + 1)), messages.length);
+  return ids;
+}
+
+/** Brings lines, and the messages that they answer or change, from the history file into the cache. */
+export function* loadWithSubjects(
+  { messages }: ChatState,
+  ids: readonly MessageId[],
+): Generator<Pause, void> {
+  if (messages.cold.isEmpty) return;
+  yield* messages.cold.load(ids);
+  yield* messages.cold.load(ids.flatMap((id) => messages.lineHead(id)?.about || []));
+}
+
 /**
  * Which texts in rooms name whom, and which are answers in one thread, for all accounts. No part of the state: a node reads the lines when it is first asked,
  * and from then on the new ones. Texts may have changed since, and not everybody sees them: whoever uses it looks at them.
  */
 export class ActivityIndex {
   /** Everything up to this line has been read. */
-  #upTo = 0;
+  upTo: number;
   /** So many lines of rooms were read. Some may be gone. */
-  #taken = 0;
+  taken = 0;
   readonly #naming = new Map<AccountIndex | 'all', IdList>();
   readonly #rooms = new Map<ConversationIndex, RoomIndex>();
   /** Of all threads. */
-  #answers = new IdList();
+  readonly #answers = new IdList();
   /** By the messages in them, block by block. */
   readonly #threads = new Map<number, Thread[]>();
   /** By those who have written there. */
   readonly #threadsBy = new Map<AccountIndex, Thread[]>();
 
-  /** Reads at most so many further lines. */
-  readOn(state: ChatState, looks: number): 'more' | 'done' {
-    if (this.#taken > 2 * state.messages.live + FEW_LINES) this.#beginAnew();
-    for (let looked = 0; looked < looks;) {
-      if (this.#upTo >= state.messages.length) return 'done';
-      // After a restore, IDs continue hundreds of millions higher.
-      this.#upTo = Math.min(state.messages.passGone(messageId(this.#upTo + 1)), state.messages.length);
-      const id = messageId(this.#upTo);
+  constructor(after: number) {
+    this.upTo = after;
+  }
+
+  /** Reads the next lines; fewer of them if they are long. */
+  read(state: ChatState, ids: readonly MessageId[]): void {
+    let looked = 0;
+    for (const id of ids) {
       const head = state.messages.lineHead(id);
       const isInRoom =
         head !== undefined && state.conversations.table.get(head.conversation)?.kind === 'room';
       looked += isInRoom ? this.#take(state, id, head) : 1;
+      this.upTo = id;
+      if (looked >= LOOKS) return;
     }
-    return 'more';
-  }
-
-  /** Like `readOn`, but yields while it reads the lines from the disk. */
-  *load(state: ChatState, looks: number): Generator<Pause, 'more' | 'done'> {
-    const { messages } = state;
-    if (!messages.cold.isEmpty && this.#upTo < messages.length) {
-      const first = messages.passGone(messageId(this.#upTo + 1));
-      yield* messages.cold.load(Array.from({ length: looks }, (_, at) => messageId(first + at)));
-    }
-    return this.readOn(state, looks);
   }
 
   /** All that may concern an account, and more. */
   listsFor(account: AccountIndex): readonly IdList[] {
+    const lists = [this.#naming.get(account), this.#naming.get('all'), ...this.answersFor(account)];
+    return lists.filter((it) => it !== undefined);
+  }
+
+  /** The replies in all threads in which an account has written, and perhaps others. */
+  answersFor(account: AccountIndex): readonly IdList[] {
     const threads = this.#threadsBy.get(account) ?? [];
-    const answers = threads.length > MANY_THREADS ? [this.#answers] : threads.map((it) => it.answers);
-    return [this.#naming.get(account), this.#naming.get('all'), ...answers].filter((it) => it !== undefined);
+    return threads.length > MANY_THREADS ? [this.#answers] : threads.map((it) => it.answers);
   }
 
   /** Texts of one room that may mention the account or reply to it, and the last text that it wrote there. */
@@ -92,35 +164,23 @@ export class ActivityIndex {
     return { lists, wrote: wrote.get(account) ?? 0 };
   }
 
-  /** `answer`: the account had written in its thread before. `muted`: the first messages of threads whose answers do not count. */
-  concerns(
-    account: AccountIndex,
-    id: MessageId,
-    muted: readonly MessageId[] = [],
-  ): 'answer' | 'naming' | 'no' {
-    const thread = this.#threadOf(id);
-    const own = thread?.writers.get(account);
-    if (own !== undefined && own < id && !muted.some((it) => this.#threadOf(it) === thread)) return 'answer';
+  /** `answer`: the account had written in its thread before. */
+  concerns(account: AccountIndex, id: MessageId): 'answer' | 'naming' | 'no' {
+    const own = this.threadOf(id)?.writers.get(account);
+    if (own !== undefined && own < id) return 'answer';
     const isNamed = this.#naming.get(account)?.has(id) === true || this.#naming.get('all')?.has(id) === true;
     return isNamed ? 'naming' : 'no';
   }
 
-  #beginAnew(): void {
-    this.#upTo = 0;
-    this.#taken = 0;
-    this.#answers = new IdList();
-    for (const known of [this.#naming, this.#rooms, this.#threads, this.#threadsBy]) known.clear();
-  }
-
   /** @returns how many looks that took. */
   #take(state: ChatState, id: MessageId, { kind, about, sender, conversation }: LineHead): number {
-    this.#taken += 1;
+    this.taken += 1;
     const room = this.#room(conversation);
     // A changed text may name others than before.
     if (kind === 'edit') return about === 0 ? 1 : this.#readNames(state, room, about);
     // A deleted answer still is one, for others may have answered it.
     if (about !== 0 && (isText(kind) || kind === 'deleted')) {
-      const thread = this.#threadOf(about) ?? this.#begin(state, about);
+      const thread = this.threadOf(about) ?? this.#begin(state, about);
       this.#put(id, thread);
       thread.answers.add(id);
       this.#answers.add(id);
@@ -137,7 +197,7 @@ export class ActivityIndex {
     return room;
   }
 
-  #threadOf(id: MessageId): Thread | undefined {
+  threadOf(id: MessageId): Thread | undefined {
     return this.#threads.get(Math.floor(id / BLOCK))?.[id % BLOCK];
   }
 
@@ -148,7 +208,7 @@ export class ActivityIndex {
   }
 
   #begin(state: ChatState, first: MessageId): Thread {
-    const thread = { answers: new IdList(), writers: new Map<AccountIndex, MessageId>() };
+    const thread = { first, answers: new IdList(), writers: new Map<AccountIndex, MessageId>() };
     this.#put(first, thread);
     const author = state.messages.lineHead(first)?.sender;
     if (author !== undefined) this.#takesPart(author, thread, first);

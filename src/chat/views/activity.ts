@@ -1,63 +1,178 @@
 import type { Pause } from '../../base/cold-store.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
+import type { IdList } from '../state/containers/message-lists.ts';
 import { FLAG } from '../state/message-codec.ts';
 import { activityMarksOf } from '../state/personal.ts';
 import { callsOf } from '../text/links.ts';
-import { looksFor } from './activity-index.ts';
+import { loadWithSubjects, looksFor, type ActivityIndex } from './activity-index.ts';
 import type { ChatSummary, Line } from './conversation-types.ts';
 import { idsFrom, inOrder, type Remembered } from './history-views.ts';
 import { COUNTED, countMentions } from './unread-texts.ts';
 import { seen, seesText, viewerIn, type LastEdits } from './who-sees.ts';
 
-/** Lines that are read for the index before others have their turn. */
-const LOOKS = 250;
-/** The same of lines in which the account may be named: code and addresses in a long text take a millisecond. */
-const LOOKS_FOR_NAME = 50;
+/** Lines that are checked before others have their turn: code and addresses in a long text take a millisecond. */
+const LOOKS = 50;
 /** After this many lines it says where it stopped, so that the caller can go on. */
 const MAX_LOOKS = 100_000;
 const MAX_LINES = 50;
+/** Replies that are listed with each thread, and how many are checked to find them. */
+const LAST_REPLIES = 3;
+const REPLIES_CHECKED = 10;
 /** A count of mentions waits for the index for this many turns. The index keeps its progress for the next question. */
 const MAX_INDEX_TURNS = 1_000;
 /** Possible mentions that are checked in one room. Only deleted, quoted and blocked ones can use this up. */
 const MAX_CANDIDATES = 2_000;
 
-export interface Activity {
-  /** Texts in rooms that mention the account, and answers in threads in which it had written before. Newest first. */
-  readonly lines: readonly Line[];
-  /** Everything from here on was looked at; 0: everything was. */
-  readonly below: MessageId | 0;
+export interface ActivityEntry extends Line {
+  /** The first message of its thread; 0: it is no reply. */
+  readonly thread: MessageId | 0;
 }
 
-/** What concerns an account in all its rooms, below this ID. Each `yield` lets others change the state. */
+export interface Activity {
+  readonly lines: readonly ActivityEntry[];
+  /** Everything from here on was looked at; 0: everything was. */
+  readonly below: number;
+}
+
+export interface ActivityQuery {
+  /** `entries`: mentions, and replies in threads in which the account had written. `threads`: those threads, each with its first and its last lines. */
+  readonly of: 'entries' | 'threads';
+  readonly below: number;
+  /** Whether to stop early, and say from where to go on. */
+  readonly isLate?: () => boolean;
+}
+
+/** Lists an account's Activity in all its rooms, newest first. Each `yield` lets others change the state. */
 export function* activityOf(
   state: ChatState,
   { edits, activity }: Remembered,
   account: AccountIndex,
-  below: number,
+  { of, below, isLate }: ActivityQuery,
 ): Generator<Pause, Activity> {
-  while ((yield* activity.load(state, LOOKS)) === 'more') yield;
-  const isCalled = callsOf(state.accounts.get(account)?.name ?? '', state.people.personOf(account).isBot);
-  const lists = activity.listsFor(account).map((list) => idsFrom(list, below, 'before'));
-  const lines: Line[] = [];
-  let looked = 0;
-  let turn = LOOKS_FOR_NAME;
-  let last = below;
-  for (const id of inOrder(lists, 'before')) {
-    // An answer may name the account, too.
-    if (id === last) continue;
-    last = id;
-    const why = activity.concerns(account, id, activityMarksOf(state, account).muted);
-    const line =
-      why === 'no' ? null : yield* state.messages.cold.read(() => textOfOther(state, edits, account, id));
-    if (line !== null && (why === 'answer' || isCalled(line.text))) lines.push(line);
-    looked += looksFor(line?.text ?? '');
-    if (lines.length === MAX_LINES || looked >= MAX_LOOKS) return { lines, below: id };
-    if (looked < turn) continue;
-    turn = looked + LOOKS_FOR_NAME;
-    yield;
+  const index = yield* activity.current(state, { isLate });
+  if (index === null) return { lines: [], below: Math.min(below, state.messages.length + 1) };
+  const reader = new ActivityReader(state, edits, index, account);
+  const lines: ActivityEntry[] = [];
+  let [looked, turn] = [0, LOOKS];
+  for (const ids of batches(of === 'entries' ? index.listsFor(account) : index.answersFor(account), below)) {
+    if (of === 'entries')
+      yield* state.messages.cold.load(ids.filter((id) => index.concerns(account, id) !== 'no'));
+    for (const id of ids) {
+      const found = of === 'entries' ? reader.entry(id) : yield* reader.threadEndingWith(id);
+      lines.push(...found);
+      looked += reader.takeLooks();
+      if (lines.length >= MAX_LINES || looked >= MAX_LOOKS) return { lines, below: id };
+      if (looked < turn) continue;
+      if (isLate?.() === true) return { lines, below: id };
+      turn = looked + LOOKS;
+      yield;
+    }
   }
   return { lines, below: 0 };
+}
+
+/** What a line means to an account. */
+export interface Concern {
+  readonly isEntry: boolean;
+  readonly thread: MessageId | 0;
+}
+
+export const NO_CONCERN: Concern = { isEntry: false, thread: 0 };
+
+/** The concern of one line. Does not yield while the index keeps up. */
+export function* concernOf(
+  state: ChatState,
+  { edits, activity }: Remembered,
+  account: AccountIndex,
+  id: MessageId,
+): Generator<Pause, Concern> {
+  yield* loadWithSubjects(state, [id]);
+  const head = state.messages.lineHead(id);
+  const isInRoom = head !== undefined && state.conversations.table.get(head.conversation)?.kind === 'room';
+  const index = isInRoom ? yield* activity.current(state, { upTo: id }) : null;
+  if (index === null) return NO_CONCERN;
+  const reader = new ActivityReader(state, edits, index, account);
+  return { isEntry: reader.entry(id).length > 0, thread: reader.threadOf(id) };
+}
+
+/** Checks what the index suggests against the present texts, memberships, blocks and muted threads. */
+class ActivityReader {
+  readonly #state: ChatState;
+  readonly #edits: LastEdits;
+  readonly #index: ActivityIndex;
+  readonly #account: AccountIndex;
+  readonly #isCalled: (text: string) => boolean;
+  #looks = 0;
+
+  constructor(state: ChatState, edits: LastEdits, index: ActivityIndex, account: AccountIndex) {
+    this.#state = state;
+    this.#edits = edits;
+    this.#index = index;
+    this.#account = account;
+    this.#isCalled = callsOf(state.accounts.get(account)?.name ?? '', state.people.personOf(account).isBot);
+  }
+
+  /** The work since the last call; at least 1. */
+  takeLooks(): number {
+    const looks = Math.max(1, this.#looks);
+    this.#looks = 0;
+    return looks;
+  }
+
+  /** The first message of a reply's thread; 0 for any other line. */
+  threadOf(id: MessageId): MessageId | 0 {
+    const first = this.#index.threadOf(id)?.first ?? id;
+    return first === id ? 0 : first;
+  }
+
+  #isMuted(thread: MessageId | 0): boolean {
+    return thread !== 0 && activityMarksOf(this.#state, this.#account).muted.includes(thread);
+  }
+
+  /** The line, if it is an entry. */
+  entry(id: MessageId): readonly ActivityEntry[] {
+    const why = this.#index.concerns(this.#account, id);
+    const isOfOther = why !== 'no' && this.#state.messages.lineHead(id)?.sender !== this.#account;
+    return (isOfOther ? this.#text(id, this.threadOf(id)) : []).filter(
+      ({ thread, text }) => (why === 'answer' && !this.#isMuted(thread)) || this.#isCalled(text),
+    );
+  }
+
+  /** The first and the last lines of the account's thread whose last reply this is, oldest first. */
+  *threadEndingWith(id: MessageId): Generator<Pause, readonly ActivityEntry[]> {
+    const thread = this.#index.threadOf(id);
+    if (thread?.answers.last !== id || !thread.writers.has(this.#account)) return [];
+    const { first, answers } = thread;
+    const ids = answers.before(id + 1, REPLIES_CHECKED).toReversed();
+    yield* this.#state.messages.cold.load([first, ...ids]);
+    const replies = ids.flatMap((it) => this.#text(it, first)).slice(-LAST_REPLIES);
+    return replies.length === 0 ? [] : [...this.#text(first, first), ...replies];
+  }
+
+  /** The line, if it is a text that the account sees, and not a further file of a message. */
+  #text(id: MessageId, thread: MessageId | 0): readonly ActivityEntry[] {
+    const line = textSeenBy(this.#state, this.#edits, this.#account, id);
+    this.#looks += looksFor(line?.text ?? '');
+    return line === null || ((line.flags ?? 0) & FLAG.continued) !== 0 ? [] : [{ ...line, thread }];
+  }
+}
+
+/** The IDs of these lists below one ID, descending and without repeats, some at a time. */
+function* batches(lists: readonly IdList[], below: number): Generator<readonly MessageId[]> {
+  let ids: MessageId[] = [];
+  let last = below;
+  for (const id of inOrder(
+    lists.map((list) => idsFrom(list, below, 'before')),
+    'before',
+  )) {
+    if (id !== last) ids.push(id);
+    last = id;
+    if (ids.length < LOOKS) continue;
+    yield ids;
+    ids = [];
+  }
+  yield ids;
 }
 
 /** Completes the summary of a room with more unread texts than are counted: mentions among the older ones count, too. */
@@ -71,36 +186,35 @@ export function* withOlderMentions(
   const { rings, unread, unreadFrom, readUpTo } = chat;
   if (rings === null || unread < COUNTED || rings.mentions >= COUNTED) return chat;
   if (state.conversations.table.get(room)?.kind !== 'room') return chat;
-  for (let turn = 0; (yield* activity.load(state, LOOKS)) === 'more'; turn += 1) {
-    if (turn === MAX_INDEX_TURNS) return chat;
-    yield;
-  }
-  const { lists, wrote } = activity.callsIn(room, account);
+  let turns = 0;
+  const index = yield* activity.current(state, { isLate: () => (turns += 1) > MAX_INDEX_TURNS });
+  if (index === null) return chat;
+  const { lists, wrote } = index.callsIn(room, account);
   const read = unreadFrom > 0 ? unreadFrom - 1 : Math.max(readUpTo, wrote);
-  let [mentions, checked, looked, last] = [0, 0, 0, 0];
-  for (const id of inOrder(
-    lists.map((list) => idsFrom(list, chat.last + 1, 'before')),
-    'before',
-  )) {
-    if (id <= read || mentions === COUNTED || checked === MAX_CANDIDATES) break;
-    if (id === last) continue;
-    last = id;
-    checked += 1;
-    const line = yield* state.messages.cold.read(() => textOfOther(state, edits, account, id));
-    if (line !== null && line.flags === undefined)
-      mentions += yield* state.messages.cold.read(() => countMentions(state, account, [id]));
-    looked += looksFor(line?.text ?? '');
-    if (looked < LOOKS_FOR_NAME) continue;
-    looked = 0;
-    yield;
+  let [mentions, checked, looked] = [0, 0, 0];
+  for (const batch of batches(lists, chat.last + 1)) {
+    const ids = batch.filter((id) => id > read);
+    yield* loadWithSubjects(state, ids);
+    for (const id of ids) {
+      const line =
+        state.messages.lineHead(id)?.sender === account ? null : textSeenBy(state, edits, account, id);
+      // Comments and further files do not count in their room.
+      if (line !== null && (line.flags ?? 0) === 0) mentions += countMentions(state, account, [id]);
+      looked += looksFor(line?.text ?? '');
+      if (looked < LOOKS) continue;
+      looked = 0;
+      yield;
+    }
+    checked += ids.length;
+    if (ids.length < batch.length || mentions >= COUNTED || checked >= MAX_CANDIDATES) break;
   }
-  return { ...chat, rings: { ...rings, mentions: Math.max(mentions, rings.mentions) } };
+  return { ...chat, rings: { ...rings, mentions: Math.max(Math.min(mentions, COUNTED), rings.mentions) } };
 }
 
-/** A text that somebody else wrote; null: it is none, only a further file of one, or the account does not see it. */
-function textOfOther(state: ChatState, edits: LastEdits, account: AccountIndex, id: MessageId): Line | null {
+/** Null if the line is no text, or the account does not see it. */
+function textSeenBy(state: ChatState, edits: LastEdits, account: AccountIndex, id: MessageId): Line | null {
   const head = state.messages.lineHead(id);
-  if (head === undefined || head.sender === account || (head.flags & FLAG.continued) !== 0) return null;
+  if (head === undefined) return null;
   const viewer = viewerIn(state, edits, account, head.conversation);
   return viewer !== null && seesText(viewer, id, head) ? seen(viewer, id) : null;
 }

@@ -8,7 +8,14 @@ import { activityMarksOf, type ActivityMarks } from '../state/personal.ts';
 import { unreceivedBy, type News } from '../state/presence.ts';
 import type { Refusal } from '../state/result.ts';
 import { needsTrimming } from '../state/retention.ts';
-import { activityOf, withOlderMentions, type Activity } from './activity.ts';
+import {
+  activityOf,
+  concernOf,
+  withOlderMentions,
+  type Activity,
+  type ActivityQuery,
+  type Concern,
+} from './activity.ts';
 import { AccountLines, type LinesQuery, type NextLines } from './next-lines.ts';
 import {
   cardCalled,
@@ -265,9 +272,14 @@ export class ConversationViews {
     return threadOf(this.#state, this.#remembered.edits, account, query);
   }
 
-  /** What concerns the account in all its rooms, below this message. Yields about every millisecond. */
-  activity(account: AccountIndex, below: number): Generator<Pause, Activity> {
-    return activityOf(this.#state, this.#remembered, account, below);
+  /** What concerns the account in all its rooms. Yields about every millisecond. */
+  activity(account: AccountIndex, query: ActivityQuery): Generator<Pause, Activity> {
+    return activityOf(this.#state, this.#remembered, account, query);
+  }
+
+  /** Whether one line belongs to the account's Activity. Yields only if the node has to read other lines first. */
+  concern(account: AccountIndex, id: MessageId): Generator<Pause, Concern> {
+    return concernOf(this.#state, this.#remembered, account, id);
   }
 
   activityMarks(account: AccountIndex): ActivityMarks {

@@ -8,7 +8,7 @@ import { messageId, type AccountIndex, type ConversationIndex, type MessageId } 
 import type { ChatState } from '../state/chat-state.ts';
 import { LastEdits, isText, seen, viewerIn, viewerOf } from './who-sees.ts';
 import { conversationFor, talkersIn } from './room-views.ts';
-import { ActivityIndex } from './activity-index.ts';
+import { ActivityIndexer } from './activity-index.ts';
 import { UnreadTexts } from './unread-texts.ts';
 import type { IdList } from '../state/containers/message-lists.ts';
 import { unreceivedBy } from '../state/presence.ts';
@@ -18,7 +18,7 @@ import type { LineHead } from '../state/message-codec.ts';
 export class Remembered {
   readonly edits = new LastEdits();
   readonly unread = new UnreadTexts();
-  readonly activity = new ActivityIndex();
+  readonly activity = new ActivityIndexer();
 }
 
 /** A page of a conversation, next to a message. */

@@ -26,6 +26,7 @@ import { callsOf } from '../text/links.ts';
 import type { Line } from './conversation-types.ts';
 import { activityMarksOf, fileWithId } from '../state/personal.ts';
 import { saidLines } from '../text/visible-text.ts';
+import { NO_CONCERN, type Concern } from './activity.ts';
 import { countMentions } from './unread-texts.ts';
 import { isText, seen, viewerOf } from './who-sees.ts';
 import { UPLOAD_KEY, fileLimits, type FileLimits, type FileNews, type StoredFile } from '../state/margins.ts';
@@ -82,8 +83,8 @@ export class OutsideViews {
   }
 
   /** The push notice about a message for an account; null: none. */
-  noticeFor(account: AccountIndex, id: MessageId): PushNotice | null {
-    return noticeOf(this.#state, account, id);
+  noticeFor(account: AccountIndex, id: MessageId, concern = NO_CONCERN): PushNotice | null {
+    return noticeOf(this.#state, account, id, concern);
   }
 
   /** Until when the account wants no notices, as times are shown; 0: it takes them. */
@@ -124,7 +125,12 @@ function reachable(state: ChatState, subscribers: Subscribers, id: MessageId): r
 }
 
 /** The push notice for an account; null: none, because it has read the message, cannot see it, or does not want notices. */
-function noticeOf(state: ChatState, account: AccountIndex, id: MessageId): PushNotice | null {
+function noticeOf(
+  state: ChatState,
+  account: AccountIndex,
+  id: MessageId,
+  concern: Concern,
+): PushNotice | null {
   const index = state.messages.lineHead(id)?.conversation;
   const conversation = index === undefined ? undefined : state.conversations.table.get(index);
   const person = state.accounts.get(account);
@@ -133,8 +139,9 @@ function noticeOf(state: ChatState, account: AccountIndex, id: MessageId): PushN
   const line = viewer === null ? null : seen(viewer, id);
   if (line === null || !['text', 'edited', 'notice'].includes(line.kind)) return null;
   const level = levelForLine(state, conversation, account, line);
-  const isWanted = level === 'all' || (level === 'mentions' && countMentions(state, account, [id]) > 0);
-  if (!isWanted || hasRead(state, conversation, account, id)) return null;
+  const isCall = (): boolean => concern.isEntry || countMentions(state, account, [id]) > 0;
+  const isWanted = level === 'all' || (level === 'mentions' && isCall());
+  if (!isWanted || hasRead(state, conversation, account, line, concern)) return null;
   const { from } = line;
   const text = plainText(saidLines(line.text));
   return { account: person.name, conversation: nameFor(state, account, conversation), from, id, text };
@@ -163,19 +170,24 @@ function levelForLine(
   return (flags & FLAG.thread) === 0 ? level : 'mentions';
 }
 
-/** An account that has written since has read what came before, unless it has only replied. */
+/** Writing in a conversation reads what came before, and replying reads only that thread. A room's read mark says nothing about comments. */
 function hasRead(
-  { conversations, messages }: ChatState,
+  state: ChatState,
   conversation: Readonly<Conversation>,
   account: AccountIndex,
-  id: MessageId,
+  { id, flags = 0 }: Line,
+  { isEntry, thread }: Concern,
 ): boolean {
+  const { readUpTo, opened } = activityMarksOf(state, account);
+  if (isEntry && (id <= readUpTo || opened.includes(id))) return true;
+  const isInRoom = (flags & FLAG.thread) === 0;
   const mark = conversation.kind === 'pair' ? sideOf(conversation, account) : memberOf(conversation, account);
-  if ((mark?.readUpTo ?? 0) >= id) return true;
-  const later = conversations.lines.of(conversation.index).after(id, LOOKED_THROUGH);
+  if (isInRoom && (mark?.readUpTo ?? 0) >= id) return true;
+  const later = state.conversations.lines.of(conversation.index).after(id, LOOKED_THROUGH);
   return later.some((it) => {
-    const head = messages.lineHead(it);
-    return head?.sender === account && isText(head.kind) && head.about === 0;
+    const head = state.messages.lineHead(it);
+    if (head?.sender !== account || !isText(head.kind)) return false;
+    return head.about === 0 ? isInRoom : head.about === id || head.about === thread;
   });
 }
 

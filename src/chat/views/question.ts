@@ -21,6 +21,8 @@ export interface Asker {
   readonly isLate: () => boolean;
   /** Whether the connection is to be told who comes and goes. */
   readonly watchPeople: (wanted: 'on' | 'off') => void;
+  /** From now on, a device is sent its new entries of Activity. */
+  readonly watchActivity: () => void;
 }
 
 /** `words`: the last line, for people. `end`: the same for programs, where they decide by it. */

@@ -3,6 +3,7 @@ import type { LineHead } from '../state/message-codec.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import { isText, isWrittenFor, sees, seesText, type Viewer } from './who-sees.ts';
 import type { ChatState } from '../state/chat-state.ts';
+import { activityMarksOf } from '../state/personal.ts';
 import { callsOf } from '../text/links.ts';
 
 /** Unread texts are counted up to this number. */
@@ -36,6 +37,8 @@ interface Basis {
   readonly isBot: boolean;
   /** Whether mentions are counted: from version 4 of the rules on. */
   readonly hasMentions: boolean;
+  /** The account's muted threads. */
+  readonly muted: readonly MessageId[];
 }
 
 /** What was found when an account's part of a conversation was last looked at. */
@@ -119,6 +122,7 @@ const basisOf = (
   name: state.accounts.get(account)?.name ?? '',
   isBot: state.people.personOf(account).isBot,
   hasMentions: state.conversations.marginsFrom !== 0,
+  muted: activityMarksOf(state, account).muted,
 });
 
 const isSame = (one: Basis, other: Basis): boolean =>
@@ -130,6 +134,7 @@ const isSame = (one: Basis, other: Basis): boolean =>
   one.readsFrom === other.readsFrom &&
   one.name === other.name &&
   one.isBot === other.isBot &&
+  one.muted === other.muted &&
   one.hasMentions === other.hasMentions;
 
 const isGood = ({ blocks, answer }: Counted, viewer: Viewer): boolean =>
@@ -219,10 +224,14 @@ export function countMentions(state: ChatState, account: AccountIndex, texts: re
   const name = accounts.get(account)?.name;
   if (name === undefined || texts.length === 0) return 0;
   const calls = callsOf(name, people.personOf(account).isBot);
+  const { muted } = activityMarksOf(state, account);
   const callsIt = (id: MessageId): boolean => {
     const line = messages.line(id);
     if (line === undefined) return false;
-    const isAnswer = line.about !== 0 && messages.lineHead(line.about)?.sender === account;
+    const answered = line.about === 0 ? undefined : messages.lineHead(line.about);
+    // Most replies are at most two steps from the start of their thread.
+    const isAnswer =
+      answered?.sender === account && !muted.some((it) => it === line.about || it === answered.about);
     return isAnswer || calls(line.text);
   };
   return texts.filter(callsIt).length;

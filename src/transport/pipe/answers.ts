@@ -229,6 +229,7 @@ export class Answers {
       readable: (line) => readable(line, files, reader),
       isLate: () => clock.nowMs() >= lateAtMs,
       watchPeople: (wanted) => (connection.watchesPeople = wanted === 'on'),
+      watchActivity: () => (connection.watchesActivity = true),
     };
     const declared = ANSWERS.get(question.kind);
     const answering = typeof declared === 'function' ? declared(asker, question) : this.#pushKey();

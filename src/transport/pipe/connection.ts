@@ -96,6 +96,8 @@ export class Connection {
   readsRoomsFrom: number | null = null;
   /** Whether it is told who comes and goes. */
   watchesPeople = false;
+  /** It is sent `!activity` notices. */
+  watchesActivity = false;
   /** Whether its client waits until its password is checked, and is told its place among those that wait; and the best place that it was told. */
   wantsPlace = false;
   toldPlace = Infinity;

@@ -5,6 +5,7 @@ import type { ConnectionView } from '../../chat/views/chat-views.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';
 import { devicePushLine, roomPushLine } from '../../chat/views/lines.ts';
+import { activityNotice } from './activity-notices.ts';
 import type { Connection } from './connection.ts';
 import { readable } from './files.ts';
 import type { PipeService } from './pipe-service.ts';
@@ -76,8 +77,12 @@ export class Feeds {
     views: ConversationViews,
   ): Outcome {
     if (account === null) return 'done';
-    const format = (line: Line): string =>
-      devicePushLine(readable(line, this.#service.context.files, 'program'), connection.wantsFlags);
+    const format = (stored: Line): string => {
+      const line = readable(stored, this.#service.context.files, 'program');
+      return (
+        activityNotice(connection, views, account.index, line) + devicePushLine(line, connection.wantsFlags)
+      );
+    };
     let { feed } = connection;
     if (feed?.account !== account.index) {
       feed = feedFrom(account.index, receivedUpTo, !connection.wantsAllLines);

@@ -1,13 +1,16 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { messageId } from '../../../src/chat/ids.ts';
+import type { ActivityQuery } from '../../../src/chat/views/activity.ts';
+import { ActivityIndexer } from '../../../src/chat/views/activity-index.ts';
+import { runView } from '../../../src/base/run-view.ts';
 import { send } from '../harness.ts';
 import { PeopleByName } from '../conversations/people-by-name.ts';
 
 /** Three people in an open room. */
 class Hall extends PeopleByName {
   constructor() {
-    super(['ann', 'ben', 'cleo'], { limits: { storedMessages: 10_000 } });
+    super(['ann', 'ben', 'cleo'], { limits: { storedMessages: 20_000 } });
     this.do('ann', { kind: 'found', room: '#hall', entry: 'open', shows: 'joining' });
     for (const name of ['ben', 'cleo']) this.do(name, { kind: 'join', room: '#hall' });
   }
@@ -31,8 +34,11 @@ class Hall extends PeopleByName {
   }
 
   /** What concerns somebody, newest first, and how many turns it took to find. */
-  activity(name: string, below = Infinity): { readonly texts: readonly string[]; readonly turns: number } {
-    const found = this.views.activity(this.account(name), below);
+  activity(
+    name: string,
+    query: Partial<ActivityQuery> = {},
+  ): { readonly texts: readonly string[]; readonly turns: number } {
+    const found = this.views.activity(this.account(name), { of: 'entries', below: Infinity, ...query });
     for (let turns = 1; ; turns += 1) {
       const { done, value } = found.next();
       if (done === true) return { texts: value.lines.map(({ text }) => text), turns };
@@ -87,6 +93,73 @@ describe('what concerns somebody', () => {
       texts: ['4000 @ann', '3000 @ann', '2000 @ann', '1000 @ann', '0 @ann'],
       turns: 1,
     });
+  });
+});
+
+describe("an account's threads", () => {
+  it('are listed by their last reply, each with its first message and its last three replies', () => {
+    const hall = new Hall();
+    const [stove, tent, other] = [
+      hall.says('ann', 'stove'),
+      hall.says('ben', 'tent'),
+      hall.says('ben', 'other'),
+    ];
+    hall.says('ann', 'no replies');
+    hall.says('cleo', 'not hers', other);
+    hall.says('ann', 'mine', tent);
+    const replies = [1, 2, 3, 4, 5].map((at) => hall.says('ben', `reply ${at}`, stove));
+    hall.do('ben', { kind: 'erase', message: messageId(replies[4]!) });
+    expect(hall.activity('ann', { of: 'threads' }).texts).toEqual([
+      'stove',
+      'reply 2',
+      'reply 3',
+      'reply 4',
+      'tent',
+      'mine',
+    ]);
+    expect(hall.activity('ann', { of: 'threads', below: replies[4]! }).texts).toEqual(['tent', 'mine']);
+    hall.do('ann', { kind: 'leave', room: '#hall' });
+    expect(hall.activity('ann', { of: 'threads' }).texts).toEqual([]);
+  });
+
+  it('are each listed once, page by page, however many there are', async () => {
+    const hall = new Hall();
+    const firsts = Array.from({ length: 600 }, (_, at) => hall.says(at % 10 === 0 ? 'cleo' : 'ann', `${at}`));
+    for (const first of [...firsts, ...firsts]) hall.says('ben', 'reply', first);
+    const found: number[] = [];
+    for (let below = Infinity; below > 0;) {
+      const page = await runView(hall.views.activity(hall.account('ann'), { of: 'threads', below }));
+      found.push(...page.lines.flatMap(({ id, thread }) => (id === thread ? id : [])));
+      ({ below } = page);
+    }
+    expect(found).toEqual(firsts.filter((_, at) => at % 10 !== 0).toReversed());
+  });
+});
+
+describe('the index of a long history', () => {
+  it('covers the newest lines, also across a gap in the IDs, and does not grow without end', async () => {
+    const hall = new Hall();
+    // Only views are given the state.
+    const spy = vi.spyOn(ActivityIndexer.prototype, 'current');
+    hall.activity('ann');
+    const [state] = spy.mock.calls[0]!;
+    spy.mockRestore();
+    const ids = Array.from({ length: 30 }, (_, at) => {
+      if (at === 25) hall.chat.machine.skipMessageNumbers(400_000_000);
+      return messageId(hall.says('ben', '@ann'));
+    });
+    const indexer = new ActivityIndexer(10);
+    const covered = async (): Promise<readonly number[]> => {
+      const index = await runView(indexer.current(state));
+      return ids.filter((id) => index?.concerns(hall.account('ann'), id) !== 'no');
+    };
+    expect(await covered()).toEqual(ids.slice(-10));
+    for (let at = 0; at < 10_100; at += 1) {
+      hall.says('ben', 'hello');
+      if (at % 100 === 0) await covered();
+    }
+    await covered();
+    expect(await covered()).toEqual([]);
   });
 });
 

@@ -29,8 +29,8 @@ export const version6Bugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Clients that never asked for flags get kinds that they skip.',
     file: 'src/transport/pipe/feeds.ts',
-    find: "'program'), connection.wantsFlags)",
-    replace: "'program'), true)",
+    find: 'devicePushLine(line, connection.wantsFlags)',
+    replace: 'devicePushLine(line, true)',
     heldBy: MESSAGES,
   },
   {

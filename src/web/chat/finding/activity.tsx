@@ -1,16 +1,19 @@
 import { Fragment, type JSX } from 'preact';
-import { useEffect, useMemo } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
 import { mentions } from '../../../chat/text/links.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { Button } from '../../shared/controls.tsx';
-import { isNewTo, newActivity, type Activity } from '../model/activity.ts';
+import { groupsOf, type Group } from '../model/activity-groups.ts';
+import { entriesOf, isNewTo, newActivity, type Entry } from '../model/activity.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { shownName, talkName } from '../model/names.ts';
-import { ACTIVITY_ADDRESS, keyOf, lineAddress } from '../model/talk.ts';
+import { ACTIVITY_ADDRESS, keyOf, lineAddress, talkAddress } from '../model/talk.ts';
+import type { Listed } from '../session/activity-loader.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Avatar, Icon } from '../view/elements.tsx';
 import { clock, dayName, isSameDay, spokenText } from '../view/text.tsx';
 import { say, sayWith } from '../words/all.ts';
+import { listed } from '../words/say.ts';
 
 interface ActivityEntryProps {
   readonly state: ChatState;
@@ -22,7 +25,7 @@ export function ActivityEntry({ state, isOpen }: ActivityEntryProps): JSX.Elemen
   const { activity } = state;
   if (activity === null) return null;
   const { length } = newActivity(state);
-  const mayBeMore = activity.downTo > 0 && length === activity.lines.length;
+  const mayBeMore = activity.downTo > 0 && length === entriesOf(state).length && length > 0;
   return (
     <a
       class={`entry room ${length > 0 ? 'unread' : ''}`}
@@ -44,25 +47,40 @@ export function ActivityEntry({ state, isOpen }: ActivityEntryProps): JSX.Elemen
   );
 }
 
-const NOTHING: Pick<Activity, 'lines' | 'downTo'> = { lines: [], downTo: 0 };
+/** A row shows this many replies, the last ones. */
+const MAX_REPLIES = 3;
+const MAX_NAMED = 3;
 
 interface ActivityViewProps {
   readonly state: ChatState;
   readonly session: ChatSession;
 }
 
-/** What concerns the user in all rooms, by day. */
+/** What concerns the user in all rooms, by day. Users who have written in a thread can also list their threads. */
 export function ActivityView({ state, session }: ActivityViewProps): JSX.Element {
   const { activity } = state;
-  const { lines: found, downTo } = activity ?? NOTHING;
-  // What was imported room by room has its place by its time.
-  const lines = useMemo(() => found.toSorted((a, b) => Date.parse(b.time) - Date.parse(a.time)), [found]);
+  const [view, setView] = useState<'activity' | 'threads'>('activity');
+  const threads = useThreads(state, session, view === 'threads');
+  const me = state.account?.name ?? '';
+  const isThreads = view === 'threads' && threads.lines.length > 0;
+  const groups = useMemo(() => {
+    const lines = isThreads ? threads.lines.filter(({ id, thread }) => id !== thread) : entriesOf(state);
+    // What was imported room by room has its place by its time.
+    const sorted = lines.toSorted((a, b) => Date.parse(b.time) - Date.parse(a.time) || b.id - a.id);
+    return groupsOf(sorted, isThreads ? null : me);
+  }, [isThreads, threads.lines, activity?.lines, activity?.muted, me]);
+  /** The message that a row quotes: the first of a thread, or the one that a mention answers. */
+  const quoteOf = ({ kind, newest }: Group): ConversationLine | null | undefined => {
+    const id = kind === 'replies' ? newest.thread : newest.about;
+    return state.quoted.get(id) ?? threads.lines.find((line) => line.id === id);
+  };
   useEffect(() => {
-    void session.people.need(lines.map(({ from }) => from));
-    // What the replies answer.
-    for (const { about, conversation } of lines)
-      void session.annotations.learn({ kind: 'text', about, conversation });
-  }, [session, lines, state.features]);
+    void session.people.need(groups.flatMap(({ lines }) => lines.map(({ from }) => from)));
+    for (const { kind, newest } of isThreads ? [] : groups) {
+      const about = kind === 'replies' ? newest.thread : newest.about;
+      void session.annotations.learn({ kind: 'text', about, conversation: newest.conversation });
+    }
+  }, [session, groups, state.features]);
   return (
     <section class="talk" aria-label={say('activity')}>
       <header>
@@ -71,7 +89,7 @@ export function ActivityView({ state, session }: ActivityViewProps): JSX.Element
         </a>
         <div class="who">
           <h2>{say('activity')}</h2>
-          <p class="soft">{say('activityAbout')}</p>
+          <p class="soft">{say(isThreads ? 'threadsAbout' : 'activityAbout')}</p>
         </div>
         {newActivity(state).length > 0 && (
           <button class="as-link" type="button" onClick={() => session.activity.finish()}>
@@ -80,70 +98,149 @@ export function ActivityView({ state, session }: ActivityViewProps): JSX.Element
         )}
       </header>
       <div class="activity">
+        {threads.lines.length > 0 && (
+          <div class="views">
+            <button type="button" aria-pressed={!isThreads} onClick={() => setView('activity')}>
+              {say('activityAll')}
+            </button>
+            <button type="button" aria-pressed={isThreads} onClick={() => setView('threads')}>
+              {say('yourThreads')}
+            </button>
+          </div>
+        )}
         {activity === null && <p class="soft hint">{say('loading')}</p>}
-        {activity?.lines.length === 0 && <p class="soft hint">{say('activityEmpty')}</p>}
+        {activity !== null && groups.length === 0 && <p class="soft hint">{say('activityEmpty')}</p>}
         <ol>
-          {lines.map((line, at) => (
-            <Fragment key={line.id}>
-              {!isSameDay(lines[at - 1]?.time ?? '', line.time) && <li class="date">{dayName(line.time)}</li>}
-              <li>
-                <ActivityRow line={line} state={state} onOpen={() => session.activity.open(line.id)} />
-              </li>
-            </Fragment>
-          ))}
+          {groups.map((group, at) => {
+            const { id, time, thread } = group.newest;
+            return (
+              <Fragment key={group.kind === 'replies' ? thread : -id}>
+                {!isSameDay(groups[at - 1]?.newest.time ?? '', time) && <li class="date">{dayName(time)}</li>}
+                <li>
+                  <ActivityRow group={group} quote={quoteOf(group)} state={state} session={session} />
+                  {group.kind === 'replies' && <MuteThread first={thread} state={state} session={session} />}
+                </li>
+              </Fragment>
+            );
+          })}
         </ol>
-        {downTo > 0 && (
-          <Button onClick={() => void session.activity.loadOlder()}>{say('activityOlder')}</Button>
+        {(isThreads ? threads.downTo : (activity?.downTo ?? 0)) > 0 && (
+          <Button onClick={() => void (isThreads ? threads.loadOlder() : session.activity.loadOlder())}>
+            {say('activityOlder')}
+          </Button>
         )}
       </div>
     </section>
   );
 }
 
-const whatIsIn = (text: string, me: string) => {
-  if (mentions(text, me, { all: false })) return 'mentionedYou';
-  return mentions(text, me) ? 'mentionedAll' : 'repliedIn';
-};
-
-interface ActivityRowProps {
-  readonly line: ConversationLine;
-  readonly state: ChatState;
-  readonly onOpen: () => void;
+/** The user's threads. While they are shown, the newest are loaded again whenever Activity changes. */
+function useThreads(
+  { activity, link }: ChatState,
+  session: ChatSession,
+  isShown: boolean,
+): Listed & { readonly loadOlder: () => Promise<void> } {
+  const [known, setKnown] = useState<Listed>({ lines: [], downTo: 0 });
+  const isFollowing = isShown || known.lines.length === 0;
+  useEffect(() => {
+    let isWanted = isFollowing;
+    if (isWanted) void session.activity.threads().then((found) => isWanted && found && setKnown(found));
+    return () => {
+      isWanted = false;
+    };
+  }, [session, isShown, link.kind, activity?.lines[0]?.id]);
+  const loadOlder = async (): Promise<void> => {
+    const older = await session.activity.threads(known.downTo);
+    if (older !== null)
+      setKnown((now) => (now === known ? { ...older, lines: [...now.lines, ...older.lines] } : now));
+  };
+  return { ...known, loadOlder };
 }
 
-/** Who wrote something, where, when, and what it answers. Leads to the message in its place. */
-function ActivityRow({ line, state, onOpen }: ActivityRowProps): JSX.Element {
-  const { id, conversation, from, time, text, about } = line;
-  const { people, account, activity, quoted } = state;
-  const me = account?.name ?? '';
-  const shown = (name: string): string => shownName(people, name);
-  const isNew = activity !== null && isNewTo(activity.done, line);
-  const answered = quoted.get(about);
+interface ActivityRowProps extends ActivityViewProps {
+  readonly group: Group;
+  readonly quote: ConversationLine | null | undefined;
+}
+
+/** Who wrote something, where, when, and what it answers. Leads to the message in its room, or to the thread. */
+function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.Element {
+  const { kind, newest, lines } = group;
+  const { id, conversation, from, time, text, thread } = newest;
+  const me = state.account?.name ?? '';
+  const shown = (name: string): string => shownName(state.people, name);
+  const isMe = (name: string): boolean => keyOf(name) === keyOf(me);
+  const isHere = (line: Entry): boolean => (kind === 'mention' ? line.id === id : line.thread === thread);
+  const { activity } = state;
+  const isNew =
+    activity !== null && entriesOf(state).some((line) => isHere(line) && isNewTo(activity.done, line));
+  const said = (line: ConversationLine): string =>
+    say(isMe(line.from) ? 'youSaid' : 'someoneSaid', {
+      name: shown(line.from),
+      text: spokenText(line.text, shown),
+    });
+  const writers = [...new Set(lines.map((line) => line.from).toReversed())].filter((name) => !isMe(name));
+  const others = writers.length - MAX_NAMED;
+  const names = writers.slice(0, MAX_NAMED).map(shown);
+  const name = (
+    <span class="name">{listed(others > 0 ? [...names, say('others', { n: others })] : names)}</span>
+  );
+  const room = talkName(state, conversation);
+  const open = (event: MouseEvent): void => {
+    session.activity.see(isHere);
+    if (thread === 0 || event.ctrlKey || event.metaKey || event.shiftKey) return;
+    event.preventDefault();
+    openThread(conversation, thread);
+  };
   return (
-    <a class={`entry ${isNew ? 'unread' : ''}`} href={`./${lineAddress(conversation, id)}`} onClick={onOpen}>
+    <a class={`entry ${isNew ? 'unread' : ''}`} href={`./${lineAddress(conversation, id)}`} onClick={open}>
       <Avatar name={from} shown={shown(from)} />
       <span class="about">
         <span class="soft">
-          {sayWith(whatIsIn(text, me), {
-            name: <span class="name">{shown(from)}</span>,
-            room: talkName(state, conversation),
-          })}
+          {kind === 'mention'
+            ? sayWith(mentions(text, me, { all: false }) ? 'mentionedYou' : 'mentionedAll', { name, room })
+            : writers.length === 0
+              ? say('youRepliedIn', { room })
+              : sayWith('repliedIn', { n: writers.length, name, room })}
         </span>
-        {about > 0 && (
+        {thread > 0 && (
           <span class="quote" dir="auto">
-            {answered &&
-              say(keyOf(answered.from) === keyOf(me) ? 'youSaid' : 'someoneSaid', {
-                name: shown(answered.from),
-                text: spokenText(answered.text, shown),
-              })}
+            {quote && (quote.kind === 'deleted' ? say('deletedMessage') : said(quote))}
           </span>
         )}
-        <span class="preview" dir="auto">
-          {spokenText(text, shown)}
-        </span>
+        {lines.length > MAX_REPLIES && (
+          <span class="soft">{say('earlierReplies', { n: lines.length - MAX_REPLIES })}</span>
+        )}
+        {lines.slice(-MAX_REPLIES).map((line) => (
+          <span key={line.id} class="preview" dir="auto">
+            {lines.length === 1 ? spokenText(line.text, shown) : said(line)}
+          </span>
+        ))}
       </span>
       <time dateTime={time}>{clock(time)}</time>
       {isNew && <span class="for-readers"> {say('unreadCounted')}</span>}
     </a>
+  );
+}
+
+/** Opens a conversation with a thread beside it, which `talk-view.tsx` finds in the browser's history. */
+function openThread(conversation: string, thread: number): void {
+  location.hash = talkAddress(conversation);
+  history.pushState({ thread }, '');
+}
+
+/** Turns off, or on again, the entries and notifications of a thread. Mentions in it still count. */
+export function MuteThread({
+  first,
+  state,
+  session,
+}: ActivityViewProps & { readonly first: number }): JSX.Element | null {
+  if (state.activity === null) return null;
+  const isMuted = state.activity.muted.includes(first);
+  const label = say(isMuted ? 'unmuteThread' : 'muteThread');
+  return (
+    <button class="round" type="button" title={label} onClick={() => session.activity.mute(first, !isMuted)}>
+      <Icon name={isMuted ? 'muted' : 'bell'} />
+      <span class="for-readers">{label}</span>
+    </button>
   );
 }

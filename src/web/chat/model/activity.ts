@@ -1,15 +1,30 @@
-import type { ConversationLine } from '../../../client/server-line.ts';
+import { mentions } from '../../../chat/text/links.ts';
+import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState } from './chat-state.ts';
 import { changed } from './history.ts';
-import { callsMe, isText, keyOf, linesOf } from './talk.ts';
+import { callsMe, isText, keyOf } from './talk.ts';
+
+export interface Entry extends ConversationLine {
+  /** The first message of its thread; 0: it is no reply. */
+  readonly thread: number;
+}
+
+/** Reads `THREAD|line`, as in the replies to `activity|watch` and `threads`. */
+export function readEntry(fields: string): Entry | undefined {
+  const bar = fields.indexOf('|');
+  const line = parseConversationLine(fields.slice(bar + 1));
+  return line && { ...line, thread: Number(fields.slice(0, bar)) };
+}
 
 /** What concerns the user in all rooms, as far as it is loaded. */
 export interface Activity {
   /** Texts that mention the user, and replies in threads in which the user has written. Newest first. */
-  readonly lines: readonly ConversationLine[];
+  readonly lines: readonly Entry[];
   /** Below this message there may be more of them; 0: there are none. */
   readonly downTo: number;
   readonly done: Done;
+  /** The first messages of muted threads, the latest last. */
+  readonly muted: readonly number[];
 }
 
 /** What of it the user has dealt with, whatever was read in the rooms. */
@@ -23,17 +38,32 @@ export interface Done {
 export const isNewTo = ({ upTo, also }: Done, { id }: ConversationLine): boolean =>
   id > upTo && !also.includes(id);
 
-/** What the user has not dealt with, but for conversations that are muted. */
-export const newActivity = ({ activity, talks }: ChatState): readonly ConversationLine[] =>
+/** Both marks at once, as two devices may have made them. */
+export function bothDone(one: Done, other: Done): Done {
+  const upTo = Math.max(one.upTo, other.upTo);
+  return { upTo, also: [...new Set([...one.also, ...other.also])].filter((id) => id > upTo) };
+}
+
+/** The entries without the replies in muted threads, unless these mention the user. */
+export const entriesOf = ({ activity, account }: ChatState): readonly Entry[] =>
   activity?.lines.filter(
-    (line) => isNewTo(activity.done, line) && talks.get(keyOf(line.conversation))?.notify !== 'none',
+    ({ thread, text }) => !activity.muted.includes(thread) || mentions(text, account?.name ?? ''),
   ) ?? [];
+
+/** What the user has not dealt with, but for conversations that are muted. */
+export const newActivity = (state: ChatState): readonly Entry[] =>
+  entriesOf(state).filter(
+    (line) =>
+      state.activity !== null &&
+      isNewTo(state.activity.done, line) &&
+      state.talks.get(keyOf(line.conversation))?.notify !== 'none',
+  );
 
 /** So many opened messages are remembered at most. */
 const MAX_ALSO = 1_000;
 
 /** The user has opened a message, which may not be loaded yet. Below the oldest one that is left, all is done. */
-export function withOpened({ lines, downTo, done }: Activity, id: number): Done {
+export function withOpened({ lines, downTo, done }: Omit<Activity, 'muted'>, id: number): Done {
   if (id <= done.upTo || done.also.includes(id)) return done;
   const now = { ...done, also: [...done.also, id].slice(-MAX_ALSO) };
   if (downTo > done.upTo) return now;
@@ -57,47 +87,39 @@ export function doneAtFirst({ talks }: ChatState, lines: readonly ConversationLi
 /** Applies an edit, a deletion or a clearing to the entries. */
 export function withChange(activity: Activity, line: ConversationLine): Activity {
   const [page] = changed([{ key: 0, lines: activity.lines }], line);
-  return page?.lines === activity.lines ? activity : { ...activity, lines: page?.lines.filter(isText) ?? [] };
+  // A changed line keeps its other fields.
+  const lines = (page?.lines ?? []) as readonly Entry[];
+  return lines === activity.lines ? activity : { ...activity, lines: lines.filter(isText) };
 }
 
-/** Whether a new line may add or remove an entry, so that the cluster has to be asked. */
-export function mayConcern(state: ChatState, line: ConversationLine): boolean {
-  const me = keyOf(state.account?.name ?? '');
+/** Whether a new line may add or remove an entry, so that the cluster has to be asked. `isPushed`: the node sends new entries by itself. */
+export function mayConcern(state: ChatState, line: ConversationLine, isPushed: boolean): boolean {
   // Entries name their room, which may have been renamed.
   if (line.kind === 'room') return true;
-  if (keyOf(line.from) === me) return line.kind === 'left';
-  if (line.kind === 'edit')
-    return (
-      callsMe(state, { ...line, kind: 'text', about: 0 }) !==
-      (state.activity?.lines.some(({ id }) => id === line.about) ?? false)
-    );
-  if (!isText(line) || callsMe(state, line)) return isText(line);
-  if (line.about === 0) return false;
-  // If the whole thread is loaded, the page knows who wrote in it.
-  const talk = state.talks.get(keyOf(line.conversation));
-  const firstOf = new Map<number, number>();
-  const mine = new Set<number>();
-  for (const { id, about, from } of talk === undefined ? [] : linesOf(talk)) {
-    const first = about === 0 ? id : firstOf.get(about);
-    if (first !== undefined) firstOf.set(id, first);
-    if (first !== undefined && keyOf(from) === me) mine.add(first);
-  }
-  const first = firstOf.get(line.about);
-  return first === undefined || mine.has(first);
+  if (keyOf(line.from) === keyOf(state.account?.name ?? '')) return line.kind === 'left';
+  if (line.kind !== 'edit') return !isPushed && isText(line) && (line.about > 0 || callsMe(state, line));
+  const isListed = state.activity?.lines.some(({ id }) => id === line.about) ?? false;
+  return mentions(line.text, state.account?.name ?? '') !== isListed;
 }
 
-/** Rooms count replies in the user's threads among what calls the user. The cluster counts only those to the user's own messages. */
+/**
+ * Corrects the rooms' counts of what calls the user. The cluster counts only replies to the user's own messages, and before version 6 of the rules it does not
+ * know muted threads.
+ */
 export function withCalls(state: ChatState): ChatState {
-  const calls = new Map<string, number>();
-  for (const { id, conversation } of state.activity?.lines ?? []) {
-    const key = keyOf(conversation);
-    if (id > (state.talks.get(key)?.readUpTo ?? Infinity)) calls.set(key, (calls.get(key) ?? 0) + 1);
-  }
+  const { lines = [], downTo = 0 } = state.activity ?? {};
+  const shown = new Set(entriesOf(state));
   const talks = new Map(state.talks);
-  for (const [key, count] of calls) {
+  for (const key of new Set(lines.map(({ conversation }) => keyOf(conversation)))) {
     const talk = talks.get(key);
-    const mentions = Math.min(count, talk?.unread ?? 0);
-    if (talk !== undefined && talk.mentions < mentions) talks.set(key, { ...talk, mentions });
+    if (talk === undefined) continue;
+    const unread = lines.filter(
+      (line) => keyOf(line.conversation) === key && line.id > talk.readUpTo && line.isComment !== true,
+    );
+    const calls = unread.filter((line) => shown.has(line)).length;
+    const mentions = Math.min(calls, talk.unread);
+    const isTooHigh = calls < unread.length && downTo <= talk.readUpTo + 1;
+    if (talk.mentions < mentions || isTooHigh) talks.set(key, { ...talk, mentions });
   }
   return { ...state, talks };
 }

@@ -3,7 +3,7 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import type { Person } from '../../../client/people.ts';
 import type { Chat, NotifyLevel, Room } from '../../../client/rooms.ts';
 import type { Trouble } from '../session/notices.ts';
-import { withCalls, type Activity } from './activity.ts';
+import { newActivity, withCalls, type Activity } from './activity.ts';
 import {
   MAX_COUNTED,
   callsMe,
@@ -221,10 +221,12 @@ export interface Waiting {
   readonly others: number;
 }
 
-export function waitingIn({ talks }: ChatState): Waiting {
-  const heard = [...talks.values()].filter(({ notify }) => notify !== 'none');
+export function waitingIn(state: ChatState): Waiting {
+  const heard = [...state.talks.values()].filter(({ notify }) => notify !== 'none');
   const calls = heard.reduce((sum, talk) => sum + callsIn(talk), 0);
-  return { calls, others: heard.reduce((sum, { unread }) => sum + unread, 0) - calls };
+  // Their rooms do not count them.
+  const comments = newActivity(state).filter(({ isComment }) => isComment).length;
+  return { calls: calls + comments, others: heard.reduce((sum, { unread }) => sum + unread, 0) - calls };
 }
 
 /** Whether a text goes to this conversation, which may have been renamed since it was written. */

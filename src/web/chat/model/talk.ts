@@ -97,12 +97,21 @@ export function listedTalks({ talks, rooms }: ChatState): readonly Talk[] {
 export function callsMe(state: ChatState, line: ConversationLine): boolean {
   const me = state.account?.name ?? '';
   if (!isText(line) || keyOf(line.from) === keyOf(me)) return false;
-  if (mentions(line.text, me) || state.activity?.lines.some(({ id }) => id === line.id)) return true;
-  if (line.about === 0) return false;
+  if (mentions(line.text, me)) return true;
+  if (line.about === 0 || isInMutedThread(state, line)) return false;
+  if (state.activity?.lines.some(({ id }) => id === line.id) === true) return true;
   const talk = state.talks.get(keyOf(line.conversation));
   const answered =
     state.quoted.get(line.about) ?? (talk && linesOf(talk).findLast(({ id }) => id === line.about));
   return keyOf(answered?.from ?? '') === keyOf(me);
+}
+
+/** As far as the page knows the reply's thread. */
+export function isInMutedThread({ activity, quoted }: ChatState, { id, about }: ConversationLine): boolean {
+  if (activity === null || activity.muted.length === 0) return false;
+  let first = activity.lines.find((line) => line.id === id)?.thread ?? about;
+  for (let up = quoted.get(first); up && up.about > 0; up = quoted.get(first)) first = up.about;
+  return activity.muted.includes(first);
 }
 
 /** Whether this person has reacted with it. Their own name is always first in the list. */

@@ -1,50 +1,64 @@
 import type { ClientReply } from '../../../client/client-types.ts';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
 import {
+  bothDone,
   doneAtFirst,
+  entriesOf,
   isNewTo,
   mayConcern,
+  readEntry,
   withCalls,
   withChange,
   withOpened,
   type Activity,
-  type Done,
+  type Entry,
 } from '../model/activity.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import { isRoom, isText, keyOf } from '../model/talk.ts';
+import { isRoom, isText } from '../model/talk.ts';
+import { MAX_MARKS, MarkStorage, isOfMarks, type Marks } from './activity-marks.ts';
 import { browserStorage } from './device-storage.ts';
 import type { Store } from './store.ts';
-
-/** Before the name of an account: what it has dealt with. The cluster has no place for that yet. */
-const DONE = 'conclave.activity.';
 
 /** What is unread in the rooms is known, too. */
 const isReady = ({ link, isLoaded }: ChatState): boolean => link.kind === 'connected' && isLoaded;
 
-/** Loads what concerns the user in all rooms. */
+/** A page of entries or threads. */
+export interface Listed {
+  readonly lines: readonly Entry[];
+  /** Below this message there may be more; 0: there are none. */
+  readonly downTo: number;
+}
+
+/** Loads what concerns the user in all rooms, and keeps it up to date. */
 export class ActivityLoader {
   readonly #state: Store<ChatState>;
   readonly #ask: (line: string) => Promise<ClientReply>;
-  readonly #storage = browserStorage('localStorage');
+  readonly #marks: MarkStorage;
+  /** The node sends new entries by itself. One of an earlier release is asked after each reply and mention. */
+  #isPushed = true;
   #isForgotten = false;
   #loading: Promise<void> = Promise.resolve();
   #loadingAgain: Promise<void> | null = null;
 
-  constructor(state: Store<ChatState>, ask: (line: string) => Promise<ClientReply>) {
+  constructor(
+    state: Store<ChatState>,
+    ask: (line: string) => Promise<ClientReply>,
+    storage = browserStorage('localStorage'),
+  ) {
     this.#state = state;
     this.#ask = ask;
+    this.#marks = new MarkStorage(storage, ask);
     let before = state.value;
     state.listen(() => {
       const wasReady = isReady(before);
       before = state.value;
-      // Changes during a disconnection are not reported.
-      if (!wasReady && isReady(before)) void this.load();
+      if (wasReady || !isReady(before)) return;
+      // Changes during a disconnection are not reported, and this may be another node.
+      this.#isPushed = true;
+      void this.load();
     });
     // Of another tab.
-    globalThis.addEventListener?.('storage', ({ key }) => {
-      const done = key === this.#key ? this.#stored() : null;
-      if (done !== null) this.#change((activity) => ({ ...activity, done }));
-    });
+    globalThis.addEventListener?.('storage', ({ key }) => isOfMarks(key) && this.#takeMarks());
   }
 
   /** Whatever was asked for has arrived. */
@@ -66,67 +80,118 @@ export class ActivityLoader {
     return this.#load(this.#state.value.activity?.downTo ?? 0);
   }
 
+  /** The user's threads below a message, or the newest; null if the node does not list them. */
+  async threads(below = 0): Promise<Listed | null> {
+    const listed = await this.#list('threads', below, readEntry);
+    return typeof listed === 'string' ? null : listed;
+  }
+
   /** A new line has arrived. It may add an entry, or change one. */
   heard(line: ConversationLine): void {
     if (this.#state.value.activity === null || !isRoom(line.conversation)) return;
     if (!isText(line)) this.#change((activity) => withChange(activity, line));
-    if (mayConcern(this.#state.value, line)) void this.load();
+    if (mayConcern(this.#state.value, line, this.#isPushed)) void this.load();
+  }
+
+  /** Takes the text of an `!activity` notice: a new entry, or nothing if the node wants to be asked again. */
+  pushed(text: string): void {
+    const entry = readEntry(text);
+    if (entry === undefined || this.#state.value.activity === null) return void this.load();
+    this.#change((activity) => ({ ...activity, lines: merged([entry], activity.lines) }));
+  }
+
+  /** Takes the text of an `!activity-marks` notice. */
+  marked(text: string): void {
+    const isUpgrade = !this.#marks.isShared;
+    this.#marks.reported(text);
+    this.#takeMarks();
+    if (isUpgrade) this.#keep(() => ({}));
   }
 
   /** The entries that match are on the screen, in their room or thread. */
-  see(isSeen: (line: ConversationLine) => boolean): void {
+  see(isSeen: (line: Entry) => boolean): void {
     const { activity } = this.#state.value;
     const seen = activity?.lines.filter((line) => isNewTo(activity.done, line) && isSeen(line)) ?? [];
-    for (const { id } of seen) this.open(id);
+    if (seen.length === 0) return;
+    const lines = entriesOf(this.#state.value);
+    this.#keep(({ downTo, done }) => ({
+      done: seen.reduce((now, { id }) => withOpened({ lines, downTo, done: now }, id), done),
+    }));
   }
 
-  /** The user has seen this message in its place. */
-  open(id: number): void {
-    this.#keep((activity) => withOpened(activity, id));
+  /** Mutes or unmutes the thread that starts with this message. */
+  mute(thread: number, isMuted: boolean): void {
+    this.#keep(({ muted }) => ({
+      muted: [...muted.filter((id) => id !== thread), ...(isMuted ? [thread] : [])].slice(-MAX_MARKS),
+    }));
+    this.#state.change(withCalls);
+    if (!isMuted) void this.load();
   }
 
   /** The account signs out. */
   forget(): void {
     this.#isForgotten = true;
-    this.#storage.removeItem(this.#key);
+    this.#marks.forget(this.#account);
   }
 
   finish(): void {
-    this.#keep(({ lines, done }) => ({ upTo: Math.max(done.upTo, lines[0]?.id ?? 0), also: [] }));
+    this.#keep(({ lines, done }) => ({ done: bothDone(done, { upTo: lines[0]?.id ?? 0, also: [] }) }));
   }
 
   async #load(below: number): Promise<void> {
-    const asked = this.#state.value.account;
-    const { code, lines, text } = await this.#ask(below === 0 ? 'activity' : `activity|${below}`);
+    const asked = this.#state.value;
+    let listed = this.#isPushed ? await this.#list('activity|watch', below, readEntry) : 'invalid';
+    if (listed === 'invalid') {
+      this.#isPushed = false;
+      listed = await this.#list('activity', below, readOlderEntry);
+    }
     // A cluster of an earlier version does not know the question.
-    if (code !== 'ok' || this.#state.value.account?.id !== asked?.id) return;
-    const found = lines.flatMap((fields) => parseConversationLine(fields) ?? []);
-    const foundDownTo = Number(/^more\|(\d+)/.exec(text)?.[1] ?? 0);
+    if (typeof listed === 'string' || this.#state.value.account?.id !== asked.account?.id) return;
+    const { lines: found, downTo: foundDownTo } = listed;
     const isFirst = this.#state.value.activity === null;
+    const newest = asked.activity?.lines[0]?.id ?? 0;
     this.#state.change((state) => {
       const known = state.activity;
-      const newer = below === 0 ? [] : (known?.lines.filter(({ id }) => id >= below) ?? []);
+      // Those that were pushed meanwhile are newer than the answer.
+      const newer = known?.lines.filter(({ id }) => id >= (below || newest + 1)) ?? [];
       // After a long absence, entries may be missing between this answer and the known ones.
-      const isJoined = (known?.lines[0]?.id ?? 0) >= foundDownTo;
-      const older = isJoined ? (known?.lines.filter(({ id }) => id < foundDownTo) ?? []) : [];
-      const all = [...newer, ...found, ...older];
+      const older = newest >= foundDownTo ? (known?.lines.filter(({ id }) => id < foundDownTo) ?? []) : [];
+      const lines = merged(found, [...newer, ...older]);
       const downTo = older.length > 0 ? (known?.downTo ?? 0) : foundDownTo;
-      const done = known?.done ?? this.#stored() ?? doneAtFirst(state, all, downTo);
-      return withCalls({ ...state, activity: { lines: all, downTo, done } });
+      const { done, muted } = known ?? this.#marks.load(this.#account);
+      const activity = { lines, downTo, done: done ?? doneAtFirst(state, lines, downTo), muted };
+      return withCalls({ ...state, activity });
     });
     // Otherwise a reload would start from the rooms' read marks again.
-    if (isFirst) this.#keep(({ done }) => done);
+    if (isFirst) this.#keep(() => ({}));
   }
 
-  #keep(change: (activity: Activity) => Done): void {
-    this.#change((activity) => ({ ...activity, done: change(activity) }));
+  /** Asks until there is something to show: a node that is still reading the history returns no lines. A string is the code of a refusal. */
+  async #list(question: string, below: number, read: typeof readEntry): Promise<Listed | string> {
+    const { code, lines, text } = await this.#ask(below === 0 ? question : `${question}|${below}`);
+    if (code !== 'ok') return code;
+    const downTo = Number(/^more\|(\d+)/.exec(text)?.[1] ?? 0);
+    if (lines.length === 0 && downTo > 0) return this.#list(question, downTo, read);
+    return { lines: lines.flatMap((fields) => read(fields) ?? []), downTo };
+  }
+
+  /** Another tab or device has changed the marks. */
+  #takeMarks(): void {
+    const { done, muted } = this.#marks.load(this.#account);
+    const wasMuted = this.#state.value.activity?.muted ?? [];
+    this.#change((activity) => ({
+      ...activity,
+      done: bothDone(activity.done, done ?? activity.done),
+      muted,
+    }));
+    this.#state.change(withCalls);
+    if (wasMuted.some((id) => !muted.includes(id))) void this.load();
+  }
+
+  #keep(change: (activity: Activity) => Partial<Marks>): void {
+    this.#change((activity) => ({ ...activity, ...change(activity) }));
     const { activity } = this.#state.value;
-    try {
-      if (activity !== null && !this.#isForgotten)
-        this.#storage.setItem(this.#key, JSON.stringify(activity.done));
-    } catch {
-      // The browser's storage is full: after a reload, some of it is new again.
-    }
+    if (activity !== null && !this.#isForgotten) this.#marks.save(this.#account, activity);
   }
 
   #change(change: (activity: Activity) => Activity): void {
@@ -135,16 +200,17 @@ export class ActivityLoader {
     );
   }
 
-  get #key(): string {
-    return DONE + keyOf(this.#state.value.account?.name ?? '');
+  get #account(): string {
+    return this.#state.value.account?.name ?? '';
   }
+}
 
-  #stored(): Done | null {
-    try {
-      const { upTo, also } = JSON.parse(this.#storage.getItem(this.#key) ?? '{}') as Partial<Done>;
-      return typeof upTo === 'number' && Array.isArray(also) ? { upTo, also } : null;
-    } catch {
-      return null;
-    }
-  }
+/** Newest first, each once. */
+const merged = (fresh: readonly Entry[], known: readonly Entry[]): readonly Entry[] =>
+  [...new Map([...known, ...fresh].map((line) => [line.id, line])).values()].sort((a, b) => b.id - a.id);
+
+/** A node of an earlier release does not name the thread. Most replies answer its first message. */
+function readOlderEntry(fields: string): Entry | undefined {
+  const line = parseConversationLine(fields);
+  return line && { ...line, thread: line.about };
 }

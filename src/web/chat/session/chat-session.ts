@@ -381,6 +381,10 @@ export class ChatSession {
         void this.lists.load().then(() => this.annotations.reload());
         void this.activity.load();
         return;
+      case 'activity':
+        return this.activity.pushed(notice.text);
+      case 'activity-marks':
+        return this.activity.marked(notice.text);
       case 'profile':
         void this.people.refresh(notice.name);
         return;

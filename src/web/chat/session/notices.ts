@@ -12,6 +12,7 @@ export type Notice =
   | { readonly kind: 'read' | 'received'; readonly conversation: string; readonly id: number }
   | { readonly kind: 'presence'; readonly name: string; readonly now: 'online' | 'offline' }
   | { readonly kind: 'profile'; readonly name: string }
+  | { readonly kind: 'activity' | 'activity-marks'; readonly text: string }
   | { readonly kind: 'pins'; readonly conversation: string }
   | {
       readonly kind: 'reactions';
@@ -41,6 +42,9 @@ export function readNotice(name: string, text: string): Notice {
       return { kind: 'presence', name: text, now: name };
     case 'profile':
       return { kind: 'profile', name: text };
+    case 'activity':
+    case 'activity-marks':
+      return { kind: name, text };
     case 'pins':
       return { kind: 'pins', conversation: text.split('|', 1)[0] ?? '' };
     case 'reactions': {

@@ -1,6 +1,17 @@
 import { clearingIn, type ConversationLine } from '../../../client/server-line.ts';
 import { isQuiet, type ChatState } from '../model/chat-state.ts';
-import { callsMe, isRoom, isText, keyOf, lineAddress, linesOf, newTalk, othersIn } from '../model/talk.ts';
+import { isNewTo } from '../model/activity.ts';
+import {
+  callsMe,
+  isInMutedThread,
+  isRoom,
+  isText,
+  keyOf,
+  lineAddress,
+  linesOf,
+  newTalk,
+  othersIn,
+} from '../model/talk.ts';
 import { beginningOf } from '../../../chat/text/letters.ts';
 import { shownName } from '../model/names.ts';
 import { spokenText } from '../view/text.tsx';
@@ -67,8 +78,12 @@ export class Notifier {
     this.#toldAfterMs = toldAfterMs;
     let before = state.value;
     state.listen(() => {
-      const { account, talks, isLoaded } = state.value;
-      const hasChanged = account !== before.account || talks !== before.talks || isLoaded !== before.isLoaded;
+      const { account, talks, isLoaded, activity } = state.value;
+      const hasChanged =
+        activity?.done !== before.activity?.done ||
+        account !== before.account ||
+        talks !== before.talks ||
+        isLoaded !== before.isLoaded;
       if (before.account !== null && account?.id !== before.account.id) void this.forget(before.account.name);
       before = state.value;
       if (hasChanged) void this.#withdrawOutdated();
@@ -188,13 +203,21 @@ export class Notifier {
 /** Whether the user wants notifications of such messages there. */
 function isWanted(state: ChatState, line: ConversationLine): boolean {
   const { notify } = state.talks.get(keyOf(line.conversation)) ?? newTalk(line.conversation);
-  return notify === 'all' || (notify === 'mentions' && callsMe(state, line));
+  if (notify === 'none' || line.isContinued === true) return false;
+  const isOnlyForThread = line.isComment === true || isInMutedThread(state, line);
+  return (notify === 'all' && !isOnlyForThread) || callsMe(state, line);
 }
 
 /** Whether the account still needs the notification. Unknown for other accounts, and before the read marks are loaded. */
-export function isDue({ account, talks, isLoaded }: ChatState, note: Note): boolean {
+export function isDue({ account, talks, isLoaded, activity }: ChatState, note: Note): boolean {
   if (keyOf(account?.name ?? '') !== note.account || !isLoaded) return true;
   const talk = talks.get(keyOf(note.conversation));
+  // A reply may have been read in its thread, and a comment is not unread in its room.
+  const reply = activity?.lines.find(({ id, thread }) => id === note.id && thread > 0);
+  if (activity !== null && reply !== undefined) {
+    if (!isNewTo(activity.done, reply)) return false;
+    if (reply.isComment === true) return talk !== undefined;
+  }
   return talk !== undefined && talk.unread > 0 && talk.readUpTo < note.id;
 }
 

@@ -288,7 +288,8 @@ export class Tab {
     const { first, last } = this.#seen;
     if (isLookedAt())
       this.session.activity.see(
-        ({ id, conversation }) => keyOf(conversation) === open && id >= first && id <= last,
+        ({ id, conversation, isComment }) =>
+          keyOf(conversation) === open && id >= first && id <= last && isComment !== true,
       );
   }
 

@@ -5,7 +5,7 @@ import { useFiles } from '../files/file-field.tsx';
 import { changesIn, waitingFor, type ChatState } from '../model/chat-state.ts';
 import { threadNow, type Page } from '../model/history.ts';
 import { sharesQuote } from '../model/rows.ts';
-import { isOfPeople, keyOf, linesOf, type Talk } from '../model/talk.ts';
+import { isOfPeople, isRoom, keyOf, linesOf, type Talk } from '../model/talk.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, RecentEmoji } from '../session/device-storage.ts';
 import { isLookedAt } from '../session/tab.ts';
@@ -13,6 +13,7 @@ import { Composer, useSubject, useSubjectProps } from './composer.tsx';
 import { Icon, hasKeyboard } from './elements.tsx';
 import { AnswersContext, MessageActionsContext, MessagePage, WaitingMessage } from './message.tsx';
 import { RefusedMessages, moveAmongMessages, rowOf, type Refusals } from './message-menu.tsx';
+import { MuteThread } from '../finding/activity.tsx';
 import { ReadOnlyNotice } from '../finding/join-room.tsx';
 import { Gallery, useMessageSheets } from './message-sheets.tsx';
 import { useSight } from './sight.ts';
@@ -120,6 +121,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
             {say('toPerson', { name: author })}
           </p>
         </div>
+        {isRoom(talk.name) && <MuteThread first={first} state={state} session={session} />}
         <button class="round" type="button" title={say('closeAnswers')} onClick={onClose}>
           <Icon name="close" />
           <span class="for-readers">{say('closeAnswers')}</span>

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { runView } from '../../../../src/base/run-view.ts';
 import { messageId } from '../../../../src/chat/ids.ts';
 import { FLAG } from '../../../../src/chat/state/message-codec.ts';
 import { parseConversationLine } from '../../../../src/client/server-line.ts';
@@ -198,6 +199,27 @@ describe('marks in Activity', () => {
     ]);
     team.ann.says(`mute|${post}|no`);
     expect(texts()).toEqual(['@ann three', 'two', 'one', 'end']);
+  });
+
+  it("keep a muted thread out of the room's mentions", () => {
+    const { team, post } = withPost();
+    team.ben.says(`reply|${post}|one`);
+    expect(team.ask(team.ann, 'chats')[0]).toContain('mentions=1');
+    team.ann.says(`mute|${post}|yes`);
+    expect(team.ask(team.ann, 'chats')[0]).toContain('mentions=0');
+  });
+
+  it("decide whether a comment is pushed, whatever the room's read mark is", async () => {
+    const { team, post } = withPost();
+    team.ben.says(`comment|${post}|me`);
+    team.ann.says(`comment|${post}|thanks`);
+    const [ben, id] = [team.account('ben'), messageId(post + 2)];
+    const concern = await runView(team.machine.conversations()!.concern(ben, id));
+    const pushed = () => team.machine.outside()?.noticeFor(ben, id, concern)?.text;
+    team.ben.says(`read|#hall|${id}`);
+    expect(pushed()).toBe('thanks');
+    team.ben.says(`activity-read|${id}|only`);
+    expect(pushed()).toBeUndefined();
   });
 
   it('cannot mute a message that the account does not see', () => {

@@ -1,0 +1,26 @@
+import type { AccountIndex } from '../../chat/ids.ts';
+import type { Line } from '../../chat/views/conversation-types.ts';
+import type { ConversationViews } from '../../chat/views/conversation-views.ts';
+import { fieldsOf } from '../../chat/views/lines.ts';
+import { isText } from '../../chat/views/who-sees.ts';
+import type { Connection } from './connection.ts';
+
+/**
+ * The notice that precedes a line of the device's Activity; empty for other lines. A push cannot wait for the index. If that is behind, the watch ends with
+ * an empty notice, and the device's next question lets the index catch up.
+ */
+export function activityNotice(
+  connection: Connection,
+  views: ConversationViews,
+  account: AccountIndex,
+  line: Line,
+): string {
+  if (!connection.watchesActivity || !isText(line.kind)) return '';
+  // Most lines.
+  if (line.about === 0 && !line.text.includes('@')) return '';
+  const { done, value } = views.concern(account, line.id).next();
+  if (done === true)
+    return value.isEntry ? `!activity|${value.thread}|${fieldsOf(line, connection.wantsFlags)}\n` : '';
+  connection.watchesActivity = false;
+  return '!activity|\n';
+}

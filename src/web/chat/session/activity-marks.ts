@@ -1,0 +1,85 @@
+import { bothDone, type Activity } from '../model/activity.ts';
+import { keyOf } from '../model/talk.ts';
+import type { BrowserStorage } from './device-storage.ts';
+
+/** What the user has read of Activity, and which threads are muted. */
+export type Marks = Pick<Activity, 'done' | 'muted'>;
+
+/** Before the name of an account. */
+const KEY = 'conclave.activity.';
+/** The cluster keeps this many opened entries, and as many muted threads. */
+export const MAX_MARKS = 200;
+
+const idsIn = (list = ''): readonly number[] => list.split(',').filter(Boolean).map(Number);
+
+/** Stores the marks in the cluster from version 6 of the rules on, and in the browser before that. */
+export class MarkStorage {
+  readonly #storage: BrowserStorage;
+  readonly #send: (line: string) => unknown;
+  /** What the cluster has reported, or was sent since; null: it keeps no marks. */
+  #shared: Marks | null = null;
+
+  constructor(storage: BrowserStorage, send: (line: string) => unknown) {
+    this.#storage = storage;
+    this.#send = send;
+  }
+
+  get isShared(): boolean {
+    return this.#shared !== null;
+  }
+
+  /** Takes the text of an `!activity-marks` notice. */
+  reported(text: string): void {
+    const [upTo, also, muted] = text.split('|');
+    this.#shared = { done: { upTo: Number(upTo), also: idsIn(also) }, muted: idsIn(muted) };
+  }
+
+  /** The cluster's marks, together with those that the browser stored before an upgrade. `done` is null if there are none yet. */
+  load(account: string): { readonly done: Marks['done'] | null; readonly muted: Marks['muted'] } {
+    const [own, shared] = [this.#stored(account), this.#shared];
+    const done = shared === null || shared.done.upTo + shared.done.also.length === 0 ? null : shared.done;
+    return {
+      done: own === null ? done : bothDone(own.done, done ?? own.done),
+      muted: [...new Set([...(shared?.muted ?? []), ...(own?.muted ?? [])])],
+    };
+  }
+
+  save(account: string, marks: Marks): void {
+    const { done, muted } = marks;
+    const before = this.#shared;
+    if (before === null) return this.#store(account, JSON.stringify({ ...done, muted }));
+    this.#shared = { done, muted };
+    this.forget(account);
+    if (done.upTo > before.done.upTo) this.#send(`activity-read|${done.upTo}`);
+    for (const id of done.also.toSorted((a, b) => a - b).slice(-MAX_MARKS))
+      if (!before.done.also.includes(id)) this.#send(`activity-read|${id}|only`);
+    for (const id of muted) if (!before.muted.includes(id)) this.#send(`mute|${id}|yes`);
+    for (const id of before.muted) if (!muted.includes(id)) this.#send(`mute|${id}|no`);
+  }
+
+  forget(account: string): void {
+    this.#storage.removeItem(KEY + keyOf(account));
+  }
+
+  #store(account: string, json: string): void {
+    try {
+      this.#storage.setItem(KEY + keyOf(account), json);
+    } catch {
+      // The browser's storage is full: after a reload, some entries are new again.
+    }
+  }
+
+  #stored(account: string): Marks | null {
+    try {
+      const json = this.#storage.getItem(KEY + keyOf(account)) ?? '{}';
+      const { upTo, also, muted = [] } = JSON.parse(json) as Partial<Marks['done'] & Marks>;
+      const isValid = typeof upTo === 'number' && Array.isArray(also) && Array.isArray(muted);
+      return isValid ? { done: { upTo, also }, muted } : null;
+    } catch {
+      return null;
+    }
+  }
+}
+
+/** Whether a key of the browser's storage holds marks. */
+export const isOfMarks = (key: string | null): boolean => key?.startsWith(KEY) === true;
