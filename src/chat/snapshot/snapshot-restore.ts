@@ -274,8 +274,10 @@ const CAN_BE: Readonly<Record<number, (state: ChatState, record: never) => boole
   [Invitation.item]: ({ people }, { number }: Invitation) => number <= people.invitationsEver,
   [Deed.item]: ({ people }, { number }: Deed) =>
     number <= people.deedsEver && people.journal.size <= MAX_DEEDS,
-  [Level.item]: ({ accounts, conversations }, { account, conversation }: Level) =>
-    accounts.get(account) !== undefined && conversations.of(account).includes(conversation),
+  // A deleted account keeps its level in a room until it has left that room.
+  [Level.item]: ({ accounts, people, conversations }, { account, conversation }: Level) =>
+    (accounts.get(account) !== undefined || people.departures.has(account)) &&
+    conversations.of(account).includes(conversation),
   [Hook.item]: ({ accounts, conversations, hooksByKey }, { account, room, key }: Hook) => {
     const there = conversations.table.get(room);
     return (

@@ -131,6 +131,14 @@ describe('places for group conversations', () => {
   });
 });
 
+it('a snapshot can be loaded while a deleted account is still in a room that it had muted', () => {
+  const team = limited(6, { roomsOfAccount: 5 });
+  team.ben.says('create|#den', 'notify|#den|none', '5|ben123');
+  expect(team.machine.people()?.called('ben')).toBeNull();
+  expect(team.machine.conversations()?.room(team.account('ann'), '#den')?.members).toBe(1);
+  expect(team.restored().stateHash()).toBe(team.machine.stateHash());
+});
+
 describe('ended blocks', () => {
   /** ann blocks ben so many times, and he posts during and after each block. */
   function blocking(version: number, times: number): Team {
