@@ -178,6 +178,10 @@ function isLiving(state: ChatState, it: Readonly<Conversation>): boolean {
   return [it.first, it.second].some(({ account }) => state.accounts.get(account) !== undefined);
 }
 
+/** In IDs that are passed over. A line may have to be read from the disk. */
+const WORK_OF_A_LINE = 100;
+const WORK_OF_A_STEP = 20_000;
+
 /** Stores the messages of a snapshot, counts the places where they are kept or held, and finds the accounts that these belong to. */
 export class MailPlacer {
   readonly #state: ChatState;
@@ -188,6 +192,9 @@ export class MailPlacer {
   /** Sums over the IDs of all messages, and of all places: in any order the same for the same IDs. */
   #storedIds = 0;
   #placedIds = 0;
+  /** The range of the lines that have a place. */
+  #firstWaiting = Infinity;
+  #lastWaiting = 0;
 
   constructor(state: ChatState, conversations: ConversationBuilder) {
     this.#state = state;
@@ -229,6 +236,28 @@ export class MailPlacer {
       throw new SnapshotError('it has places for other messages than are in it');
   }
 
+  /**
+   * Counts the lines that have a place as unread instead of as history. Goes by ID, because the order of the mailboxes would read each page of the history
+   * file many times.
+   */
+  *countUnread(): Generator<undefined, void> {
+    const { messages, conversations } = this.#state;
+    let work = 0;
+    for (let next = this.#firstWaiting; next <= this.#lastWaiting; next += 1) {
+      const id = messages.passGone(messageId(next));
+      next = id;
+      const head = messages.isWaiting(id) ? messages.lineHead(id) : undefined;
+      if (head !== undefined) {
+        conversations.history.remove(head.conversation, messages.factOf(id)?.bytes ?? 0);
+        nowUnread(this.#state, id);
+      }
+      work += head === undefined ? 1 : WORK_OF_A_LINE;
+      if (work < WORK_OF_A_STEP) continue;
+      work = 0;
+      yield;
+    }
+  }
+
   /** The account with this index, to be changed at once. */
   owner(index: number): Account {
     const account = this.#state.accounts.write(accountIndex(index));
@@ -245,12 +274,10 @@ export class MailPlacer {
 
   /** A message of a conversation has not been received by the owner of this place yet. */
   #placeLine(id: MessageId): void {
-    const { messages, conversations } = this.#state;
-    const bytes = messages.beginWaiting(id);
-    if (bytes === 0) throw new SnapshotError(`message ${id} is not in it, or has two places`);
-    const head = messages.lineHead(id);
-    if (head !== undefined) conversations.history.remove(head.conversation, bytes);
-    nowUnread(this.#state, id);
+    if (!this.#state.messages.beginWaiting(id))
+      throw new SnapshotError(`message ${id} is not in it, or has two places`);
+    this.#firstWaiting = Math.min(this.#firstWaiting, id);
+    this.#lastWaiting = Math.max(this.#lastWaiting, id);
   }
 
   #note(id: MessageId, line: CheckedLine | null): void {

@@ -202,6 +202,7 @@ class StateBuilder {
   *derive(): Generator<undefined, void> {
     if (this.#section !== LAST_SECTION) throw new SnapshotError('its end is missing');
     this.#mail.checkPlaces();
+    yield* this.#mail.countUnread();
     yield* this.#conversations.derive();
   }
 

@@ -107,10 +107,9 @@ export class MessageStore {
     this.#index.mark(id, state);
   }
 
-  /** Marks a line as not received. Returns the bytes of its fact; 0 if it is not stored, or is marked already. */
-  beginWaiting(id: MessageId): number {
-    const spot = this.#index.beginWaiting(id);
-    return spot === 0 ? 0 : (this.#heap.at(slabOf(spot))?.fact(placeOf(spot)).bytes ?? 0);
+  /** Marks a line as not received. Returns false if it is not stored, or is marked already. */
+  beginWaiting(id: MessageId): boolean {
+    return this.#index.beginWaiting(id) !== 0;
   }
 
   /** This ID, or a higher one if nothing between them is stored. */

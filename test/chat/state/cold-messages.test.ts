@@ -240,3 +240,29 @@ describe('messages in the history file', () => {
       expect(look).toThrow(HistoryReadError);
   });
 });
+
+describe('loading a snapshot with interleaved mailboxes', () => {
+  it('reads each page of the history file once', () => {
+    const chat = new Chat({ storedMessages: 10_000, mailboxMessages: 1_000, accounts: 100 });
+    chat.machine.behaviourChanged(5);
+    const names = Array.from({ length: 20 }, (_, at) => `box${at}x`);
+    for (const name of names) chat.do(chat.person(name), { kind: 'logout' });
+    const ann = chat.person('ann');
+    for (let at = 0; at < 1_000; at += 1)
+      chat.do(ann, { kind: 'send', to: names[at % names.length]!, text: `line ${at}`, wallTimeMs: 0 });
+    const pageBytes = 1_024;
+    const history = new SmallHistory({ slabBytes: 2_048, pageBytes, cachedPages: 4 });
+    const machine = new ChatMachine({ cold: history.file });
+    const restoring = machine.beginRestore();
+    for (const piece of piecesOf(chat.machine))
+      for (let at = 0; at < piece.length; at += 64) {
+        restoring.add(piece.subarray(at, at + 64));
+        history.raw.settle();
+      }
+    restoring.finish();
+    expect(machine.people()?.called('ann')).toEqual(chat.machine.people()?.called('ann'));
+    const { reads, fileBytes } = history.file.status;
+    expect(reads).toBeGreaterThan(0);
+    expect(reads).toBeLessThanOrEqual(Math.ceil(fileBytes / pageBytes));
+  });
+});
