@@ -123,10 +123,12 @@ export class PushNotices {
       const next = this.#sending.shift();
       if (next === undefined) return;
       this.#isSending += 1;
-      void next().finally(() => {
+      const release = (): void => {
         this.#isSending -= 1;
         this.#sendOn();
-      });
+      };
+      // In the next turn: most need no notice and end at once, so thousands would follow each other in this one.
+      void next().finally(() => setImmediate(release));
     }
   }
 
