@@ -1,5 +1,5 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { dirname } from 'node:path';
 import { Command, Option } from 'commander';
 import { applyReport } from './apply/apply-report.ts';
 import { APPLY_KINDS } from './apply/apply-script.ts';
@@ -23,6 +23,8 @@ import { movingReport } from './moving/moving-report.ts';
 import { runMoving, type MovingOptions } from './moving/run-moving.ts';
 import { pausesReport } from './pauses/pauses-report.ts';
 import { runPauses } from './pauses/run-pauses.ts';
+import { addReleaseCommands } from './releases/commands.ts';
+import { releaseIn } from './releases/release.ts';
 import { loadPicture } from './report/load-picture.ts';
 import { loadReport } from './report/load-report.ts';
 import { restartReport } from './restart/restart-report.ts';
@@ -339,8 +341,8 @@ export async function main(argv: readonly string[]): Promise<void> {
         if (slowMs !== undefined) Object.assign(process.env, slowable(slowMs));
         const slowDisks: readonly SlowDisk[] = slowMs === undefined ? ['none'] : SLOW_DISKS;
         const others = folders.map((folder): Contender => {
-          const program = join(resolve(folder), 'bin/conclave.js');
-          return { name: basename(resolve(folder)), start: () => ClusterSystem.start({ program }) };
+          const { name, program } = releaseIn(folder);
+          return { name, start: () => ClusterSystem.start({ program }) };
         });
         const contenders = [...others, { name: 'this', start: () => ClusterSystem.start() }];
         const samples = await runTurns({ contenders, kinds, levels, slowDisks, rounds, runMs, say });
@@ -348,6 +350,7 @@ export async function main(argv: readonly string[]): Promise<void> {
         tell(turnsReport(samples, names, circumstances()), samples, json);
       },
     );
+  addReleaseCommands(program, say);
   await program.parseAsync([...argv]);
 }
 

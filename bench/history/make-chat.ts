@@ -24,6 +24,19 @@ export const FIRST_LINE = 'xylophone is the first word of this chat';
 const command = (body: CommandBody, connection = 1): Uint8Array =>
   encodeCommand({ connection: connectionNumber(connection), request: null, body });
 
+/** Texts of random words. None has an x. */
+export function sampleTexts(random = seededRandom(1)): readonly string[] {
+  const letter = (): string => 'etaoinshrdlucmfw'.charAt(random.below(16));
+  const words = Array.from({ length: 5_000 }, () =>
+    Array.from({ length: 2 + random.below(7) }, letter).join(''),
+  );
+  return Array.from({ length: 20_000 }, () =>
+    Array.from({ length: CHARACTERS / 3 }, () => words[random.below(words.length)])
+      .join(' ')
+      .slice(0, CHARACTERS),
+  );
+}
+
 /**
  * Applies this many lines of the account `ann` without a cluster, and writes the chat into the folder of n1 as `conclave restore` would. The limits are those
  * of a new cluster with this heap.
@@ -38,15 +51,7 @@ export async function makeChat(
   const replica = new Replica(machine, NEXT_RELEASE.program, chatLimits(config, heapBytes));
   const rooms = Array.from({ length: ROOMS }, (_, at) => `#room${at}`);
   const random = seededRandom(1);
-  const letter = (): string => 'etaoinshrdlucmfw'.charAt(random.below(16));
-  const words = Array.from({ length: 5_000 }, () =>
-    Array.from({ length: 2 + random.below(7) }, letter).join(''),
-  );
-  const texts = Array.from({ length: 20_000 }, () =>
-    Array.from({ length: CHARACTERS / 3 }, () => words[random.below(words.length)])
-      .join(' ')
-      .slice(0, CHARACTERS),
-  );
+  const texts = sampleTexts(random);
   const say = (to = '', text = ''): Uint8Array => command({ kind: 'send', to, text, wallTimeMs: 0 });
   const apply = (commands: readonly Uint8Array[]): void => replica.applyAll(replica.batched(commands));
   apply([

@@ -19,6 +19,9 @@ export const RAISED_LIMITS = {
   commandsPerSecond: 10_000_000,
 } as const;
 
+/** For a busy machine, where the defaults cause elections and timeouts. Only processor time is worth measuring there. */
+const PATIENT_TIMINGS = { electionTimeoutMs: 3_000, nodeSilenceMs: 60_000, commandTimeoutMs: 120_000 };
+
 /** A folder of its own for a cluster on free ports of this machine. */
 export interface BenchFolder {
   readonly path: string;
@@ -49,7 +52,8 @@ export async function makeBenchFolder(
   const secretFile = peers === 'plain' ? null : join(path, SECRET_FILE_NAME);
   if (secretFile !== null)
     writeSecretFile(secretFile, { secrets: [newSecret()], plainPeers: 'refused', operators: [] });
-  const written = { dataDir: './data', nodes, storage, limits: RAISED_LIMITS, secretFile };
+  const timings = process.env['CONCLAVE_BENCH_BUSY'] === undefined ? {} : PATIENT_TIMINGS;
+  const written = { dataDir: './data', nodes, timings, storage, limits: RAISED_LIMITS, secretFile };
   writeFileSync(file, JSON.stringify(written, null, 2));
   return {
     path,

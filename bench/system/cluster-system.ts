@@ -9,7 +9,7 @@ import type { LoadKind, LoadSource, System } from './system.ts';
 /** Accounts that messages are kept for: many, so that no single mailbox is what is measured. */
 const MAILBOXES = 256;
 const TEXT_LENGTH = 100;
-const START_WITHIN_MS = 60_000;
+const START_WITHIN_MS = 300_000;
 
 export interface ClusterStart {
   readonly nodes?: number;

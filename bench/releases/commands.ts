@@ -1,0 +1,31 @@
+import type { Command } from 'commander';
+import { parseCount } from '../levels.ts';
+import { releaseIn } from './release.ts';
+import { runSearch, searchReport, type SearchOptions } from './run-search.ts';
+import { runStarts, startsReport, type StartsOptions } from './run-starts.ts';
+
+/** Adds the commands that compare built clones in alternating rounds. */
+export function addReleaseCommands(program: Command, say: (line: string) => void): void {
+  program
+    .command('starts')
+    .description('a start of all nodes on the same log, for each release')
+    .argument('<folders...>', 'built clones; the first writes the log')
+    .option('--nodes <n>', 'of the cluster', parseCount, 3)
+    .option('--messages <n>', 'in the log, at least', parseCount, 800_000)
+    .option('--in-flight <n>', 'while it is written: more make larger entries', parseCount, 1_024)
+    .option('--rounds <n>', 'of all releases', parseCount, 5)
+    .action(async (folders: readonly string[], flags: Omit<StartsOptions, 'releases' | 'say'>) => {
+      const starts = await runStarts({ ...flags, releases: folders.map(releaseIn), say });
+      process.stdout.write(`${startsReport(starts)}\n`);
+    });
+  program
+    .command('search')
+    .description('a search through many lines, and the pauses while their snapshot is loaded')
+    .argument('<folders...>', 'built clones')
+    .option('--lines <n>', 'in 50 rooms', parseCount, 1_000_000)
+    .option('--rounds <n>', 'of all releases', parseCount, 5)
+    .action(async (folders: readonly string[], flags: Omit<SearchOptions, 'releases' | 'say'>) => {
+      const results = await runSearch({ ...flags, releases: folders.map(releaseIn), say });
+      process.stdout.write(`${searchReport(results)}\n`);
+    });
+}
