@@ -45,6 +45,8 @@ abstract class Flooder {
   }
 }
 
+const isEnd = (line: string): boolean => /^#\d+\|[a-z]/.test(line);
+
 export class PipeFlooder extends Flooder {
   #clientId: string | null = null;
   #next = 1;
@@ -58,12 +60,16 @@ export class PipeFlooder extends Flooder {
 
   /** Resolves with the last line of each reply, without its tag. */
   async send(commands: readonly string[]): Promise<readonly string[]> {
+    const heard = await this.lines(...commands);
+    return heard.filter(isEnd).map((line) => line.slice(line.indexOf('|') + 1, 200));
+  }
+
+  /** Resolves with all lines up to the end of the last reply. */
+  lines(...commands: readonly string[]): Promise<readonly string[]> {
     const hello = this.#clientId === null ? [] : [`hello|${this.#clientId}|${this.#next}|device`];
     const tagged = commands.map((command) => `#${this.#next++}|${command}`);
     const last = `#${this.#next - 1}|`;
-    const isEnd = (line: string): boolean => /^#\d+\|[a-z]/.test(line);
-    const heard = await this.exchange([...hello, ...tagged], (line) => line.startsWith(last) && isEnd(line));
-    return heard.filter(isEnd).map((line) => line.slice(line.indexOf('|') + 1, 200));
+    return this.exchange([...hello, ...tagged], (line) => line.startsWith(last) && isEnd(line));
   }
 }
 

@@ -1,5 +1,6 @@
 import { Writable } from 'node:stream';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { PauseNotes } from '../../../bench/pauses/pause-notes.ts';
 import { SPOKEN } from '../../../src/chat/commands/index.ts';
 import { askHttp } from '../../../src/cli/ask-node.ts';
@@ -10,31 +11,34 @@ import { COMMANDS as IRC_COMMANDS } from '../../../src/transport/irc/commands/in
 import { IS_DEEP } from '../../support/random-runs.ts';
 import { RealCluster } from '../../support/real-cluster.ts';
 import { IrcFlooder, PipeFlooder } from './flooder.ts';
-import { HTTP_STEPS, IRC_STEPS, PIPE_STEPS, type Attempt, type Step } from './steps.ts';
+import { AUTHORITY, OUTSIDE_STEPS, OtherServers } from './outside-steps.ts';
+import {
+  HTTP_STEPS,
+  IRC_STEPS,
+  PIPE_STEPS,
+  UNREPEATABLE,
+  VERSION_6_STEPS,
+  untilDone,
+  type Attempt,
+  type Step,
+} from './steps.ts';
 import { ACTORS, ROOMS, TALKS, foundWorstChat, person, times, type Landmarks } from './worst-chat.ts';
 
 /** Processor time of the node's main thread. Unlike the wall clock, it hardly depends on what else the machine does. */
 const LONGEST_TURN_MS = 50;
-/**
- * Steps that may take four times as long. The first three are one command each, which the released rules apply to all of an account's 4,800 rooms or 3,000
- * unread messages at once. `unsay` removes as many in one command, and the first page of an export lists all those rooms. An IRC login into them
- * takes about 50 ms, so it would fail at random.
- */
-const INDIVISIBLE = new Set([
-  'delete',
-  'DELETE /people/:name',
-  'POST /people/:name/clear',
-  'POST /people/:name/unsay',
-  'POST /people/:name/export',
-  'IRC login',
-]);
+/** A garbage collection, the compiler or a busy cache can lengthen any turn. None of them can shorten one, so the best attempt counts. */
+const ATTEMPTS_PER_ACTOR = 3;
+const SLOW_COMMAND = new URL('slow-command.js', import.meta.url);
+const NEXT_NODE = fileURLToPath(new URL('../../../bench/history/next-node.js', import.meta.url));
 /** Devices in #big that are sent whatever happens there. */
 const AUDIENCE = 20;
 const APP_PASSWORD = 'an-app-password-for-irc';
 
 describe('the walk has a step for', () => {
   it('each command and question', () => {
-    expect(Object.keys(PIPE_STEPS)).toEqual(expect.arrayContaining(SPOKEN.map(({ kind }) => kind)));
+    expect(Object.keys({ ...PIPE_STEPS, ...VERSION_6_STEPS })).toEqual(
+      expect.arrayContaining(SPOKEN.map(({ kind }) => kind)),
+    );
   });
 
   it('each IRC command', () => {
@@ -57,7 +61,8 @@ describe('the walk has a step for', () => {
     const app = buildHttpApp(options as HttpServerOptions);
     await app.ready();
     const routes = routesOf(app).flatMap(({ method, url }) => (method === 'HEAD' ? [] : `${method} ${url}`));
-    expect(Object.keys(HTTP_STEPS).sort()).toEqual(routes.sort());
+    const walked = Object.keys({ ...HTTP_STEPS, ...VERSION_6_STEPS }).filter((it) => /^[A-Z]+ /.test(it));
+    expect(walked.sort()).toEqual(routes.sort());
   });
 });
 
@@ -71,6 +76,7 @@ describe.runIf(IS_DEEP && process.platform === 'linux')(
     let cluster: RealCluster;
     let notes: PauseNotes;
     let landmarks: Landmarks;
+    let servers: OtherServers;
 
     beforeAll(async () => {
       cluster = await RealCluster.prepare({
@@ -81,7 +87,14 @@ describe.runIf(IS_DEEP && process.platform === 'linux')(
       });
       landmarks = await foundWorstChat(cluster.config);
       notes = new PauseNotes();
-      cluster.startAll();
+      servers = await OtherServers.open();
+      vi.stubEnv('NODE_EXTRA_CA_CERTS', AUTHORITY);
+      process.env['NODE_OPTIONS'] += ` --import=${SLOW_COMMAND.href}`;
+      await start();
+    });
+
+    async function start(program?: string): Promise<void> {
+      cluster.start('n1', program);
       await cluster.untilReady();
       const { client } = cluster.node('n1');
       for (const name of times(AUDIENCE, (at) => person(400 + at))) {
@@ -89,11 +102,13 @@ describe.runIf(IS_DEEP && process.platform === 'linux')(
         await listener.send(['who|on']);
         lasting.push(listener);
       }
-    });
+    }
 
     afterAll(async () => {
       for (const connection of lasting) connection.close();
       await cluster.remove();
+      servers.close();
+      vi.unstubAllEnvs();
       notes.remove();
     });
 
@@ -124,18 +139,22 @@ describe.runIf(IS_DEEP && process.platform === 'linux')(
     /** Runs the step once, and resolves with the longest turn until the node has dealt with its consequences. */
     async function longestTurnOf(
       { run, expects }: Step,
-      round: number,
+      number: number,
       needsDevice: boolean,
     ): Promise<number> {
       const { client } = cluster.node('n1');
       const opened: { close(): void }[] = [];
       const keep = <It extends { close(): void }>(it: It, among = opened): It => (among.push(it), it);
+      const round = number % ACTORS.length;
       const name = ACTORS[round]!;
-      const notedBefore = notes.read().length;
       if (needsDevice) devices[round] ??= await keep(new PipeFlooder(client), lasting).asDevice(name);
+      const notedBefore = notes.read().length;
       const answers = await run({
         ...landmarks,
+        number,
         round,
+        site: `http://${formatAddress(cluster.node('n1').http)}`,
+        servers,
         name,
         device: devices[round]!,
         connect: () => keep(new PipeFlooder(client)),
@@ -155,25 +174,29 @@ describe.runIf(IS_DEEP && process.platform === 'linux')(
       );
     }
 
-    /** A garbage collection or the compiler can lengthen any turn, so a step fails only if it does for all actors. */
-    async function check(title: string, step: Step, needsDevice = true): Promise<void> {
+    /** Each actor tries the step until one stays within the limit, and again if it can be repeated. Resolves with the shortest of the longest turns. */
+    async function bestOf(title: string, step: Step, needsDevice = true): Promise<number> {
       const turns: number[] = [];
-      const limitMs = LONGEST_TURN_MS * (INDIVISIBLE.has(title) ? 4 : 1);
+      const attempts = ACTORS.length * (UNREPEATABLE.has(title) ? 1 : ATTEMPTS_PER_ACTOR);
       const began = performance.now();
-      for (const round of ACTORS.keys()) {
-        turns.push(await longestTurnOf(step, round, needsDevice));
-        if (turns.at(-1)! <= limitMs) break;
-      }
+      while (turns.length < attempts && Math.min(...turns) > LONGEST_TURN_MS)
+        turns.push(await longestTurnOf(step, turns.length, needsDevice));
       if (process.env['SHOW_TURNS'] !== undefined)
         process.stdout.write(
           `${title}: ${turns.map(Math.round).join(', ')} ms (${Math.round(performance.now() - began)})\n`,
         );
-      expect(Math.min(...turns)).toBeLessThanOrEqual(limitMs);
+      return Math.min(...turns);
     }
 
-    async function ircClientOf({ name, device }: Attempt): Promise<IrcFlooder> {
-      const known = ircClients.get(name);
-      if (known !== undefined) return known;
+    async function check(title: string, step: Step, needsDevice = true): Promise<void> {
+      expect(await bestOf(title, step, needsDevice)).toBeLessThanOrEqual(LONGEST_TURN_MS);
+    }
+
+    const ircClientOf = async (attempt: Attempt): Promise<IrcFlooder> =>
+      ircClients.get(attempt.name) ?? logInOverIrc(attempt);
+
+    async function logInOverIrc({ name, device }: Attempt): Promise<IrcFlooder> {
+      ircClients.get(name)?.close();
       const client = new IrcFlooder(cluster.node('n1').irc!);
       lasting.push(client);
       ircClients.set(name, client);
@@ -195,12 +218,34 @@ describe.runIf(IS_DEEP && process.platform === 'linux')(
 
     // The rate limit holds the client back after so many rooms, so the other steps run in between.
     it('a login over IRC', () =>
-      check('IRC login', { run: (attempt) => ircClientOf(attempt).then(() => ['in']), expects: /in/ }));
+      check('IRC login', { run: (attempt) => logInOverIrc(attempt).then(() => ['in']), expects: /in/ }));
 
     it.each(pipeSteps.slice(3))('%s', (kind, step) => check(kind, step));
 
     it.each(Object.entries(IRC_STEPS))('IRC %s', (word, lines) => check(`IRC ${word}`, ircStep(word, lines)));
 
     it.each(Object.entries(HTTP_STEPS))('%s', (route, step) => check(route, step));
+
+    it.each(Object.entries(OUTSIDE_STEPS))('%s', (title, step) => check(title, step));
+
+    it('finds a planted command that takes 60 ms', async () => {
+      const planted: Step = { run: (it) => it.connect().send(['planted-slow-command']), expects: /^invalid/ };
+      expect(await bestOf('the planted command', planted)).toBeGreaterThan(LONGEST_TURN_MS);
+    });
+
+    // With RELEASED_RULES set, these steps show what they cost before version 6, and fail.
+    describe('under version 6 of the rules', () => {
+      beforeAll(async () => {
+        if (process.env['RELEASED_RULES'] !== undefined) return;
+        for (const connection of lasting.splice(0)) connection.close();
+        devices.length = 0;
+        await untilDone(() => http('POST', '/snapshot', {}));
+        await cluster.kill('n1', 'SIGTERM');
+        await start(NEXT_NODE);
+        await untilDone(() => http('POST', '/upgrade', {}));
+      });
+
+      it.each(Object.entries(VERSION_6_STEPS))('%s', (title, step) => check(title, step));
+    });
   },
 );

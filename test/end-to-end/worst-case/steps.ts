@@ -1,5 +1,7 @@
 import { randomBytes } from 'node:crypto';
+import { until } from '../../support/until.ts';
 import type { PipeFlooder } from './flooder.ts';
+import type { OtherServers } from './outside-steps.ts';
 import {
   EMOJI,
   FIRST_BLOCKED,
@@ -15,8 +17,13 @@ import {
 
 /** What one attempt at a step can use. */
 export interface Attempt extends Landmarks {
-  /** 0, 1 or 2. */
+  /** From 0 on. */
+  readonly number: number;
+  /** 0, 1 or 2: the actor. Later attempts use the same actors again. */
   readonly round: number;
+  /** The node's HTTP address, as a URL. */
+  readonly site: string;
+  readonly servers: OtherServers;
   /** The actor, with a device that is logged in. */
   readonly name: string;
   readonly device: PipeFlooder;
@@ -80,7 +87,7 @@ const withFile = (line: (id: string, attempt: Attempt) => string): Step => ({
   expects: OK,
 });
 
-/** One step for each command and question, in the order in which they run. Mail, single sign-on and push are off: they would talk to other servers. */
+/** One step for each command and question, in the order in which they run. Email, single sign-on and push are off until `OUTSIDE_STEPS`. */
 export const PIPE_STEPS: Readonly<Record<string, Step>> = {
   help: stranger(2_000, () => 'help'),
   unknown: stranger(MANY, (at) => longText(at), /^invalid/),
@@ -198,7 +205,6 @@ export const PIPE_STEPS: Readonly<Record<string, Step>> = {
   unpush: device(MANY, () => `unpush|https://localhost/${code()}`),
   'push-key': device(FEW, () => 'push-key', /^denied/),
   'delete the last member': stranger(1, (_, { round }) => `5|${LONERS[round]}123`),
-  delete: stranger(1, (_, attempt) => `5|${victim(1, attempt)}123`),
 };
 
 const list = (word: (at: number) => string): string => times(10, word).join();
@@ -256,6 +262,15 @@ const request = (ask: (attempt: Attempt) => Promise<string>, expects = DONE, cou
   run: (attempt) => Promise.all(times(count, () => ask(attempt))),
   expects,
 });
+
+const SNAPSHOT_DONE = /^200 |nothing new since/;
+
+/** On a busy machine, the node stops waiting before a snapshot is written. */
+export const untilDone = (ask: () => Promise<string>): Promise<string> =>
+  until('the request is done', async () => {
+    const answer = await ask();
+    return SNAPSHOT_DONE.test(answer) && answer;
+  });
 
 const get = (path: string, expects = DONE, count = FEW): readonly [string, Step] => [
   `GET ${path.replace(/\?.*/, '')}`,
@@ -348,7 +363,7 @@ export const HTTP_STEPS: Readonly<Record<string, Step>> = Object.fromEntries([
   ['DELETE /members/:id/restart', request((attempt) => attempt.http('DELETE', '/members/n1/restart'))],
   post('/transfer', {}, /^\d/),
   post('/upgrade', {}, /^\d/),
-  post('/snapshot', {}),
+  ['POST /snapshot', request(({ http }) => untilDone(() => http('POST', '/snapshot', {})), SNAPSHOT_DONE)],
   post('/registration', { registration: 'open' }),
   post('/invitations', {}),
   [
@@ -373,7 +388,7 @@ export const HTTP_STEPS: Readonly<Record<string, Step>> = Object.fromEntries([
       attempt.http('POST', '/import/people', {
         from: 'slack',
         people: times(500, (at) => {
-          const name = `brought${attempt.round}x${at}`;
+          const name = `brought${attempt.number}x${at}`;
           return {
             origin: `slack ${name}`,
             account: 0,
@@ -391,8 +406,8 @@ export const HTTP_STEPS: Readonly<Record<string, Step>> = Object.fromEntries([
     'POST /import',
     request((attempt) =>
       attempt.http('POST', '/import', {
-        origin: `slack C${attempt.round}`,
-        beginning: { kind: 'room', name: `#brought${attempt.round}`, topic: '', aside: '' },
+        origin: `slack C${attempt.number}`,
+        beginning: { kind: 'room', name: `#brought${attempt.number}`, topic: '', aside: '' },
         after: 0,
         authors: [{ account: 1, name: 'ann' }],
         lines: times(500, (at) => ({
@@ -420,15 +435,70 @@ export const HTTP_STEPS: Readonly<Record<string, Step>> = Object.fromEntries([
   ],
   order('export', 2),
   order('address', 2, { mail: '' }),
-  order('clear', 2, { mail: 'sent' }),
   order('logout', 2),
   order('password', 2),
   order('ban', 2),
   order('unban', 2),
   order('unsay', 3),
-  ['DELETE /people/:name', request((attempt) => attempt.http('DELETE', `/people/${victim(4, attempt)}`))],
   [
     'POST /limits',
     request((attempt) => attempt.http('POST', '/limits', { historyLines: 1_000 / 10 ** attempt.round })),
   ],
+]);
+
+/** Also measures the turns in which the account leaves its rooms. #big is the last of them. */
+const deleting = (nameOf: (attempt: Attempt) => string, { run, expects }: Step): Step => ({
+  async run(attempt) {
+    const answers = await run(attempt);
+    const name = nameOf(attempt);
+    await until(`${name} has left #big`, async () =>
+      (await attempt.device.lines('history|#big|before|99999999|5')).some(
+        (line) => line.includes(`|${name}|`) && line.includes('|left|'),
+      ),
+    );
+    return answers;
+  },
+  expects,
+});
+
+const quitter = (attempt: Attempt): string => victim(1, attempt);
+/** Another account in each attempt. */
+const expelled = (attempt: Attempt): string => victim([4, 0, 2][Math.floor(attempt.number / 3)]!, attempt);
+
+/** The released rules apply each of these as one command, whose cost no node can divide. So they run under version 6. */
+export const VERSION_6_STEPS: Readonly<Record<string, Step>> = Object.fromEntries([
+  order('clear', 2, { mail: 'sent' }),
+  [
+    'delete',
+    deleting(
+      quitter,
+      stranger(1, (_, attempt) => `5|${quitter(attempt)}123`),
+    ),
+  ],
+  [
+    'DELETE /people/:name',
+    deleting(
+      expelled,
+      request((attempt) => attempt.http('DELETE', `/people/${expelled(attempt)}`)),
+    ),
+  ],
+]);
+
+/** An actor can take these steps only once: a second time they are refused, or find less to do. */
+export const UNREPEATABLE: ReadonlySet<string> = new Set([
+  ...'collect create erase react unreact read star notify acknowledge talk join remove unhook unapp change-password'.split(
+    ' ',
+  ),
+  ...['PART', 'JOIN', 'KICK', 'INVITE', 'MODE', 'MONITOR', 'MARKREAD', 'SETNAME'].map(
+    (word) => `IRC ${word}`,
+  ),
+  ...['address', 'logout', 'ban', 'unban', 'unsay'].map((verb) => `POST /people/:name/${verb}`),
+  ...['/people', '/webhooks', '/import/undo', '/limits'].map((path) => `POST ${path}`),
+  'DELETE /invitations/:number',
+  'DELETE /webhooks/:room/:name',
+  'delete the last member',
+  'confirming an email address',
+  'asking for a password link',
+  'subscribing browsers',
+  'delete',
 ]);

@@ -1,0 +1,15 @@
+/* Loaded into the node: plants a command that takes 60 ms of processor time, which the walk must find. */
+import { readFileSync } from 'node:fs';
+import { Socket } from 'node:net';
+
+const SLOW_MS = 60;
+
+const workedMs = () =>
+  Number(readFileSync(`/proc/self/task/${process.pid}/schedstat`, 'latin1').split(' ')[0]) / 1e6;
+
+const { emit } = Socket.prototype;
+Socket.prototype.emit = function (event, ...args) {
+  if (event === 'data' && args[0].length < 64 && args[0].includes('planted-slow-command'))
+    for (const beganMs = workedMs(); workedMs() - beganMs < SLOW_MS;);
+  return emit.call(this, event, ...args);
+};
