@@ -227,7 +227,7 @@ export class Snapshots<Result> {
       // A leader may be far behind with applying: until it has applied that entry, no snapshot can stand for it.
       (this.#lacksEntry && applier.appliedIndex >= (this.#unreadableLogAt ?? 0)) ||
       applier.bytesSinceSnapshot >= this.#logBytesWanted * (this.#catchesUp ? PATIENCE : 1) ||
-      (applier.msSinceSnapshot >= this.#applyMsWanted && !this.#catchesUp)
+      (applier.msSinceSnapshot >= this.#applyMsWanted && !this.#catchesUp && !this.#isStarting)
     );
   }
 
@@ -239,6 +239,11 @@ export class Snapshots<Result> {
   /** It has just started, as a rule: a snapshot would hold it up, and cover less than one that is taken when it is done. */
   get #catchesUp(): boolean {
     return this.#parts.core.commitIndex - this.#parts.applier.appliedIndex > CATCHING_UP_ENTRIES;
+  }
+
+  /** It serves no clients yet. A start applies its log in several parts, and a snapshot between them would delay the rest. */
+  get #isStarting(): boolean {
+    return this.#replica.own.incarnation === null;
   }
 
   /** In proportion to what the next one will cost, as far as the last one tells; that may be a leader's. */

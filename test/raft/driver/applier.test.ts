@@ -51,6 +51,24 @@ describe('a snapshot', () => {
     expect(taken).toEqual([100, 200]);
   });
 
+  it('is not taken for a slow start before the node serves', () => {
+    const lab = bornLab(3, { settings: { ...settings, snapshots } });
+    for (let commands = 1; commands <= 150; commands += 1) {
+      lab.submit(lab.leader!, 'x');
+      lab.pass(1);
+    }
+    const [node, all] = [lab.at(0), lab.running];
+    const logEnd = node.node.snapshot().appliedIndex;
+    for (const it of all) lab.kill(it);
+    for (const it of all) lab.start(it);
+    slowDown(lab, node);
+    const taken = (): readonly number[] =>
+      node.events.flatMap((it) => (it.kind === 'snapshot-taken' ? it.index : []));
+    expect(lab.pass(1_000, () => taken().length > 0)).toBe(true);
+    // Behind the new leader's first entry, and the node's incarnation.
+    expect(taken()[0]).toBeGreaterThanOrEqual(logEnd + 2);
+  });
+
   it('is loaded over several turns if the state machine has much to derive from it', () => {
     const { lab, leader } = slowLab();
     lab.submit(leader, 'x');
