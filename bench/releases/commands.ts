@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { parseCount } from '../levels.ts';
 import { releaseIn } from './release.ts';
+import { runRuntimes, type RuntimesOptions } from './run-runtimes.ts';
 import { runSearch, searchReport, type SearchOptions } from './run-search.ts';
 import { runStarts, startsReport, type StartsOptions } from './run-starts.ts';
 
@@ -18,6 +19,24 @@ export function addReleaseCommands(program: Command, say: (line: string) => void
       const starts = await runStarts({ ...flags, releases: folders.map(releaseIn), say });
       process.stdout.write(`${startsReport(starts)}\n`);
     });
+  program
+    .command('runtimes')
+    .description("one release on several versions of Node.js, with the nodes' flags and without")
+    .argument('<folder>', 'a built clone')
+    .argument('<runtimes...>', 'executables of Node.js')
+    .option('--nodes <n>', 'of each cluster', parseCount, 3)
+    .option('--messages <n>', 'in each round, at least', parseCount, 200_000)
+    .option('--rounds <n>', 'of all runtimes', parseCount, 5)
+    .action(
+      async (
+        folder: string,
+        runtimes: readonly string[],
+        flags: Pick<RuntimesOptions, 'nodes' | 'messages' | 'rounds'>,
+      ) => {
+        const table = await runRuntimes({ ...flags, program: releaseIn(folder).program, runtimes, say });
+        process.stdout.write(`${table}\n`);
+      },
+    );
   program
     .command('search')
     .description('a search through many lines, and the pauses while their snapshot is loaded')

@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { PauseNotes } from '../../../bench/pauses/pause-notes.ts';
 import { SPOKEN } from '../../../src/chat/commands/index.ts';
+import { NEWEST } from '../../../src/chat/newest-rules.ts';
 import { askHttp } from '../../../src/cli/ask-node.ts';
 import { formatAddress } from '../../../src/config/address.ts';
 import { holderKey, newSecret, waysBy } from '../../../src/keys/cluster-keys.ts';
@@ -37,7 +38,7 @@ const APP_PASSWORD = 'an-app-password-for-irc';
 describe('the walk has a step for', () => {
   it('each command and question', () => {
     expect(Object.keys({ ...PIPE_STEPS, ...VERSION_6_STEPS })).toEqual(
-      expect.arrayContaining(SPOKEN.map(({ kind }) => kind)),
+      expect.arrayContaining(SPOKEN.flatMap(({ kind, since }) => (since <= NEWEST ? kind : []))),
     );
   });
 
