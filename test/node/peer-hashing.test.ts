@@ -144,13 +144,13 @@ describe('a confidential request', () => {
     const { address, received } = await plainNode();
     const peers = new HttpPeers({ addressOf: () => address, ways: () => ways, clusterId: () => 'cluster' });
     await expect(peers.askConfidentially(n2, '/echo', 'hunter2')).rejects.toBeInstanceOf(Error);
-    expect(received.join('')).not.toMatch(/POST|hunter2/);
+    expect(received.join('')).not.toMatch(/PUT|hunter2/);
   });
 
   it('is refused on a plain connection', async () => {
     const { address } = await plainNode();
     const headers = { 'conclave-cluster': 'cluster', connection: 'close' };
-    expect((await fetch(`http://${address}/echo`, { method: 'POST', headers, body: 'a' })).status).toBe(403);
+    expect((await fetch(`http://${address}/echo`, { method: 'PUT', headers, body: 'a' })).status).toBe(403);
   });
 });
 

@@ -87,7 +87,7 @@ export class PeerFilesServer {
       taker(body);
       return end(response, 204);
     }
-    const handler = request.method === 'POST' ? this.confidential.get(request.url ?? '') : undefined;
+    const handler = request.method === 'PUT' ? this.confidential.get(request.url ?? '') : undefined;
     if (handler !== undefined) {
       if (!(request.socket instanceof TLSSocket)) return end(response, 403);
       const body = await bodyOf(request);
@@ -248,7 +248,7 @@ export class HttpPeers implements FilePeers {
   async askConfidentially(to: NodeId, path: string, text: string): Promise<string> {
     const ways = this.#options.ways().filter(({ kind }) => kind !== 'plain');
     if (ways.length === 0) throw new Error('the cluster has no secret');
-    const request = await this.#ask(to, 'POST', path.slice(1), ways);
+    const request = await this.#ask(to, 'PUT', path.slice(1), ways);
     const deadline = setTimeout(() => request.destroy(new Error('timed out')), CONFIDENTIAL_WITHIN_MS);
     try {
       const answer = await answerOf(request.end(text));
