@@ -96,7 +96,7 @@ async function loadFor({ name, folder: { config }, children }: Cluster, messages
     while (count < messages) {
       const result = await runClosedLoop({
         ...LEVEL,
-        open: (place) => load.open(place),
+        open: () => load.open(),
         onBegin: () => void (cpuUs -= usedUs()),
         onEnd: () => void (cpuUs += usedUs()),
       });

@@ -28,9 +28,9 @@ export interface Attempt extends Landmarks {
   readonly name: string;
   readonly device: PipeFlooder;
   /** A new connection, which is closed after the attempt. */
-  connect(): PipeFlooder;
+  readonly connect: () => PipeFlooder;
   /** As an operator. Resolves with the status, a blank and the body. */
-  http(method: string, path: string, body?: object): Promise<string>;
+  readonly http: (method: string, path: string, body?: object) => Promise<string>;
   /** As anybody. Resolves with the status and a blank. */
   get(path: string, method?: string): Promise<string>;
   /** As anybody, with these bytes. */
