@@ -51,7 +51,7 @@ export async function hashForPeer(pool: ScryptPool, body: string): Promise<strin
 
 interface PeerThreadsOptions {
   readonly others: () => readonly NodeId[];
-  /** Resolves with the result of `hashForPeer` there. Rejects within seconds if the node is down, is too old, or has no encrypted connection. */
+  /** Resolves with the result of `hashForPeer` there. Rejects if the node is down, is too old, or has no encrypted connection. */
   readonly ask: (node: NodeId, body: string) => Promise<string>;
   readonly nowMs: () => number;
 }

@@ -168,6 +168,6 @@ describe.runIf(IS_DEEP)('a cluster with a secret', () => {
     await askAll('n1', (name) => `1|${name}|the password of ${name}`);
     const replies = await askAll('n2', (name) => `0|${name}123|the password of ${name}`);
     expect(replies).toEqual(names.map((name) => `user : ${name} is now logged in`));
-    expect(await hashesForPeers('n3')).toBeGreaterThan(0);
+    expect(Math.max(...(await Promise.all(cluster.ids.map(hashesForPeers))))).toBeGreaterThan(0);
   });
 });

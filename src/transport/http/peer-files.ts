@@ -35,7 +35,8 @@ const CHECKSUM_HEADER = 'conclave-checksum';
 const HEAP_PATH = '/heap';
 const HEAP_HEADER = 'conclave-heap';
 const HEAP_WITHIN_MS = 3_000;
-const CONFIDENTIAL_WITHIN_MS = 3_000;
+/** Long enough for a password hash on an overloaded machine, which would otherwise be computed twice. */
+const CONFIDENTIAL_WITHIN_MS = 20_000;
 /** The client that uploads the file to another node may pause for a while. */
 const PEER_SILENCE_MS = 60_000;
 
