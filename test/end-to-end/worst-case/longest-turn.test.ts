@@ -17,12 +17,12 @@ import {
   HTTP_STEPS,
   IRC_STEPS,
   PIPE_STEPS,
-  UNREPEATABLE,
   VERSION_6_STEPS,
   untilDone,
   type Attempt,
   type Step,
 } from './steps.ts';
+import { UNREPEATABLE } from './unrepeatable.ts';
 import { ACTORS, ROOMS, TALKS, foundWorstChat, person, times, type Landmarks } from './worst-chat.ts';
 
 /** Processor time of the node's main thread. Unlike the wall clock, it hardly depends on what else the machine does. */

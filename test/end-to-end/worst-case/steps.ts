@@ -483,22 +483,3 @@ export const VERSION_6_STEPS: Readonly<Record<string, Step>> = Object.fromEntrie
     ),
   ],
 ]);
-
-/** An actor can take these steps only once: a second time they are refused, or find less to do. */
-export const UNREPEATABLE: ReadonlySet<string> = new Set([
-  ...'collect create erase react unreact read star notify acknowledge talk join remove unhook unapp change-password'.split(
-    ' ',
-  ),
-  ...['PART', 'JOIN', 'KICK', 'INVITE', 'MODE', 'MONITOR', 'MARKREAD', 'SETNAME'].map(
-    (word) => `IRC ${word}`,
-  ),
-  ...['address', 'logout', 'ban', 'unban', 'unsay'].map((verb) => `POST /people/:name/${verb}`),
-  ...['/people', '/webhooks', '/import/undo', '/limits'].map((path) => `POST ${path}`),
-  'DELETE /invitations/:number',
-  'DELETE /webhooks/:room/:name',
-  'delete the last member',
-  'confirming an email address',
-  'asking for a password link',
-  'subscribing browsers',
-  'delete',
-]);
