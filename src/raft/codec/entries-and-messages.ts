@@ -33,13 +33,13 @@ const kindOfCode: ReadonlyMap<number, EntryKind> = new Map(
   (Object.keys(codeOfKind) as EntryKind[]).map((kind) => [codeOfKind[kind], kind]),
 );
 
-/** Entries are let go in their order, when the log drops them. */
+/** Memory for locally sealed entries. Slabs suit them, because the log drops entries in order. */
 const ownEntries = new SlabCutter();
 
-/** Encodes a proposal as the entry at this place of the log. The one copy that a payload ever sees at its leader. */
+/** Encodes a proposal as the entry with this term and index. This is the only time that the leader copies the payload. */
 export const sealEntry: SealEntry = (term, index, proposal) => seal(ownEntries, term, index, proposal);
 
-/** The same, with commands in this memory. Entries of other kinds are few, and what they hold is kept in many places. */
+/** Returns a `SealEntry` that allocates commands in `memory`. Other entries do not use it, because they are rare and widely referenced. */
 export const sealEntryIn =
   (memory: Cutter): SealEntry =>
   (term, index, proposal) =>
@@ -70,7 +70,7 @@ export function decodeEntry(bytes: Uint8Array, offset: number): Entry {
   return decodeEntryIn(bytes, viewOf(bytes), offset);
 }
 
-/** The same, for who reads one after the other. `view` is a view of all of `bytes`. */
+/** Like `decodeEntry`, but reuses `view` across consecutive entries. `view` must cover all of `bytes`. */
 export function decodeEntryIn(bytes: Uint8Array, view: DataView, offset: number): Entry {
   const available = bytes.byteLength - offset;
   if (offset < 0 || available < ENTRY_HEADER_BYTES)
@@ -108,7 +108,7 @@ export function decodeEntryIn(bytes: Uint8Array, view: DataView, offset: number)
   };
 }
 
-/** The checksum that the sealed entry carries which begins at this offset of what is viewed. */
+/** Returns the stored checksum of the encoded entry at `offset`. */
 export function entryChecksum(view: DataView, offset: number): number {
   return view.getUint32(offset + CRC_OFFSET, true);
 }
@@ -140,20 +140,20 @@ const KIND = {
 export const isAppendEntries = (kind: number | undefined): boolean => kind === KIND['append-entries'];
 
 const SMALL_MESSAGE_BYTES = 40;
-/** Entries are let go in their order, when the log drops them. */
+/** Memory for received entries. Slabs suit them, because the log drops entries in order. */
 const receivedEntries = new SlabCutter();
 
-/** Encodes a message. Entries go in as they are: encoded once and checksummed once, by the leader that sealed them. */
+/** Encodes a message. Entries are copied unchanged, because their leader has already encoded and checksummed them. */
 export function encodeMessage(message: Message): Uint8Array {
   return writeMessage(new ByteWriter(roomFor(message)), message).finish();
 }
 
-/** Bytes that are enough for a message: a writer with so much room need not grow. */
+/** An upper bound for a message's encoded size, so that the writer need not grow. */
 export function roomFor(message: Message): number {
   return SMALL_MESSAGE_BYTES + (message.kind === 'append-entries' ? totalBytes(message.entries) : 0);
 }
 
-/** Writes a message behind what is there already. */
+/** Appends an encoded message to `writer`. */
 export function writeMessage(writer: ByteWriter, message: Message): ByteWriter {
   writer.u8(KIND[message.kind]).u64(message.term);
   switch (message.kind) {
@@ -198,9 +198,9 @@ export function writeMessage(writer: ByteWriter, message: Message): ByteWriter {
 }
 
 /**
- * Decodes one frame from any sender. Entries are verified, and copied out of the frame together, so that they do not
- * keep a socket's buffer alive. Throws `CodecError`, and nothing else, whatever the bytes; allocates no more than they are long.
- * @param memory for commands. Entries of other kinds are kept in many places, and get their own.
+ * Decodes one untrusted frame. Entries are verified and copied out together, so that they do not keep a socket's buffer alive. For any input, it
+ * throws only `CodecError`, and allocates no more than the frame's length.
+ * @param memory Holds the commands. Entries of other kinds are widely referenced, and get their own memory.
  */
 export function decodeMessage(frame: Uint8Array, memory: Cutter = receivedEntries): Message {
   const reader = new ByteReader(frame);
@@ -302,7 +302,10 @@ function readAppendEntries(term: Term, reader: ByteReader, memory: Cutter): Appe
   return { kind: 'append-entries', term, prevLogIndex, prevLogTerm, entries, leaderCommit };
 }
 
-/** For nodes of releases 0.1 and 0.2: a byte that is 1 for a node that may vouch for its disk. Those that may not say so, and are no members by their new folders. */
+/**
+ * Writes the standing byte that releases 0.1 and 0.2 expect, where 1 means a trusted disk. It is always 1, because a node with an untrusted disk has
+ * a new folder ID and is not a member.
+ */
 function writeStanding(writer: ByteWriter): ByteWriter {
   return writer.u8(1);
 }

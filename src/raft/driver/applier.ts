@@ -25,18 +25,18 @@ import type { CoreRunner, TurnTime } from './core-runner.ts';
 import type { ReplicaParts } from './make-replica.ts';
 import type { Replica } from './replica.ts';
 
-/** What became of one applied entry, as far as a node cares about its own. */
+/** Receives the outcomes of applied entries. */
 export interface ApplyVisitor<Result> {
   /** A command of some node took effect. */
   command(node: NodeId, incarnation: Incarnation, seq: number, index: LogIndex, result: Result): void;
-  /** A node's incarnation was replaced by this one, which this nonce holds. */
+  /** A node has a new incarnation, held by the process with this nonce. */
   incarnationChanged(node: NodeId, incarnation: Incarnation, nonce: Nonce): void;
   versionRaised(versions: Versions): void;
 }
 
 type Budget = Pick<TurnTime, 'mayDoMore'>;
 
-/** Before the first entry. */
+/** The position before the first entry. */
 const NOTHING_APPLIED: SnapshotMeta = {
   index: NO_INDEX,
   term: NO_TERM,
@@ -44,16 +44,13 @@ const NOTHING_APPLIED: SnapshotMeta = {
   members: new Uint8Array(),
 };
 
-/** The state at `appliedIndex`, as far as replicas are compared by it. */
+/** The parts of the state at `appliedIndex` by which replicas are compared. */
 interface Comparable {
   readonly machineHash: string;
   readonly sessions: Sessions;
 }
 
-/**
- * The replica proper: committed entries in, state out, each command once. The sessions, the versions and the state machine
- * together are the replicated state.
- */
+/** Applies committed entries to the replicated state, each command exactly once. That state consists of the sessions, the versions and the state machine. */
 export class Applier<Result> {
   readonly #machine: StateMachine<Result>;
   readonly #program: Program;
@@ -62,9 +59,9 @@ export class Applier<Result> {
   #versions: Versions = FIRST_VERSIONS;
   #reached = NOTHING_APPLIED;
   #bytesSinceSnapshot = 0;
-  /** Milliseconds spent on applying since the last snapshot: about what a start would need to apply the same entries again. Its driver counts them. */
+  /** Milliseconds spent applying since the last snapshot, as counted by `ApplyTurn`. A restart would need about as long to replay those entries. */
   msSinceSnapshot = 0;
-  /** Null unless the entry after `appliedIndex` is partly applied. */
+  /** The state at `appliedIndex` while the next entry is partly applied. Null otherwise. */
   #beforeEntry: Comparable | null = null;
 
   constructor(machine: StateMachine<Result>, program: Program) {
@@ -76,12 +73,12 @@ export class Applier<Result> {
     return this.#sessions;
   }
 
-  /** In force at `appliedIndex`. */
+  /** The versions in force at `appliedIndex`. */
   get versions(): Versions {
     return this.#versions;
   }
 
-  /** What a snapshot taken now would be labelled with. */
+  /** The metadata of a snapshot taken now. */
   get reached(): SnapshotMeta {
     return this.#reached;
   }
@@ -100,7 +97,7 @@ export class Applier<Result> {
     return this.#beforeEntry ?? { machineHash: this.#machine.stateHash(), sessions: this.#sessions };
   }
 
-  /** Bytes that the entries applied since the last snapshot was frozen or installed take on the disk. */
+  /** The size on disk of the entries applied since the last snapshot was frozen or installed. */
   get bytesSinceSnapshot(): number {
     return this.#bytesSinceSnapshot;
   }
@@ -157,7 +154,7 @@ export class Applier<Result> {
     return { meta: this.#reached, pieces: headFirst(head, this.#machine.takeSnapshot()) };
   }
 
-  /** Takes the place of all that was applied here: sessions, versions and state machine at once. The loader has made sure that this program reads it. */
+  /** Replaces the sessions, the versions and the state machine at once. The loader has checked that this program can read the snapshot. */
   install({ stored, head, swap }: LoadedSnapshot): void {
     swap();
     this.#sessions = head.sessions;
@@ -168,7 +165,7 @@ export class Applier<Result> {
     this.msSinceSnapshot = 0;
   }
 
-  /** The session records how far a batch was applied. So its rest is applied like that of any batch that overlaps. */
+  /** The session records how far a batch was applied, so a partly applied batch resumes like any overlapping batch. */
   #applyCommands(entry: Entry, visitor: ApplyVisitor<Result>, time: Budget | null): void {
     const batch = this.#program.batches.decode(entry.payload);
     const standing = this.#sessions.standing(batch);
@@ -177,7 +174,7 @@ export class Applier<Result> {
     const { incarnation, payload: bytes } = batch;
     const node = this.#sameName(batch.node);
     const { index, clusterTimeMs } = entry;
-    // One object for all: of a message, a new one would be a good part of the cost.
+    // All commands share one object, because allocating one each would be a large part of a message's cost.
     const command = { index, node, incarnation, clusterTimeMs, bytes, start: 0, end: 0 };
     const mayStop = time !== null && batch.count > 1;
     const machineHash = mayStop ? this.#machine.stateHash() : '';
@@ -200,7 +197,7 @@ export class Applier<Result> {
     this.#sessions.advance({ ...batch, count: stopAt - batch.firstSeq });
   }
 
-  /** One string for all batches of a node: it is looked up by for every command, and found sooner if it is the very same. */
+  /** Interns a node's name. It is a lookup key for every command, and lookups are faster with the identical string. */
   #sameName(node: NodeId): NodeId {
     const known = this.#names.get(node);
     if (known !== undefined) return known;
@@ -221,7 +218,7 @@ export class Applier<Result> {
     visitor.incarnationChanged(payload.node, incarnation, payload.nonce);
   }
 
-  /** Versions only grow: an entry that repeats one, or comes late, changes nothing. */
+  /** Versions only increase. An entry with an equal or older version changes nothing. */
   #applyVersion(entry: Entry, visitor: ApplyVisitor<Result>): void {
     const before = this.#versions;
     const asked = decodeVersions(entry.payload);
@@ -245,17 +242,17 @@ function* headFirst(
   yield* storedPieces(pieces);
 }
 
-/** Bytes of entries that one turn applies at most; an entry that is larger is applied alone. Then heartbeats and sockets have their turn. */
+/** Bytes of entries that one turn applies at most, so that heartbeats and sockets are not starved. A larger entry is applied alone. */
 const APPLY_BYTES_PER_TURN = 256 * 1024;
 
-/** It may be served once this index has been applied here. */
+/** A read that may be served once `index` has been applied here. */
 interface ReadyRead {
   readonly id: ReadId;
   readonly index: LogIndex;
   waitedTicks: number;
 }
 
-/** What is committed becomes state: entries one after another, or a whole snapshot; and reads that waited for it are let go. */
+/** The apply step of a turn. Applies committed entries or installs a snapshot, and releases the reads that waited for them. */
 export class ApplyTurn<Result> {
   readonly #parts: ReplicaParts<Result>;
   readonly #own: OwnSession<Result>;
@@ -276,7 +273,7 @@ export class ApplyTurn<Result> {
     this.#readsReady.push({ id, index, waitedTicks: 0 });
   }
 
-  /** A node with a full disk keeps following but applies nothing new, so reads that wait there must end. */
+  /** Times out waiting reads. A node with a full disk keeps following but applies nothing new, so they could wait forever. */
   tick(): void {
     const { listener, settings } = this.#parts;
     for (const read of this.#readsReady) read.waitedTicks += 1;
@@ -287,19 +284,19 @@ export class ApplyTurn<Result> {
     for (const { id } of over) listener.readFailed(id, 'timed-out');
   }
 
-  /** A log that ends earlier may lead now, and never reach what was promised: such reads are asked for again. */
+  /** Fails the waiting reads so that they are retried. A new leader may have a shorter log that never reaches their index. */
   failReads(): void {
     for (const { id } of this.#readsReady.splice(0)) this.#parts.listener.readFailed(id, 'leadership-lost');
   }
 
-  /** One turn's share of what is committed. */
+  /** Applies as many committed entries as fit into one turn. */
   applyCommitted(): void {
     const { core, applier, backlog, observer, listener, schedule, memory, settings, nowMs } = this.#parts;
     const from = logIndex(applier.appliedIndex + 1);
     const entries = backlog.next(APPLY_BYTES_PER_TURN);
     if (entries.length === 0) return;
     const time = settings.splitsEntries === true ? this.#time : null;
-    // A turn that completes an entry begins no other, or a busy node would never be between two entries, where snapshots are taken.
+    // A turn that finishes a partly applied entry starts no other. Otherwise a busy node would never be between entries, where snapshots are taken.
     const beganMs = settings.snapshots.everyApplyMs === undefined ? null : nowMs();
     const continues = applier.isMidEntry;
     for (const entry of entries) {
@@ -311,11 +308,11 @@ export class ApplyTurn<Result> {
     const to = applier.appliedIndex;
     if (to >= from) observer({ kind: 'applied', from, to });
     listener.caughtUp(to);
-    // More to apply, a further batch to submit, an incarnation to ask for: there is a next turn.
+    // Schedule another turn if there are entries to apply, commands to submit or an incarnation to request.
     if (to < core.commitIndex || !this.#own.settled || this.#own.incarnation === null) schedule();
   }
 
-  /** The replica jumps to a snapshot (Figure 13, rule 8): all of it at once. Callers that wait for results before it are told. */
+  /** Installs a snapshot in one step (Figure 13, rule 8). Notifies the callers that wait for results of the skipped entries. */
   jumpTo(loaded: LoadedSnapshot): void {
     const { applier, observer, listener, schedule } = this.#parts;
     const { meta, bytes } = loaded.stored;
@@ -340,7 +337,7 @@ export class ApplyTurn<Result> {
 
 const SLAB_BYTES = 64 * 1024;
 
-/** Copies commands out of the log's memory, which is used again, because a state machine may keep parts of them. */
+/** Copies commands out of the log's reused memory, because a state machine may keep references to them. */
 export class CommandCopies {
   #slab = new Uint8Array(0);
   #used = 0;

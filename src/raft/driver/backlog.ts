@@ -8,7 +8,7 @@ import type { Program } from './payloads.ts';
 
 /** Bytes of entries that are read ahead of being applied. */
 const READ_AHEAD_BYTES = 1024 * 1024;
-/** A disk may fail once. */
+/** Attempts for one read, because a disk error may be transient. */
 const READ_AT_MOST = 4;
 
 interface BacklogParts {
@@ -22,27 +22,27 @@ interface BacklogParts {
 }
 
 /**
- * What is committed and not applied yet. A node that applies more slowly than a majority commits would gather it in memory without a limit. So what is too much leaves memory like
- * what was applied, and is read from the disk when its turn comes. The node follows, votes and acknowledges as before.
+ * Supplies the committed entries that are not applied yet. On a node that applies more slowly than the majority commits, they would fill the memory.
+ * So the excess is evicted like applied entries, and read back from disk when needed. The node keeps following, voting and acknowledging.
  *
- * It tracks the sessions at the end of what has left memory, so it can lead at once. It cannot do so while it loads a snapshot; if it is
- * elected before it has applied what came meanwhile, it transfers leadership.
+ * The backlog tracks the sessions at the end of the evicted entries, so the node can lead at once. That is impossible while a snapshot is loading. If
+ * the node is elected before it has applied the entries that arrived meanwhile, it transfers leadership.
  */
 export class Backlog {
   readonly #parts: BacklogParts;
-  /** What was read and is not applied yet, by index. */
+  /** Entries read from disk and not applied yet, by index. */
   readonly #read = new Map<LogIndex, Entry>();
   #reading: 'nothing' | 'some' | 'with-the-next-tick' = 'nothing';
-  /** How often in a row the disk has given nothing back. */
+  /** The number of consecutive failed reads. */
   #failures = 0;
-  /** Sessions as they are behind what has left memory: who leads has to know them. */
+  /** The sessions as of the last evicted entry, which a leader needs. */
   #ahead: LogEndSessions | null = null;
 
   constructor(parts: BacklogParts) {
     this.#parts = parts;
   }
 
-  /** The disk refused something for now: it is asked again with a tick. */
+  /** True if a read failed and is retried on the next tick. */
   get waitsForTick(): boolean {
     return this.#reading === 'with-the-next-tick';
   }
@@ -51,26 +51,29 @@ export class Backlog {
     if (this.waitsForTick) this.#reading = 'nothing';
   }
 
-  /** The furthest sessions that are known without looking into the log. */
+  /** The most recent sessions that are known without scanning the log. */
   get sessions(): AppliedSessions {
     const { applier } = this.#parts;
     return this.#ahead !== null && this.#ahead.appliedIndex > applier.appliedIndex ? this.#ahead : applier;
   }
 
-  /** Up to here commands may leave memory. */
+  /** Returns the index up to which commands may be evicted from memory. */
   mayLeave(): LogIndex {
     const { core, applier, program, waitingLogBytes } = this.#parts;
     const { log, commitIndex } = core;
     const { appliedIndex } = applier;
     if (log.bytesBetween(appliedIndex, commitIndex) <= waitingLogBytes) return appliedIndex;
-    // While a snapshot is being loaded, nobody knows the sessions.
+    // The sessions are unknown while a snapshot is loading.
     if (appliedIndex < log.baseIndex) return commitIndex;
     this.#ahead ??= new LogEndSessions(applier);
     this.#ahead.goOn(log, applier, program.batches, commitIndex);
     return this.#ahead.isHeldUp ? commitIndex : this.#ahead.appliedIndex;
   }
 
-  /** The next entries to apply, of so many bytes at most, or one; none while the disk is reading them. Throws `DiskError` if it does not give them back. */
+  /**
+   * Returns the next entries to apply, up to `maxBytes` or a single larger one. Returns none while they are being read. Throws `DiskError` if they
+   * cannot be read.
+   */
   next(maxBytes: number): readonly Entry[] {
     const { core, applier } = this.#parts;
     const { appliedIndex } = applier;
@@ -98,7 +101,7 @@ export class Backlog {
     const ahead = core.log.slice(logIndex(applier.appliedIndex + 1), core.commitIndex, READ_AHEAD_BYTES);
     const stored = ahead.filter(isStored);
     const missing = stored.filter(({ index }) => !this.#read.has(index));
-    // While some of it is applied, half of it is read at a time.
+    // Unless the first stored entry is missing, wait until half of the read-ahead window can be refilled at once.
     if (missing.length === 0 || (missing[0] !== stored[0] && 2 * missing.length < ahead.length)) return;
     this.#reading = 'some';
     store.readEntries?.(missing, (read, hindrance) => {

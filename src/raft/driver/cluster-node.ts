@@ -1,4 +1,4 @@
-/* A node of a Raft cluster without I/O. It has a `replica.ts` once it belongs to a cluster, and `founding.ts` until then. */
+/* A node of a Raft cluster without I/O. It uses `founding.ts` until it belongs to a cluster, and `replica.ts` from then on. */
 
 import {
   readId,
@@ -40,15 +40,15 @@ import { Submitter } from './submitter.ts';
 
 export type { ClusterNodeParts, RaftSettings } from './make-replica.ts';
 
-/** The peer protocol that is spoken here: how greetings and frames look. */
+/** The supported versions of the peer protocol, which defines greetings and frames. */
 export const PEER_PROTOCOL = { lowest: 1, highest: 1 } as const;
 
-/** For how long a second process of one name is remembered, in times of which a silent node's connections are ended. */
+/** How long a duplicate process is remembered, in multiples of `silenceTicks`. */
 const DUPLICATE_PATIENCE = 10;
 
 type Phase<Result> =
   | { readonly kind: 'founding'; waitingFor: string | null }
-  /** The first record of a cluster is on its way to the disk. */
+  /** The cluster's first record is being written to disk. */
   | { readonly kind: 'storing-first-entry' }
   | {
       readonly kind: 'running';
@@ -58,8 +58,8 @@ type Phase<Result> =
     };
 
 /**
- * One node of a cluster, from an empty folder on: takes part in the founding, or is taken in by a living cluster, or goes on from
- * what its log says; and is the ordered log that chat is built on. A machine without I/O: call `turn` when it has asked for one.
+ * One node of a cluster, and the ordered log that the chat is built on. It founds a cluster, joins an existing one, or resumes from its log. It does
+ * no I/O itself. Call `turn` whenever it has scheduled one.
  */
 export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   readonly #parts: ClusterNodeParts<Result>;
@@ -70,7 +70,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   readonly #duplicates: DuplicateNodes;
   readonly #process: string;
   readonly #lostMajority: LostMajorityWatch;
-  /** Peers whose unfinished frames the core has been told of in this tick. */
+  /** Peers whose unfinished frames were reported to the core in this tick. */
   readonly #arriving = new Set<NodeId>();
   #failedReads: ReadId[] = [];
   #phase: Phase<Result> = { kind: 'founding', waitingFor: null };
@@ -82,7 +82,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   readonly #passed: PassedTicks;
   #ticksToEmptyNodes = 0;
 
-  /** Throws `CodecError` if the log cannot be read, `VersionError` if it was written for a later program. */
+  /** Throws `CodecError` if the log cannot be read, and `VersionError` if it needs a later release. */
   constructor(parts: ClusterNodeParts<Result>, listenerOf: (log: OrderedLog) => LogListener<Result>) {
     this.#parts = parts;
     this.#program = parts.program ?? PROGRAM;
@@ -96,7 +96,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     const { hardState, base, entries: log } = recovered;
     if (log.length > 0 || snapshots.newest !== null || clusterId !== null)
       this.#run(clusterId, { hardState, base, log });
-    // The first turn: a cluster of one founds itself, a larger one says for whom it waits.
+    // In the first turn, a cluster of one founds itself, and a node of a larger one reports what it waits for.
     parts.schedule();
   }
 
@@ -123,7 +123,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     return id;
   }
 
-  /** How full the queue of this node's own commands is: at 1 the next one is refused. */
+  /** How full the queue of this node's own commands is, from 0 to 1. At 1 the next command is refused. */
   get pressure(): number {
     return this.#submitter.pressure;
   }
@@ -132,12 +132,12 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     return this.#replica?.core.leader ?? null;
   }
 
-  /** This node was removed from its cluster: what is submitted or read here would wait for ever. */
+  /** True if this node was removed from its cluster, so commands and reads would wait forever. */
   get isLeftOut(): boolean {
     return this.#replica?.news.isLeftOut === true;
   }
 
-  /** The core, for those who watch: null before this node has joined a cluster. */
+  /** The core, for inspection. Null until this node has joined a cluster. */
   get core(): Raft | null {
     return this.#replica?.core ?? null;
   }
@@ -241,7 +241,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
 
   readonly mayOvertake = mayOvertake;
 
-  /** A tick has passed; or, if the length of a tick is known, the time of `nextTickMs` has come. */
+  /** Call this on every tick or, if `tickMs` is set, when `nextTickMs` is reached. */
   tick(): void {
     this.#count(this.#passed.due(this.#parts.nowMs()));
   }
@@ -251,7 +251,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     return this.#passed.nextMs;
   }
 
-  /** For how long ticks have passed that its core has not been told of, in milliseconds. */
+  /** Milliseconds since the last tick that was counted for the core. */
   get uncountedMs(): number {
     return this.#passed.uncountedMs(this.#parts.nowMs());
   }
@@ -277,18 +277,18 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     if (why !== null) this.#parts.observer({ kind: 'waiting', for: why });
   }
 
-  /** Hands leadership to the given node, or to the first that has everything. */
+  /** Transfers leadership to the given node, or with null to the first voter that is up to date. */
   transfer(to: NodeId | null): void {
     this.#give({ kind: 'transfer', to });
   }
 
-  /** What an operator wants. `done` is called once, in a later turn: when it is committed, refused, or begun where it takes long. */
+  /** Runs an operator's request. `done` is called once, in a later turn, when the request is committed or refused, or when a long one has started. */
   administer(wish: AdminWish, done: AdminDone): void {
     if (this.#phase.kind === 'running') this.#phase.replica.give({ kind: 'administer', wish, done });
     else done({ kind: 'refused', why: 'this node does not belong to a cluster yet' });
   }
 
-  /** Begins to leave: hands leadership over, lets commands settle, ends this node's incarnation. See `stopped`. */
+  /** Starts a graceful stop, which transfers leadership, lets commands settle and ends this node's incarnation. See `stopped`. */
   stop(): void {
     this.#stopping = true;
     this.#replica?.stop();
@@ -300,8 +300,8 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   }
 
   /**
-   * Throws `RaftInvariantError`, `CodecError`, `VersionError` or `DiskError` when the node must stop rather than guess. After a `DiskForgotError`, which is a
-   * `RaftInvariantError`, it may be started again: the folder notes what is wrong.
+   * Runs one turn. Throws `RaftInvariantError`, `CodecError`, `VersionError` or `DiskError` when the node must stop. After a `DiskForgotError`, a
+   * kind of `RaftInvariantError`, it may be restarted, because the folder records the problem.
    */
   turn(): void {
     if (this.#startFailure !== null) throw this.#startFailure;
@@ -360,9 +360,8 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   }
 
   /**
-   * Two processes under one name would take each other's place for ever. So while the member of that name is here, no other is let in. A leader
-   * that has not heard the member for long takes it for gone, though its connection may still stand. Of two processes on copies of one folder the one that
-   * came later stays.
+   * Refuses a second process while the member of that name is connected, or the two would displace each other forever. A leader treats a long-silent
+   * member as gone, even if its connection is still open. Of two processes on copies of one folder, the later one stays.
    */
   #admitOnce(replica: Replica<Result>, greeting: Greeting): Admission {
     const { from, folderId } = greeting;
@@ -396,7 +395,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     );
   }
 
-  /** The folder is empty: another node may say to which cluster this one belongs. */
+  /** While the folder is empty, a peer's frame may identify this node's cluster. */
   #takeFrameWhileFounding(from: NodeId, bytes: Uint8Array): void {
     try {
       const cluster = clusterIn(this.#parts.self, bytes);
@@ -417,13 +416,13 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     );
   }
 
-  /** The cluster lives, and this node learns everything from the leader. */
+  /** Joins an existing cluster with an empty log, to copy everything from the leader. */
   #startAsMember(clusterId: string): void {
     const { hardState } = this.#parts.recovered;
     this.#begin(clusterId, { hardState, base: { index: NO_INDEX, term: NO_TERM }, log: [] }, () => undefined);
   }
 
-  /** Makes the beginning of this node's log durable, and runs. */
+  /** Makes the start of this node's log durable, then starts the replica. */
   #begin(clusterId: string, start: ReplicaStart, begun: () => void): void {
     this.#phase = { kind: 'storing-first-entry' };
     const { hardState, log: entries } = start;
@@ -431,7 +430,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
       try {
         this.#parts.rememberCluster(clusterId);
       } catch (error) {
-        // The log's first record is safe, and the next start makes the note; this process cannot rely on its disk.
+        // This process cannot rely on its disk, so it stops. The first record is durable, and the next start stores the cluster ID.
         this.#startFailure = error;
         this.#parts.schedule();
         return;
@@ -453,11 +452,11 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     if (why !== null) observer({ kind: 'recovering', why });
     for (const peer of this.#peers.greetings.keys()) replica.give({ kind: 'peer-connected', peer });
     this.#tellEmptyNodes(replica);
-    // It was asked to leave before it ran.
+    // `stop` was called before the replica existed.
     if (this.#stopping) replica.stop();
   }
 
-  /** Peers that greeted us with an empty folder, and have not joined since, are told of the cluster. */
+  /** Announces the cluster to the peers that greeted with an empty folder and have not joined since. */
   #tellEmptyNodes({ core, members }: Replica<Result>): void {
     const { inForce, payload } = members;
     if (inForce === null || payload === null) return;

@@ -12,7 +12,7 @@ import { Outbox, type Frame } from './frames.ts';
 import type { ReplicaParts, ReplicaStore } from './make-replica.ts';
 import type { Replica } from './replica.ts';
 
-/** A majority usually answers several times sooner. */
+/** How long `hedge` waits before sending to all followers. A majority usually responds several times sooner. */
 const TIMEOUT_MS = 1;
 
 /** Copying this many bytes can take 10 ms. */
@@ -20,26 +20,26 @@ const LONG_COPY_BYTES = 8 * 1024 * 1024;
 
 type Persist = Extract<Effect, { kind: 'persist' }>;
 
-/** What a core asks for that concerns more than the disk and the network. */
+/** The effects that `Replica` carries out, because they need more than the disk and the network. */
 export type OtherEffect = Exclude<Effect, { kind: 'send' | 'persist' | 'commit' }>;
 
-/** Steps the core, and gathers what a turn's steps ask for: one batch to the disk, one write a peer. */
+/** Steps the core, and merges a turn's effects into one disk batch and one write per peer. */
 export class CoreRunner<Result> {
   readonly #replica: Replica<Result>;
   readonly #parts: ReplicaParts<Result>;
   readonly #outbox = new Outbox();
   readonly #gathering = new PersistGathering();
   readonly #stored: StoredSends;
-  /** The last ticket that the disk was given, and the last one that it has confirmed. */
+  /** The last ticket passed to the store, and the last one that it confirmed. */
   #asked = 0;
   #confirmed = 0;
-  /** Whether anything was given to the disk since the last tick. */
+  /** Whether anything was written since the last tick. */
   #hasWritten = false;
-  /** Nodes that are to be told at once of what this turn commits. */
+  /** Nodes that must learn of this turn's commits at once. */
   readonly #concerned = new Set<NodeId>();
-  /** Until when the followers that usually make the majority may take; null: nothing is put off. */
+  /** The deadline for the followers that usually form the majority. Null if no entries are withheld from the others. */
   #patience: { readonly commitIndex: LogIndex; readonly endsAtMs: number } | null = null;
-  /** The memory before these commands is free once the disk has all that was asked of it by then: entries that were cut off the log may still be written. */
+  /** The memory before `oldest` is freed once ticket `after` is confirmed. Until then, truncated entries may still be being written from it. */
   #freeing: { readonly oldest: Entry; readonly after: number } | null = null;
 
   constructor(replica: Replica<Result>, parts: ReplicaParts<Result>) {
@@ -70,13 +70,13 @@ export class CoreRunner<Result> {
     if (bytes >= LONG_COPY_BYTES && core.role === 'leader') this.#outbox.repeatHeartbeats(network, core.term);
   }
 
-  /** Drops what waits for this peer: it may be another server by now. */
+  /** Drops the frames queued for this peer, which may be another server by now. */
   forget(peer: NodeId): void {
     this.#outbox.forget(peer);
     this.#stored.forget(peer);
   }
 
-  /** Lets commands leave memory, when enough of them have gathered: those up to where the backlog says. */
+  /** Evicts commands from memory, up to the index that the backlog allows, once enough have accumulated. */
   release(backlog: Pick<Backlog, 'mayLeave'>): void {
     const { core, store, keptLogBytes, memory } = this.#parts;
     if (this.#freeing !== null && this.#freeing.after <= this.#confirmed) {
@@ -94,14 +94,14 @@ export class CoreRunner<Result> {
     this.#hasWritten = false;
   }
 
-  /** Something is held back until the next tick, or was written since the last: its mark, and the time that it tells, are seen to with a tick. */
+  /** True if frames are held back until the next tick, or if a write since the last tick still needs its end mark and timestamp handled. */
   get waitsForTick(): boolean {
     return this.#hasWritten || this.#outbox.holdsBack;
   }
 
   /**
-   * What was put off for some followers is not committed: the others may have become slow. They have a moment; then everybody is sent it. Without that, a message would wait for
-   * one disk that hesitates.
+   * Sends withheld entries to all followers if the usually fast ones have not committed them within `TIMEOUT_MS`. Otherwise one slow disk would delay
+   * a message.
    */
   hedge(): void {
     const { core, nowMs, scheduleLater } = this.#parts;
@@ -115,12 +115,12 @@ export class CoreRunner<Result> {
     else this.step({ kind: 'hurry', to: null });
   }
 
-  /** This node is to be told at once of what this turn commits: its own commands, or news for its connections, are part of it. */
+  /** Marks a node that must learn of this turn's commits at once, because they include its commands or updates for its connections. */
   concern(node: NodeId): void {
     if (node !== this.#parts.id) this.#concerned.add(node);
   }
 
-  /** A leader tells those whom the turn's commits concern at once. */
+  /** On the leader, sends the commit index at once to the nodes marked by `concern`. */
   tellConcerned(): void {
     if (this.#concerned.size === 0) return;
     const { core, network } = this.#parts;
@@ -132,7 +132,7 @@ export class CoreRunner<Result> {
     this.#concerned.clear();
   }
 
-  /** Hands the turn's batch to the disk, if there is one. */
+  /** Passes the turn's batch to the store, if there is one. */
   persist(): void {
     const gathered = this.#gathering.take();
     if (gathered === null) return;
@@ -177,14 +177,14 @@ export class CoreRunner<Result> {
   }
 }
 
-/** For people: votes are given to servers, and written so. */
+/** Replaces the server ID in `votedFor` with the node name, for the observer. */
 function withNode(effect: Persist): Persist {
   const { hardState } = effect;
   if (hardState === null || hardState.votedFor === null) return effect;
   return { ...effect, hardState: { ...hardState, votedFor: nodeOf(hardState.votedFor) } };
 }
 
-/** Gathers the persist effects of one turn into one batch: one write and one sync, confirmed by the highest ticket. */
+/** Merges the persist effects of one turn into one batch. It takes one write and one sync, and is confirmed by the highest ticket. */
 export class PersistGathering {
   #ticket: Ticket | null = null;
   #hardState: HardState | null = null;
@@ -200,7 +200,7 @@ export class PersistGathering {
     for (const entry of effect.entries) this.#entries.push(entry);
   }
 
-  /** The batch, and the gathering begins anew; null if nothing was asked for. */
+  /** Returns the batch and starts a new one. Returns null if there is nothing to persist. */
   take(): { readonly batch: LogBatch; readonly ticket: Ticket } | null {
     if (this.#ticket === null) return null;
     const batch = {
@@ -218,7 +218,7 @@ export class PersistGathering {
     return { batch, ticket };
   }
 
-  /** The log goes on after this position: whatever was gathered, or lies in the log's hands, is gone before it. */
+  /** Resets the log to continue after this position. That discards all collected and stored entries. */
   #begin(reset: LogPosition): void {
     this.#reset = reset;
     this.#truncateFrom = null;
@@ -231,7 +231,7 @@ export class PersistGathering {
       this.#entries = this.#entries.filter((entry) => entry.index < from);
       return;
     }
-    // Everything gathered is cut again; what reaches below it is already in the log's hands.
+    // All collected entries are truncated. Any earlier ones are already in the store, which must truncate them.
     this.#entries = [];
     this.#truncateFrom = this.#truncateFrom === null || from < this.#truncateFrom ? from : this.#truncateFrom;
   }
@@ -239,26 +239,26 @@ export class PersistGathering {
 
 type AppendEntries = Extract<Message, { kind: 'append-entries' }>;
 
-/** The same entries are asked for this often before they count as damaged: a disk may fail once. */
+/** Failed reads of the same entries before they count as damaged. A disk error may be transient. */
 const READ_AT_MOST = 4;
 const MAX_FAILURES = 100;
 
 /**
- * AppendEntries with commands that have left memory, on their way through the disk. What is to follow them to the same peer waits behind them: a follower refuses
- * entries that come before those they follow. To Raft all this is a slow network, and what cannot be read is a lost message.
- * It speaks for the term in which it was sent: when that is over, nothing of it may leave.
+ * Sends AppendEntries whose commands must first be read from disk. Later AppendEntries to the same peer queue behind them, because a follower rejects
+ * entries that arrive out of order. To Raft this is a slow network, and a failed read is a lost message. A queued message belongs to its term, and
+ * must not be sent after that term ends.
  */
 class StoredSends {
   readonly #store: Pick<ReplicaStore, 'readEntries'>;
   readonly #send: (to: NodeId, message: AppendEntries) => void;
   readonly #unreadable: (upTo: LogIndex) => void;
-  /** What waits for each peer. The first of each is being read. */
+  /** The queued messages for each peer. The first of each queue is being read. */
   readonly #waiting = new Map<NodeId, AppendEntries[]>();
 
-  /** How often the disk has not given back what begins with an entry. */
+  /** The number of failed reads, by the index of their first entry. */
   readonly #failures = new Map<LogIndex, number>();
 
-  /** `send`: sends a message that is whole, with the next turn. `unreadable`: the disk will never give back all entries up to here. */
+  /** `send` sends a complete message in the next turn. `unreadable` reports that some entry up to that index is permanently unreadable. */
   constructor(
     store: Pick<ReplicaStore, 'readEntries'>,
     send: (to: NodeId, message: AppendEntries) => void,
@@ -269,7 +269,7 @@ class StoredSends {
     this.#unreadable = unreadable;
   }
 
-  /** Takes a message if it has to wait for the disk, or behind another that does. */
+  /** Queues the message and returns true if it needs a disk read, or must wait behind one that does. */
   take(to: NodeId, message: Message): boolean {
     if (message.kind !== 'append-entries') return false;
     const waiting = this.#waiting.get(to);
@@ -283,12 +283,12 @@ class StoredSends {
     return true;
   }
 
-  /** Drops what waits for this peer. */
+  /** Drops the messages queued for this peer. */
   forget(peer: NodeId): void {
     this.#waiting.delete(peer);
   }
 
-  /** Drops all that waits. */
+  /** Drops all queued messages. */
   forgetAll(): void {
     this.#waiting.clear();
     this.#failures.clear();
@@ -300,14 +300,14 @@ class StoredSends {
     this.#store.readEntries?.(stored, (read, hindrance) => {
       if (this.#waiting.get(to) !== queue || message === undefined) return;
       if (read === null) {
-        // As if all of it was lost on the way: the leader will ask how far this follower is.
+        // Treat the whole queue as lost in transit. The leader will probe this follower again.
         this.#waiting.delete(to);
         if (hindrance === undefined) this.#countFailure(stored);
         return;
       }
       const byIndex = new Map(read.map((entry) => [entry.index, entry]));
       queue[0] = { ...message, entries: message.entries.map((entry) => byIndex.get(entry.index) ?? entry) };
-      // Others of its entries may have left memory while these were read.
+      // More of the message's entries may have been evicted during the read.
       this.#goOn(to, queue);
     });
   }
@@ -335,16 +335,16 @@ class StoredSends {
 const hasStored = ({ entries }: AppendEntries): boolean => entries.some(isStored);
 
 /**
- * Milliseconds after which a turn begins nothing more: heartbeats and sockets get their turn, too. What follows a snapshot comes in
- * megabytes, and a process that has just started needs ten times as long for the same.
+ * Milliseconds after which a turn starts no more work, so that heartbeats and sockets are not starved. The entries after a snapshot arrive in
+ * megabytes, and a freshly started process needs ten times as long for them.
  */
 const TURN_MS = 8;
-/** The part of it for taking inputs in; the rest is for what follows from them. */
+/** The part of `TURN_MS` for processing inputs. The rest is for the work that they cause. */
 const TAKING_MS = 4;
-/** What a later part has, however late it is: more can come in than is applied otherwise, in a process that has to wait for a core. */
+/** The minimum for each later part of a turn. Without it, a process that competes for a CPU could take in more than it applies. */
 const LEAST_MS = 2;
 
-/** The time of the turn that is running, which its parts share. Each part does something without asking: so all of them get on. */
+/** The time budget that the parts of a turn share. Each part does some work before it checks the budget, so all of them make progress. */
 export class TurnTime {
   readonly #nowMs: () => number;
   #beganMs = 0;
@@ -354,19 +354,19 @@ export class TurnTime {
     this.#nowMs = nowMs;
   }
 
-  /** The turn begins, with what has come in. Returns when. */
+  /** Starts a turn with the budget for its inputs, and returns the start time. */
   begin(): number {
     this.#beganMs = this.#nowMs();
     this.#untilMs = this.#beganMs + TAKING_MS;
     return this.#beganMs;
   }
 
-  /** Another part of it begins. */
+  /** Starts the next part of the turn. */
   nextPart(): void {
     this.#untilMs = Math.max(this.#beganMs + TURN_MS, this.#nowMs() + LEAST_MS);
   }
 
-  /** There is time for more in this part. */
+  /** Whether the current part has time left. */
   get mayDoMore(): boolean {
     return this.#nowMs() < this.#untilMs;
   }

@@ -6,7 +6,7 @@ import { Tape, type Recorded } from './tape.ts';
 /** Changes when an earlier release could no longer read a recording. */
 export const RECORDING_FORMAT = 1;
 
-/** A part of a core's life: its state, its inputs from there on, and its state after them. */
+/** A stretch of a recording, with the core's state at its start, the inputs, and the resulting state. */
 export interface Segment {
   /** Counted from the start of the process. A missing number was dropped. */
   readonly number: number;
@@ -27,7 +27,7 @@ export interface Recording {
   readonly segments: readonly Segment[];
 }
 
-/** Kept are the newest segments, and those around the last change of term, however long ago that was. */
+/** The recorder keeps the newest segments, and those around the last change of term, however long ago that was. */
 const NEWEST = 8;
 const BEFORE_CHANGE = 1;
 const AFTER_CHANGE = 2;
@@ -51,7 +51,7 @@ export class FlightRecorder {
   #core: Core | null = null;
   readonly #segments: OpenSegment[] = [];
   #aroundChange: OpenSegment[] = [];
-  /** The tape of the step that is running. What the driver asks the core between steps is not recorded. */
+  /** The tape of the running step. Calls into the core between steps are not recorded. */
   #stepping: Tape | null = null;
   #term = 0;
   #afterChange = AFTER_CHANGE;
@@ -76,7 +76,7 @@ export class FlightRecorder {
     this.#isTimeRecorded = false;
   }
 
-  /** A step begins. */
+  /** Records the input at the start of a step. */
   readonly hears = (input: Input): void => {
     if (this.#core === null) return;
     const last = this.#segments.at(-1);

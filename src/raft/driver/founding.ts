@@ -15,31 +15,31 @@ import { logIndex, term } from '../core/ids.ts';
 import type { Raft } from '../core/raft.ts';
 import { decodeFrame, type Frame } from './frames.ts';
 
-/** What a node knows of its own before its log says anything. */
+/** A node's identity and configuration, independent of its log. */
 export interface NodeSelf {
   readonly id: NodeId;
   readonly folderId: string;
-  /** All configured nodes, this one included: who founds a cluster, and where a living one is looked for at first. */
+  /** All configured nodes, including this one. They are a new cluster's founders, and the first contacts for an existing one. */
   readonly nodes: readonly MemberAddresses[];
-  /** It is to join a living cluster, and never founds one. */
+  /** True if it only joins an existing cluster, and never founds one. */
   readonly joining: boolean;
-  /** Its folder held a cluster's log, which was set aside: it founds no other one, nor is it among those who do. */
+  /** True if its folder held a cluster's log that was set aside. It then takes no part in founding another cluster. */
   readonly forgotCluster: boolean;
 }
 
 type FoundingStanding =
-  /** All configured nodes are here with empty folders, and it falls to this one to found the cluster. */
+  /** All configured nodes are connected with empty folders, and this node is the one to found the cluster. */
   | { readonly kind: 'found'; readonly members: readonly ClusterMember[] }
   | { readonly kind: 'wait'; readonly for: string };
 
-/** The one who founds: the first by name, so that there is exactly one. */
+/** The founding node is the first by name, so that there is exactly one. */
 function founderOf(nodes: readonly NodeId[]): NodeId | undefined {
   return nodes.toSorted()[0];
 }
 
 /**
- * Whether a cluster may be founded now. It is founded once, when every configured node is present and empty: two emptied
- * disks never look like a first start, because the third node is not empty.
+ * Decides whether a cluster may be founded now. That requires every configured node to be connected and empty. Two wiped disks therefore never look
+ * like a first start, because the third node is not empty.
  */
 export function foundingStanding(
   self: NodeSelf,
@@ -81,12 +81,12 @@ export function foundingStanding(
 const whyNoFounder = ({ id }: NodeSelf): string =>
   `the data folder of ${id} held data of a cluster, which was set aside, so it does not start a new cluster`;
 
-/** Whether this very node, with this very folder, is among the founders. */
+/** Whether this node, with its current folder, is among the founders. */
 export function isFounder(self: NodeSelf, members: MembersPayload): boolean {
   return members.members.some(({ id, folderId }) => id === self.id && folderId === self.folderId);
 }
 
-/** What keeps a founder from starting: its own list of nodes is another. Null if nothing does. */
+/** Describes the mismatch if a founder's configured nodes differ from the founding members. Returns null if they match. */
 function whyNotFounder(self: NodeSelf, { members }: MembersPayload): string | null {
   const founded = members.map(({ id }) => id).toSorted();
   const configured = self.nodes.map(({ id }) => id).toSorted();
@@ -99,7 +99,7 @@ function whyNotFounder(self: NodeSelf, { members }: MembersPayload): string | nu
 
 export type Admission = { readonly kind: 'admitted' } | { readonly kind: 'refused'; readonly why: string };
 
-/** Whether a node with an empty folder talks to one that greets it: to those it is configured with, and to any living cluster. */
+/** Decides whether a node with an empty folder admits a peer. It admits its configured nodes and the nodes of any existing cluster. */
 export function admitToFounding(self: NodeSelf, greeting: Greeting): Admission {
   if (greeting.clusterId !== null) return { kind: 'admitted' };
   if (self.forgotCluster) return { kind: 'refused', why: whyNoFounder(self) };
@@ -109,9 +109,9 @@ export function admitToFounding(self: NodeSelf, greeting: Greeting): Admission {
 }
 
 /**
- * Whether a node of a living cluster talks to one that greets it. Who bears this cluster's identity has been a member: it may be one
- * that this node does not know yet, or one that does not know that it was removed. Whether it counts is another question,
- * and its folder answers it. The sentence is read at both ends. `members`: in force, or null if this node knows of none yet.
+ * Decides whether a node of an existing cluster admits a peer. A peer with this cluster's ID is always admitted, because it is or was a member. This
+ * node may not know it yet, or it may not know that it was removed. Its folder ID determines separately whether it counts. A refusal is shown on both
+ * nodes. `members` is the membership in force, or null if there is none yet.
  */
 export function admitToCluster(
   clusterId: string,
@@ -135,13 +135,13 @@ export function admitToCluster(
   };
 }
 
-/** What a frame tells a node with an empty folder: to which cluster it belongs, if to any. */
+/** What a node with an empty folder learns about its cluster from a frame. */
 export type ClusterFound =
-  /** It is among the founders, with this very folder. */
+  /** It is among the founders, with its current folder. */
   | { readonly kind: 'founder'; readonly firstEntry: Entry; readonly clusterId: string }
   /** It is named as a founder, but its configuration describes another cluster. */
   | { readonly kind: 'misfit'; readonly why: string }
-  /** A living cluster has a member of its name: it learns everything from the leader. */
+  /** An existing cluster has a member with its name. It copies everything from the leader. */
   | { readonly kind: 'member'; readonly clusterId: string }
   | { readonly kind: 'nothing' };
 
@@ -155,7 +155,7 @@ export function firstEntryOf(
   return sealEntry(term(1), logIndex(1), { kind: 'members', clusterTimeMs: 0, payload });
 }
 
-/** Throws `CodecError`. */
+/** Interprets a frame that a node with an empty folder received. Throws `CodecError`. */
 export function clusterIn(self: NodeSelf, bytes: Uint8Array): ClusterFound {
   const frame = decodeFrame(bytes);
   if (frame.kind === 'first-entry') return clusterFoundedBy(self, frame.entry);
@@ -177,11 +177,11 @@ function clusterFoundedBy(self: NodeSelf, bytes: Uint8Array): ClusterFound {
 }
 
 /**
- * What a node of a cluster tells one that greeted it with an empty folder: the first entry, if that names this very folder and is
- * still in the log, or else which cluster this is. Null for one that is no member.
+ * Returns the frame for a peer that greeted with an empty folder. That is the first entry, if it names the peer's folder and is still in the log.
+ * Otherwise it is the membership, or null for a non-member.
  *
- * Without a leader no node could fill an emptied folder, so its node waits without joining any cluster. If most folders are lost, it stays free for the cluster
- * that an operator starts from what is left. A founder is told all the same, because its vote counts.
+ * Without a leader nothing could fill a wiped folder, so its node gets no frame and joins no cluster. If most folders are lost, it stays free to join
+ * the cluster that an operator recovers. A founder gets the frame regardless, because its vote counts.
  */
 export function frameForEmptyNode(
   { log, commitIndex, leader }: Raft,
@@ -201,7 +201,7 @@ export function frameForEmptyNode(
 const isNamedIn = ({ members }: MembersPayload, node: NodeId, folder: string): boolean =>
   members.some(({ id, folderId }) => id === node && folderId === folder);
 
-/** Processes of one name on one folder: the one that came in last, and those before it. */
+/** The processes that connected with one name and folder. */
 interface Processes {
   readonly folderId: string;
   newest: string;
@@ -211,13 +211,13 @@ interface Processes {
 /** How many earlier processes of a name are remembered. */
 const MAX_EARLIER = 16;
 
-/** A second process of one name, for as long as it is remembered. */
+/** A recently seen duplicate process. */
 interface Duplicate {
   readonly words: string;
   ticksLeft: number;
 }
 
-/** Remembers for a while under which names a second process has asked to be let in, while the member of that name was here. */
+/** Remembers for a while under which names a second process tried to connect while the member of that name was connected. */
 export class DuplicateNodes {
   readonly #patienceTicks: number;
   readonly #seen = new Map<NodeId, Duplicate>();
@@ -227,7 +227,7 @@ export class DuplicateNodes {
     this.#patienceTicks = patienceTicks;
   }
 
-  /** A node has come in. */
+  /** Records the process of an accepted connection. */
   cameIn({ from, folderId, process }: Greeting): void {
     if (process === undefined) return;
     const known = this.#processes.get(from);
@@ -240,14 +240,14 @@ export class DuplicateNodes {
     }
   }
 
-  /** Another process has come in after this one, with the same folder: had it taken its place, this one would not be here any more. */
+  /** Whether a newer process has connected with the same folder. If this older one still greets, both are running. */
   isOutlived({ from, folderId, process }: Greeting): boolean {
     const known = this.#processes.get(from);
     if (process === undefined || known?.folderId !== folderId || known.newest === process) return false;
     return known.earlier.includes(process);
   }
 
-  /** A sentence for each name. */
+  /** One message for each duplicated name. */
   get all(): readonly string[] {
     return [...this.#seen.values()].map(({ words }) => words);
   }
@@ -259,7 +259,7 @@ export class DuplicateNodes {
     }
   }
 
-  /** Returns what is to be said of it, if that is news. */
+  /** Records a rejected duplicate. Returns a message to report, or null if it was already reported. */
   turnedAway(node: NodeId, memberFolder: string, otherFolder: string): string | null {
     const words =
       memberFolder === otherFolder
@@ -272,7 +272,7 @@ export class DuplicateNodes {
   }
 }
 
-/** For the process that is turned away. */
+/** The refusal message for the duplicate process. */
 export function whyTurnedAway(node: NodeId, memberFolder: string, otherFolder: string): string {
   if (memberFolder === otherFolder)
     return `another process runs as ${node}, on a copy of the same data folder (${brief(memberFolder)}); stop the duplicate`;
@@ -282,5 +282,5 @@ export function whyTurnedAway(node: NodeId, memberFolder: string, otherFolder: s
   );
 }
 
-/** As much of a folder's identity as tells it from another; the whole stands in its identity.json. */
+/** Shortens a folder ID for messages. The full ID is in the folder's identity.json. */
 const brief = (folderId: string): string => `${folderId.slice(0, 8)}…`;

@@ -16,44 +16,47 @@ import { term, type Term } from '../core/ids.ts';
 import type { SnapshotFileId } from '../storage/stores.ts';
 import type { PeerNetwork } from './peers.ts';
 
-/** What one node's driver says to another's. */
+/** A message between the drivers of two nodes. */
 export type Frame =
   | { readonly kind: 'raft'; readonly message: Message }
-  /** A follower hands its commands to the leader. */
+  /** A follower forwards its commands to the leader. */
   | { readonly kind: 'commands'; readonly batch: CommandBatch }
   | { readonly kind: 'incarnation'; readonly payload: IncarnationPayload }
   | { readonly kind: 'refusal'; readonly refusal: Refusal }
   /** The first entry of a new cluster's log, for a node whose folder is empty and named in it. */
   | { readonly kind: 'first-entry'; readonly entry: Uint8Array }
-  /** Which cluster this is and who belongs to it, for one that cannot know: a node with an empty folder, or one that was removed. */
+  /** The cluster's ID and members, for a node that has an empty folder or was removed. */
   | { readonly kind: 'cluster'; readonly news: ClusterLog }
   | { readonly kind: 'snapshot-chunk'; readonly chunk: SnapshotChunk }
   | { readonly kind: 'snapshot-progress'; readonly progress: SnapshotProgress }
   /** Whether the sender's disk has room for more. */
   | { readonly kind: 'room'; readonly room: Room };
 
-/** A membership by its place in the log: the later one holds. */
+/** A membership with the sender's commit index. The one with the higher index wins. */
 export interface ClusterLog {
-  /** The sender knew everything up to here to be committed. */
+  /** The sender's commit index. */
   readonly commitIndex: number;
   /** A `members` payload. */
   readonly members: Uint8Array;
 }
 
-/** `short`: the disk is full, and takes nothing new. */
+/** A node's disk space. `short` means that the disk is full. */
 export type Room = 'short' | 'enough';
 
 /**
- * Why a leader did not take commands. `gap`: some before them are missing. `too-much-uncommitted`: they do not get through fast enough.
- * `no-room`: its disk is full. `not-leader`: it leads no longer, or hands over, or is not ready yet.
+ * Why a leader refused commands.
+ * - `gap`: earlier commands are missing.
+ * - `too-much-uncommitted`: commands are not being committed fast enough.
+ * - `no-room`: its disk is full.
+ * - `not-leader`: it is no longer the leader, is transferring leadership, or is not ready yet.
  */
 export type RefusalReason = (typeof REASONS)[number];
 
-/** The leader could not take a node's commands. */
+/** A leader's refusal of a node's commands. */
 export interface Refusal {
   readonly reason: RefusalReason;
   readonly incarnation: number;
-  /** The number that the leader misses first; it has everything below. Says nothing with any other reason. */
+  /** For `gap`, the first sequence number that the leader lacks. Meaningless for other reasons. */
   readonly expected: number;
 }
 
@@ -170,8 +173,8 @@ export function decodeFrame(
 }
 
 /**
- * Decodes what a peer sent. What becomes an entry is looked at more closely: every node would stumble over a bad one, at
- * every start. Throws `CodecError`, also if the peer speaks for another node.
+ * Decodes a peer's frame. Validates payloads that become entries, because a bad entry would stop every node at every start. Throws `CodecError`, also
+ * if the payload names another node as its sender.
  */
 export function decodeFrameOf(
   from: NodeId,
@@ -191,7 +194,7 @@ function speakerOf(frame: Frame): NodeId | null {
   return frame.kind === 'incarnation' ? frame.payload.node : null;
 }
 
-/** Part of a leader's snapshot on its way to a follower (InstallSnapshot RPC, Figure 13). The last chunk is the one that reaches `file.bytes`. */
+/** A part of a leader's snapshot, sent to a follower (InstallSnapshot RPC, Figure 13). The last chunk ends at `file.bytes`. */
 export interface SnapshotChunk {
   /** The leader's term. */
   readonly term: Term;
@@ -200,7 +203,7 @@ export interface SnapshotChunk {
   readonly bytes: Uint8Array;
 }
 
-/** A follower's answer: it has the first `received` bytes of this file, and wants what follows. All of them: it is whole and durable. */
+/** A follower's acknowledgement of the first `received` bytes of a file. If that is all of them, the file is complete and durable. */
 export interface SnapshotProgress {
   /** The follower's term, for a leader that has been deposed (Figure 13, rule 1). */
   readonly term: Term;
@@ -257,8 +260,8 @@ type Heartbeat = Extract<Message, { kind: 'heartbeat' }>;
 type AppendEntries = Extract<Message, { kind: 'append-entries' }>;
 
 /**
- * Gathers what one turn has to say to each peer, so that it leaves with one write. A heartbeat that tells nothing but a new
- * commit index is held back until there is more to say to that peer, or until the next tick: most peers are in no hurry to know it.
+ * Collects a turn's frames for each peer, to send them with one write. A heartbeat that carries only a new commit index is held back until the next
+ * frame for that peer or the next tick. Most peers do not need it urgently.
  */
 export class Outbox {
   readonly #frames = new Map<NodeId, Frame[]>();
@@ -282,12 +285,12 @@ export class Outbox {
     else frames.push(frame);
   }
 
-  /** A tick has passed: whatever was held back goes with the next flush. */
+  /** Makes the next flush include the held-back frames. */
   tick(): void {
     this.#next = 'everything';
   }
 
-  /** Something waits for company, or for the next tick. */
+  /** True if frames wait for another frame or for the next tick. */
   get holdsBack(): boolean {
     return this.#frames.size > 0;
   }
@@ -300,7 +303,7 @@ export class Outbox {
     this.#encoded = null;
   }
 
-  /** Sends what was held back for this peer, because somebody there waits for it. */
+  /** Sends the frames held back for this peer, because it is waiting for them. */
   release(network: PeerNetwork, to: NodeId): void {
     const frames = this.#frames.get(to);
     if (frames !== undefined) this.#send(network, to, frames);
@@ -312,7 +315,7 @@ export class Outbox {
       if (message.term === currentTerm) network.send(to, [encodeFrame({ kind: 'raft', message })]);
   }
 
-  /** Drops what waits for this peer. */
+  /** Drops the frames queued for this peer. */
   forget(peer: NodeId): void {
     this.#frames.delete(peer);
     this.#told.delete(peer);
@@ -329,7 +332,7 @@ export class Outbox {
     );
   }
 
-  /** Followers at the same place are sent the same bytes: entries are put together once for all of them. */
+  /** Encodes a frame. Followers at the same position share one encoding of an AppendEntries. */
   #encode(frame: Frame): Uint8Array {
     if (frame.kind !== 'raft' || frame.message.kind !== 'append-entries') return encodeFrame(frame);
     const { message } = frame;
@@ -339,8 +342,8 @@ export class Outbox {
   }
 
   /**
-   * Never in a turn in which a tick passes: its heartbeat asks whether the peer lives, and is answered at once; what comes in its
-   * place is answered by the peer's disk.
+   * Nothing is held back in a turn with a tick. Its heartbeat checks that the peer is alive and is answered at once, whereas the response to an
+   * AppendEntries in its place would wait for the peer's disk.
    */
   #isHeldBack(to: NodeId, frames: readonly Frame[]): boolean {
     return this.#next === 'all-but-held-back' && this.#onlyPassesCommitOn(to, frames);
@@ -353,7 +356,7 @@ export class Outbox {
   }
 }
 
-/** A newer heartbeat, or an acceptance that reaches further, says all that the one before it said. */
+/** A newer heartbeat, or an acceptance with a higher match index, makes the earlier one redundant. */
 function supersedes(newer: Message, older: Message): boolean {
   if (newer.term !== older.term) return false;
   if (newer.kind === 'heartbeat' && older.kind === 'heartbeat') {
@@ -378,7 +381,7 @@ function saysTheSame(one: AppendEntries, other: AppendEntries): boolean {
   );
 }
 
-/** An AppendEntries that begins behind the heartbeat's commit index lets the follower commit as far, or further. */
+/** An AppendEntries that starts after a heartbeat's commit index replaces it, because it lets the follower commit at least as far. */
 function tellsCommitToo(newer: Message, older: Message): boolean {
   return (
     newer.kind === 'append-entries' &&

@@ -20,7 +20,7 @@ import type { ReplicaParts } from './make-replica.ts';
 import type { Replica } from './replica.ts';
 import { ClusterClock, LeaderIntake, LogEndSessions, Silence } from './leader-intake.ts';
 
-/** What this node does for the others while it leads: takes their commands in, watches over them, changes who they are. */
+/** The leader's work outside the core. Accepts the nodes' commands, detects silent nodes, and changes the membership. */
 export class LeaderDuties<Result> {
   readonly #replica: Replica<Result>;
   readonly #parts: ReplicaParts<Result>;
@@ -29,11 +29,11 @@ export class LeaderDuties<Result> {
   readonly #room: DiskRoom<Result>;
   readonly #silence: Silence;
   readonly #clock = new ClusterClock();
-  /** Made with the role, and dies with it. */
+  /** Null unless this node is the leader. */
   #policy: MembershipPolicy | null = null;
   #newFolders = new NewFolders();
   #areMembersSettled = false;
-  /** Made once the state machine stands where the log begins, at the latest: a leader may still be loading a snapshot. */
+  /** Null until a leader can accept commands. It may still be loading a snapshot, or scanning its log. */
   #leading: LeaderIntake | null = null;
   #logEnd: LogEndSessions | null = null;
   #lagging: readonly NodeId[] = [];
@@ -41,7 +41,7 @@ export class LeaderDuties<Result> {
   #changeRefusal: ChangeRefusal | null = null;
   #raising: { readonly writes: number; readonly done: AdminDone } | null = null;
   #ticksToHandOver = 0;
-  /** For how long it has led and could take nothing in, because its state machine is still being loaded, or far behind. */
+  /** How long this leader has been unable to accept commands, because its state machine is loading or far behind. */
   #ticksUnready = 0;
 
   constructor(replica: Replica<Result>, parts: ReplicaParts<Result>) {
@@ -58,12 +58,12 @@ export class LeaderDuties<Result> {
     return this.#silence.ticksSince(peer);
   }
 
-  /** Learners that do not keep up, as far as this node knows: while it leads. */
+  /** Learners that do not keep up. Empty unless this node is the leader. */
   get lagging(): readonly NodeId[] {
     return this.#lagging;
   }
 
-  /** Whether there is something for the next tick to do. */
+  /** Whether the next tick has work to do. */
   get isBusy(): boolean {
     if (this.#policy === null) return false;
     return (
@@ -75,12 +75,12 @@ export class LeaderDuties<Result> {
     this.#silence.heard(peer);
   }
 
-  /** Part of a snapshot arrived there. */
+  /** Called when the peer has received a snapshot chunk. */
   moved(peer: NodeId): void {
     this.#silence.moved(peer);
   }
 
-  /** The role of this node has changed. A leader that was removed has committed its own removal. */
+  /** Called when this node's role changes. The reason `removed` means that the leader has committed its own removal. */
   roleChanged(reason: RoleChangeReason): void {
     if (reason === 'removed') this.#policy?.committed();
     this.#policy?.end(this.#parts.core.leader);
@@ -152,7 +152,7 @@ export class LeaderDuties<Result> {
     else this.#policy.request(wish, done);
   }
 
-  /** All that was taken goes into the log in one go, or what did not is refused, each with its reason. */
+  /** Proposes all accepted payloads in one append. If the core refuses them, sends the reason to each submitting node. */
   proposeTaken(): void {
     if (this.#logEnd !== null) this.#findLogEnd();
     const leading = this.#ready();
@@ -181,22 +181,22 @@ export class LeaderDuties<Result> {
     this.#changeRefusal = reason;
   }
 
-  /** The intake, if this node leads, its state machine is where the log is, and the log's end is known. */
+  /** Returns the intake if this node leads, is not loading a snapshot, and knows the sessions at the log's end. */
   #ready(): LeaderIntake | null {
     if (this.#policy === null || this.#isLoading) return null;
-    // The first slice at once, which is all of it for most logs; the others a turn each.
+    // Scan the first slice at once, which covers most logs. Each further slice takes a turn.
     if (this.#logEnd === null) this.#findLogEnd();
     return this.#leading;
   }
 
-  /** Goes on looking for what stands at the log's end: until that is known nothing can be taken in. */
+  /** Continues computing the sessions at the log's end. No command can be accepted until they are known. */
   #findLogEnd(): void {
     const { core, backlog, program, nowMs, schedule } = this.#parts;
     if (this.#policy === null || this.#isLoading || this.#leading !== null) return;
     this.#logEnd ??= new LogEndSessions(backlog.sessions);
     const sessions = this.#logEnd.goOn(core.log, backlog.sessions, program.batches);
     if (sessions === null) {
-      // Otherwise there is a turn whenever something was applied.
+      // A blocked scan needs no scheduling, because applying entries triggers turns.
       if (!this.#logEnd.isHeldUp) schedule();
     } else {
       this.#clock.hear(core.log.lastClusterTimeMs, nowMs());
@@ -204,7 +204,7 @@ export class LeaderDuties<Result> {
     }
   }
 
-  /** The state machine is behind where the log begins: it is being loaded from a snapshot. */
+  /** True while the state machine is behind the start of the log, because it is being loaded from a snapshot. */
   get #isLoading(): boolean {
     const { core, applier } = this.#parts;
     return applier.appliedIndex < core.log.baseIndex;
@@ -265,7 +265,7 @@ export class LeaderDuties<Result> {
     else policy.refused(refusal);
   }
 
-  /** Its folder must know that this node votes with others before any of them does: see `rememberVoters`. */
+  /** Before a sole voter adds another, its folder must record that it no longer votes alone. See `rememberVoters`. */
   #mayGrow(now: MembersPayload, wanted: MembersPayload): boolean {
     const voters = votersOf(wanted);
     if (votersOf(now).length > 1 || voters.length === 1) return true;
@@ -278,19 +278,19 @@ export class LeaderDuties<Result> {
     this.#lagging = lagging;
   }
 
-  /** The addresses that a connected member gives itself, or else those in the log. */
+  /** The addresses that a connected member announces, or else those in the log. */
   #placeOf(member: ClusterMember): MemberAddresses {
     const { id: self, nodes, peers } = this.#parts;
     if (member.id === self) {
       const own = nodes.find(({ id }) => id === self);
-      // A program that embeds Raft may leave the addresses to its network: that it names none is no news.
+      // A program that embeds Raft may leave the addresses to its network. A missing address is therefore not a change.
       return own === undefined || own.peer === '' ? member : own;
     }
     const greeting = peers.greetings.get(member.id);
     return greeting === undefined ? member : asItSays(member, greeting);
   }
 
-  /** No member is to be promoted, none replaces another, and each has the folder and the address that the log knows: the policy has nothing to do. */
+  /** True if the policy has nothing to do. No member awaits promotion or replaces another, and all folders and addresses match the log. */
   #areSettled({ members }: MembersPayload): boolean {
     const { id: self, folderId, peers } = this.#parts;
     const isSettled = (member: ClusterMember): boolean => {
@@ -302,7 +302,7 @@ export class LeaderDuties<Result> {
     return members.every(isSettled);
   }
 
-  /** What is gathered in one turn counts too: the window of every node may come at once. One batch is taken, however small the bound. */
+  /** Counts this turn's accepted bytes too, because all nodes may send their windows at once. One batch always fits, however low the limit. */
   #isFullWith(leading: LeaderIntake, { payload }: CommandBatch): boolean {
     const { core, settings } = this.#parts;
     const before = core.uncommittedBytes + leading.gatheredBytes;
@@ -314,9 +314,9 @@ export class LeaderDuties<Result> {
   }
 
   /**
-   * A leader with a full disk can take no commands, and neither can one that is busy loading a snapshot. It hands over to a voter that has room,
-   * as long as a majority has. It cannot know whether that voter is loading too. So it picks the next one in the membership among those that have
-   * as much, and each gets its turn. If it always picked the first, two that load would hand over to each other and never to the third.
+   * Transfers leadership if this leader cannot accept commands, because its disk is full or it is loading a snapshot. The target is a voter with disk
+   * space, and a majority must have space. The target may be loading too, so ties in match index go to the next voter in membership order. Always
+   * picking the first would let two loading nodes hand over to each other and never to the third.
    */
   #handOverIfUseless(): void {
     this.#ticksToHandOver -= 1;
@@ -379,7 +379,7 @@ export class LeaderDuties<Result> {
     }
   }
 
-  /** Told once the entry has been applied here. */
+  /** Completes a `raise-version` request once its entry has been applied here. */
   #tellRaised(): void {
     const { writes } = this.#parts.applier.versions;
     if (this.#raising === null || writes < this.#raising.writes) return;

@@ -14,7 +14,7 @@ import type { Sessions } from './sessions.ts';
 import { logIndex, type LogIndex } from '../core/ids.ts';
 import type { LogView } from '../core/log-view.ts';
 
-/** A node's part of what goes into the log next. */
+/** A node's payload that waits to be appended. */
 interface Gathered {
   readonly from: NodeId;
   readonly kind: EntryKind;
@@ -22,11 +22,11 @@ interface Gathered {
 }
 
 /**
- * What a leader lets into its log: of each node only what comes next. A batch that was sent again and is there already is dropped here, so doubt does not swell
- * the log; whatever slips through changes nothing when it is applied. It is made with the role, and dies with it.
+ * Collects the nodes' commands for the leader's log, and accepts only each node's next sequence numbers. Resent batches are dropped here so that
+ * retries do not grow the log. A duplicate that slips through has no effect when applied. One instance lasts for one leadership.
  */
 export class LeaderIntake {
-  /** Each node's session behind everything that was taken in. */
+  /** Each node's session, including the payloads that are not appended yet. */
   #sessions: Sessions;
   /** Each node's session at the end of the log. */
   #inLog: Sessions;
@@ -34,19 +34,19 @@ export class LeaderIntake {
   #gathered: Gathered[] = [];
   #gatheredBytes = 0;
 
-  /** `sessions`: at the end of the log. They are this leadership's own from here on. */
+  /** Takes ownership of `sessions`, which must be as of the end of the log. */
   constructor(sessions: Sessions, clock: ClusterClock) {
     this.#sessions = sessions;
     this.#inLog = sessions.copy();
     this.#clock = clock;
   }
 
-  /** Cluster time now, for what is not gathered here. */
+  /** The current cluster time, for entries that bypass the intake. */
   stampMs(nowMs: number): number {
     return this.#clock.stamp(nowMs);
   }
 
-  /** Of all nodes that ever had one, with what was gathered since the end of the log. */
+  /** The sessions of all nodes that ever had one, including the payloads that are not appended yet. */
   get sessions(): Sessions {
     return this.#sessions;
   }
@@ -55,7 +55,7 @@ export class LeaderIntake {
     this.#gather(from, 'version', encodeVersions(versions));
   }
 
-  /** Takes what is new of a node's commands. Answers the number that it misses first, if some before them are missing. */
+  /** Accepts the new commands of a batch. If there is a gap before it, returns the first missing sequence number. */
   commands(from: NodeId, batch: CommandBatch): number | null {
     const standing = this.#sessions.standing(batch);
     switch (standing.kind) {
@@ -85,17 +85,17 @@ export class LeaderIntake {
     return 'taken';
   }
 
-  /** Whether anything was taken since the last call to `take`. */
+  /** Whether anything was accepted since the last `take`. */
   get hasGathered(): boolean {
     return this.#gathered.length > 0;
   }
 
-  /** Bytes taken since the last call to `take`. */
+  /** Bytes accepted since the last `take`. */
   get gatheredBytes(): number {
     return this.#gatheredBytes;
   }
 
-  /** All that was taken since the last call, stamped, to be appended in one go; and whose it is. */
+  /** Removes the accepted payloads, and returns them as timestamped proposals for one append, with the nodes that sent them. */
   take(nowMs: number): { readonly proposals: readonly Proposal[]; readonly from: ReadonlySet<NodeId> } {
     const gathered = this.#gathered;
     this.#gathered = [];
@@ -107,12 +107,12 @@ export class LeaderIntake {
     };
   }
 
-  /** What was taken is in the log. */
+  /** Called when the result of `take` was appended to the log. */
   appended(): void {
     this.#inLog = this.#sessions.copy();
   }
 
-  /** What was taken did not get into the log after all. */
+  /** Rolls the sessions back, because the result of `take` was not appended. */
   forget(): void {
     this.#sessions = this.#inLog.copy();
   }
@@ -123,19 +123,18 @@ export class LeaderIntake {
   }
 }
 
-/** For how long a node has been silent, or its log has stood still. */
+/** How long a node has been silent, and how long its log has been stalled. */
 interface Watched {
-  /** Ticks since it last said something that shows that it serves. */
+  /** Ticks since its last message that shows that it is serving. */
   ticksUnheard: number;
-  /** Ticks since its log has last grown, if it lags behind what is committed. */
+  /** Ticks since its log last grew, while it is behind the commit index. */
   ticksStanding: number;
   matchIndex: number;
 }
 
 /**
- * Which nodes the leader has not heard from for too long. A node that sends but does not follow counts as silent, too: it only
- * asks to be elected, or its log stands still while others go on. Time is counted in ticks. A leader whose process stood still
- * has counted few of them (`PassedTicks`), so it does not take that time for the silence of the others.
+ * The leader's failure detector. A node counts as silent if it sends nothing, sends only pre-votes, or its log stalls behind the commit index. Time
+ * is counted in ticks. A leader whose process was paused counts few of them (see `PassedTicks`), so it does not mistake its own pause for silence.
  */
 export class Silence {
   readonly #limitTicks: number;
@@ -146,7 +145,7 @@ export class Silence {
     this.watch(peers);
   }
 
-  /** Who is watched from now on; those who are new get the whole time. */
+  /** Sets the watched peers. A new peer starts with the full timeout. */
   watch(peers: readonly NodeId[]): void {
     for (const peer of this.#nodes.keys()) if (!peers.includes(peer)) this.#nodes.delete(peer);
     for (const peer of peers) {
@@ -159,13 +158,13 @@ export class Silence {
     if (node !== undefined) node.ticksUnheard = 0;
   }
 
-  /** Part of a snapshot arrived there: its log stands still, but it is on its way. */
+  /** Called when the peer has received a snapshot chunk. That counts as progress although its log has not grown. */
   moved(peer: NodeId): void {
     const node = this.#nodes.get(peer);
     if (node !== undefined) node.ticksStanding = 0;
   }
 
-  /** This node begins to lead: the time starts again for every node. */
+  /** Resets all timers when this node becomes leader. */
   restart(): void {
     for (const node of this.#nodes.values())
       Object.assign(node, { ticksUnheard: 0, ticksStanding: 0, matchIndex: 0 });
@@ -178,7 +177,7 @@ export class Silence {
     }
   }
 
-  /** Notes up to where this follower's log matches the leader's. */
+  /** Records a follower's match index. */
   stands(peer: NodeId, matchIndex: number, commitIndex: number): void {
     const node = this.#nodes.get(peer);
     if (node === undefined) return;
@@ -192,25 +191,25 @@ export class Silence {
     return [...this.#nodes].filter(([, node]) => isSilent(node)).map(([peer]) => peer);
   }
 
-  /** Ticks since this peer was last heard, or null for a stranger. */
+  /** Ticks since this peer's last message, or null if it is not watched. */
   ticksSince(peer: NodeId): number | null {
     return this.#nodes.get(peer)?.ticksUnheard ?? null;
   }
 }
 
-/** Going through this many entries takes some milliseconds. */
+/** Scanning this many entries takes a few milliseconds. */
 const ENTRIES_PER_SLICE = 5_000;
 
-/** Sessions, and up to where in the log they know all. */
+/** Sessions as of a log index. */
 export interface AppliedSessions {
   readonly sessions: Sessions;
   readonly appliedIndex: LogIndex;
 }
 
 /**
- * The sessions at the end of a new leader's log: what has been applied, brought forward by the rest. That may be long, after a
- * restart of the whole cluster, so it is gone through in slices, while it is being applied and dropped at its beginning. What is
- * applied may be gone from the log; what is not never is, but it may have left memory.
+ * Computes the sessions at the end of a new leader's log, from the applied sessions and the unapplied entries. After a restart of the whole cluster
+ * there may be many of those, so they are scanned in slices while the log is being applied and compacted. Unapplied entries are never dropped from
+ * the log, but may have been evicted from memory.
  */
 export class LogEndSessions implements AppliedSessions {
   #table: Sessions;
@@ -230,19 +229,19 @@ export class LogEndSessions implements AppliedSessions {
     return this.#reached;
   }
 
-  /** What comes next has left memory: only applying gets past it. */
+  /** True if the next entry is only on disk. The scan continues once that entry is applied. */
   get isHeldUp(): boolean {
     return this.#isHeldUp;
   }
 
-  /** A slice further. Returns the sessions once `upTo` is reached; they are the caller's own then. */
+  /** Scans one more slice. Returns the sessions once `upTo` is reached, and the caller then owns them. */
   goOn(
     log: LogView,
     applied: AppliedSessions,
     batches: BatchFormats,
     upTo: LogIndex = log.lastIndex,
   ): Sessions | null {
-    // Applying is ahead: it has done the work.
+    // The applier has overtaken the scan, so continue from its sessions.
     if (applied.appliedIndex > this.#reached) {
       this.#table = applied.sessions.copy();
       this.#reached = applied.appliedIndex;
@@ -264,21 +263,21 @@ export class LogEndSessions implements AppliedSessions {
 }
 
 /**
- * Cluster time, as every node keeps it: the stamps in the log, and between them what this node's monotonic clock has measured. A wall clock that jumps changes
- * nothing. The next leader goes on from here, so time in which nothing was written counts too.
+ * Tracks cluster time on every node as the log's timestamps plus the monotonic time elapsed since. Jumps of the wall clock have no effect. The next
+ * leader continues from its own estimate, so time without writes counts too.
  */
 export class ClusterClock {
-  /** The newest stamp, and when it was heard. */
+  /** The reference timestamp, and the monotonic time at which it was observed. */
   #heard: { readonly stampMs: number; readonly atMs: number } | null = null;
   #latestMs = 0;
 
-  /** The log ends with this stamp. It was given before it is heard, so an earlier reckoning may be ahead of it, and is closer then. */
+  /** Observes the log's last timestamp. Timestamps arrive with a delay, so an existing estimate that is further ahead is more accurate and is kept. */
   hear(stampMs: number, monotonicMs: number): void {
     if (this.#heard === null || stampMs > this.#reckon(monotonicMs))
       this.#heard = { stampMs, atMs: monotonicMs };
   }
 
-  /** For a new entry. Never falls, whatever it is handed. */
+  /** Returns the timestamp for a new entry. It never decreases, whatever `monotonicMs` is. */
   stamp(monotonicMs: number): number {
     this.#latestMs = Math.max(this.#latestMs, this.#reckon(monotonicMs));
     return this.#latestMs;

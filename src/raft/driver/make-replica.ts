@@ -29,7 +29,7 @@ import type { Ticket } from '../core/ids.ts';
 import type { Input } from '../core/input.ts';
 import type { AdminDone, AdminWish } from './membership-policy.ts';
 
-/** Where a replica's log begins. */
+/** The persistent state that a replica starts from. */
 export interface ReplicaStart {
   readonly hardState: HardState;
   readonly base: LogPosition;
@@ -37,8 +37,8 @@ export interface ReplicaStart {
 }
 
 /**
- * Puts a replica together from what is in its folder. Throws `VersionError` if the log says that the cluster writes what this
- * program does not read, `RaftInvariantError` or `CodecError` if it cannot be a log.
+ * Builds a replica from the contents of its folder. Throws `VersionError` if the log uses a version that this program cannot read, and
+ * `RaftInvariantError` or `CodecError` if the log is invalid.
  */
 export function makeReplica<Result>(
   parts: ClusterNodeParts<Result>,
@@ -90,99 +90,100 @@ const WAITING_LOG_BYTES = 64 * 1024 * 1024;
 
 /** Times in ticks, sizes in bytes. */
 export interface RaftSettings extends ReplicaTimings {
-  /** A leader speaks to every follower at least so often. At most a third of `electionTicks`. */
+  /** The longest interval between a leader's messages to a follower. At most a third of `electionTicks`. */
   readonly heartbeatTicks: number;
-  /** Above it a leader refuses new commands. */
+  /** A leader refuses new commands above this many uncommitted bytes. */
   readonly maxUncommittedBytes: number;
   /** Bytes of entries in one message; a larger entry goes alone. */
   readonly maxAppendBytes: number;
   /** Bytes of entries that were sent to one follower and are not yet acknowledged. */
   readonly maxInflightBytes: number;
-  /** Bytes of entries that a follower may lack until the next tick, as long as a majority does not need it. 0 unless given: every follower is sent everything at once. */
+  /** Bytes of entries that may be withheld until the next tick from a follower that the majority does not need. Default 0, which sends at once. */
   readonly putOffBytes?: number;
   /**
-   * Bytes of applied commands that stay in memory for followers that are a little behind, 4 MiB unless given; up to twice as many may be there. Those that are
-   * further behind are served from the disk.
+   * Bytes of applied commands kept in memory for followers that are slightly behind. Default 4 MiB. Usage may reach twice this value. Followers that
+   * are further behind are served from disk.
    */
   readonly keptLogBytes?: number;
-  /** Bytes of committed commands that wait in memory to be applied, 64 MiB unless given. If more wait, they are read from the disk when their turn comes. */
+  /** Bytes of committed commands that wait in memory to be applied. Default 64 MiB. The excess is read back from disk when needed. */
   readonly waitingLogBytes?: number;
-  /** Whether the memory of commands that have left the log is used again. An observer that keeps entries finds nothing in them then, or other bytes. False unless given. */
+  /** Whether the memory of evicted commands is reused. Entries that an observer keeps may then be empty or overwritten. Default false. */
   readonly reusesMemory?: boolean;
-  /** Whether a turn may end between two commands of an entry. The machine's `stateHash` is then called before each batch. False unless given. */
+  /** Whether a turn may end between two commands of an entry. The machine's `stateHash` is then called before each batch. Default false. */
   readonly splitsEntries?: boolean;
-  /** Bytes of the pieces in which that memory is used again, 2 MiB unless given. */
+  /** The size of the slabs that `reusesMemory` uses. Default 2 MiB. */
   readonly slabBytes?: number;
-  /** How many of the node's own commands may wait, and how they are put together. */
+  /** Limits for queueing and batching the node's own commands. */
   readonly submitter: SubmitterLimits;
   /** When snapshots are taken, and how they are sent. */
   readonly snapshots: SnapshotSettings;
 }
 
-/** What a `ClusterNode` is made of. Most of it comes from `openRaftFolder`. */
+/** The dependencies of a `ClusterNode`. Most come from `openRaftFolder`. */
 export interface ClusterNodeParts<Result> {
-  /** Who it is: its name, its folder, and the nodes that it was told of. */
+  /** The node's name, its folder ID, and the configured nodes. */
   readonly self: NodeSelf;
-  /** What was found in the log. */
+  /** The contents of the log at startup. */
   readonly recovered: RecoveredLog;
-  /** What was found wrong with the folder, if anything was. */
+  /** The problem found with the folder, if any. */
   readonly doubt: Doubt | null;
-  /** The cluster that the folder belongs to, as it notes; null for an empty one. */
+  /** The cluster ID stored in the folder, or null for an empty folder. */
   readonly clusterId: string | null;
   /** The log on disk. */
   readonly store: ReplicaStore;
   /** The snapshots on disk. */
   readonly snapshots: SnapshotStore;
-  /** What the cluster replicates. */
+  /** The replicated state machine. */
   readonly machine: StateMachine<Result>;
-  /** What the state machine of a new cluster starts from; used only by the node that founds one. */
+  /** The initial state of a new cluster's state machine. Only the founding node uses it. */
   readonly genesis: Uint8Array;
-  /** The way to the other nodes. */
+  /** The connections to the other nodes. */
   readonly network: PeerNetwork;
-  /** Told of everything that happens. */
+  /** Receives every `RaftEvent`. */
   readonly observer: Observer;
   /** Times and sizes. */
   readonly settings: RaftSettings;
-  /** Milliseconds of one tick. With it the node sleeps while nothing is due, and `nextTickMs` says for how long. Without it `tick` is to be called for every tick. */
+  /** Milliseconds per tick. If set, the node sleeps until `nextTickMs` while nothing is due. If not, `tick` must be called for every tick. */
   readonly tickMs?: number;
-  /** This program, unless a test plays another one. */
+  /** The supported versions. Only tests override this, to act as another release. */
   readonly program?: Program;
   /** Spreads elections and snapshots, so that nodes do not act in step. */
   readonly random: Random;
-  /** Makes identities: unlike `random`, these must be unique. */
+  /** Generates IDs. Unlike the values of `random`, these must be unique. */
   readonly randomBytes: (count: number) => Uint8Array;
-  /** Notes in the folder, durably, which cluster it belongs to. Called once the log's first record of it is durable. */
+  /** Durably stores the cluster ID in the folder. Called once the log's first record of it is durable. */
   readonly rememberCluster: (clusterId: string) => void;
   /**
-   * Notes in the folder, durably, who votes, if there is room for the note: a node that is alone may go on from a log that has lost its end. Without it the
-   * folder goes by its log.
+   * Durably stores the voters in the folder, if there is space. A sole voter may continue from a log that has lost its tail. Without this callback,
+   * the folder takes the voters from its log.
    */
   readonly rememberVoters?: (voters: readonly NodeId[]) => 'noted' | 'no-room';
   /**
-   * Notes in the folder, durably, that its disk has lost what it had confirmed, and how that is known: at the next start it is a new server, which
-   * the others take in. It then begins with what it has, or with an empty log if that is `useless`. Throws `DiskError`. Without it the node stops all the same, and is the same server at the next start.
+   * Durably records in the folder that its disk has lost acknowledged data, with the evidence in `what`. At the next start the node rejoins as a new
+   * server. It keeps its log, unless `log` is `useless`. Throws `DiskError`. Without this callback the node still stops, but restarts as the same
+   * server.
    */
   readonly noteForgotten?: (what: string, log: ForgottenLog) => void;
   /** Stores the core's recording when the node stops with a `RaftInvariantError`. Returns the file, or null if it could not be written. */
   readonly keepRecording?: ((json: string) => string | null) | undefined;
-  /** Told if a peer has another election timeout or heartbeat interval. Needs `tickMs`. */
+  /** Called if a peer has another election timeout or heartbeat interval. Needs `tickMs`. */
   readonly timingsDiffer?: (message: string) => void;
-  /** What an operator is told to do when a majority has lost its data: `run conclave recover` unless given. */
+  /** The advice for the operator when a majority has lost its data. Default: `run conclave recover`. */
   readonly recoverWords?: string;
-  /** Asks for a call of `turn` soon. Asked several times, one call is enough. */
+  /** Schedules a call of `turn` soon. Several requests may share one call. */
   readonly schedule: () => void;
-  /** Asks for a turn with the next input, or shortly after if there is none. */
+  /** Schedules a turn with the next input, or after a short delay if none comes. */
   readonly scheduleLater: () => void;
-  /** A monotonic clock in milliseconds; only for stamps, for what the observer is told, for how much a turn does, and for how soon all followers are asked. */
+  /** A monotonic clock in milliseconds. Used only for timestamps, reported durations, the turn's time budget, and the delay before sending to all followers. */
   readonly nowMs: () => number;
 }
 
 /** Times in ticks. */
 export interface ReplicaTimings {
   readonly electionTicks: number;
-  /** After this long without a word the leader has a node's incarnation ended. */
+  /** The leader ends a node's incarnation after this long without a message from it. */
   readonly silenceTicks: number;
-  /** How long each step of a graceful stop may take. */
+  /** How long each phase of a graceful stop may take. */
   readonly stopPhaseTicks: number;
 }
 
@@ -209,11 +210,11 @@ export interface ReplicaParts<Result> extends Pick<
 > {
   readonly id: NodeId;
   readonly folderId: string;
-  /** Where this node is, and where its configuration has the others. */
+  /** The configured addresses of this node and the others. */
   readonly nodes: readonly MemberAddresses[];
   readonly core: NodeCore;
   readonly applier: Applier<Result>;
-  /** What is committed and waits to be applied. */
+  /** The committed entries that wait to be applied. */
   readonly backlog: Backlog;
   readonly submitter: Submitter;
   readonly peers: Peers;
@@ -221,12 +222,12 @@ export interface ReplicaParts<Result> extends Pick<
   readonly program: Program;
   /** Bytes of applied commands that stay in memory, for followers that are a little behind. */
   readonly keptLogBytes: number;
-  /** Where commands lie until they leave the log; null if nobody says when all others are through with them. */
+  /** The memory that holds commands until they are evicted. Null if it is not reused, since other code may still refer to it. */
   readonly memory: ReusedSlabs | null;
   readonly newNonce: () => Nonce;
 }
 
-/** What is the core's business alone. */
+/** Inputs that only the core handles. */
 export type CoreInput = Extract<
   Input,
   {
@@ -236,7 +237,7 @@ export type CoreInput = Extract<
 
 export type ReplicaInput =
   | { readonly kind: 'tick' }
-  /** `folderId`: of the process that sent it. */
+  /** `folderId` identifies the folder of the sending process. */
   | {
       readonly kind: 'frame';
       readonly from: NodeId;

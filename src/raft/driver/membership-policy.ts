@@ -3,30 +3,30 @@ import type { ClusterMember, MemberAddresses, MembersPayload } from './payloads.
 import type { ChangeRefusal } from '../core/effect.ts';
 import { movedMembers } from './peers.ts';
 
-/** A node to be taken into the cluster. `folderId`: of its data folder, or null if it is not known yet; the node then says so itself. */
+/** A node to add to the cluster. `folderId` identifies its data folder. If it is null, the ID is taken from the node's greeting. */
 export interface NewMember extends MemberAddresses {
   readonly folderId: string | null;
 }
 
-/** A change of who belongs to the cluster. */
+/** A requested membership change. */
 export type MembersWish =
-  /** It joins as a learner, and votes once it has caught up. With `voter: false` it stays a learner, until it is added again without that. */
+  /** The node joins as a learner, and votes once it has caught up. With `voter: false` it stays a learner until it is added again without that. */
   | { readonly kind: 'add-member'; readonly member: NewMember; readonly voter?: boolean }
   | { readonly kind: 'remove-member'; readonly id: NodeId }
-  /** The new one joins as above; when it votes the old one is removed. */
+  /** The new node joins as a learner. Once it votes, the old one is removed. */
   | { readonly kind: 'replace-member'; readonly old: NodeId; readonly member: NewMember };
 
-/** What an operator may ask of a node. All but `take-snapshot` are the leader's to do. */
+/** An operator's request to a node. All but `take-snapshot` must go to the leader. */
 export type AdminWish =
   | MembersWish
-  /** Hand leadership to this node, or with null to the first that has everything. */
+  /** Transfer leadership to `to`, or with null to the first voter that is up to date. */
   | { readonly kind: 'transfer'; readonly to: NodeId | null }
-  /** Write, from now on, the newest version that this program knows, and behave by its rules. There is no way back. */
+  /** Switch the cluster to the newest format and rules that this program supports. This cannot be undone. */
   | { readonly kind: 'raise-version' }
   /** Take a snapshot of this node's own state now. `dropLogUpTo`: then drop the log up to this index, even if it would be kept for slow followers. */
   | { readonly kind: 'take-snapshot'; readonly dropLogUpTo?: number };
 
-/** Sentences for an operator. */
+/** The outcome of an operator's request. `what` and `why` are messages for the operator. */
 export type AdminAnswer =
   | { readonly kind: 'done'; readonly what: string }
   | { readonly kind: 'refused'; readonly why: string }
@@ -34,20 +34,20 @@ export type AdminAnswer =
 
 export type AdminDone = (answer: AdminAnswer) => void;
 
-/** What the leader knows when the policy is asked. */
+/** The leader's state, as input for `MembershipPolicy`. */
 export interface PolicyFacts {
   readonly self: NodeId;
   /** The membership in force, and whether it is committed. */
   readonly members: MembersPayload;
   readonly committed: boolean;
   readonly lastIndex: number;
-  /** Up to where each follower's log matches this one. */
+  /** Each follower's match index. */
   readonly matchIndexes: ReadonlyMap<NodeId, number>;
-  /** Of this node and of those that are connected: the folder with which each one came. */
+  /** The folder ID of this node and of each connected peer. */
   readonly folders: ReadonlyMap<NodeId, string>;
-  /** The addresses that the members give themselves. */
+  /** The addresses that the members announce. */
   readonly places: ReadonlyMap<NodeId, MemberAddresses>;
-  /** Voters that came back with another folder, and whose old one keeps its vote for now: see `NewFolders`. */
+  /** Voters that came back with a new folder, and whose old folder keeps its vote for now. See `NewFolders`. */
   readonly filling?: ReadonlySet<NodeId>;
 }
 
@@ -56,10 +56,10 @@ interface Request {
   readonly done: AdminDone;
 }
 
-/** Wishes that may wait for their turn: each takes a round trip, or as long as a quorum is missing. */
+/** The limit of queued requests. Each takes a round trip, or waits as long as there is no majority. */
 const MAX_WAITING = 64;
 
-/** Why a change that was asked for is not tried again, in words. The other reasons pass by themselves. */
+/** Messages for the refusals that fail a request. All other refusals are transient, and the change is retried. */
 const FINAL_REFUSALS: ReadonlyMap<ChangeRefusal, string> = new Map([
   ['too-many-at-once', 'only one voter can be added or removed at a time'],
   ['nobody-left', 'no voter would be left'],
@@ -67,9 +67,9 @@ const FINAL_REFUSALS: ReadonlyMap<ChangeRefusal, string> = new Map([
 ]);
 
 /**
- * What the leader wants changed about who belongs to the cluster: new servers in place of members whose data folders are gone, what an
- * operator asked for, promotion of learners, removal of who was replaced, new addresses. One change at a time (dissertation §4.1). All policy;
- * the core refuses what would not be safe, and then it is asked again later. Made with the leadership, and dies with it.
+ * Chooses the leader's next membership change, one at a time (dissertation §4.1). In order of priority: members with a new data folder, operators'
+ * requests, promotion of learners, removal of replaced members, and new addresses. The core refuses unsafe changes, which are then retried later. One
+ * instance lasts for one leadership.
  */
 export class MembershipPolicy {
   readonly #retryTicks: number;
@@ -77,10 +77,10 @@ export class MembershipPolicy {
   readonly #waiting: Request[] = [];
   /** The request whose change is in the log and not committed yet. */
   #underWay: Request | null = null;
-  /** The request whose change was handed out last. */
+  /** The request whose change `tick` returned last. */
   #asked: Request | null = null;
   #holdTicks = 0;
-  /** Who has moved, and for how many ticks it has been the same. */
+  /** The moved members and their addresses as one string, and for how many ticks that has been unchanged. */
   #moved = { who: '', ticks: 0 };
 
   constructor(electionTicks: number) {
@@ -88,7 +88,7 @@ export class MembershipPolicy {
     this.#catchingUp = new CatchingUp(electionTicks);
   }
 
-  /** Learners that are not made voters, because they would hold the others up: they have had all their rounds (dissertation §4.2.1). */
+  /** Learners that used up their catch-up rounds. They are not promoted, because they would slow the cluster down (dissertation §4.2.1). */
   laggingOf({ members }: MembersPayload): readonly NodeId[] {
     const learners = members.filter(({ role, promote }) => role === 'learner' && promote);
     return learners.map(({ id }) => id).filter((id) => this.#catchingUp.lagging.has(id));
@@ -99,12 +99,12 @@ export class MembershipPolicy {
     else done({ kind: 'refused', why: 'too many membership changes are pending; try again later' });
   }
 
-  /** No change is waiting, under way or held back. */
+  /** True if no change is queued, uncommitted or waiting for a retry. */
   get isAtRest(): boolean {
     return this.#waiting.length === 0 && this.#underWay === null && this.#holdTicks === 0;
   }
 
-  /** Asked once a tick: the membership to propose now, or null. Answered by `appended` or `refused`. */
+  /** Called once per tick. Returns the membership to propose, or null. The caller reports the outcome with `appended` or `refused`. */
   tick(facts: PolicyFacts): MembersPayload | null {
     const promoted = this.#promotion(facts);
     const moved = this.#relocation(facts);
@@ -118,7 +118,7 @@ export class MembershipPolicy {
     );
   }
 
-  /** What was proposed last is in the log. */
+  /** Called when the last proposal was appended to the log. */
   appended(): void {
     if (this.#asked === null) return;
     this.#underWay = this.#asked;
@@ -126,7 +126,7 @@ export class MembershipPolicy {
     this.#asked = null;
   }
 
-  /** What was proposed last is not, and never will be. Most reasons pass: it is proposed again. */
+  /** Called when the last proposal was refused. Most reasons are transient, and the change is proposed again. */
   refused(reason: ChangeRefusal): void {
     this.#holdTicks = this.#retryTicks;
     const asked = this.#asked;
@@ -137,7 +137,7 @@ export class MembershipPolicy {
     asked.done({ kind: 'refused', why });
   }
 
-  /** The leadership is over. */
+  /** Fails all pending requests when the leadership ends. */
   end(leader: NodeId | null): void {
     this.#underWay?.done({
       kind: 'refused',
@@ -148,7 +148,7 @@ export class MembershipPolicy {
     this.#waiting.length = 0;
   }
 
-  /** The change that was under way is committed. */
+  /** Completes the request whose change has been committed. */
   committed(): void {
     const settled = this.#underWay;
     this.#underWay = null;
@@ -169,8 +169,8 @@ export class MembershipPolicy {
   }
 
   /**
-   * A node that came back with another folder is a new server: the one of that name which the log knows is removed, and the new one learns. One voter
-   * at a time. To have lost it costs a majority nothing, for it is not there.
+   * A node that comes back with another folder is a new server, so its member is replaced by a learner of the same name, one voter at a time.
+   * Removing the old voter does not harm the majority, because it is absent anyway.
    */
   #returned({ members, folders, filling }: PolicyFacts): MembersPayload | null {
     const returned = members.members.filter(
@@ -192,9 +192,9 @@ export class MembershipPolicy {
   }
 
   /**
-   * A learner that is to vote, and keeps up well enough (dissertation §4.2.1). If the number of voters is even, one more does not raise the majority, and the cluster
-   * can lose one more node: then the learner votes once it has stayed for an election timeout, however much it lacks. One that replaces another node waits, because
-   * the other still has everything.
+   * Promotes a learner that has caught up (dissertation §4.2.1). With an even number of voters, one more does not raise the majority and lets the
+   * cluster survive one more failure. The learner is then promoted after an election timeout, however far behind it is. A learner that replaces
+   * another node still waits, because that node has the whole log.
    */
   #promotion(facts: PolicyFacts): MembersPayload | null {
     const { members } = facts.members;
@@ -219,8 +219,8 @@ export class MembershipPolicy {
   }
 
   /**
-   * Members that are elsewhere than the log says. Once they have said so for a while: of two processes with copies of one folder each would say
-   * another place, by turns.
+   * Updates the addresses of members that have moved, once the addresses have been stable for a while. Two processes with copies of one folder would
+   * otherwise take turns changing them.
    */
   #relocation({ members, folders, places }: PolicyFacts): MembersPayload | null {
     const known = members.members.filter(({ id, folderId }) => folders.get(id) === folderId);
@@ -244,7 +244,7 @@ export class MembershipPolicy {
   }
 }
 
-/** The membership without the first one whose replacement votes; null if there is none. */
+/** Returns the membership without the first member whose replacement is a voter, or null if there is none. */
 function withoutReplaced(now: MembersPayload): MembersPayload | null {
   const successor = now.members.find(
     ({ role, replaces }) =>
@@ -253,17 +253,17 @@ function withoutReplaced(now: MembersPayload): MembersPayload | null {
   if (successor === undefined) return null;
   const rest = now.members
     .filter(({ id }) => id !== successor.replaces)
-    // Another that was to take the same place need not wait for it any more.
+    // Clear `replaces` on every member that was to replace the removed one.
     .map((member) => (member.replaces === successor.replaces ? { ...member, replaces: null } : member));
   return withMembers(now, rest);
 }
 
-/** What a wish comes to in the present membership. */
+/** The result of applying a request to the current membership. */
 type MembersChange =
   | { readonly kind: 'change'; readonly members: MembersPayload }
   | { readonly kind: 'refused'; readonly why: string };
 
-/** The membership that fulfils a wish. Pure; what may be changed at which moment is the core's to say. */
+/** Computes the membership that a request asks for. Pure. The core decides when a change is safe. */
 function changeFor(wish: MembersWish, now: MembersPayload): MembersChange {
   switch (wish.kind) {
     case 'add-member':
@@ -279,7 +279,7 @@ function changeFor(wish: MembersWish, now: MembersPayload): MembersChange {
   }
 }
 
-/** What an operator reads once a change is done. */
+/** The success message for the operator. */
 function wordsFor(wish: MembersWish): string {
   switch (wish.kind) {
     case 'add-member':
@@ -316,7 +316,7 @@ function addition(
   if (now.members.some(({ id }) => id === member.id)) {
     return { kind: 'refused', why: `${member.id} is already a member; choose another name for the new node` };
   }
-  // The one that it replaces may have given its place away.
+  // A replacement may reuse the address of the member that it replaces.
   const there = now.members.find(({ id, peer }) => id !== replaces && peer !== '' && peer === member.peer);
   if (there !== undefined) {
     const why = `${there.id} already uses the peer address ${member.peer}; give ${member.id} another one`;
@@ -345,7 +345,7 @@ function replacement(old: NodeId, member: NewMember, now: MembersPayload): Membe
 
 function removal(id: NodeId, now: MembersPayload): MembersChange {
   if (!now.members.some((member) => member.id === id)) return stranger(id, now);
-  // A node that was to replace it need not wait any more, and must not remove it again when it is added again.
+  // Clear `replaces`, or the replacement would remove this member again if it is added back.
   const rest = now.members
     .filter((member) => member.id !== id)
     .map((member) => (member.replaces === id ? { ...member, replaces: null } : member));
@@ -359,36 +359,37 @@ const stranger = (id: NodeId, { members }: MembersPayload): MembersChange => ({
   why: `${id} is not a member of this cluster (${members.map((member) => member.id).join(', ')})`,
 });
 
-/** A new folder of a voter that is sent the log before it takes the old one's place. */
+/** A voter's new folder, which receives the log before it replaces the old folder. */
 interface Filling {
   readonly folderId: string;
-  /** Where the leader's log ended when the new folder came. */
+  /** The leader's last index when the new folder appeared. */
   readonly upTo: number;
 }
 
-/** What the leader knows of its followers, by name. */
+/** The leader's view of its followers. */
 interface Followers {
   readonly members: readonly ClusterMember[];
-  /** The folder with which each connected node runs. */
+  /** The folder ID of each connected node. */
   readonly folders: ReadonlyMap<NodeId, string>;
-  /** Up to where each guest has the log. */
+  /** Each guest's match index. */
   readonly copied: ReadonlyMap<NodeId, number>;
   readonly lastIndex: number;
 }
 
 /**
- * Voters that came back with another data folder. To strike the old one off gains something only if the number of voters is even: then a smaller majority is enough.
- * If it is odd, the old folder keeps its vote until the new one has copied everything: a volume that was not mounted at one start may be back before.
+ * Tracks voters that came back with another data folder. Removing the old folder at once helps only with an even number of voters, where it lowers
+ * the majority. With an odd number, the old folder keeps its vote until the new one has copied the log. The old folder may be on a volume that failed
+ * to mount once, and may return before then.
  */
 export class NewFolders {
   readonly #filling = new Map<NodeId, Filling>();
 
-  /** Who is to be sent the log as a guest. */
+  /** The nodes that receive the log as guests. */
   get guests(): readonly NodeId[] {
     return [...this.#filling.keys()];
   }
 
-  /** Once a tick. Returns whose new folder is not full yet. */
+  /** Called once per tick. Returns the nodes whose new folder is still copying the log. */
   tick({ members, folders, copied, lastIndex }: Followers): ReadonlySet<NodeId> {
     const voters = members.filter(({ role }) => role === 'voter');
     const returned = voters.filter(({ id, folderId }) => (folders.get(id) ?? folderId) !== folderId);
@@ -404,13 +405,13 @@ export class NewFolders {
   }
 }
 
-/** Rounds after which the leader has seen enough (dissertation §4.2.1: "a fixed number of rounds (such as 10)"). */
+/** Slow rounds after which a learner counts as lagging (dissertation §4.2.1: "a fixed number of rounds (such as 10)"). */
 export const ROUNDS = 10;
 
 /**
- * - `catching-up`: it may still come to it.
- * - `caught-up`: it finished a round within an election timeout. It stays so until it is forgotten.
- * - `lagging`: it has had all its rounds, and each took longer. One that is quick enough later mends it.
+ * - `catching-up`: the learner has rounds left.
+ * - `caught-up`: it finished a round within an election timeout. This holds until `forget`.
+ * - `lagging`: all its rounds took longer. A later round that is fast enough makes it `caught-up`.
  */
 type Pace = 'catching-up' | 'caught-up' | 'lagging';
 
@@ -423,8 +424,8 @@ interface Round {
 }
 
 /**
- * Whether a server that was far behind has caught up (dissertation §4.2.1): entries are replicated to it in rounds, each up to where
- * the leader's log ended when the round began. A server that finishes a round within an election timeout would not hold up the cluster as a voter.
+ * Decides whether a learner has caught up (dissertation §4.2.1). Entries are replicated in rounds, each up to the leader's last index at the start of
+ * the round. A learner that finishes a round within an election timeout would not slow the cluster down as a voter.
  */
 export class CatchingUp {
   readonly #electionTicks: number;
@@ -436,18 +437,17 @@ export class CatchingUp {
     this.#electionTicks = electionTicks;
   }
 
-  /** Who is lagging. */
   get lagging(): ReadonlySet<NodeId> {
     return this.#lagging;
   }
 
-  /** Whether it has been here for an election timeout, however slow it is. */
+  /** Whether the learner has been present for an election timeout, however slow it is. */
   hasStayed(id: NodeId): boolean {
     const round = this.#rounds.get(id);
     return round !== undefined && (round.number > 1 || round.ticks >= this.#electionTicks);
   }
 
-  /** One tick has passed. */
+  /** Advances the learner's round by one tick, and returns its status. */
   tick(id: NodeId, matchIndex: number, lastIndex: number): Pace {
     if (this.#done.has(id)) return 'caught-up';
     const round = this.#rounds.get(id) ?? { end: lastIndex, number: 1, ticks: 0 };

@@ -14,11 +14,11 @@ import type { ForgottenLog } from '../storage/folder-identity.ts';
 import { majorityOf } from '../core/quorum.ts';
 import type { ClusterMember } from './payloads.ts';
 
-/** With which data folders the other nodes are here; undefined of one that is not. */
+/** Looks up the folder IDs of connected peers. Both methods return undefined for a peer without such a connection. */
 export interface PeerFolders {
-  /** The folder of the process whose frames come in. */
+  /** The folder of the process that sends frames to this node. */
   speaking(peer: NodeId): string | undefined;
-  /** The folder of the process to which frames go. */
+  /** The folder of the process that this node sends frames to. */
   listening(peer: NodeId): string | undefined;
 }
 
@@ -28,9 +28,9 @@ interface NodeCoreOptions extends RaftOptions {
 }
 
 /**
- * The core of one node. To the core a server is a data folder, for a server is what its disk remembers: a node that comes back with another
- * folder is another server, which has promised nothing yet. The driver, the network and people know a node by its name. This class is the one place
- * that knows both: names go in and come out, and whatever is for a folder that is not here any more goes nowhere.
+ * Wraps the Raft core, and translates between node names and the core's servers. A server is a name plus a data folder, because its promises are on
+ * its disk. A node that comes back with another folder is a new server that has promised nothing. The driver, the network and people use only names.
+ * Messages for a folder that is no longer connected are dropped.
  */
 export class NodeCore extends Raft {
   readonly #folders: PeerFolders;
@@ -97,7 +97,7 @@ export class NodeCore extends Raft {
     return this.#named;
   }
 
-  /** A node that was given another folder, or was taken in again, may be here more than once for a moment: only the newest is told of. */
+  /** A node with a new folder, or one that was added again, may briefly appear as several servers. Only the newest is returned. */
   override get peers(): readonly PeerProgress[] {
     const { guests } = this;
     const peers = super.peers.map(withName).filter(({ id }) => !guests.some((guest) => guest.id === id));
@@ -117,7 +117,7 @@ export class NodeCore extends Raft {
       case 'arriving':
         return { ...input, from: this.#speaker(input.from) };
       case 'snapshot-received': {
-        // Another process may speak under that name by now: what is told here was sent by the leader of that term.
+        // Another process may use that name by now. The snapshot came from the leader of `input.term`.
         const leader = this.#leaders.of(input.term);
         const isItsOwn = leader !== null && nodeOf(leader) === input.from;
         return { ...input, from: isItsOwn ? leader : this.#speaker(input.from) };
@@ -147,7 +147,7 @@ export class NodeCore extends Raft {
     }
   }
 
-  /** A snapshot for a folder that is not here, while another one is: it is asked for again when that folder is heard. */
+  /** Cancels a snapshot for a server whose node is connected with another folder. The core asks again when that server responds. */
   #isForNobody(effect: Effect): boolean {
     if (effect.kind !== 'send-snapshot' || this.#isHere(effect.to)) return false;
     super.step({ kind: 'snapshot-not-sent', to: effect.to });
@@ -155,7 +155,7 @@ export class NodeCore extends Raft {
     return true;
   }
 
-  /** As far as is known: a node that is not connected is reached with whatever folder it had. */
+  /** False only if the node is connected with another folder. A disconnected node is assumed to still have this one. */
   #isHere(server: NodeId): boolean {
     const here = this.#listener(nodeOf(server));
     return here === null || here === server;
@@ -184,7 +184,7 @@ export class NodeCore extends Raft {
     }
   }
 
-  /** As the core itself has it: with servers, not names. */
+  /** The core's own view, with server IDs instead of node names. */
   get #office(): Office {
     return { term: super.term, leader: super.leader, log: super.log };
   }
@@ -217,14 +217,14 @@ const serversIn = ({ members }: Membership): Membership => ({
   members: members.map(({ id, folderId, role }) => ({ id: serverOf(id, folderId), folderId, role })),
 });
 
-/** `n1@0c1f…`: what votes are given to, on disk too. Earlier releases wrote the name alone, which matches no server today. */
+/** Builds a server ID such as `n1@0c1f…`, which votes name, also on disk. Earlier releases wrote only the name, which now matches no server. */
 const serverOf = (node: NodeId, folderId: string): NodeId => nodeId(`${node}@${folderId}`);
 
-/** Names that were asked for: there are few, and each message asks for some. */
+/** Cache for `nodeOf`. There are few servers, and every message needs lookups. */
 const names = new Map<NodeId, NodeId>();
 const MAX_NAMES = 1_000;
 
-/** The name of the node that a server is, or was. */
+/** Returns the node name in a server ID. */
 export function nodeOf(server: NodeId): NodeId {
   const known = names.get(server);
   if (known !== undefined) return known;
@@ -239,13 +239,13 @@ const nodeOrNull = (server: NodeId | null): NodeId | null => (server === null ? 
 
 const withName = <T extends { readonly id: NodeId }>(one: T): T => ({ ...one, id: nodeOf(one.id) });
 
-/** What a no-op says: who leads its term; and who led that of the entry before it, if its leader knows. */
+/** The content of a no-op. It names its term's leader and, if known, the leader of the previous entry's term. */
 interface Leaders {
   readonly leader: NodeId;
   readonly before: { readonly term: Term; readonly leader: NodeId } | null;
 }
 
-/** The core's view of itself, as far as it matters here. */
+/** The part of the core's state that `TermLeaders` needs. */
 interface Office {
   readonly term: Term;
   readonly leader: NodeId | null;
@@ -253,16 +253,16 @@ interface Office {
 }
 
 /**
- * Who led which term. A term has one leader (§5.2), so an index and a term name one entry (§5.3): as long as no disk forgets a vote. One that does can help two
- * servers to lead the same term. Their logs then hold different entries that Raft takes for the same. So the no-op of each term names its leader, and a server
- * that has entries of another one stops: its log is not the cluster's.
+ * Detects two leaders of one term. A term has one leader (§5.2), so an index and a term identify an entry (§5.3), but only if no disk loses a vote. A
+ * lost vote can elect two leaders, whose different entries Raft would treat as equal. So each term's no-op names its leader. A server that holds
+ * another leader's entries stops, because its log is not the cluster's.
  */
 class TermLeaders {
   #log: LogView | null = null;
-  /** The leader of this term that was heard last, or is named by the log that was found. */
+  /** The last observed leader and its term, or at startup the leader that the log names. */
   #known: { readonly term: Term; readonly leader: NodeId } | null = null;
 
-  /** Has no-ops say who leads. */
+  /** Wraps `seal` so that no-ops name their leader. */
   sealing(self: NodeId, seal: SealEntry): SealEntry {
     return (term, index, proposal) => {
       if (proposal.kind !== 'noop' || this.#log === null) return seal(term, index, proposal);
@@ -270,7 +270,7 @@ class TermLeaders {
     };
   }
 
-  /** After each step, and at the start. */
+  /** Called at startup and after each step. */
   observe({ term, leader, log }: Office): void {
     this.#log = log;
     if (leader !== null) {
@@ -281,14 +281,15 @@ class TermLeaders {
     }
   }
 
-  /** Who leads this term or has led it; null if that is not known. */
+  /** The current or former leader of this term, or null if unknown. */
   of(term: Term): NodeId | null {
     return this.#known?.term === term ? this.#known.leader : null;
   }
 
   /**
-   * Whether the core is to hear this. While this server leads, or follows a leader, it heeds no other one of that term: check-quorum ends the leadership of the one
-   * whom too few heed. Afterwards it shows whether the entries that this server has of that term are the cluster's. Throws `DifferentHistoryError`.
+   * Whether the core should receive this message. While this server has a leader, possibly itself, it ignores any other leader of that term.
+   * Check-quorum then deposes the leader that too few follow. After that, throws `DifferentHistoryError` if this server's entries of that term are
+   * not the cluster's.
    */
   heeds(from: NodeId, message: Message, { term, leader, log }: Office): boolean {
     if (message.kind !== 'append-entries' && message.kind !== 'heartbeat' && message.kind !== 'timeout-now')
@@ -328,7 +329,7 @@ function wordOf(self: NodeId, log: LogView): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(before === null ? [self] : [self, log.lastTerm, before]));
 }
 
-/** Null if the no-op of this term is not in the log, or is one of an earlier release, which says nothing. */
+/** Returns the leader that this term's no-op names. Null if the no-op is not in the log, or is an empty one from an earlier release. */
 function leaderNamedIn(log: LogView, term: Term): NodeId | null {
   let low: number = log.firstIndex;
   let high = log.lastIndex + 1;
@@ -348,20 +349,20 @@ function leadersIn({ kind, payload }: Entry): Leaders | null {
     const [leader, term, before] = JSON.parse(new TextDecoder().decode(payload)) as [NodeId, Term, NodeId?];
     return { leader, before: before === undefined ? null : { term, leader: before } };
   } catch {
-    // Of a later release, which says it in another way.
+    // A later release may use another format.
     return null;
   }
 }
 
 const TAKES_PART = 'this node cannot vote until it has copied the missing data from the others';
 
-/** Why a node that belonged to the cluster by its folder does not any more, for people. */
+/** The message for a node whose folder the cluster no longer recognizes. */
 export const WHY_SUPERSEDED = `its data folder is outdated: the cluster knows a newer one; ${TAKES_PART}`;
 
-/** Why a node does not vote that the cluster has let go, for people. */
+/** The message for a node that was removed from the cluster. */
 export const WHY_REMOVED = 'it was removed from the cluster, and does not vote';
 
-/** Why a node that is `recovering` is, for people. `found`: what was wrong with its folder at this start, if anything was. */
+/** Explains why a node is `recovering`, or returns null. `found` describes the problem found with its folder at this start, if any. */
 export function whyRecovering(
   {
     standing,
@@ -376,7 +377,7 @@ export function whyRecovering(
   const unsaid = joining
     ? 'it is new to this cluster, or has a new data folder'
     : 'its data folder is new, outdated or damaged';
-  // What was found says it already.
+  // `found` is already a complete explanation.
   return found ?? `${unsaid}; ${TAKES_PART}`;
 }
 
@@ -390,8 +391,8 @@ const START_EMPTY =
   `Also check the disks of all nodes: one has lost data that it had confirmed. ${WHY_DISKS_FORGET}`;
 
 /**
- * Others have proved that this node's disk forgot something. Unless that is noted the next start vouches for the disk again, and as soon as those who know
- * better are away, an acknowledged command is lost. Throws a `DiskForgotError` that says what to do; always.
+ * Records that other nodes have proved that this node's disk lost data. Otherwise the next start would trust the disk again, and an acknowledged
+ * command could be lost while those nodes are down. Always throws a `DiskForgotError` that says what to do.
  */
 export function noteForgotten(
   error: DiskForgotError,
@@ -412,28 +413,28 @@ export function noteForgotten(
   throw new DiskForgotError(`${error.message}. ${isUseless ? START_EMPTY : START_AGAIN}`, { cause: error });
 }
 
-/** Without a leader for so many election timeouts, that too few are left is no passing impression. */
+/** A lost majority is reported only after this many election timeouts without a leader. */
 const SURE_AFTER_TIMES = 3;
 
-/** Notices that a cluster cannot elect a leader any more: a majority of its voters came back without their data. */
+/** Detects that a cluster can no longer elect a leader, because a majority of its voters came back without their data. */
 export class LostMajorityWatch {
   readonly #recoverWords: string;
   #times = 0;
   #why: string | null = null;
 
-  /** `recoverWords`: tells an operator how to start again from the data of one node. */
+  /** `recoverWords` is the operator's instruction for restarting from the data of one node. */
   constructor(recoverWords = 'run conclave recover') {
     this.#recoverWords = recoverWords;
   }
 
-  /** For people; null as long as enough are left. */
+  /** A message for the operator, or null while enough voters have their data. */
   get why(): string | null {
     return this.#why;
   }
 
   /**
-   * Looks once in an election timeout. `folderOf`: with which folder a node is here, undefined of one that is not. Returns what is to be said: once for
-   * each time that it comes to be so, else null.
+   * Called once per election timeout. `folderOf` returns a connected node's folder ID, and undefined for other nodes. Returns the message when it is
+   * new, and otherwise null.
    */
   look(
     leader: NodeId | null,

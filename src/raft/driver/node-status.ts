@@ -12,13 +12,13 @@ import { asItSays, type Greeting, type Peers } from './peers.ts';
 import type { Replica } from './replica.ts';
 import type { Sessions } from './sessions.ts';
 
-/** Everything that a node does and an observer might want to see. Logs, metrics, traces and tests read the same stream. */
+/** The events that a node reports to its observer. Logs, metrics, traces and tests read the same stream. */
 export type RaftEvent =
-  /** A role, term or known leader changed; an append, a truncation, a term or a vote is on its way to the disk; more is committed. */
+  /** The role, term or known leader changed; an append, truncation, term or vote is being written; or the commit index advanced. */
   | Extract<Effect, { kind: 'role-changed' | 'persist' | 'commit' }>
-  /** Another membership is in force, or is committed now. */
+  /** The membership in force changed, or was committed. */
   | Extract<Effect, { kind: 'membership-changed' }>
-  /** This node was taken in, or no longer belongs to the cluster by its folder. `readmitted` or `recovering` follows. */
+  /** The cluster began or ceased to recognize this node's folder. `readmitted` or `recovering` follows. */
   | { readonly kind: 'standing-changed'; readonly standing: Standing }
   | { readonly kind: 'sent'; readonly to: NodeId; readonly message: Message }
   | { readonly kind: 'received'; readonly from: NodeId; readonly message: Message }
@@ -32,17 +32,17 @@ export type RaftEvent =
   | { readonly kind: 'applied'; readonly from: number; readonly to: number }
   | { readonly kind: 'incarnation-began'; readonly incarnation: Incarnation }
   | { readonly kind: 'incarnation-ended'; readonly node: NodeId; readonly incarnation: Incarnation }
-  /** The leader asks the log to end a node's incarnation, having heard nothing of it. */
+  /** The leader proposes to end a silent node's incarnation. */
   | { readonly kind: 'node-silent'; readonly node: NodeId }
-  /** This node's disk may have forgotten something: it neither votes nor counts until the others have taken it in again. */
+  /** This node's disk may have lost data. It neither votes nor counts for commits until it is readmitted. */
   | { readonly kind: 'recovering'; readonly why: string }
-  /** The cluster knows this node's new folder: it votes and counts again. */
+  /** The cluster has accepted this node's new folder, so the node votes and counts again. */
   | { readonly kind: 'readmitted' }
-  /** A node joined, left or began to vote, by the committed membership. */
+  /** A committed membership added, removed or promoted a node. */
   | { readonly kind: 'member-added' | 'member-removed' | 'member-promoted'; readonly node: NodeId }
-  /** A learner has had all its rounds of catching up, and was too slow in each: it is not made a voter until it keeps up. */
+  /** A learner was too slow in all its catch-up rounds. It is not promoted until it keeps up. */
   | { readonly kind: 'member-lags'; readonly node: NodeId }
-  /** Two processes run under this name, each with a data folder of its own; `what` says so in words. */
+  /** Two processes run under this name, each with its own data folder. `what` is a human-readable description. */
   | { readonly kind: 'twins-seen'; readonly node: NodeId; readonly what: string }
   | {
       readonly kind: 'snapshot-taken';
@@ -58,13 +58,13 @@ export type RaftEvent =
       readonly bytes: number;
       readonly tookMs: number;
     }
-  /** The newest one on this node's disk was found damaged when it was to be sent: another is taken. */
+  /** The newest snapshot on this node's disk turned out to be damaged when it was to be sent. A new one is taken. */
   | { readonly kind: 'snapshot-damaged'; readonly index: number; readonly why: string }
-  /** This node's disk does not give back an entry up to `index` that a follower lacks: a snapshot is sent in its place. */
+  /** An entry up to `index` that a follower needs cannot be read from this node's disk. A snapshot is sent instead. */
   | { readonly kind: 'log-damaged'; readonly index: number }
-  /** It was not taken, sent or received after all; it is tried again. */
+  /** Taking, sending or receiving a snapshot failed, and is retried. */
   | { readonly kind: 'snapshot-failed'; readonly why: string }
-  /** The state machine stands where this snapshot does, after a start or because the log did not reach so far back. */
+  /** The state machine was loaded from a snapshot, at startup or because the log did not reach back far enough. */
   | {
       readonly kind: 'snapshot-installed';
       readonly index: number;
@@ -75,64 +75,64 @@ export type RaftEvent =
   /** A node's disk is full, or has room again. */
   | { readonly kind: 'disk-room'; readonly node: NodeId; readonly room: Room };
 
-/** Called while it happens: must neither throw nor call the node. */
+/** Called synchronously for each event. It must not throw or call the node. */
 export type Observer = (event: RaftEvent) => void;
 
-/** What a node can say of itself at one moment. */
+/** A node's status at one moment. Unrelated to the snapshots of the state machine. */
 export interface NodeSnapshot {
   /** Its own name. */
   readonly node: NodeId;
   /** Random identity of the cluster; null until it is founded. */
   readonly clusterId: string | null;
-  /** Its part in the present term (§5.1). */
+  /** Its role in the current term (§5.1). */
   readonly role: RoleName;
   /** The newest term that it knows. */
   readonly term: number;
-  /** Whom it voted for in this term. */
+  /** The node that it voted for in this term. */
   readonly votedFor: NodeId | null;
   /** The leader of this term, as far as it knows. */
   readonly leader: NodeId | null;
-  /** Up to here it knows the log to be committed. */
+  /** The highest index that it knows to be committed. */
   readonly commitIndex: number;
-  /** Up to here the state machine has applied the log. */
+  /** The highest index that the state machine has applied. */
   readonly appliedIndex: number;
-  /** Where its log begins: what comes before that is in the snapshot only. */
+  /** The first index of its log. Earlier entries are only in the snapshot. */
   readonly firstIndex: number;
-  /** The end of its log. */
+  /** The last index of its log. */
   readonly lastIndex: number;
-  /** Up to here its log is on its disk. */
+  /** The highest index that is durable on its disk. */
   readonly durableIndex: number;
   /** A hash of the state machine and the sessions at `appliedIndex`. */
   readonly stateHash: string;
   /** The incarnation under which its commands are numbered; null while it has none. */
   readonly incarnation: Incarnation | null;
-  /** Whether it may vouch for its disk, and so vote. */
+  /** Whether its disk is trusted, so that it may vote. */
   readonly standing: Standing;
-  /** Why it does not vouch for its disk, for people; null while it does. */
+  /** A human-readable reason why its disk is not trusted, or null if it is. */
   readonly doubt: string | null;
   /** The members in force. */
   readonly members: readonly ClusterMember[];
   /** Whether the members in force are committed. */
   readonly membershipCommitted: boolean;
-  /** As far as it knows or was told, it is no member any more. */
+  /** Whether it has been removed, according to its log or to a peer. */
   readonly removed: boolean;
-  /** The newest one in the folder. */
+  /** The newest snapshot in the folder. */
   readonly snapshot: { readonly index: number; readonly bytes: number } | null;
-  /** The newest one has been damaged since it was stored: it reaches up to here, and another is being taken. */
+  /** The index of the newest snapshot, if it was damaged after it was stored. A new one is being taken. */
   readonly damagedSnapshotAt: number | null;
-  /** A follower lacked an entry up to here that this node's disk did not give back, since this process began. */
+  /** Set if, since this process started, a follower needed an entry up to this index that could not be read from disk. */
   readonly unreadableLogAt: number | null;
-  /** What the cluster writes and how it behaves, and the latest version that this program reads. */
+  /** The cluster's format and rules versions, and the newest version that this program reads. */
   readonly versions: Versions & { readonly highestReadable: number };
   /** Nodes whose disks are full, as far as is known. */
   readonly shortOfRoom: readonly NodeId[];
-  /** If it leads: learners that have had all their rounds of catching up, and are not made voters until they keep up. */
+  /** On a leader, the learners that used up their catch-up rounds. They are not promoted until they keep up. */
   readonly lagging: readonly NodeId[];
   /** The other members, as this node sees them. */
   readonly peers: readonly PeerSnapshot[];
-  /** Names under which two processes run, as far as this node has seen, a sentence for each. */
+  /** One message for each name under which this node has seen two processes. */
   readonly twins: readonly string[];
-  /** What it waits for, for people: a node that is in no cluster yet, or one that remembers alone. */
+  /** A human-readable description of what it waits for, if it has no cluster yet or too few other nodes still have their data. */
   readonly waitingFor: string | null;
 }
 
@@ -142,14 +142,15 @@ export interface PeerSnapshot {
   readonly id: NodeId;
   /** Whether frames can be sent to it. */
   readonly connected: boolean;
-  /** Where it says that it is; null unless it is connected. */
+  /** The addresses that it announces, or null if it is not connected. */
   readonly place: MemberAddresses | null;
-  /** Known to a leader only. */
+  /** The highest index known to be replicated on it. Only a leader has this. */
   readonly matchIndex: number | null;
-  /** Known to a leader only. */
+  /** Ticks since its last message. Only a leader has this. */
   readonly ticksSinceHeard: number | null;
 }
 
+/** Returns the status of a node that has no replica yet. */
 export function emptySnapshot(
   self: NodeSelf,
   stateHash: string,
@@ -187,7 +188,7 @@ export function emptySnapshot(
   };
 }
 
-/** The hash of the replicated state: of the state machine, and of the sessions beside it. */
+/** Returns the hash of the replicated state, which covers the state machine and the sessions. */
 export function hashOfAll(stateHash: string, sessions: Sessions): string {
   const sum = crc32(JSON.stringify(sessions.entries()));
   return `${stateHash}${sum.toString(16).padStart(8, '0')}`;

@@ -1,12 +1,13 @@
 /**
- * Counts ticks for a node that sleeps while nothing is due: when something wakes it, this says how many have passed.
+ * Counts the ticks that pass while a node sleeps because nothing is due.
  *
- * A message may wake it late. Then all ticks that have passed are counted before the message, except the one for which something was planned: that one waits until all
- * messages are read, so that a heartbeat which has come in time is heard in time. And a sleep never counts for more ticks than were planned: a process that stood still must
- * not take that time for the silence of the others.
+ * If a message wakes the node late, the elapsed ticks are counted before the message, except for the planned tick. That one waits until all messages
+ * are read, so a heartbeat that arrived in time is processed in time.
+ *
+ * A sleep never counts for more ticks than were planned. A paused process must not mistake its pause for silence of its peers.
  */
 export class PassedTicks {
-  /** Null if the driver is told of each tick. */
+  /** Null if the driver is called for every tick. */
   readonly #tickMs: number | null;
   #countedUpToMs: number;
   #planned = 1;
@@ -16,33 +17,33 @@ export class PassedTicks {
     this.#countedUpToMs = nowMs;
   }
 
-  /** The tick that matters next, counted from the last one that was counted. */
+  /** Plans the next wake-up, `ticks` after the last counted tick. */
   plan(ticks: number): void {
     if (this.#tickMs !== null) this.#planned = ticks;
   }
 
-  /** When that is; null if the driver is told of each tick. */
+  /** When the planned tick is due, or null if the driver is called for every tick. */
   get nextMs(): number | null {
     return this.#tickMs === null ? null : this.#countedUpToMs + this.#planned * this.#tickMs;
   }
 
-  /** For how long ticks have passed that are not counted yet, in milliseconds. */
+  /** Milliseconds since the last counted tick. */
   uncountedMs(nowMs: number): number {
     return this.#tickMs === null ? 0 : Math.max(0, nowMs - this.#countedUpToMs);
   }
 
-  /** A message has come. Returns how many ticks count before it. */
+  /** Called when a message arrives. Returns how many ticks to count before it. */
   before(nowMs: number): number {
     if (this.#tickMs === null || this.#planned === 1) return 0;
     const passed = Math.floor((nowMs - this.#countedUpToMs) / this.#tickMs);
     const count = Math.max(0, Math.min(passed, this.#planned - 1));
     this.#planned -= count;
-    // If more has passed, the next one is due at once.
+    // If more ticks have passed than were counted, the next one is due at once.
     this.#countedUpToMs = passed > count ? nowMs - this.#tickMs : this.#countedUpToMs + count * this.#tickMs;
     return count;
   }
 
-  /** The tick that matters is due. Returns how many count with it, itself included. */
+  /** Called when the planned tick is due. Returns how many ticks to count, including that one. */
   due(nowMs: number): number {
     if (this.#tickMs === null) return 1;
     // Timers may run a little early.

@@ -3,43 +3,43 @@ import { CodecError } from '../codec/bytes.ts';
 import type { Member, Membership } from '../core/membership.ts';
 import type { Greeting, VersionRange } from './peers.ts';
 
-/** A node and where it is found: `host:port`, or an empty text if that is not known. */
+/** A node and its addresses. Each is `host:port`, or empty if unknown. */
 export interface MemberAddresses {
   /** Its name. */
   readonly id: NodeId;
-  /** For the other nodes. */
+  /** The address for other nodes. */
   readonly peer: string;
-  /** For clients. */
+  /** The address for clients. */
   readonly client: string;
-  /** For its status and health. */
+  /** The address for status and health checks. */
   readonly http: string;
 }
 
-/** A member as the log knows it. Its `folderId` is empty until a node that was added has been heard for the first time. */
+/** A member as recorded in the log. The `folderId` of an added node may be empty until it first connects. */
 export interface ClusterMember extends Member, MemberAddresses {
-  /** A learner that becomes a voter once it has caught up (dissertation §4.2.1). */
+  /** True for a learner that becomes a voter once it has caught up (dissertation §4.2.1). */
   readonly promote: boolean;
   /** The member that is removed once this one votes. */
   readonly replaces: NodeId | null;
 }
 
-/** Who the members are, and by which folders they are known: the payload of a `members` entry. The first entry of every log is one. */
+/** The payload of a `members` entry, which lists the members and their folders. Every log begins with such an entry. */
 export interface MembersPayload extends Membership {
   readonly clusterId: string;
   readonly members: readonly ClusterMember[];
-  /** What the state machine starts from; empty in all but the first. */
+  /** The state machine's initial state. Empty except in the first entry. */
   readonly genesis: Uint8Array;
 }
 
 const MEMBERS_FORMAT = 2;
 const HEAD_AT = 5;
 
-/** A member as the founding entry has it: an equal voter among its founders. */
+/** Builds a member for the founding entry, in which every node is a voter. */
 export function foundingMember(addresses: MemberAddresses, folderId: string): ClusterMember {
   return { ...addresses, folderId, role: 'voter', promote: false, replaces: null };
 }
 
-/** Written rarely, so plain: format u8, head length u32, head as JSON, genesis. */
+/** Layout: format u8, head length u32, head as JSON, genesis. It is written rarely, so it need not be compact. */
 export function encodeMembers({ clusterId, members, genesis }: MembersPayload): Uint8Array {
   const head = Buffer.from(JSON.stringify({ clusterId, members }), 'utf8');
   const payload = Buffer.alloc(HEAD_AT + head.length + genesis.length);
@@ -111,10 +111,10 @@ function addressOf(value: unknown): string {
 }
 
 declare const nonceBrand: unique symbol;
-/** 8 random bytes in hex: tells a process of a node from every other that ever was. */
+/** 8 random bytes in hex that uniquely identify one process of a node. */
 export type Nonce = string & { readonly [nonceBrand]: true };
 
-/** Stands for no process: the incarnation has ended and none has begun yet. */
+/** The nonce of no process. The last incarnation has ended, and no new one has begun. */
 export const ENDED = '0000000000000000' as Nonce;
 
 export function nonceOf(bytes: Uint8Array): Nonce {
@@ -129,16 +129,16 @@ export interface CommandBatch {
   readonly firstSeq: number;
   readonly count: number;
   readonly payload: Uint8Array;
-  /** Where in `payload` the first command begins. From there on every format is the same: u32 length, bytes. */
+  /** The offset of the first command in `payload`. From there on, all formats store each command as u32 length and bytes. */
   readonly bodyOffset: number;
   readonly format: BatchFormat;
 }
 
-/** One way to write a batch. A new one is written only once the cluster's version has been raised to it. */
+/** An encoding of batches. A new format is written only after the cluster's version has been raised to it. */
 export interface BatchFormat {
   /** The first byte of a payload of this format. */
   readonly id: number;
-  /** `body`: so many commands (`count`), each as u32 length and bytes, in any number of pieces, which are good during the call only. */
+  /** `body` holds `count` commands, each as u32 length and bytes, in any number of pieces. The pieces are valid only during the call. */
   encode(
     node: NodeId,
     incarnation: Incarnation,
@@ -150,7 +150,7 @@ export interface BatchFormat {
   decode(payload: Uint8Array): CommandBatch;
 }
 
-/** A node's process begins (`nonce` is its own) or is ended by the others (`ENDED`). A compare-and-set on `replaces`. */
+/** Starts an incarnation with the process's own `nonce`, or ends one with `ENDED`. A compare-and-set on `replaces`. */
 export interface IncarnationPayload {
   readonly node: NodeId;
   readonly replaces: Incarnation;
@@ -224,7 +224,7 @@ export function checkCommandBatch(batch: CommandBatch): void {
     throw new CodecError(`a commands payload does not hold its ${batch.count} commands`);
 }
 
-/** A command of a batch: its number, and from where to where it lies in the batch's payload. */
+/** Receives a command's sequence number and its byte range in the batch's payload. */
 type CommandVisitor = (seq: number, start: number, end: number) => void;
 
 /** Calls `visit` with each command of the batch, in order. Throws `CodecError` if the batch is cut short. */
@@ -240,7 +240,7 @@ export function forEachCommand(batch: CommandBatch, visit: CommandVisitor): void
   }
 }
 
-/** The part of a batch from a number on, which is one of its own. Throws `CodecError` if the batch is cut short before it. */
+/** Returns the batch's commands from sequence number `from`, which must be in the batch. Throws `CodecError` if the batch is cut short before it. */
 export function trimCommandBatch(batch: CommandBatch, from: number): CommandBatch {
   const bytes = asBuffer(batch.payload);
   let at = batch.bodyOffset;
@@ -276,11 +276,11 @@ export function decodeIncarnation(payload: Uint8Array): IncarnationPayload {
   };
 }
 
-/** The formats of command batches that a program reads, and which of them it writes in which version of the cluster. */
+/** The batch formats that a program can read, and which one it writes in each cluster version. */
 export class BatchFormats {
   readonly #byVersion: ReadonlyMap<number, BatchFormat>;
 
-  /** `byVersion`: the format that is written from each version on. Version 1 must be among them. */
+  /** `byVersion` maps a version to the format written from that version on. It must include version 1. */
   constructor(byVersion: ReadonlyMap<number, BatchFormat>) {
     this.#byVersion = byVersion;
   }
@@ -302,7 +302,7 @@ export class BatchFormats {
   }
 }
 
-/** What is written in the cluster, and by which rules `apply` behaves: agreed in the log, raised only when every member reads it. */
+/** The cluster's format and rules versions. They are agreed in the log, and raised only when every member supports them. */
 export interface Versions {
   /** The version in which entries' payloads are written. */
   readonly writes: number;
@@ -310,13 +310,13 @@ export interface Versions {
   readonly behaviour: number;
 }
 
-/** What every cluster begins with, before its log says otherwise. */
+/** The versions that every cluster starts with. */
 export const FIRST_VERSIONS: Versions = { writes: 1, behaviour: 1 };
 
 const VERSIONS_FORMAT = 1;
 const VERSIONS_BYTES = 9;
 
-/** Layout: format u8, writes u32, behaviour u32. Never to be changed: it is what must be read to know how to read the rest. */
+/** Layout: format u8, writes u32, behaviour u32. It must never change, because it determines how the rest of the log is read. */
 export function encodeVersions({ writes, behaviour }: Versions): Uint8Array {
   const payload = Buffer.alloc(VERSIONS_BYTES);
   payload[0] = VERSIONS_FORMAT;
@@ -333,23 +333,23 @@ export function decodeVersions(payload: Uint8Array): Versions {
   return { writes: bytes.readUInt32LE(1), behaviour: bytes.readUInt32LE(5) };
 }
 
-/** What this program can read, and what it would raise a cluster to. */
+/** The versions that a release can read, and would raise a cluster to. */
 export interface Program {
-  /** Versions of written things that it reads, as its greeting announces. It writes the one that is in force. */
+  /** The format versions that it can read, as announced in its greeting. It writes the version in force. */
   readonly reads: VersionRange;
-  /** The newest version of the state machine's rules that it knows; in force together with `reads.highest`. */
+  /** The newest rules version that it supports. It comes into force together with `reads.highest`. */
   readonly behaviour: number;
   readonly batches: BatchFormats;
 }
 
-/** This program. */
+/** The versions that this release supports. */
 export const PROGRAM: Program = {
   reads: { lowest: 1, highest: 1 },
   behaviour: 1,
   batches: new BatchFormats(new Map([[1, FIRST_BATCH_FORMAT]])),
 };
 
-/** The cluster writes what this program does not read: it must not guess. */
+/** The cluster uses a version that this program cannot read. The node must stop rather than guess. */
 export class VersionError extends Error {
   override readonly name = 'VersionError';
   readonly code = 'VERSION_NOT_READABLE';
@@ -370,14 +370,14 @@ export function rangeWords({ lowest, highest }: VersionRange): string {
   return lowest === highest ? `version ${lowest}` : `versions ${lowest} to ${highest}`;
 }
 
-/** What the leader knows of who reads what. */
+/** The leader's information about the versions that each member reads. */
 interface Readers {
   readonly self: NodeId;
   readonly membership: Membership;
   readonly greetings: ReadonlyMap<NodeId, Greeting>;
 }
 
-/** Why the cluster's version cannot be raised to this one now, as a sentence; null if every member, learners too, announces that it reads it. */
+/** Explains why the cluster cannot be raised to `version` now. Returns null if every member, including learners, announces that it reads it. */
 export function whyNotRaised(
   version: number,
   { self, membership: { members }, greetings }: Readers,
@@ -392,7 +392,7 @@ export function whyNotRaised(
   return null;
 }
 
-/** Why this very leader cannot raise it, though others could: its own program is older than theirs. Null if it is not. */
+/** Explains that the leader cannot raise the version because it runs an older release than other members. Returns null if it does not. */
 export function whyLeaderCannot(highest: number, { self, membership, greetings }: Readers): string | null {
   const readBy = (id: NodeId): number => greetings.get(id)?.reads.highest ?? 0;
   const newer = membership.members.map(({ id }) => id).filter((id) => id !== self && readBy(id) > highest);

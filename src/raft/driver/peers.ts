@@ -13,48 +13,48 @@ import type { Standing } from '../core/membership.ts';
 import type { Message } from '../core/messages.ts';
 import { majorityOf } from '../core/quorum.ts';
 
-/** What a node says of itself to a peer before anything else. */
+/** The handshake that a node sends first on a peer connection. */
 export interface Greeting {
-  /** The range of peer protocol versions that it speaks. */
+  /** The peer protocol versions that the sender supports. */
   readonly versions: VersionRange;
-  /** The range of versions of the log's records and snapshots that it reads. */
+  /** The versions of log records and snapshots that the sender can read. */
   readonly reads: VersionRange;
-  /** Who greets. */
+  /** The sender. */
   readonly from: NodeId;
-  /** The node that it believes to be talking to. */
+  /** The intended recipient. */
   readonly to: NodeId;
-  /** Random identity of its data folder, 32 hex digits. */
+  /** The random ID of the sender's data folder, 32 hex digits. */
   readonly folderId: string;
-  /** None any more; nodes of releases 0.1 and 0.2 name the folders that they had before. */
+  /** Now always empty. Nodes of releases 0.1 and 0.2 list their earlier folders here. */
   readonly formerFolderIds: readonly string[];
-  /** Random identity of the process; undefined of releases up to 0.3. */
+  /** The random ID of the sender's process. Undefined from releases up to 0.3. */
   readonly process?: string | undefined;
-  /** Random identity of its cluster, 32 hex digits; null while its folder is empty. */
+  /** The random ID of the sender's cluster, 32 hex digits. Null while its folder is empty. */
   readonly clusterId: string | null;
-  /** `host:port` where it listens for the others; null if it does not say. A node that is in no list yet is answered there. */
+  /** The sender's `host:port` for peers, or null if not announced. Used to reach a node that is not in any member list yet. */
   readonly address: string | null;
-  /** Where clients and HTTP reach it: `host:port`, empty if it takes any free port; undefined of one that does not say. */
+  /** The sender's `host:port` for clients and for HTTP. Empty if it binds any free port, and undefined if not announced. */
   readonly client?: string | undefined;
   readonly http?: string | undefined;
-  /** Its election timeout and heartbeat interval in words, only to be compared; undefined if it does not say. */
+  /** The sender's election timeout and heartbeat interval as text, only for comparison. Undefined if not announced. */
   readonly timings?: string | undefined;
 }
 
-/** Versions that a node understands, both ends included. */
+/** An inclusive range of versions that a node supports. */
 export interface VersionRange {
-  /** The first of them. */
+  /** The oldest supported version. */
   readonly lowest: number;
-  /** The last of them. */
+  /** The newest supported version. */
   readonly highest: number;
 }
 
-/** Another node, and where it listens for the others: `host:port`. */
+/** A peer and the `host:port` where it listens for other nodes. */
 export interface PeerAddress {
   /** Its name. */
   readonly id: NodeId;
   /** Its address in the log. */
   readonly address: string;
-  /** All addresses where it may be, the likeliest first, because `address` may be out of date. The node that answers must greet as this one. Only `address` unless given. */
+  /** Candidate addresses, likeliest first, since `address` may be stale. The node that answers must greet as `id`. Defaults to only `address`. */
   readonly places?: readonly string[];
 }
 
@@ -72,37 +72,37 @@ export interface PeerAddress {
  * A frame has about 1 MiB at most, unless a single entry is larger: see `ReplicaNetwork.maxCommandBytes`.
  */
 export interface PeerNetwork {
-  /** Queues frames for a peer and writes them with one write. Drops them if there is no connection, or if too much waits already. */
+  /** Queues frames for a peer and sends them with one write. Drops them if there is no connection or the queue is full. */
   send(to: NodeId, frames: readonly Uint8Array[]): void;
-  /** Who the others are from now on: one that is new or has moved is dialled, one that is gone is hung up without a word, the rest stays as it is. */
+  /** Sets the peers. Dials new and moved ones, silently disconnects removed ones, and leaves the other connections alone. */
   setPeers(peers: readonly PeerAddress[]): void;
 }
 
-/** What a node is told by its peer network. Each is one input; none is called from within `send` or `setPeers`. */
+/** Receives a peer network's events. Each call is one input. Only `mayOvertake` may be called from within `send` or `setPeers`. */
 export interface PeerNetworkListener {
-  /** What to say of ourselves on a new connection to this peer. */
+  /** Returns the greeting to send on a new connection to this peer. */
   greetingFor(peer: NodeId): Greeting;
-  /** Judges what a peer said of itself. A refusal is a sentence for both nodes' logs; the connection is closed and tried again later. */
+  /** Validates a peer's greeting. On a refusal, both nodes log `why`, and the connection is closed and retried later. */
   admit(
     greeting: Greeting,
   ): { readonly kind: 'admitted' } | { readonly kind: 'refused'; readonly why: string };
-  /** A connection that can carry frames to this peer stands, and what the peer said of itself. */
+  /** Frames can now be sent to this peer. */
   connected(peer: NodeId, greeting: Greeting): void;
-  /** Frames cannot be sent to this peer any more. `why` is for people. */
+  /** Frames can no longer be sent to this peer. `why` is a human-readable reason. */
   disconnected(peer: NodeId, why: string): void;
   /**
-   * The peer has come in anew: whatever is `received` of it from here on came over this connection, of the process and the
-   * folder that this greeting names. What still lies on an older connection is never delivered.
+   * The peer has opened a new connection. All frames `received` from now on come from the process and folder in this greeting. Frames left on an
+   * older connection are never delivered.
    */
   accepted(peer: NodeId, greeting: Greeting): void;
-  /** The peer would not have us, and said why. It is asked again by and by; told once for each new reason. */
+  /** The peer refused this node's connection, which is retried later. Called once for each new reason. */
   refused(peer: NodeId, why: string): void;
   /**
-   * The peer's process seems to be gone: a connection that stood has ended, and a new one was refused at once. A hint, never
-   * more: told a few milliseconds (by chance) after the refusal, and not at all if the peer was reached again before.
+   * A hint that the peer's process is gone, because its connection closed and a reconnect was refused at once. Called after a random delay of a few
+   * milliseconds, unless the peer is reached again first.
    */
   unreachable(peer: NodeId): void;
-  /** Frames of this peer, usually in the order in which it sent them. Some may be missing or repeated. */
+  /** Delivers frames from this peer, usually in the order sent. Some may be missing or repeated. */
   received(from: NodeId, frames: readonly Uint8Array[]): void;
   /** Bytes of an unfinished frame have arrived. Without this sign of life, a frame that takes longer than an election timeout causes an election. */
   arriving?(from: NodeId): void;
@@ -113,13 +113,13 @@ export interface PeerNetworkListener {
   mayOvertake?(frame: Uint8Array): boolean;
 }
 
-/** What this process knows of the other nodes besides what the log says: who is connected, and what each one said of itself. */
+/** What this process knows about its peers outside the log, such as their connections, greetings and disk space. */
 export class Peers implements PeerFolders {
   /** The greetings of the nodes that are connected. */
   readonly #greetings = new Map<NodeId, Greeting>();
-  /** The folder of the process whose frames come in. */
+  /** The folder ID on each peer's incoming connection. */
   readonly #speaking = new Map<NodeId, string>();
-  /** Who would not have us, and why. */
+  /** The peers that refused this node, with their reasons. */
   readonly #refusals = new Map<NodeId, string>();
   readonly #short = new Set<NodeId>();
 
@@ -131,7 +131,7 @@ export class Peers implements PeerFolders {
     return this.#refusals;
   }
 
-  /** Whose disks are full, as far as is known; this node may be among them. */
+  /** The nodes known to have a full disk, possibly including this one. */
   get short(): ReadonlySet<NodeId> {
     return this.#short;
   }
@@ -149,16 +149,16 @@ export class Peers implements PeerFolders {
     this.#refusals.set(peer, why);
   }
 
-  /** The peer has joined this cluster by now: before, it would have sent nothing but first entries. */
+  /** Records that the peer has joined this cluster. Before joining, it would have sent only first entries. */
   joined(peer: NodeId, clusterId: string): void {
     const greeting = this.#greetings.get(peer);
     if (greeting?.clusterId === null) this.#greetings.set(peer, { ...greeting, clusterId });
   }
 
-  /** Over a new connection: from here on its frames are those of the process with this folder. */
+  /** Records a new incoming connection. From now on the peer's frames come from the process with this folder. */
   comesInWith(peer: NodeId, folderId: string): void {
     this.#speaking.set(peer, folderId);
-    // A full disk says so first of all; one that was mended meanwhile must not be held against it.
+    // A peer whose disk is still full reports that first on each connection, so the old report can be dropped.
     this.#short.delete(peer);
   }
 
@@ -170,7 +170,7 @@ export class Peers implements PeerFolders {
     return this.#greetings.get(peer)?.folderId;
   }
 
-  /** Notes what a node says of its disk. Returns whether that is news. */
+  /** Records a node's report of its disk space. Returns whether the state changed. */
   room(node: NodeId, room: Room): boolean {
     const before = this.#short.has(node);
     if (room === 'short') this.#short.add(node);
@@ -181,10 +181,7 @@ export class Peers implements PeerFolders {
 
 type Said = Pick<Greeting, 'address' | 'client' | 'http'>;
 
-/**
- * Where a node is, by its own word: that counts for more than what others say, because the node itself listens there. What it does not say stays
- * as known.
- */
+/** Overrides the known addresses with those that the node announces. The node listens on them, so it is the best source. */
 export function asItSays(known: MemberAddresses, { address, client, http }: Said): MemberAddresses {
   return {
     id: known.id,
@@ -197,7 +194,7 @@ export function asItSays(known: MemberAddresses, { address, client, http }: Said
 export const isSamePlace = (one: MemberAddresses, other: MemberAddresses): boolean =>
   one.peer === other.peer && one.client === other.client && one.http === other.http;
 
-/** The members that are elsewhere than the log has them, as the log is to have them. */
+/** Returns the members whose announced addresses differ from the log, with the new addresses. */
 export function movedMembers(
   members: readonly ClusterMember[],
   places: ReadonlyMap<NodeId, MemberAddresses>,
@@ -208,7 +205,7 @@ export function movedMembers(
   });
 }
 
-/** The membership that is in force at this core, with all that the driver knows of it: null where no entry has told yet. */
+/** Decodes and caches the full membership in force in the core. It is null until an entry defines one. */
 export class ClusterMembers {
   readonly #core: Raft;
   #payload: Uint8Array | null = null;
@@ -227,33 +224,33 @@ export class ClusterMembers {
     return this.#members;
   }
 
-  /** The membership as it lies in the log, for other nodes. */
+  /** The encoded membership from the log, for sending to other nodes. */
   get payload(): Uint8Array | null {
     return payloadInForce(this.#core);
   }
 }
 
-/** The core says where it lies: in the log, or in the snapshot that stands for the log up to there. */
+/** Finds the membership at the core's `membershipIndex`, in the log or else in the snapshot. */
 function payloadInForce({ membership, membershipIndex: index, log, snapshot }: Raft): Uint8Array | null {
   if (membership.members.length === 0) return null;
   const entry = index > log.baseIndex && index <= log.lastIndex ? log.entryAt(index) : null;
   return entry?.kind === 'members' ? entry.payload : (snapshot?.members ?? null);
 }
 
-/** Who belongs to the cluster, told to those who need to know: the network, the observer, and nodes that were removed. */
+/** Reports membership changes to the network, the observer and removed nodes. */
 export class MemberNews<Result> {
   readonly #parts: ReplicaParts<Result>;
   readonly #runner: CoreRunner<Result>;
   readonly #members: ClusterMembers;
-  /** The committed membership that the observer was told last. */
+  /** The committed membership last reported to the observer. */
   #told: MembersPayload | null = null;
-  /** A peer's word, of later than what this node's own log says. */
+  /** A membership that a peer reported from beyond this node's commit index. */
   #heard: { readonly commitIndex: number; readonly members: MembersPayload } | null = null;
-  /** Removed members, who are still to hear so, and for how many ticks more. */
+  /** Removed members that stay connected so that they learn of their removal, with the ticks remaining. */
   readonly #leaving = new Map<NodeId, { readonly address: string; ticks: number }>();
-  /** Where the log had the members when this process began. */
+  /** The members' peer addresses in the log when this process started. */
   readonly #atFirst: ReadonlyMap<NodeId, string>;
-  /** This node has been a member since this process began. */
+  /** Whether this node has been a member at any time since this process started. */
   #wasMember: boolean;
 
   constructor({ runner, members }: Replica<Result>, parts: ReplicaParts<Result>) {
@@ -266,7 +263,7 @@ export class MemberNews<Result> {
     this.#tellNetwork();
   }
 
-  /** This node is not among the members, as far as it or a peer that is further ahead knows. */
+  /** True if this node is not a member, according to its own log or to a peer that is further ahead. */
   get isRemoved(): boolean {
     const { core, id } = this.#parts;
     const latest = this.#heardLater ?? (core.membershipCommitted ? this.#members.inForce : null);
@@ -274,8 +271,8 @@ export class MemberNews<Result> {
   }
 
   /**
-   * This node was removed, and nothing that it submits or reads will ever be answered. A node that joins, or is taken back, hears of earlier members first: it was none
-   * before, or a leader speaks to it.
+   * True if this node was removed, so its commands and reads will never be answered. A node that joins or rejoins first sees older memberships
+   * without it. It is not left out, because it was never a member or has a leader.
    */
   get isLeftOut(): boolean {
     const { core, applier } = this.#parts;
@@ -283,7 +280,7 @@ export class MemberNews<Result> {
     return core.leader === null && this.#wasMember && hasAll && this.isRemoved;
   }
 
-  /** Why this node does not vote, if it does not. One that joins copies earlier memberships without it, but hears a leader meanwhile. */
+  /** Explains why this node does not vote. A joining node copies older memberships without it, but has a leader, so it does not count as removed. */
   get ownPlace(): { readonly standing: Standing; readonly isRemoved: boolean; readonly neverVotes: boolean } {
     const { core, id } = this.#parts;
     const own = this.#members.inForce?.members.find((member) => member.id === id);
@@ -291,7 +288,7 @@ export class MemberNews<Result> {
     return { standing: core.standing, isRemoved, neverVotes: own?.role === 'learner' && !own.promote };
   }
 
-  /** Another membership is in force at this core, or is committed now. */
+  /** Called when the membership in force changes or is committed. */
   changed(committed: boolean): void {
     this.#keepLeaving();
     this.#tellNetwork();
@@ -302,7 +299,7 @@ export class MemberNews<Result> {
     this.#told = members;
   }
 
-  /** A peer that is reached, and is no member, cannot learn from the log that it is none. */
+  /** Sends the committed membership to a connected non-member, which cannot learn of its removal from the log. */
   greet(peer: NodeId): void {
     const { core } = this.#parts;
     const { payload, inForce } = this.#members;
@@ -329,7 +326,7 @@ export class MemberNews<Result> {
     }
   }
 
-  /** What was heard, as long as this node's own log does not reach so far. */
+  /** The membership reported by a peer, until this node's commit index catches up with it. */
   get #heardLater(): MembersPayload | null {
     const heard = this.#heard;
     return heard !== null && heard.commitIndex > this.#parts.core.commitIndex ? heard.members : null;
@@ -353,14 +350,14 @@ export class MemberNews<Result> {
       const places = this.#placesOf(id, peer);
       if (id !== self) peers.set(id, { id, address: peer === '' ? (places[0] ?? '') : peer, places });
     }
-    // A cluster of one has none either; but without any address the network's own list is the better one.
+    // If no address is known, keep the network's own list. A cluster of one is the exception, because it really has no peers.
     const isAnyKnown = [...peers.values()].some(({ address }) => address !== '');
     if (isAnyKnown || members.length === 1) network.setPeers([...peers.values()]);
   }
 
   /**
-   * The log and the configuration may both be out of date: the log if all nodes have moved while they were stopped, the configuration if it
-   * was not corrected here. What the log learned after this process read its configuration is certainly newer.
+   * Orders a peer's candidate addresses. The log is stale if all nodes moved while stopped, and the configuration is stale if it was not updated
+   * here. An address that entered the log after this process read its configuration is certainly newer.
    */
   #placesOf(id: NodeId, inLog: string): readonly string[] {
     const configured = this.#parts.nodes.find((node) => node.id === id)?.peer ?? '';
@@ -397,14 +394,14 @@ export class MemberNews<Result> {
   }
 }
 
-/** Each node repeats how its disk is after so many election timeouts: an old message may have arrived after the newest one. */
+/** Each node repeats its disk status after this many election timeouts, because an old message may have overtaken the newest. */
 const SAID_AGAIN_AFTER = 10;
 
-/** Whose disks have room: this node's own is looked at once a tick, and every change told to the others, and now and then how it is. */
+/** Tracks the nodes' disk space. Checks this node's disk every tick, and reports to the peers on every change and periodically. */
 export class DiskRoom<Result> {
   readonly #parts: ReplicaParts<Result>;
   readonly #runner: CoreRunner<Result>;
-  /** Bytes of commands that this turn has let in already. */
+  /** Bytes of commands already accepted in this turn. */
   #takenBytes = 0;
   #ticksShort = 0;
   #ticksSinceSaid = 0;
@@ -414,7 +411,7 @@ export class DiskRoom<Result> {
     this.#runner = runner;
   }
 
-  /** Nothing new can be committed: fewer voters than a majority have room. */
+  /** True if fewer than a majority of voters have disk space, so nothing new can be committed. */
   get isMajorityShort(): boolean {
     const { core, peers } = this.#parts;
     if (peers.short.size === 0) return false;
@@ -422,14 +419,14 @@ export class DiskRoom<Result> {
     return voters.filter(({ id }) => !peers.short.has(id)).length < majorityOf(voters.length);
   }
 
-  /** This node's own log takes nothing new, and has not for a while: the disk is full, or too many files are open. */
+  /** True if this node's log has been unwritable for an election timeout, because the disk is full or too many files are open. */
   get isShort(): boolean {
     return this.#ticksShort >= this.#parts.settings.electionTicks;
   }
 
   /**
-   * What of a leader's message this node's disk has room for; null if nothing of what it brings. The entries are cut to those that
-   * fit, as if the leader had sent no more. Votes, no-ops and memberships have room of their own.
+   * Trims a leader's message to the entries that fit on disk, as if the leader had sent no more. Returns null if none fits. Votes, no-ops and
+   * memberships use reserved space.
    */
   fitting(message: Message): Message | null {
     if (message.kind !== 'append-entries') return message;
@@ -439,7 +436,7 @@ export class DiskRoom<Result> {
     return count === 0 ? null : { ...message, entries: entries.slice(0, count) };
   }
 
-  /** So many bytes of commands are to go to this node's disk in this turn. */
+  /** Reserves disk space for `bytes` of commands in this turn. */
   take(bytes: number): 'taken' | 'no-room' {
     if (this.#takenBytes + bytes > this.#parts.store.roomBytes) return 'no-room';
     this.#takenBytes += bytes;
@@ -447,8 +444,8 @@ export class DiskRoom<Result> {
   }
 
   /**
-   * A node with a full disk takes no more commands from its leader, except those from before the leader's election: they stand before its no-op,
-   * and until that is committed no read is answered (§8). They go into the rest of the last segment, as long as there is room.
+   * A node with a full disk accepts commands only from before the leader's term. They precede the leader's no-op, and no read is answered until that
+   * is committed (§8). They go into the rest of the last segment while it has space.
    */
   #fits({ kind, index, term, bytes: { byteLength } }: Entry, leaderTerm: Term): boolean {
     if (kind !== 'commands' || this.take(byteLength) === 'taken') return true;
@@ -459,14 +456,14 @@ export class DiskRoom<Result> {
     return true;
   }
 
-  /** What was taken is in the disk's hands. */
+  /** Resets the turn's count, because the accepted bytes have been passed to the store. */
   turnEnds(): void {
     this.#takenBytes = 0;
   }
 
   tick(): void {
     const { id, peers, store, settings } = this.#parts;
-    // While a slow disk reserves the next segment there is little room, too, and commands wait; but that passes by itself.
+    // Space is also short while a slow disk preallocates the next segment. Commands wait then, but that is temporary.
     this.#ticksShort = store.lacks === 'nothing' ? 0 : this.#ticksShort + 1;
     const word = this.isShort && store.lacks !== 'files' ? 'short' : 'enough';
     const isNews = peers.room(id, word);
@@ -477,7 +474,7 @@ export class DiskRoom<Result> {
     for (const peer of peers.greetings.keys()) this.#runner.send(peer, { kind: 'room', room: word });
   }
 
-  /** A peer that has just been reached learns of a full disk; that one has room it takes for granted. */
+  /** Reports a full disk to a newly connected peer. Without a report, the peer assumes that there is space. */
   greet(peer: NodeId): void {
     const { id, peers } = this.#parts;
     if (peers.short.has(id)) this.#runner.send(peer, { kind: 'room', room: 'short' });

@@ -13,13 +13,12 @@ import { OwnSession, type OwnWord } from './sessions.ts';
 import type { ReplicaInput, ReplicaParts } from './make-replica.ts';
 import { Snapshots } from './snapshots.ts';
 
-/** A leader that was not heard for this share of the shortest election timeout is late: it speaks at least three times in all of it. */
+/** A leader that is silent for this share of the shortest election timeout is late. It sends at least three heartbeats per timeout. */
 const ON_TIME_SHARE = 2 / 3;
 
 /**
- * One node's Raft, running: carries out what the core asks and feeds it what happens. One turn takes the inputs,
- * steps them, and merges the effects: one batch to the disk, one write a peer, one pass of applying.
- * A machine without I/O of its own: the disk, the network and the clock are handed in.
+ * Runs one node's Raft core by feeding it inputs and carrying out its effects. Each turn steps the queued inputs and merges their effects into one
+ * disk batch, one write per peer and one pass of applying. It does no I/O itself. The disk, the network and the clock are injected.
  */
 export class Replica<Result> {
   readonly #parts: ReplicaParts<Result>;
@@ -27,12 +26,12 @@ export class Replica<Result> {
   #inbox: ReplicaInput[] = [];
   #leader: NodeId | null = null;
   #stopping: Stopping | null = null;
-  /** The standing that the observer was told last. */
+  /** The standing last reported to the observer. */
   #standing: Standing;
   /** Whether a tick has passed in this turn. */
   #hasTicked = false;
 
-  /* Its parts, which live and end with it, and find each other here. */
+  /* The replica's components. They share its lifetime, and reach each other through these fields. */
 
   readonly time: TurnTime;
   readonly members: ClusterMembers;
@@ -69,8 +68,8 @@ export class Replica<Result> {
   }
 
   /**
-   * In how many ticks something may have to be done here. Until then the process may sleep, and hand in the ticks that have passed late and together. A follower that does
-   * not hear its leader on time wants each tick by itself: so it counts the silence of its leader only while it is awake itself.
+   * Ticks until the next possible work. The process may sleep until then, and deliver the elapsed ticks together. A follower whose leader is late
+   * asks for every single tick, so it counts the leader's silence only while it is awake itself.
    */
   get ticksUntilDue(): number {
     if (this.#isRestless) return 1;
@@ -80,24 +79,25 @@ export class Replica<Result> {
     return Math.max(1, Math.min(ticksUntilDue, onTimeTicks - timer.elapsedTicks));
   }
 
+  /** Queues an input for the next turn. */
   give(input: ReplicaInput): void {
     this.#inbox.push(input);
     this.#parts.schedule();
   }
 
-  /** A new connection to this peer stands. What was held back for the old one may be for another server. */
+  /** Called on a new connection to this peer. Discards what was held back for the old one, which may have led to another server. */
   connected(peer: NodeId): void {
     this.runner.forget(peer);
     this.give({ kind: 'peer-connected', peer });
   }
 
-  /** Begins to leave. `stopped` turns true some turns later, at the latest when every step's time is up. */
+  /** Starts a graceful stop. `stopped` becomes true some turns later, at the latest when every phase has timed out. */
   stop(): void {
     this.#stopping ??= new Stopping(this.#parts.settings.stopPhaseTicks);
     this.#parts.schedule();
   }
 
-  /** Throws `RaftInvariantError` if a promise of Raft is broken: the node must stop then. */
+  /** Runs one turn. Throws `RaftInvariantError` if a Raft invariant is violated, and the node must then stop. */
   turn(): void {
     this.#core.recorder.turnBegins(this.time.begin());
     this.#takeInbox();
@@ -107,7 +107,7 @@ export class Replica<Result> {
     this.runner.hedge();
     this.runner.flush();
     this.runner.persist();
-    // Of what was committed before this turn. All that was to be sent is sent.
+    // Releases only entries that were committed before this turn. All messages have been sent by now.
     this.runner.release(this.#parts.backlog);
     this.room.turnEnds();
     this.time.nextPart();
@@ -121,14 +121,15 @@ export class Replica<Result> {
     this.#markEnd();
   }
 
-  /** The disk has what was asked of it up to this ticket. */
+  /** Called when all writes up to this ticket are durable. */
   persisted(ticket: Ticket): void {
     this.#inbox.push({ kind: 'persisted', ticket });
     if (!this.#waitsForFollowers) this.#parts.schedule();
   }
 
   /**
-   * This leader's disk has answered, and no follower yet. Nothing can be committed before one does, and its answer begins a turn. So none is needed now.
+   * True on a leader while no follower has acknowledged an uncommitted entry. Its own write then needs no turn, because nothing can commit before a
+   * follower's response, which starts a turn anyway.
    */
   get #waitsForFollowers(): boolean {
     const { peers, commitIndex } = this.#core;
@@ -140,7 +141,7 @@ export class Replica<Result> {
     return role === 'leader' && membership.members.some((one) => one.role === 'voter' && one.id !== id);
   }
 
-  /** Something is under way that goes on with the next tick. */
+  /** True if pending work needs the next tick. */
   get #isRestless(): boolean {
     return (
       this.#inbox.length > 0 ||
@@ -155,14 +156,14 @@ export class Replica<Result> {
     );
   }
 
-  /** Only in turns with a tick: usually the next batch is written before that, and the mark goes with it at less cost. */
+  /** Marks the log's end only in turns with a tick. Usually the next batch is written before that, and carries the mark more cheaply. */
   #markEnd(): void {
     if (!this.#hasTicked) return;
     this.#hasTicked = false;
     this.#parts.store.markEnd();
   }
 
-  /** One turn's share of what has come in, in that order. What is left comes before all that comes now. */
+  /** Processes queued inputs in order until the turn's time is used up. The rest stay ahead of newer inputs. */
   #takeInbox(): void {
     const inbox = this.#inbox;
     this.#inbox = [];
@@ -182,7 +183,7 @@ export class Replica<Result> {
         this.#tick();
         return;
       case 'frame':
-        // What an earlier process of that name has sent must not be taken for words of the present one.
+        // Ignore frames that an earlier process with the same name sent.
         if (input.folderId === this.#parts.peers.speaking(input.from))
           this.#takeFrame(input.from, input.bytes);
         return;
@@ -191,7 +192,7 @@ export class Replica<Result> {
         this.runner.step(input);
         return;
       case 'peer-connected':
-        // What was on its way over the old connection may be gone.
+        // Frames in flight on the old connection may be lost.
         if (input.peer === this.#core.leader) this.own.doubt();
         this.snapshots.reconnected(input.peer);
         this.room.greet(input.peer);
@@ -243,7 +244,7 @@ export class Replica<Result> {
       this.#parts.observer({ kind: 'bad-frame', from, why: error.message });
       return;
     }
-    // A node that only asks to be elected follows no leader and serves no client.
+    // A pre-vote is no sign of life, because its sender follows no leader and serves no client.
     if (frame.kind !== 'raft' || frame.message.kind !== 'pre-vote') this.leadership.heard(from);
     switch (frame.kind) {
       case 'raft':
@@ -260,7 +261,7 @@ export class Replica<Result> {
         this.own.refused(from, frame.refusal);
         return;
       case 'first-entry':
-        // This node has it.
+        // This node already has the first entry.
         return;
       case 'cluster':
         this.news.heard(from, frame.news);
@@ -286,7 +287,7 @@ export class Replica<Result> {
     if (received.kind === 'append-entries' && !this.#hasTaken(message)) this.#parts.memory?.takeBackLast();
   }
 
-  /** Whether the log goes on with any of its entries. A node that takes none, because its disk is full, may be sent them again for days. */
+  /** Whether the log now ends with this message's entries. A node with a full disk accepts none, and may receive them again for days. */
   #hasTaken(message: Message | null): boolean {
     const last = message?.kind === 'append-entries' ? message.entries.at(-1) : undefined;
     const { log } = this.#core;
@@ -294,7 +295,7 @@ export class Replica<Result> {
     return log.entryAt(last.index) === last;
   }
 
-  /** What the core asks for beside the disk and the network: at once, as effects keep their order. */
+  /** Carries out an effect that needs neither disk nor network. It runs at once, to keep effects in order. */
   carryOut(effect: OtherEffect): void {
     switch (effect.kind) {
       case 'read-ready':
@@ -336,13 +337,13 @@ export class Replica<Result> {
     }
   }
 
-  /** Learners do not count. A node that votes alone keeps its identity whatever its disk has lost, or no node would be left to lead. */
+  /** Stores the voters in the folder. A sole voter keeps its identity whatever its disk has lost, or no node would be left to lead. */
   #noteVoters(membership: Membership): void {
     const voters = votersOf(membership);
     if (voters.length > 0) this.#parts.rememberVoters?.(voters);
   }
 
-  /** Whether the cluster knows this node by its folder. */
+  /** Reports a change of standing, which is whether the cluster recognizes this node's folder. */
   #tellStanding(): void {
     const { standing } = this.#core;
     if (standing === this.#standing) return;
@@ -353,14 +354,14 @@ export class Replica<Result> {
     this.#parts.observer(standing === 'voting' ? { kind: 'readmitted' } : { kind: 'recovering', why });
   }
 
-  /** Brings this node's own commands to the leader, be it this very node. */
+  /** Sends this node's commands or incarnation request to the leader, which may be this node. */
   sayToLeader(leader: NodeId, word: OwnWord): void {
     if (leader !== this.#parts.id) this.runner.send(leader, word);
     else if (word.kind === 'commands') this.leadership.commands(leader, word.batch);
     else this.leadership.incarnation(leader, word.payload);
   }
 
-  /** As the leader: tells a node that its commands were not taken. */
+  /** On the leader, reports to a node that its commands were refused. */
   refuse(to: NodeId, reason: RefusalReason, incarnation: Incarnation, expected: number): void {
     const refusal = { reason, incarnation, expected };
     if (to === this.#parts.id) this.own.refused(to, refusal);
@@ -386,25 +387,25 @@ export class Replica<Result> {
   }
 }
 
-/** How a node leaves: it hands leadership over, lets its commands settle, ends its own incarnation. */
+/** The phases of a graceful stop. The node transfers leadership, waits for its commands to settle, and ends its incarnation. */
 type StopPhase = 'handing-over' | 'settling' | 'ending' | 'stopped';
 
-/** How far a leaving node has come. */
+/** The progress of a stopping node. */
 interface StopFacts {
   /** It leads other voters, one of which could take over. */
   readonly leadsOthers: boolean;
-  /** Nothing of its own waits or is on its way. */
+  /** None of its commands is queued or in flight. */
   readonly settled: boolean;
   /** Its incarnation is over. */
   readonly ended: boolean;
 }
 
-/** What is to be done next, if anything, unless it is being done already. A transfer that failed is worth another. */
+/** The next action of a stop, unless it is already in progress. A failed transfer is retried. */
 type StopWish = 'transfer' | 'farewell' | 'nothing';
 
 const ORDER: readonly StopPhase[] = ['handing-over', 'settling', 'ending', 'stopped'];
 
-/** The steps of a graceful stop, each with a deadline in ticks: a node that cannot leave in good order leaves all the same. */
+/** Tracks the phases of a graceful stop. Each phase has a deadline in ticks, so a node that cannot stop cleanly still stops. */
 class Stopping {
   readonly #ticksPerPhase: number;
   #phase: StopPhase = 'handing-over';
@@ -424,7 +425,7 @@ class Stopping {
     if (this.#ticksLeft <= 0) this.#next();
   }
 
-  /** Goes on as far as the facts allow, and says what would help. */
+  /** Skips the completed phases, and returns the action that the current one needs. */
   advance({ leadsOthers, settled, ended }: StopFacts): StopWish {
     if (this.#phase === 'handing-over' && !leadsOthers) this.#next();
     if (this.#phase === 'settling' && settled) this.#next();
@@ -433,7 +434,7 @@ class Stopping {
     return this.#phase === 'handing-over' ? 'transfer' : 'nothing';
   }
 
-  /** This step is done, or its time is up. */
+  /** Moves to the next phase, because this one is done or has timed out. */
   #next(): void {
     this.#phase = ORDER[ORDER.indexOf(this.#phase) + 1] ?? 'stopped';
     this.#ticksLeft = this.#ticksPerPhase;

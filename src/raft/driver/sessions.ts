@@ -7,30 +7,30 @@ import type { ReplicaParts } from './make-replica.ts';
 import type { Replica } from './replica.ts';
 import type { Submitter } from './submitter.ts';
 
-/** What the log remembers of one node, so that each of its commands takes effect exactly once: two numbers. */
+/** The replicated record of one node that makes each of its commands take effect exactly once. */
 export interface Session {
-  /** Grows by one with every new process of the node, and when its process is ended by the others. 0 before the first. */
+  /** Increases by one when a new process of the node starts, and when the other nodes end its incarnation. 0 before the first. */
   readonly incarnation: Incarnation;
-  /** Which process holds it: its random nonce, or `ENDED`. */
+  /** The random nonce of the process that holds the incarnation, or `ENDED`. */
   readonly nonce: Nonce;
-  /** The number of its last applied command; the next one is one higher. */
+  /** The sequence number of the node's last applied command. */
   readonly lastSeq: number;
 }
 
 const NONE: Session = { incarnation: 0, nonce: ENDED, lastSeq: 0 };
 
-/** How a batch stands to a session. */
+/** Where a batch lies relative to its session's next sequence number. */
 type BatchStanding =
   | { readonly kind: 'next' }
-  /** It begins with commands that are known already; from this number on it is new. */
+  /** The batch begins with duplicates. Its new commands start at `from`. */
   | { readonly kind: 'overlaps'; readonly from: number }
   | { readonly kind: 'known' }
   | { readonly kind: 'gap'; readonly expected: number }
   | { readonly kind: 'wrong-incarnation'; readonly current: Session };
 
 /**
- * The sessions of all nodes. One table is part of the replicated state (what has been applied); a leader keeps a
- * second one at its intake, which runs ahead by what is in its log and not yet applied.
+ * The sessions of all nodes. One table is part of the replicated state and reflects the applied entries. A leader keeps a second one in
+ * `LeaderIntake`, which also reflects the entries that are not applied yet.
  */
 export class Sessions {
   readonly #byNode = new Map<NodeId, Session>();
@@ -39,6 +39,7 @@ export class Sessions {
     return this.#byNode.get(node) ?? NONE;
   }
 
+  /** Classifies a batch against its node's session. */
   standing(batch: CommandBatch): BatchStanding {
     const session = this.get(batch.node);
     if (session.incarnation !== batch.incarnation || session.nonce === ENDED)
@@ -49,7 +50,7 @@ export class Sessions {
     return batch.firstSeq + batch.count > expected ? { kind: 'overlaps', from: expected } : { kind: 'known' };
   }
 
-  /** Notes that the batch's new commands have been taken. Does nothing if none of them is the next. */
+  /** Advances the session to the batch's last command. Does nothing unless the batch contains the next expected command. */
   advance(batch: CommandBatch): void {
     const standing = this.standing(batch);
     if (standing.kind !== 'next' && standing.kind !== 'overlaps') return;
@@ -57,7 +58,7 @@ export class Sessions {
     this.#byNode.set(batch.node, { incarnation, nonce, lastSeq: batch.firstSeq + batch.count - 1 });
   }
 
-  /** Compare-and-set: the new incarnation begins only if it names the one that it replaces. Returns whether it did. */
+  /** Compare-and-set. Starts a new incarnation only if `payload.replaces` is the current one, and returns whether it did. */
   replace(payload: IncarnationPayload): boolean {
     const session = this.get(payload.node);
     if (session.incarnation !== payload.replaces) return false;
@@ -69,7 +70,7 @@ export class Sessions {
     return true;
   }
 
-  /** The table as `entries` gave it. */
+  /** Rebuilds a table from the result of `entries`. */
   static of(entries: readonly (readonly [NodeId, Session])[]): Sessions {
     const table = new Sessions();
     for (const [node, session] of entries) table.#byNode.set(node, session);
@@ -93,15 +94,15 @@ export type OwnWord =
   | { readonly kind: 'commands'; readonly batch: CommandBatch }
   | { readonly kind: 'incarnation'; readonly payload: IncarnationPayload };
 
-/** A large command gets an election timeout for each so many bytes before it is sent again: copies would only queue up behind it. */
+/** A large command gets one election timeout per this many bytes before it is resent. Earlier copies would only queue behind it. */
 const BYTES_PER_TIMEOUT = 256 * 1024;
 
-/** How many ticks to leave a leader alone that could not take our commands: at first so many, then twice as many each time. */
+/** The initial backoff after the leader refuses this node's commands. It doubles with each refusal. */
 const FIRST_HOLD_TICKS = 2;
 
 /**
- * This node's own commands on their way into the log, and back to those who wait for them: under which incarnation, what to send next, and when to send again. Every
- * doubt leads to the same thing: from the first command that was not seen applied, in order.
+ * Sends this node's commands to the leader under its current incarnation, and delivers their results to the listener. Whenever a send may have been
+ * lost, it resends in order from the first command that it has not seen applied.
  */
 export class OwnSession<Result> implements ApplyVisitor<Result> {
   readonly #replica: Replica<Result>;
@@ -110,13 +111,13 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   readonly #listener: LogListener<Result>;
   readonly #submitter: Submitter;
   readonly #own: OwnIncarnation;
-  /** Without progress for so long, what was sent may have been lost. */
+  /** After this many ticks without progress, the commands in flight are presumed lost. */
   readonly #doubtTicks: number;
   #holdTicks = 0;
   #nextHoldTicks = FIRST_HOLD_TICKS;
   #ticksWithoutProgress = 0;
   #progressSeq = 0;
-  /** The gap that was filled last: late refusals of the same one say nothing new. */
+  /** The start of the last gap that was resent. Late refusals for the same gap are ignored. */
   #filledGap: number | null = null;
 
   constructor(replica: Replica<Result>, parts: ReplicaParts<Result>) {
@@ -133,7 +134,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     return this.#own.current;
   }
 
-  /** Nothing waits, nothing is on its way. */
+  /** True if no command is queued or in flight. */
   get settled(): boolean {
     return this.#submitter.unsettled === 0;
   }
@@ -150,7 +151,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     if (this.#ticksWithoutProgress >= timeouts * this.#doubtTicks) this.doubt();
   }
 
-  /** A new leader, a new connection, silence: what was sent may be lost. */
+  /** Presumes the commands in flight lost, so that they are resent. Called on a role change, a new connection or a timeout. */
   doubt(): void {
     this.#submitter.doubt();
     this.#holdTicks = 0;
@@ -171,12 +172,12 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     this.#nextHoldTicks = Math.min(this.#doubtTicks, this.#nextHoldTicks * 2);
   }
 
-  /** Sends the leader what this node wants in the log. `leaving`: a node that leaves begins no incarnation any more. */
+  /** Sends pending commands and incarnation requests to the leader. A node that is `leaving` requests no new incarnation. */
   speak(state: 'staying' | 'leaving'): void {
     const { core, applier, program, scheduleLater } = this.#parts;
     const { leader } = core;
     if (leader === null) return;
-    // A replica that lags would name an incarnation long replaced; and nothing can be its own before it has one.
+    // A lagging replica would ask to replace an outdated incarnation. Without an incarnation, it has no commands to send either.
     const lags = applier.appliedIndex < core.commitIndex || core.commitIndex === 0;
     if (this.incarnation === null && (lags || state === 'leaving')) return;
     const nonce = this.#own.ask();
@@ -205,7 +206,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     this.#replica.sayToLeader(leader, { kind: 'incarnation', payload });
   }
 
-  /** The replica has jumped to a snapshot, in which this node's session may be another one. */
+  /** Called after a snapshot is installed. This node's session may be different in the snapshot. */
   jumped(): void {
     const { incarnation, nonce, lastSeq } = this.#parts.applier.sessions.get(this.#id);
     const change = this.#own.jumpedTo(incarnation, nonce);
@@ -214,7 +215,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
       return;
     }
     if (change === 'ended') {
-      // What had a number may have been applied before the end; the rest had not even been handed out.
+      // Numbered commands may have been applied before the incarnation ended. The others were never sent.
       const lost = this.#submitter.numbered;
       const voided = this.#submitter.end().slice(lost.length);
       for (const id of lost) this.#listener.lost(id);
@@ -223,19 +224,19 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     this.#tellChange(change, incarnation);
   }
 
-  /** A command of some node was applied: that node is told at once. If it is ours, its caller is told. */
+  /** Called for every applied command. Notifies the submitting node at once, and reports this node's own results to the listener. */
   command(node: NodeId, incarnation: Incarnation, seq: number, index: LogIndex, result: Result): void {
     this.#replica.runner.concern(node);
     if (node !== this.#id || incarnation !== this.#own.current) return;
     this.#listener.applied(this.#submitter.applied(seq), index, result);
   }
 
-  /** The log says that a node's incarnation changed. */
+  /** Called when an applied entry changes a node's incarnation. */
   incarnationChanged(node: NodeId, incarnation: Incarnation, nonce: Nonce): void {
     if (nonce === ENDED) this.#parts.observer({ kind: 'incarnation-ended', node, incarnation });
     if (node !== this.#id) return;
     const change = this.#own.changed(incarnation, nonce);
-    // Nothing that was submitted under it and not applied ever will be.
+    // The ended incarnation's unapplied commands will never be applied.
     if (change === 'ended') for (const id of this.#submitter.end()) this.#listener.voided(id);
     this.#tellChange(change, incarnation);
   }
@@ -266,12 +267,12 @@ type Phase =
   | { readonly kind: 'wanted'; readonly ticksUntilAsking: number }
   | { readonly kind: 'live'; readonly incarnation: Incarnation };
 
-/** What an applied change of this node's incarnation means to its process. */
+/** How an applied change of this node's incarnation affects this process. */
 type OwnChange = 'began' | 'ended' | 'not-ours';
 
 /**
- * This process's own incarnation: asked for until it is granted, and asked for anew when the others have ended it.
- * Each attempt to begin has a nonce of its own, so what an earlier process asked for is never taken for ours.
+ * Tracks this process's incarnation. Requests one until it is granted, and again after the other nodes end it. Each new incarnation has its own
+ * nonce, so a request from an earlier process is never mistaken for this one's.
  */
 class OwnIncarnation {
   readonly #retryTicks: number;
@@ -295,21 +296,21 @@ class OwnIncarnation {
     }
   }
 
-  /** The nonce to ask with now, or null if there is nothing to ask, or if the last question may still be answered. */
+  /** Returns the nonce to request an incarnation with, or null if none is needed or the last request has not timed out. */
   ask(): Nonce | null {
     if (this.#phase.kind !== 'wanted' || this.#phase.ticksUntilAsking > 0) return null;
     this.#phase = { kind: 'wanted', ticksUntilAsking: this.#retryTicks };
     return this.#nonce;
   }
 
-  /** The log says that this node's incarnation is now this one. */
+  /** Called when an applied entry changes this node's incarnation. */
   changed(incarnation: Incarnation, nonce: Nonce): OwnChange {
     if (nonce === this.#nonce && this.#phase.kind === 'wanted') {
       this.#phase = { kind: 'live', incarnation };
       return 'began';
     }
     if (this.#phase.kind !== 'live') {
-      // Another incarnation took the place that we had asked for: ask again at once, naming the newer one.
+      // Another incarnation won the compare-and-set. Retry at once against the newer one.
       this.#phase = { kind: 'wanted', ticksUntilAsking: 0 };
       return 'not-ours';
     }
@@ -318,7 +319,7 @@ class OwnIncarnation {
     return 'ended';
   }
 
-  /** This node's replica jumped ahead, to where its incarnation is this one. What happened on the way was not seen. */
+  /** Called with this node's incarnation in an installed snapshot. The changes before the snapshot were not observed. */
   jumpedTo(incarnation: Incarnation, nonce: Nonce): OwnChange | 'still-ours' {
     const { current } = this;
     if (nonce === this.#nonce) return current === null ? this.changed(incarnation, nonce) : 'still-ours';

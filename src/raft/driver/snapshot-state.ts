@@ -9,10 +9,10 @@ import { MAX_PIECE_BYTES } from '../storage/snapshot-file.ts';
 import { Sessions, type Session } from './sessions.ts';
 import { nameValue } from '../../base/arguments.ts';
 
-/** Made for the disk in one turn, as far as there is time. A turn for each piece would cost more than the pieces: it does little of everything else. */
+/** Bytes of snapshot pieces produced per turn, if time allows. With one piece per turn, the turns would cost more than the pieces. */
 const WRITE_BYTES = 256 * 1024;
 
-/** The replicated state as it was at one moment, in pieces: the driver's own head first. */
+/** The replicated state at one moment, in pieces. The driver's `SnapshotHead` comes first. */
 export interface FrozenReplica {
   readonly meta: SnapshotMeta;
   readonly pieces: Iterator<Uint8Array, undefined>;
@@ -24,20 +24,20 @@ interface SnapshotTakerParts {
   readonly nowMs: () => number;
   readonly taken: (stored: StoredSnapshot, tookMs: number) => void;
   readonly failed: (why: string) => void;
-  /** The disk has taken what it was given: there is more to do. */
+  /** Schedules a turn when the next pieces can be written. */
   readonly schedule: () => void;
 }
 
 interface Taking extends FrozenReplica {
   readonly writer: SnapshotWriter;
   readonly startedMs: number;
-  /** The disk has pieces, or the closing, in its hands. */
+  /** True while a write or the final close is in progress. */
   busy: boolean;
 }
 
 /**
- * Writes a snapshot of this node's own state, while commands go on: it stands for the moment at which it was frozen. A few pieces
- * at a time, and the next only when the disk has taken them, so neither the turns nor the disk are kept from their work for long.
+ * Writes a snapshot of this node's frozen state while commands continue to be applied. It writes a few pieces at a time and waits for each write, so
+ * it blocks neither the turns nor the disk for long.
  */
 export class SnapshotTaker {
   readonly #parts: SnapshotTakerParts;
@@ -51,7 +51,7 @@ export class SnapshotTaker {
     return this.#taking !== null;
   }
 
-  /** Begins, unless one is being taken: there are never two at once. `freeze` is called only if this one is. */
+  /** Starts a snapshot. If one is already being taken, does nothing and does not call `freeze`. */
   begin(freeze: () => FrozenReplica): void {
     if (this.#taking !== null) return;
     this.#survivingMachine(() => {
@@ -62,7 +62,7 @@ export class SnapshotTaker {
     });
   }
 
-  /** The next pieces, if the disk is ready for them. */
+  /** Writes the next pieces, unless a write is in progress. */
   turn(): void {
     const taking = this.#taking;
     if (taking === null || taking.busy) return;
@@ -70,7 +70,7 @@ export class SnapshotTaker {
     this.#survivingMachine(() => this.#writeNext(taking));
   }
 
-  /** The log still has everything, so a state machine that cannot give a snapshot does not stop the replica. */
+  /** Runs `work`, and fails only the snapshot if the state machine throws. The replica can continue, because the log is still complete. */
   #survivingMachine(work: () => void): void {
     try {
       work();
@@ -92,13 +92,13 @@ export class SnapshotTaker {
       });
   }
 
-  /** What was begun is of no use: a leader's snapshot, which reaches further, is on its way. */
+  /** Discards the snapshot in progress, for example because the leader is sending a newer one. */
   abandon(): void {
     this.#taking?.writer.abandon();
     this.#taking = null;
   }
 
-  /** This piece and those that follow, as many as one write takes and there is time for. */
+  /** Yields `first` and the following pieces, until one write is full or the turn's time is used up. */
   *#piecesFrom(first: Uint8Array, taking: Taking): Generator<Uint8Array> {
     let bytes = 0;
     for (let piece: Uint8Array | undefined = first; piece !== undefined; piece = nextPiece(taking)) {
@@ -135,7 +135,7 @@ function fromMachine<T>(call: () => T): T {
 
 const nextPiece = ({ pieces }: Taking): Uint8Array | undefined => fromMachine(() => pieces.next().value);
 
-/** A whole state, read and built aside; `swap` puts the state machine into it. */
+/** A fully loaded state that is not in use yet. `swap` switches the state machine to it. */
 export interface LoadedSnapshot {
   readonly stored: StoredSnapshot;
   readonly head: SnapshotHead;
@@ -149,7 +149,7 @@ interface SnapshotLoaderParts<Result> {
   readonly program: Program;
   readonly time: Pick<TurnTime, 'mayDoMore'>;
   readonly nowMs: () => number;
-  /** Pieces have been read: there is more to do. */
+  /** Schedules a turn when there are pieces to process. */
   readonly schedule: () => void;
 }
 
@@ -161,15 +161,15 @@ interface Loading {
   readonly headReader: SnapshotHeadReader;
   readonly joiner: PieceJoiner;
   head: SnapshotHead | null;
-  /** Pieces that the next turns look at. */
+  /** Pieces that wait to be processed. */
   waiting: Uint8Array[];
-  /** What the disk gave after those: pieces, the end, or why not. */
+  /** The result of the following read. Null `pieces` without an error mean the end of the file. */
   arrived: { readonly error: Error | null; readonly pieces: readonly Uint8Array[] | null } | null;
 }
 
 /**
- * Brings a stored snapshot back, some pieces a turn, so that heartbeats go on meanwhile. The state is built beside the one that stands,
- * and takes its place all at once (Figure 13, rule 8).
+ * Loads a stored snapshot a few pieces per turn, so that heartbeats continue. The new state is built beside the current one, and replaces it in one
+ * step (Figure 13, rule 8).
  */
 export class SnapshotLoader<Result> {
   readonly #parts: SnapshotLoaderParts<Result>;
@@ -183,7 +183,7 @@ export class SnapshotLoader<Result> {
     return this.#loading !== null;
   }
 
-  /** Begins; one that was begun before is dropped: the newer one covers it. */
+  /** Starts loading. Drops a load in progress, which the newer snapshot supersedes. */
   begin(stored: StoredSnapshot): void {
     this.#loading?.reader.close();
     const loading: Loading = {
@@ -201,7 +201,10 @@ export class SnapshotLoader<Result> {
     this.#next(loading);
   }
 
-  /** Looks at the next pieces, if there are any. Returns the whole once it is all here. Throws if the snapshot cannot be read, `VersionError` if a later program wrote it: the node must stop. */
+  /**
+   * Processes the next pieces, and returns the snapshot once it is complete. Throws if it cannot be read (`VersionError` if a later release wrote
+   * it), and the node must then stop.
+   */
   turn(): LoadedSnapshot | null {
     const loading = this.#loading;
     if (loading === null) return null;
@@ -212,7 +215,7 @@ export class SnapshotLoader<Result> {
       if (arrived.pieces === null) return this.#derive(loading) === 'done' ? this.#finish(loading) : null;
       loading.arrived = null;
       loading.waiting = [...arrived.pieces];
-      // The disk reads the next ones meanwhile.
+      // Read the next pieces while these are processed.
       this.#next(loading);
     }
     this.#lookAt(loading);
@@ -220,7 +223,7 @@ export class SnapshotLoader<Result> {
     return null;
   }
 
-  /** One piece, and as many more as there is time for. */
+  /** Processes at least one piece, and more while the turn has time. */
   #lookAt(loading: Loading): void {
     do {
       const piece = loading.waiting.shift();
@@ -233,7 +236,7 @@ export class SnapshotLoader<Result> {
     } while (this.#parts.time.mayDoMore);
   }
 
-  /** One step, and as many more as there is time for. */
+  /** Runs at least one step of `restore.derive`, and more while the turn has time. */
   #derive({ head, restore }: Loading): 'more' | 'done' {
     if (head === null) return 'done';
     while (restore.derive?.() === 'more') {
@@ -244,7 +247,7 @@ export class SnapshotLoader<Result> {
     return 'done';
   }
 
-  /** Before the state machine sees any of it: what a later program wrote may mean anything to it. */
+  /** Checks the versions before the state machine gets any piece, because it could misread a later release's data. */
   #readHead({ headReader }: Loading, piece: Uint8Array): SnapshotHead | null {
     const { versions, whole } = headReader.add(piece);
     assertReadable(this.#parts.program, versions);
@@ -268,7 +271,7 @@ export class SnapshotLoader<Result> {
   }
 }
 
-/** The driver's share of a snapshot, its first pieces; the state machine's follow. Index, term, cluster time and membership are in its meta. */
+/** The driver's part of a snapshot, stored before the state machine's pieces. Index, term, cluster time and membership are in `SnapshotMeta`. */
 export interface SnapshotHead {
   readonly versions: Versions;
   readonly sessions: Sessions;
@@ -277,10 +280,10 @@ export interface SnapshotHead {
 type SessionOfNode = readonly [NodeId, Session];
 
 const FORMAT = 1;
-/** Bytes of the sessions in one piece, and of what stands between them: the rest of the piece needs little. */
+/** The most bytes of sessions in one piece, including separators. The margin is for the other fields. */
 const SESSION_BYTES = MAX_PIECE_BYTES - 1_024;
 
-/** As JSON: it is small (some 100 bytes for each node that ever was a member), one piece unless hundreds of nodes have been. */
+/** Encodes the head as JSON. It takes about 100 bytes per past or present member, so one piece holds hundreds of nodes. */
 export function encodeSnapshotHead({ versions, sessions }: SnapshotHead): readonly Uint8Array[] {
   const shares = sharesOf(sessions.entries());
   return shares.map((sessions, place) => {
@@ -289,7 +292,7 @@ export function encodeSnapshotHead({ versions, sessions }: SnapshotHead): readon
   });
 }
 
-/** Cut where a piece would become too large. */
+/** Splits the sessions into groups that each fit into one piece. */
 function sharesOf(sessions: readonly SessionOfNode[]): readonly (readonly SessionOfNode[])[] {
   const shares: SessionOfNode[][] = [[]];
   let bytes = 0;
@@ -305,11 +308,11 @@ function sharesOf(sessions: readonly SessionOfNode[]): readonly (readonly Sessio
   return shares;
 }
 
-/** Reads the first pieces of a snapshot, until the head is whole. */
+/** Reads the first pieces of a snapshot until the head is complete. */
 export class SnapshotHeadReader {
   readonly #sessions: SessionOfNode[] = [];
 
-  /** Takes the next piece; `whole` is null as long as more belong to the head. Throws `CodecError`. */
+  /** Adds the next piece. `whole` is null until the head is complete. Throws `CodecError`. */
   add(piece: Uint8Array): { readonly versions: Versions; readonly whole: SnapshotHead | null } {
     const { writes, behaviour, sessions, more } = decodePiece(piece);
     this.#sessions.push(...sessions);
@@ -352,8 +355,8 @@ const isCount = (value: unknown): value is number => Number.isSafeInteger(value)
 const isNonce = (value: unknown): value is Nonce => typeof value === 'string' && NONCE.test(value);
 
 /*
- * A state machine gives its state in pieces of any size; a stored piece has at most 64 KiB. A larger one is stored as an announcement, which says how long it is,
- * and as many parts as it takes. So is one that looks like an announcement itself. All others are stored as they are, as in releases that knew no others.
+ * A state machine yields pieces of any size, but a stored piece has at most 64 KiB. A larger piece is stored as an announcement of its length,
+ * followed by its parts. So is a piece that itself looks like an announcement. All other pieces are stored unchanged, as in earlier releases.
  */
 const MARK = new TextEncoder().encode('conclave: parts\n');
 const ANNOUNCEMENT_BYTES = MARK.byteLength + 8;
@@ -361,7 +364,7 @@ const ANNOUNCEMENT_BYTES = MARK.byteLength + 8;
 const isMarked = (piece: Uint8Array): boolean =>
   piece.byteLength === ANNOUNCEMENT_BYTES && MARK.every((byte, at) => piece[at] === byte);
 
-/** The pieces of a state machine as they are stored. Throws `TypeError` for what is no piece. */
+/** Converts a state machine's pieces to stored pieces. Throws `TypeError` if one is not a `Uint8Array`. */
 export function* storedPieces(pieces: Iterator<Uint8Array, unknown>): Generator<Uint8Array, undefined> {
   for (let next = pieces.next(); next.done !== true; next = pieces.next()) {
     const piece = next.value;
@@ -380,11 +383,11 @@ export function* storedPieces(pieces: Iterator<Uint8Array, unknown>): Generator<
   return undefined;
 }
 
-/** Puts the parts of large pieces together again. */
+/** Reassembles the large pieces that `storedPieces` split. */
 export class PieceJoiner {
   #large: { readonly bytes: Uint8Array; filled: number } | null = null;
 
-  /** Takes the next stored piece. Returns one of the state machine's, or null if more of it follows. Throws `CodecError`. */
+  /** Adds the next stored piece. Returns a state machine piece, or null if more parts follow. Throws `CodecError`. */
   add(stored: Uint8Array): Uint8Array | null {
     const large = this.#large;
     if (large === null) {
@@ -401,7 +404,7 @@ export class PieceJoiner {
     return large.bytes;
   }
 
-  /** Throws `CodecError` if a piece has begun and is not whole. */
+  /** Throws `CodecError` if a large piece is incomplete. */
   end(): void {
     if (this.#large !== null) throw new CodecError('a snapshot ends in the middle of a piece');
   }

@@ -18,7 +18,7 @@ interface Transfer {
   readonly sender: SnapshotSender;
   readonly file: SnapshotFile;
   readonly startedMs: number;
-  /** Bytes are on their way from the disk. */
+  /** True while a disk read is in progress. */
   reading: boolean;
 }
 
@@ -29,28 +29,28 @@ interface SnapshotOutboxParts {
   readonly nowMs: () => number;
   readonly schedule: () => void;
   readonly send: (to: NodeId, chunk: SnapshotChunk) => void;
-  /** This one did not get through. */
+  /** Called when a transfer has failed. */
   readonly gaveUp: (to: NodeId) => void;
-  /** The file cannot be relied on any more, and is not sent again. */
+  /** Called when the file cannot be read. It is not sent again. */
   readonly damaged: (stored: StoredSnapshot, why: string) => void;
-  /** Whether that was said of it. */
+  /** Whether the snapshot was reported as `damaged`. */
   readonly isDamaged: (stored: StoredSnapshot) => boolean;
 }
 
-/** A leader's snapshots on their way to followers (§7): one a follower, read from the disk as the follower takes them. */
+/** Sends a leader's snapshots to followers (§7). Each follower has at most one transfer, which reads from disk as it is acknowledged. */
 export class SnapshotOutbox {
   readonly #parts: SnapshotOutboxParts;
   readonly #transfers = new Map<NodeId, Transfer>();
-  /** Followers whose snapshot has arrived, and for how many ticks more the log stays for them to catch up with. */
+  /** Followers that have received their snapshot, with the ticks for which the log is still kept for them to catch up. */
   readonly #arrived = new Map<NodeId, number>();
-  /** Followers that did not take the last one in time: told once, however often it is tried. */
+  /** Followers whose last transfer timed out. This is reported once, however often the transfer is retried. */
   readonly #late = new Set<NodeId>();
 
   constructor(parts: SnapshotOutboxParts) {
     this.#parts = parts;
   }
 
-  /** Begins to send the newest snapshot to a follower, in place of one that was on its way to it. */
+  /** Starts sending the newest snapshot to a follower, replacing any transfer in progress. */
   begin(to: NodeId, term: Term, meta: SnapshotMeta): void {
     this.#end(to);
     const { store, settings, nowMs, schedule, gaveUp, isDamaged } = this.#parts;
@@ -69,8 +69,8 @@ export class SnapshotOutbox {
   }
 
   /**
-   * Up to where the log may be dropped, at most `wanted`: what follows a snapshot that is on its way is needed, and for a while what
-   * follows one that has arrived. Otherwise a follower under load would be sent one snapshot after the other.
+   * Returns the index up to which the log may be dropped, at most `wanted`. The entries after a snapshot are kept during its transfer and for a while
+   * afterwards. Otherwise a follower under load would need one snapshot after another.
    */
   mayDropUpTo(wanted: number, peers: Raft['peers']): number {
     const sent = [...this.#transfers.values()].map(({ sender }) => sender.index);
@@ -80,19 +80,19 @@ export class SnapshotOutbox {
 
   progress(from: NodeId, progress: SnapshotProgress): void {
     const sender = this.#transfers.get(from)?.sender;
-    // An answer of a later term is for the core to hear, in its own words.
+    // Ignore a response from another term. The core learns of a later term from Raft's own messages.
     if (sender === undefined || progress.term !== sender.term) return;
     sender.progress(progress);
     this.#parts.schedule();
   }
 
-  /** What was on its way over an older connection is lost. */
+  /** Resends the chunks that were in flight on the old connection. */
   reconnected(peer: NodeId): void {
     this.#transfers.get(peer)?.sender.resend();
     this.#parts.schedule();
   }
 
-  /** `caughtUp`: followers that have everything committed. What is due to be sent again is sent by the `turn` in which the tick is taken. */
+  /** `caughtUp` returns whether a follower has all committed entries. Due resends are sent by the `turn` that processes this tick. */
   tick(caughtUp: (peer: NodeId) => boolean): void {
     for (const { sender } of this.#transfers.values()) sender.tick();
     for (const [peer, ticks] of this.#arrived) {
@@ -101,7 +101,7 @@ export class SnapshotOutbox {
     }
   }
 
-  /** Goes on with every transfer, except those that the core no longer waits for. */
+  /** Advances every transfer, and ends those that the core no longer waits for. */
   turn(wanted: (peer: NodeId) => boolean): void {
     for (const [to, transfer] of this.#transfers) {
       if (!wanted(to)) {
@@ -117,7 +117,7 @@ export class SnapshotOutbox {
     }
   }
 
-  /** This node leads no longer. */
+  /** Ends all transfers when this node stops being leader. */
   endAll(): void {
     for (const to of this.#transfers.keys()) this.#end(to);
     this.#arrived.clear();
@@ -164,15 +164,15 @@ export class SnapshotOutbox {
   }
 }
 
-/** Bytes of the file to send next. */
+/** The range of the file to send next. */
 interface ChunkWish {
   readonly offset: number;
   readonly bytes: number;
 }
 
 /**
- * One snapshot on its way from a leader to one follower (§7): which bytes to send, and when to give up. It keeps one file for its
- * whole life, so chunks of two files never mix; a newer snapshot is another transfer. Without I/O.
+ * Tracks one snapshot transfer to one follower (§7), without I/O. Decides which bytes to send and when to give up. It sends a single file, so chunks
+ * of two files never mix. A newer snapshot needs a new transfer.
  */
 export class SnapshotSender {
   readonly to: NodeId;
@@ -180,9 +180,9 @@ export class SnapshotSender {
   readonly index: LogIndex;
   readonly file: SnapshotFileId;
   readonly #settings: SnapshotSettings;
-  /** The follower has everything before this. */
+  /** The number of bytes that the follower has acknowledged. */
   #received = 0;
-  /** Everything before this was sent. */
+  /** The number of bytes sent. */
   #sent = 0;
   #ticks = 0;
   #ticksStanding = 0;
@@ -201,18 +201,18 @@ export class SnapshotSender {
     this.#settings = settings;
   }
 
-  /** What to send now, or null: all is sent, or so much is on its way that an answer must come first. */
+  /** Returns the next range to send, or null if everything is sent or the window is full. */
   next(): ChunkWish | null {
     const room = this.#settings.windowBytes - (this.#sent - this.#received);
     const bytes = Math.min(this.#settings.chunkBytes, this.file.bytes - this.#sent);
-    // At least one chunk is on its way, however small the window.
+    // One chunk may always be in flight, however small the window.
     if (bytes <= 0 || (room < bytes && this.#sent > this.#received)) return null;
     const wish = { offset: this.#sent, bytes };
     this.#sent += bytes;
     return wish;
   }
 
-  /** The follower says how far it has come. Less than before: it began anew, and so does this. */
+  /** Records the follower's progress. A lower value than before means that it has restarted, so sending rewinds too. */
   progress({ file, received }: SnapshotProgress): void {
     if (!isSameFile(file, this.file)) return;
     if (received > this.#received) {
@@ -224,7 +224,7 @@ export class SnapshotSender {
     this.#sent = Math.max(this.#sent, received);
   }
 
-  /** What was on its way may be lost: it goes out again from where the follower is known to stand. */
+  /** Rewinds to the last acknowledged offset, because the chunks in flight may be lost. */
   resend(): void {
     this.#sent = this.#received;
     this.#ticksSinceResend = 0;
@@ -237,31 +237,31 @@ export class SnapshotSender {
     if (this.#ticksSinceResend >= this.#settings.resendTicks) this.resend();
   }
 
-  /** The follower has it all: what remains is between the cores. */
+  /** True once the follower has the whole file. The cores handle the rest. */
   get arrived(): boolean {
     return this.#received === this.file.bytes;
   }
 
-  /** It does not get through: better to begin anew, with the newest snapshot, and not to hold the log back any longer. */
+  /** True if the transfer has stalled or taken too long. Restarting it with the newest snapshot releases the log that was kept for it. */
   get isOverdue(): boolean {
     return this.#ticksStanding >= this.#settings.stallTicks || this.#ticks >= this.#settings.transferTicks;
   }
 }
 
-/** Bytes that may wait for the disk; a leader that sends more is told again where this node stands. */
+/** The most bytes queued for the disk. Further chunks are dropped, and answered with the current progress. */
 const MAX_QUEUED_BYTES = 2 * 1024 * 1024;
 
 interface SnapshotReceiverParts {
   readonly store: SnapshotStore;
-  /** Something new of this node's own making must not be begun or go on meanwhile. */
+  /** Called when a transfer starts. The node must not start or continue a snapshot of its own meanwhile. */
   readonly begun: () => void;
   readonly answer: (to: NodeId, progress: SnapshotProgress) => void;
-  /** A whole snapshot is durable. */
+  /** Called when a complete snapshot is durable. */
   readonly received: (from: NodeId, term: Term, stored: StoredSnapshot, bytes: number) => void;
   readonly failed: (why: string) => void;
 }
 
-/** Who leads, as this node's core knows it. */
+/** The core's current term and leader. */
 interface Office {
   readonly term: Term;
   readonly leader: NodeId | null;
@@ -273,26 +273,26 @@ interface Partial {
   readonly disk: PartialFile;
   readonly queue: Uint8Array[];
   queuedBytes: number;
-  /** Where the next chunk begins: what the disk has, and what waits for it. */
+  /** The offset of the next expected chunk, which counts written and queued bytes. */
   takenBytes: number;
   busy: boolean;
 }
 
 /**
- * Takes in a leader's snapshot (InstallSnapshot RPC, Figure 13): chunks of one file at a time, in order, written aside. What of
- * it is here outlives a lost connection, and another leader's sending of the very same file.
+ * Receives a leader's snapshot (InstallSnapshot RPC, Figure 13). Writes the chunks of one file at a time, in order, to a temporary file. A partial
+ * file survives a lost connection, and a new leader that sends the identical file.
  */
 export class SnapshotReceiver {
   readonly #parts: SnapshotReceiverParts;
   #partial: Partial | null = null;
   #from: NodeId | null = null;
   #term: Term | null = null;
-  /** The last one that came whole: its chunks may come again. */
+  /** The last complete snapshot, whose chunks may arrive again. */
   #whole: StoredSnapshot | null = null;
   #idleTicks = 0;
   /** Ticks since the disk refused a snapshot; null once another may be begun. */
   #ticksSinceFailure: number | null = null;
-  /** Why the last one failed: told once, however often it is tried. Null since one was taken. */
+  /** The last failure, which is reported once however often it repeats. Null after a success. */
   #failure: DiskErrorCode | null = null;
 
   constructor(parts: SnapshotReceiverParts) {
@@ -305,12 +305,12 @@ export class SnapshotReceiver {
 
   chunk(from: NodeId, chunk: SnapshotChunk, office: Office): void {
     const { file } = chunk;
-    // Rule 1: reply immediately if term < currentTerm; the leader learns from it that it leads no longer.
+    // Rule 1: reply immediately if term < currentTerm. The reply shows the sender that it is no longer the leader.
     if (chunk.term < office.term) {
       this.#parts.answer(from, { term: office.term, file, received: 0 });
       return;
     }
-    // Only the leader's chunks count. Only the core's messages begin a new term; chunks of one will come again.
+    // Accept chunks only from the current leader. Only the core's messages start a new term, and chunks of a later term will be resent.
     if (chunk.term > office.term || from !== office.leader) return;
     this.#from = from;
     this.#term = chunk.term;
@@ -319,17 +319,17 @@ export class SnapshotReceiver {
       this.#complete(this.#whole);
       return;
     }
-    // Begun anew at once, it would fill the disk again and again. Silence makes the leader wait, too.
+    // Restarting at once would fill the disk again and again. Not responding makes the leader wait too.
     if (this.#ticksSinceFailure !== null || this.#hasNoRoomFor(chunk)) return;
     const partial = this.#fileFor(chunk);
     if (partial === null) {
       this.#parts.answer(from, { term: office.term, file, received: 0 });
       return;
     }
-    // Rule 3: write data into the snapshot file at the given offset; only where the file ends, so that no gap can be.
+    // Rule 3: write data into the snapshot file at the given offset. Only appends are accepted, so there can be no gap.
     const fits = chunk.offset === partial.takenBytes;
     if (fits && partial.queuedBytes < MAX_QUEUED_BYTES) {
-      // A copy: the frame that it came in is a view of the socket's buffer.
+      // Copy the bytes, because the frame is a view of the socket's buffer.
       partial.queue.push(new Uint8Array(chunk.bytes));
       partial.queuedBytes += chunk.bytes.length;
       partial.takenBytes += chunk.bytes.length;
@@ -337,7 +337,7 @@ export class SnapshotReceiver {
     } else this.#tellProgress(partial);
   }
 
-  /** One tick has passed. A leader that sends nothing any more must not keep this node from its own snapshots. */
+  /** Abandons a stalled transfer, so that a silent leader cannot keep this node from taking its own snapshots. */
   tick(stallTicks: number): void {
     this.#idleTicks += 1;
     if (this.#ticksSinceFailure !== null) this.#ticksSinceFailure += 1;
@@ -345,13 +345,13 @@ export class SnapshotReceiver {
     if (this.#idleTicks >= stallTicks && this.#partial?.busy === false) this.abandon();
   }
 
-  /** What was received so far is of no use any more. */
+  /** Discards the partial file. */
   abandon(): void {
     this.#partial?.disk.abandon();
     this.#partial = null;
   }
 
-  /** Better known before it is begun: it would fill the disk until it failed. */
+  /** Checks for disk space before a transfer starts, which would otherwise fill the disk and then fail. */
   #hasNoRoomFor({ file, offset }: SnapshotChunk): boolean {
     const isUnderWay = this.#partial !== null && isSameFile(this.#partial.file, file);
     if (isUnderWay || offset > 0 || this.#parts.store.hasRoomFor?.(file) !== false) return false;
@@ -435,7 +435,7 @@ export class SnapshotReceiver {
   }
 }
 
-/** How a stored snapshot is announced. */
+/** Returns the ID under which a stored snapshot is sent. */
 export function idOf({ meta, bytes, checksum }: StoredSnapshot): SnapshotFileId {
   return { index: meta.index, term: meta.term, bytes, checksum };
 }

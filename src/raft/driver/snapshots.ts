@@ -16,12 +16,12 @@ import { SnapshotOutbox, SnapshotReceiver } from './snapshot-transfer.ts';
 const CATCHING_UP_ENTRIES = 64;
 /** While it catches up, a snapshot is due only after this many times as much log. */
 const PATIENCE = 2;
-/** In how many steps `jitter` is drawn. */
+/** The resolution of the random `jitter`. */
 const JITTER_STEPS = 1_024;
-/** Bytes that the log on the disk takes beside each entry, at the most. */
+/** The largest overhead of an entry in the log on disk. */
 const BESIDE_ENTRY = recordBytes(1);
 
-/** A replica's snapshots: taken here, sent to followers, received of the leader, and loaded (§7). */
+/** Coordinates a replica's snapshots. Takes them, sends them to followers, receives them from the leader, and loads them (§7). */
 export class Snapshots<Result> {
   readonly #parts: ReplicaParts<Result>;
   readonly #replica: Replica<Result>;
@@ -30,13 +30,13 @@ export class Snapshots<Result> {
   readonly #outbox: SnapshotOutbox;
   readonly #loader: SnapshotLoader<Result>;
   #asked: AdminDone[] = [];
-  /** A stored snapshot that was found damaged since; of no interest once there is another. */
+  /** A stored snapshot that turned out to be damaged. It no longer matters once there is a newer one. */
   #damaged: StoredSnapshot | null = null;
   /** Entries up to here cannot all be read back from the log. */
   #unreadableLogAt: LogIndex | null = null;
-  /** One could not be taken: in how many ticks the next one is tried, without waiting until it would be due. */
+  /** After a failed snapshot, the ticks until the retry, which does not wait for the usual thresholds. */
   #ticksToRetry: number | null = null;
-  /** How much more log than others this node waits for this time, as a share: see `SnapshotSettings.jitter`. */
+  /** The fraction by which the next snapshot's thresholds are raised. See `SnapshotSettings.jitter`. */
   #jitter: number;
   #lastTookMs = 0;
 
@@ -84,7 +84,7 @@ export class Snapshots<Result> {
     if (store.newest !== null) this.#loader.begin(store.newest);
   }
 
-  /** The state machine is being replaced: nothing is applied and nothing read until it has been. */
+  /** True while the state machine is being replaced. Nothing is applied or read meanwhile. */
   get isLoading(): boolean {
     return this.#loader.isBusy;
   }
@@ -94,26 +94,26 @@ export class Snapshots<Result> {
     return this.#taker.isBusy || this.#loader.isBusy;
   }
 
-  /** The newest snapshot is damaged on this disk, up to this index, and no other has taken its place yet. */
+  /** The index of the newest snapshot if it is damaged and not replaced yet, or else null. */
   get damagedAt(): LogIndex | null {
     const damaged = this.#damaged;
     return damaged !== null && damaged === this.#parts.snapshots.newest ? damaged.meta.index : null;
   }
 
-  /** An entry that the disk did not give back, since this process began. */
+  /** The index up to which some entry could not be read from disk since this process started, or null. */
   get unreadableLogAt(): LogIndex | null {
     return this.#unreadableLogAt;
   }
 
   /**
-   * The disk does not give back an entry up to here, which a follower lacks. What it stands for is in this node's state: once a snapshot covers it, the log
-   * begins after it, and the follower is sent the snapshot.
+   * Called when an entry up to `upTo`, which a follower needs, cannot be read from disk. Its effect is in this node's state. Once a snapshot covers
+   * it, the log is dropped up to there, and the follower is sent the snapshot.
    */
   standInForLog(upTo: LogIndex): void {
     const { core, snapshots, observer, schedule } = this.#parts;
     const { newest } = snapshots;
     if (upTo <= core.log.baseIndex || upTo <= (this.#unreadableLogAt ?? 0)) return;
-    // It came of an earlier leader, and this one does not know yet that so much is committed. The follower will ask again.
+    // The snapshot came from an earlier leader, and is beyond this leader's commit index. The follower will ask again.
     if (newest !== null && newest.meta.index > core.commitIndex) return;
     this.#unreadableLogAt = upTo;
     observer({ kind: 'log-damaged', index: upTo });
@@ -122,7 +122,7 @@ export class Snapshots<Result> {
     schedule();
   }
 
-  /** An operator wants one now. */
+  /** Takes a snapshot now, at an operator's request. */
   ask(done: AdminDone, dropLogUpTo = 0): void {
     if (this.#loader.isBusy || this.#receiver.isBusy)
       done({ kind: 'refused', why: 'this node is installing a snapshot from the leader; try again later' });
@@ -146,7 +146,7 @@ export class Snapshots<Result> {
   tick(): void {
     const { guests, peers, commitIndex } = this.#parts.core;
     this.#outbox.tick((peer) => peers.some(({ id, matchIndex }) => id === peer && matchIndex >= commitIndex));
-    // Nobody sends it any more if its node was here with another folder meanwhile.
+    // The core may wait for a transfer that has ended, because the node connected with another folder meanwhile.
     for (const { id, progress } of [...guests, ...peers])
       if (progress === 'snapshot' && !this.#outbox.isSendingTo(id))
         this.#replica.give({ kind: 'snapshot-not-sent', to: id });
@@ -154,7 +154,7 @@ export class Snapshots<Result> {
     if (this.#ticksToRetry !== null) this.#ticksToRetry = Math.max(0, this.#ticksToRetry - 1);
   }
 
-  /** Takes, sends and loads a little further. Returns a state that is whole now. Throws if a stored snapshot cannot be read. */
+  /** Advances taking, sending and loading. Returns a snapshot that has finished loading. Throws if a stored snapshot cannot be read. */
   turn(): LoadedSnapshot | null {
     const { core } = this.#parts;
     if (this.#isDue) {
@@ -169,17 +169,17 @@ export class Snapshots<Result> {
     return this.#loader.turn();
   }
 
-  /** The core wants this follower to have it. */
+  /** Starts sending a snapshot to a follower, at the core's request. */
   send(to: NodeId, term: Term, meta: SnapshotMeta): void {
     this.#outbox.begin(to, term, meta);
   }
 
-  /** What stands for a snapshot that has come. */
+  /** Returns the received snapshot's metadata, or that of a newer one that has replaced it. */
   newestFrom(received: SnapshotMeta): SnapshotMeta {
     return newestOf(received, this.#parts.snapshots.newest?.meta ?? null);
   }
 
-  /** The core wants the state machine replaced by the snapshot that has just come. */
+  /** Starts loading the received snapshot into the state machine, at the core's request. */
   install({ index }: SnapshotMeta): void {
     const { newest } = this.#parts.snapshots;
     if (newest === null || newest.meta.index !== index)
@@ -208,8 +208,8 @@ export class Snapshots<Result> {
   }
 
   /**
-   * Enough has been applied since the last one, the last one failed or is damaged, or an operator asks. Never while another is being
-   * taken, received or loaded, or an entry is partly applied.
+   * A snapshot is due if enough was applied since the last one, the last one failed or is damaged, or an operator asked. It is never due while
+   * another is being taken, received or loaded, or while an entry is partly applied.
    */
   get #isDue(): boolean {
     const { applier, snapshots } = this.#parts;
@@ -224,36 +224,36 @@ export class Snapshots<Result> {
     if (this.#ticksToRetry !== null) return this.#ticksToRetry === 0;
     return (
       isDamaged ||
-      // A leader may be far behind with applying: until it has applied that entry, no snapshot can stand for it.
+      // A leader may be far behind with applying. A snapshot can replace the unreadable entry only once that is applied.
       (this.#lacksEntry && applier.appliedIndex >= (this.#unreadableLogAt ?? 0)) ||
       applier.bytesSinceSnapshot >= this.#logBytesWanted * (this.#catchesUp ? PATIENCE : 1) ||
       (applier.msSinceSnapshot >= this.#applyMsWanted && !this.#catchesUp && !this.#isStarting)
     );
   }
 
-  /** There is an entry that neither the log nor the newest snapshot can give to a follower. */
+  /** True if an unreadable entry is not covered by the newest snapshot. */
   get #lacksEntry(): boolean {
     return (this.#unreadableLogAt ?? 0) > (this.#parts.snapshots.newest?.meta.index ?? 0);
   }
 
-  /** It has just started, as a rule: a snapshot would hold it up, and cover less than one that is taken when it is done. */
+  /** True while many entries wait to be applied, usually after a start. A snapshot would slow that down, and cover less than a later one. */
   get #catchesUp(): boolean {
     return this.#parts.core.commitIndex - this.#parts.applier.appliedIndex > CATCHING_UP_ENTRIES;
   }
 
-  /** It serves no clients yet. A start applies its log in several parts, and a snapshot between them would delay the rest. */
+  /** True until this node serves clients. A start applies its log in several parts, and a snapshot between them would delay the rest. */
   get #isStarting(): boolean {
     return this.#replica.own.incarnation === null;
   }
 
-  /** In proportion to what the next one will cost, as far as the last one tells; that may be a leader's. */
+  /** The log size that triggers a snapshot. It is proportional to the size of the last one, which may have come from a leader. */
   get #logBytesWanted(): number {
     const { snapshots, settings } = this.#parts;
     const { everyLogBytes, logPerSnapshotByte } = settings.snapshots;
     return (1 + this.#jitter) * Math.max(everyLogBytes, logPerSnapshotByte * (snapshots.newest?.bytes ?? 0));
   }
 
-  /** At least as long as the last snapshot took, so that a large state or a slow machine is not kept busy with snapshots. */
+  /** The apply time that triggers a snapshot. It is at least the last snapshot's duration, so a large state or slow machine is not kept busy with them. */
   get #applyMsWanted(): number {
     const { everyApplyMs = Infinity } = this.#parts.settings.snapshots;
     return (1 + this.#jitter) * Math.max(everyApplyMs, this.#lastTookMs);
@@ -265,7 +265,7 @@ export class Snapshots<Result> {
     return jitter === 0 ? 0 : (jitter * random.below(JITTER_STEPS)) / JITTER_STEPS;
   }
 
-  /** What it stands for is in this node's memory: another one takes its place at once. */
+  /** Marks a snapshot as damaged. The state is in memory, so a replacement is taken at once. */
   #noteDamage(stored: StoredSnapshot, why: string): void {
     const { observer, schedule } = this.#parts;
     if (stored === this.#damaged) return;
@@ -290,7 +290,7 @@ export class Snapshots<Result> {
     this.#tellAsked(`took a snapshot of ${bytes} bytes, up to entry ${meta.index}`);
   }
 
-  /** What the core no longer has, the disk need not keep either. */
+  /** Deletes from disk the part of the log that the core has dropped. */
   dropFromDisk(): void {
     this.#parts.store.dropUpTo(this.#parts.core.log.baseIndex);
   }
@@ -311,7 +311,7 @@ export class Snapshots<Result> {
   }
 }
 
-/** Up to where the log may be dropped so that at most so many bytes of it stay behind `index`, as they lie on the disk. */
+/** Returns the index up to which to drop the log, so that at most `trailingBytes` on disk remain up to `index`. */
 function trailingFrom(log: LogView, index: LogIndex, trailingBytes: number): LogIndex {
   let low: number = log.baseIndex;
   let high: number = index;
@@ -324,40 +324,40 @@ function trailingFrom(log: LogView, index: LogIndex, trailingBytes: number): Log
   return logIndex(low);
 }
 
-/** Of a snapshot that has come and the newest in the folder: one may have come since, before the core heard of either, and the file of the first is gone then. */
+/** Returns the newer of a received snapshot and the folder's newest. A second one may arrive, and delete the first, before the core has seen either. */
 export function newestOf(received: SnapshotMeta, inFolder: SnapshotMeta | null): SnapshotMeta {
   return inFolder !== null && inFolder.index > received.index ? inFolder : received;
 }
 
-/** When snapshots are taken and how they travel. Sizes in bytes, times in ticks. */
+/** When snapshots are taken and how they are sent. Sizes in bytes, times in ticks. */
 export interface SnapshotSettings {
-  /** Bytes of applied entries since the last snapshot after which the next one is taken, at the least. */
+  /** A snapshot is due after at least this many bytes of entries have been applied since the last one. */
   readonly everyLogBytes: number;
   /**
-   * And at the least so many for each byte of the last one. With 1/4 all snapshots together are four times as much to write as the log,
-   * however large the state is, and a log to be applied anew at a start is hardly more than a quarter of it; with 0 its size does not matter.
+   * Raises `everyLogBytes` to at least this many bytes per byte of the last snapshot. With 1/4, snapshots write four times as much as the log,
+   * whatever the state's size. The log to replay at a start is then about a quarter of the state at most. With 0, the size does not matter.
    */
   readonly logPerSnapshotByte: number;
   /**
-   * A snapshot is also taken once applying has taken so many milliseconds since the last one, because a start has to apply the same entries again. Small
-   * entries and costly commands get there long before `everyLogBytes`. Never, unless given.
+   * A snapshot is also due after this many milliseconds spent applying, because a restart has to replay the same entries. Small entries and costly
+   * commands reach this long before `everyLogBytes`. Default: never.
    */
   readonly everyApplyMs?: number;
   /**
-   * Each time a node waits for up to so much more, as a share of that, at random: nodes with the same log would otherwise write
-   * their snapshots at the same time, and there would be no majority that is not busy with one.
+   * Raises the thresholds of each snapshot by a random fraction up to this value. Otherwise nodes with the same log would write their snapshots at
+   * the same time, and every majority would be busy.
    */
   readonly jitter: number;
-  /** Bytes of entries that stay in the log behind a snapshot, so that a briefly slow follower needs none. */
+  /** Bytes of entries kept in the log although a snapshot covers them, so that a briefly slow follower needs no snapshot. */
   readonly trailingBytes: number;
   /** Bytes of the file in one message; at most `MAX_CHUNK_BYTES`. */
   readonly chunkBytes: number;
   /** Bytes of a transfer that are sent and not yet acknowledged. */
   readonly windowBytes: number;
-  /** A transfer that has not moved for so long is sent again from where the follower stood. */
+  /** After this long without progress, a transfer resumes from the last acknowledged offset. */
   readonly resendTicks: number;
-  /** A transfer that has not moved for so long is given up. */
+  /** After this long without progress, a transfer is abandoned. */
   readonly stallTicks: number;
-  /** A transfer that takes longer than this is given up: the log that it holds back must not grow for ever. */
+  /** A transfer that takes longer than this is abandoned, so that the log kept for it does not grow forever. */
   readonly transferTicks: number;
 }

@@ -10,34 +10,34 @@ import { uncountedBytes } from '../../base/memory.ts';
 import { Deque } from '../../base/deque.ts';
 
 export interface SubmitterLimits extends BatchLimits {
-  /** Commands that wait for a number. */
+  /** The most commands that may wait for a sequence number. */
   readonly waitingCommands: number;
-  /** Bytes of commands that wait for a number, and again of those that have one: above it no more are taken, or numbered. */
+  /** The byte limit for waiting commands, and separately for numbered ones. Above it no more are accepted or numbered. */
   readonly waitingBytes: number;
-  /** Commands that have a number and are not applied yet. */
+  /** The most commands that may be numbered and not applied yet. */
   readonly windowCommands: number;
 }
 
 /**
- * What this node wants in the log, in order. A command first waits without a number: it can be withdrawn, and is
- * then certainly not done. In the window it has a number, is never withdrawn, and is sent again after any doubt,
- * in order, from the first that has not been seen applied.
+ * The ordered queue of this node's commands. A command first waits without a sequence number, and can be withdrawn with the guarantee that it has no
+ * effect. It then enters the window and gets a number, and can no longer be withdrawn. If a send may have been lost, the window is resent in order
+ * from the first command not seen applied.
  */
 export class Submitter {
   readonly #node: NodeId;
   readonly #limits: SubmitterLimits;
   readonly #keeper = new CommandKeeper();
   readonly #pacing: BatchPacing;
-  /** Those that were withdrawn stay in their place until they come to the front. */
+  /** Withdrawn commands stay in this queue until they reach the front. */
   readonly #waiting = new Deque<KeptCommand>();
   readonly #window = new Deque<KeptCommand>();
   #waitingBytes = 0;
   #windowBytes = 0;
   #nextId = 1;
   #incarnation: Incarnation | null = null;
-  /** The number of the last command that was applied, or 0. The window begins one behind it. */
+  /** The sequence number of the last applied command, or 0. The window starts with the next one. */
   #appliedSeq = 0;
-  /** The number up to which batches have been handed out since the last doubt. */
+  /** The last sequence number sent. A resend rewinds it. */
   #sentSeq = 0;
 
   constructor(node: NodeId, limits: SubmitterLimits) {
@@ -50,7 +50,7 @@ export class Submitter {
     return this.#window.length > 0;
   }
 
-  /** Bytes of the command that is to be applied next; 0 if none is on its way. */
+  /** The size of the next command to be applied, or 0 if the window is empty. */
   get oldestBytes(): number {
     const oldest = this.#window.at(0);
     return oldest === undefined ? 0 : bytesOf(oldest);
@@ -70,7 +70,7 @@ export class Submitter {
     return this.#appliedSeq;
   }
 
-  /** Copies the command: its bytes are the caller's again. */
+  /** Queues a copy of the command, so the caller may reuse its bytes. */
   submit(command: Uint8Array): SubmitAnswer {
     if (
       this.#waiting.length >= this.#limits.waitingCommands ||
@@ -87,7 +87,7 @@ export class Submitter {
 
   withdraw(id: SubmissionId): 'withdrawn' | 'in-doubt' {
     const first = this.#waiting.at(0);
-    // IDs in the queue follow one another without a gap, so the place is known.
+    // IDs in the queue are consecutive, so the position can be computed.
     const item = first === undefined ? undefined : this.#waiting.at(id - first.id);
     if (item === undefined || item.standing === 'withdrawn') return 'in-doubt';
     item.standing = 'withdrawn';
@@ -104,7 +104,7 @@ export class Submitter {
     this.#pacing.resendAfter(0);
   }
 
-  /** The incarnation is over: nothing that was not applied ever will be. Returns all of it, in order. */
+  /** Ends the incarnation. Returns the unapplied submissions in order, which will never be applied. */
   end(): readonly SubmissionId[] {
     const waiting = this.#waiting.items().filter(({ standing }) => standing === 'kept');
     const voided = [...this.numbered, ...waiting.map(({ id }) => id)];
@@ -117,7 +117,7 @@ export class Submitter {
     return voided;
   }
 
-  /** This node's replica has applied its command of this number. Returns whose it was. */
+  /** Records that the command with this sequence number was applied here. Returns its submission ID. */
   applied(seq: number): SubmissionId {
     const item = this.#window.at(0);
     if (item === undefined || seq !== this.#appliedSeq + 1) {
@@ -134,21 +134,21 @@ export class Submitter {
     return item.id;
   }
 
-  /** Something may have been lost on the way: everything not yet applied is handed out again. */
+  /** Rewinds so that all unapplied commands are resent, because some may have been lost. */
   doubt(): void {
     this.#sentSeq = this.#appliedSeq;
     this.#pacing.resendAfter(this.#sentSeq);
   }
 
-  /** The leader has everything below `expected` and misses what follows. */
+  /** Rewinds to `expected`, the first sequence number that the leader lacks. */
   resendFrom(expected: number): void {
     this.#sentSeq = Math.max(this.#appliedSeq, Math.min(this.#sentSeq, expected - 1));
     this.#pacing.resendAfter(this.#sentSeq);
   }
 
   /**
-   * This node's replica jumped over its commands up to this number: they were applied, but this node has no results. Returns their
-   * submissions, in order.
+   * Called when an installed snapshot covers this node's commands up to `seq`. They were applied, but their results are unknown here. Returns their
+   * submissions in order.
    */
   jumpedTo(seq: number): readonly SubmissionId[] {
     const unseen: SubmissionId[] = [];
@@ -156,14 +156,14 @@ export class Submitter {
     return unseen;
   }
 
-  /** Those that have a number and have not been seen applied, in order. */
+  /** The submissions that are numbered and not seen applied, in order. */
   get numbered(): readonly SubmissionId[] {
     return this.#window.items().map(({ id }) => id);
   }
 
   /**
-   * The next batch to send to the leader, or null, in the format that is written now; `next-input` if it leaves with whatever comes
-   * in next. Gives numbers to waiting commands as far as the window has room.
+   * Returns the next batch for the leader in `format`, or null. Returns `next-input` if the batch should wait for one more input. Numbers waiting
+   * commands while the window has room.
    */
   nextBatch(format: BatchFormat = FIRST_BATCH_FORMAT): CommandBatch | 'next-input' | null {
     if (this.#incarnation === null) return null;
@@ -201,7 +201,7 @@ export class Submitter {
     return item;
   }
 
-  /** Frees the room of withdrawn commands at the front of the queue: without a leader nothing else would. */
+  /** Frees the withdrawn commands at the front of the queue. Without a leader, nothing else would. */
   #dropWithdrawn(): void {
     for (let first = this.#waiting.at(0); first?.standing === 'withdrawn'; first = this.#waiting.at(0)) {
       this.#waiting.shift();
@@ -211,20 +211,20 @@ export class Submitter {
 }
 
 /**
- * While so many batches are on their way, commands gather for the next one: a batch costs every node a write, a sync and two
- * messages however small it is, and one that is sent before the last has come back is smaller.
+ * While this many batches are in flight, commands accumulate for the next one. Even a small batch costs every node a write, a sync and two messages,
+ * and sending earlier makes batches smaller.
  */
 const OPEN_BATCHES = 1;
-/** So many commands do not wait for others: they bear that cost, and the nodes work on them while the last batch is synced. */
+/** This many commands are sent without waiting. They justify a batch's cost, and the nodes process them while the last batch is synced. */
 const ENOUGH_COMMANDS = 128;
 
-/** `gather`: not before a batch has come back, or more commands are there. `next-input`: not yet, but whatever comes in next. */
+/** `gather` waits until a batch is applied or more commands arrive. `next-input` waits for one more input of any kind. */
 type Pace = 'go' | 'gather' | 'next-input';
 
 export interface BatchLimits {
   /** Commands in one batch, and so in one entry of the log. */
   readonly batchCommands: number;
-  /** Bytes of commands in one batch; one command is taken however large. */
+  /** Bytes of commands in one batch. A larger command is sent alone. */
   readonly batchBytes: number;
 }
 
@@ -235,22 +235,22 @@ interface OpenBatch {
 }
 
 /**
- * When a node's next batch leaves: as soon as none is on its way, or it is large enough. Clients that have just been answered often
- * send their next command at once. A batch that left before these arrive would be half as large. So if fewer commands wait than can
- * be expected soon, the batch waits for one more input, whatever that is.
+ * Decides when a node sends its next batch, which is as soon as none is in flight or it is large enough. Clients often send their next command right
+ * after a response, and a batch sent before those arrive would be half as large. So if fewer commands wait than expected, the batch waits for one
+ * more input of any kind.
  */
 export class BatchPacing {
   readonly #limits: BatchLimits;
-  /** Handed out since the last doubt and not applied. */
+  /** The batches in flight. */
   #open: OpenBatch[] = [];
-  /** How many commands can be expected soon: those that wait, and one from each client that the last batch answered. 0 once that was waited for. */
+  /** The commands expected soon, which are those waiting plus one per command of the last batch. 0 after waiting for them once. */
   #expected = 0;
 
   constructor(limits: BatchLimits) {
     this.#limits = limits;
   }
 
-  /** Decides about the commands that wait for a number. */
+  /** Decides whether to send the waiting commands now. */
   next(waitingCommands: number, waitingBytes: number): Pace {
     const { batchBytes, batchCommands } = this.#limits;
     if (waitingBytes >= batchBytes || waitingCommands >= Math.min(ENOUGH_COMMANDS, batchCommands))
@@ -261,13 +261,13 @@ export class BatchPacing {
     return 'next-input';
   }
 
-  /** A batch was handed out. */
+  /** Records a sent batch. */
   sent(lastSeq: number, commands: number): void {
     this.#open.push({ lastSeq, commands });
     this.#expected = 0;
   }
 
-  /** The command of this number was applied, while so many wait. */
+  /** Records that command `seq` was applied while `waitingCommands` others wait. */
   applied(seq: number, waitingCommands: number): void {
     const [oldest] = this.#open;
     if (oldest?.lastSeq !== seq) return;
@@ -275,7 +275,7 @@ export class BatchPacing {
     this.#expected = oldest.commands + waitingCommands;
   }
 
-  /** Batches that hold later commands than this one are handed out again. */
+  /** Forgets the batches with commands after `seq`, because they will be resent. */
   resendAfter(seq: number): void {
     this.#open = this.#open.filter(({ lastSeq }) => lastSeq <= seq);
     this.#expected = 0;
@@ -284,17 +284,17 @@ export class BatchPacing {
 
 const SLAB_BYTES = 64 * 1024;
 const LENGTH_BYTES = 4;
-/** Slabs without commands that are kept for those to come. */
+/** The most empty slabs kept for reuse. */
 const MAX_SPARE = 64;
 
-/** Commands lie in it one behind the other. */
+/** A buffer that holds consecutive commands. */
 interface CommandSlab {
   readonly bytes: Uint8Array;
-  /** How many of them are still kept. */
+  /** The number of its commands that are not released yet. */
   commands: number;
 }
 
-/** A submitted command. From `from` to `to` its bytes lie in `slab` as a batch holds them: u32 length, bytes. */
+/** A submitted command. It occupies `from` to `to` in `slab`, encoded as in a batch (u32 length, bytes). */
 interface KeptCommand {
   readonly id: SubmissionId;
   readonly slab: CommandSlab;
@@ -307,8 +307,8 @@ interface KeptCommand {
 const bytesOf = ({ from, to }: KeptCommand): number => to - from - LENGTH_BYTES;
 
 /**
- * Keeps the bytes of commands, each behind the one before it in large slabs: what was submitted one after the other goes
- * into a batch as one piece. When the last command of a slab is let go, others take its place: memory that is new to a process costs time.
+ * Stores commands consecutively in large slabs, so that consecutive submissions go into a batch as one piece. A slab is reused once all its commands
+ * are released, because fresh memory is slow.
  */
 export class CommandKeeper {
   readonly #spare: CommandSlab[] = [];
@@ -330,7 +330,7 @@ export class CommandKeeper {
     return { id, slab, from, to: this.#used, standing: 'kept' };
   }
 
-  /** The command is not needed any more, nor is any piece of a batch that was made of it. */
+  /** Releases a command. Batch pieces that contain it must no longer be used. */
   release({ slab }: KeptCommand): void {
     slab.commands -= 1;
     const isFree = slab.commands === 0 && slab !== this.#slab && slab.bytes.length === SLAB_BYTES;
@@ -351,7 +351,7 @@ export class CommandKeeper {
 
 const newSlab = (bytes: number): CommandSlab => ({ bytes: uncountedBytes(bytes), commands: 0 });
 
-/** The commands of one batch as few pieces of bytes: those that lie next to each other are one. */
+/** Collects the commands of one batch as byte ranges, and merges adjacent ones. */
 export class BatchPieces {
   readonly #pieces: Uint8Array[] = [];
   #slab: CommandSlab | null = null;
@@ -373,7 +373,7 @@ export class BatchPieces {
     this.#to = to;
   }
 
-  /** All pieces, in order. Nothing is added any more. */
+  /** Returns all pieces in order. Nothing may be added afterwards. */
   finish(): readonly Uint8Array[] {
     this.#endPiece();
     return this.#pieces;

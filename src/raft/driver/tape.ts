@@ -4,9 +4,9 @@ import type { Membership, ReadMembership } from '../core/membership.ts';
 import type { Message } from '../core/messages.ts';
 
 /**
- * Inputs as numbers, because thousands of long-lived objects would cost the garbage collector more than all the rest. A value that is not a
- * number is a word, stored as its negated position in `words`. Each input begins with a word. The numbers between an input and the next word
- * are those that the core got from outside during that step.
+ * The core's inputs encoded as numbers, because thousands of long-lived objects would make garbage collection the main cost. Any other value is a
+ * "word", encoded as -1 minus its index in `words`. Each input begins with a word. The numbers between an input and the next word are those that the
+ * core read from outside during that step.
  */
 export interface Recorded {
   readonly numbers: readonly number[];
@@ -15,7 +15,7 @@ export interface Recorded {
 
 type Fields = { readonly [Kind in Message['kind']]: readonly (keyof Extract<Message, { kind: Kind }>)[] };
 
-/** All but the entries. */
+/** The recorded fields of each message kind. Entries are recorded separately. */
 const FIELDS: Fields = {
   'request-vote': ['term', 'lastLogIndex', 'lastLogTerm', 'reason'],
   'request-vote-response': ['term', 'granted'],
@@ -41,6 +41,7 @@ const NO_BYTES = new Uint8Array();
 export const readRecordedMembership: ReadMembership = (payload) =>
   payload.length === 0 ? { members: [] } : (JSON.parse(new TextDecoder().decode(payload)) as Membership);
 
+/** Encodes the core's inputs for the flight recorder. See `Recorded` for the format. */
 export class Tape {
   #numbers = new Float64Array(LENGTH);
   readonly #words = new Map<unknown, number>();
@@ -51,7 +52,7 @@ export class Tape {
     return this.#used > this.#room;
   }
 
-  /** It counts as full from now on. */
+  /** Marks the tape as full. */
   close(): void {
     this.#room = 0;
   }
@@ -114,7 +115,7 @@ export class Tape {
     return { numbers: [...this.#numbers.subarray(0, this.#used)], words };
   }
 
-  /** A copy, because the payload's memory may be reused. The recording gets only the members from it, no addresses and no initial state. */
+  /** Copies the payload, because its memory may be reused. Only the members reach the recording, without addresses or initial state. */
   #members(payload: Uint8Array): void {
     this.#word(new Uint8Array(payload));
   }
@@ -155,12 +156,12 @@ export class TapeReader {
     this.#recorded = recorded;
   }
 
-  /** When the last input came. */
+  /** The time of the last input. */
   get atMs(): number {
     return this.#atMs;
   }
 
-  /** The next number that the core got from outside. */
+  /** The next number that the core read from outside. */
   number(): number {
     const value = this.#recorded.numbers[this.#place] ?? -1;
     if (value < 0) throw new Error('the core asked for more numbers than were recorded');
