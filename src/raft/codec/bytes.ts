@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 
-/** Bytes that are not what they should be: cut short, damaged, of an unknown kind, or out of range. */
+/** Data cannot be encoded or decoded, because it is cut short, damaged, of an unknown kind, or out of range. */
 export class CodecError extends Error {
   override readonly name = 'CodecError';
   readonly code = 'CODEC';
@@ -16,7 +16,7 @@ export function putU64(view: DataView, offset: number, value: number): void {
   view.setUint32(offset + 4, Math.floor(value / TWO_TO_32), true);
 }
 
-/** Reads 8 bytes, little-endian. Throws `CodecError` above 2^53 - 1, which no term, index or count of ours ever is. */
+/** Reads 8 bytes, little-endian. Throws `CodecError` above 2^53 - 1, which no valid term, index or count reaches. */
 export function getU64(view: DataView, offset: number): number {
   const high = view.getUint32(offset + 4, true);
   if (high > 0x1f_ffff) throw new CodecError(`the number at byte ${offset} is above 2^53 - 1`);
@@ -37,7 +37,7 @@ export class ByteWriter {
   #view: DataView;
   #length = 0;
 
-  /** `capacity`: bytes to have room for from the start; a good guess saves copying. */
+  /** `capacity` is the initial size in bytes. A good estimate avoids copying. */
   constructor(capacity = 64) {
     this.#bytes = new Uint8Array(capacity);
     this.#view = viewOf(this.#bytes);
@@ -85,7 +85,7 @@ export class ByteWriter {
     return this.bytes(encoder.encode(text));
   }
 
-  /** What was written. A view: the writer must not be used afterwards. */
+  /** Returns a view of the written bytes. The writer must not be used afterwards. */
   finish(): Uint8Array {
     return this.#bytes.subarray(0, this.#length);
   }
@@ -103,10 +103,7 @@ export class ByteWriter {
   }
 }
 
-/**
- * Reads what `ByteWriter` wrote. Every method throws `CodecError` when the bytes end too soon or hold something
- * impossible, and nothing is allocated for a length that is not there.
- */
+/** Reads what `ByteWriter` wrote. Every method throws `CodecError` if the data is cut short or invalid. Lengths are checked before anything is allocated. */
 export class ByteReader {
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
@@ -151,13 +148,13 @@ export class ByteReader {
     return value === 1;
   }
 
-  /** The next bytes, as a view: they live as long as the whole buffer does. */
+  /** Returns a view of the next bytes, which keeps the whole buffer alive. */
   raw(count: number): Uint8Array {
     const start = this.#take(count);
     return this.#bytes.subarray(start, start + count);
   }
 
-  /** A length (u32), then so many bytes, at most `maxBytes`. A view. */
+  /** Reads a length (u32) of at most `maxBytes`, and returns a view of that many bytes. */
   bytes(maxBytes: number): Uint8Array {
     const count = this.u32();
     if (count > maxBytes) throw new CodecError(`${count} bytes exceed the limit of ${maxBytes}`);
@@ -189,15 +186,15 @@ export class ByteReader {
   }
 }
 
-/** CRC-32 of what `checksum` stands for, followed by these bytes. */
+/** Extends the CRC-32 `checksum` with more bytes. */
 export function continueChecksum(checksum: number, bytes: Uint8Array): number {
-  // Node's own begins anew at 0 if it is given an empty array.
+  // Node's crc32 restarts at 0 if it is given an empty array.
   return bytes.byteLength === 0 ? checksum : crc32(bytes, checksum);
 }
 
 const POLYNOMIAL = 0xedb8_8320;
 
-/** Of two remainders, as polynomials over GF(2) modulo that of CRC-32: the highest bit is x^0. */
+/** Multiplies two remainders as polynomials over GF(2), modulo the CRC-32 polynomial. The highest bit is x^0. */
 function product(a: number, b: number): number {
   let sum = 0;
   let shifted = b;
@@ -208,15 +205,13 @@ function product(a: number, b: number): number {
   return sum >>> 0;
 }
 
-/** x^8, x^16, x^32, ...: what so many more zero bytes do to a remainder, of which there are 1, 2, 4, ... */
+/** x^8, x^16, x^32, ... are the factors by which 1, 2, 4, ... appended zero bytes multiply a remainder. */
 const ZERO_BYTES: readonly number[] = Array.from({ length: 52 }).reduce<number[]>(
   (powers) => [...powers, product(powers.at(-1) ?? 0, powers.at(-1) ?? 0)],
   [0x0080_0000],
 );
 
-/**
- * CRC-32 of what `first` stands for, followed by `bytes` bytes that `second` stands for: without looking at them again.
- */
+/** Returns the CRC-32 of two concatenated blocks from their CRCs, without reading them again. `bytes` is the second block's length. */
 export function joinChecksums(first: number, second: number, bytes: number): number {
   let moved = first;
   for (let rest = bytes, power = 0; rest > 0; rest = Math.floor(rest / 2), power += 1)
@@ -231,7 +226,7 @@ const TABLE = Uint32Array.from({ length: 256 }, (_, byte) => {
   return remainder;
 });
 
-/** CRC-32 of a few bytes, some dozens: for as many as there are records in a log, a call into Node's own costs more than the sum. */
+/** CRC-32 of a few dozen bytes. It runs for every record of a log, and a call into Node's crc32 would cost more than the computation. */
 export function checksumOfFew(bytes: Uint8Array, from: number, to: number): number {
   let remainder = 0xffff_ffff;
   for (let at = from; at < to; at += 1)

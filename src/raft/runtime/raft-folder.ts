@@ -44,31 +44,31 @@ import { startLog } from '../storage/log-writer.ts';
 import { recoverLog } from '../storage/recover-log.ts';
 import { SnapshotFolder } from '../storage/snapshot-folder.ts';
 
-/** A node's data folder, opened: locked against a second process, known by its identity, its log and snapshot recovered. */
+/** An open data folder. It is locked against other processes, its identity is checked, and its log and snapshot are recovered. */
 export interface RaftFolder extends OpenedFolder {
   /** The newest membership that the folder knows, committed or not; null if it knows none. */
   readonly members: MembersPayload | null;
-  /** What was set aside in it, as it is now. */
+  /** Counts the files that are currently set aside. */
   aside(): AsideFiles;
-  /** Looks whether the folder is where it should be, writes it again if it was removed, and tries again what there was no room for. To be called about once a second. */
+  /** Checks that the folder is in place, rewrites it if it was removed, and retries writes that lacked space. Call it about once a second. */
   tend(): void;
-  /** It is not where it should be: what is stored now may be gone when the process ends. */
+  /** Whether the folder is missing from its path. Data written now may be lost when the process ends. */
   isGone(): boolean;
   /** See `ClusterNodeParts`. */
   readonly keepRecording?: (json: string) => string | null;
-  /** Closes the files and gives the folder free. What the log still asks of them is refused, and is no failure. */
+  /** Closes the files and releases the lock. The log's remaining operations are refused without calling `onFailure`. */
   close(): Promise<void>;
 }
 
 export interface RaftFolderOptions extends Omit<FolderOptions, 'disk' | 'randomBytes' | 'keptCommands'> {
   readonly path: string;
-  /** The folder was removed, moved or replaced, or is there again. */
+  /** Called when the folder is removed, moved or replaced, and when it is back. */
   readonly onFolder?: (alarm: DiskAlarm) => void;
 }
 
 /**
- * Opens a folder, making it if it is missing. Throws `DiskError` if another process uses it, and what `openFolder` throws, each with
- * a sentence for an operator.
+ * Opens a data folder, and creates it if it is missing. Throws `DiskError` if another process uses it, and the errors of `openFolder`. Each has a
+ * message for the operator.
  * @param keptCommands with `of-last-segment`, the caller must read older commands from the store.
  */
 export async function openRaftFolder(
@@ -89,7 +89,7 @@ export async function openRaftFolder(
   try {
     const folder = openFolder({ ...options, onFailure, disk, randomBytes, keptCommands });
     const members = membersOf(folder);
-    // The process died between the log's first entry and this note.
+    // An earlier process died after writing the first entry, but before storing the cluster ID.
     if (members !== null && folder.clusterId === null) folder.rememberCluster(members.clusterId);
     disk.guard(isOwned);
     const care = new FolderCare({ disk, onAlarm: options.onFolder ?? (() => undefined), onFailure });
@@ -125,7 +125,7 @@ function membersOf({ recovered, snapshots }: OpenedFolder): MembersPayload | nul
   return payload === undefined ? null : decodeMembers(payload);
 }
 
-/** To be called once a node runs on what was found: it has the log in its own hands. Otherwise all of that would stay in memory for as long as the process runs. */
+/** Releases the recovered entries. Call it once the node has its own copy of the log, or they stay in memory for the life of the process. */
 export function letGoOfLog({ recovered }: Pick<RaftFolder, 'recovered'>): void {
   (recovered.entries as Entry[]).length = 0;
 }
@@ -136,7 +136,7 @@ interface FolderCareOptions {
   readonly onFailure: (error: DiskError) => void;
 }
 
-/** Looks after a data folder while a process uses it, and tells of what becomes of it: once of each thing. */
+/** Monitors a data folder while it is in use, and reports each change of its state once. */
 class FolderCare {
   readonly #options: FolderCareOptions;
   #told: string | null = null;
@@ -145,7 +145,7 @@ class FolderCare {
     this.#options = options;
   }
 
-  /** It is not where it should be: what is stored now may be gone when the process ends. */
+  /** Whether the folder is missing from its path. Data written now may be lost when the process ends. */
   get isGone(): boolean {
     return this.#told !== null;
   }
@@ -181,7 +181,7 @@ class FolderCare {
     this.#options.onAlarm({ code: 'folder-there-again', about: 'folder', state: 'over', message });
   }
 
-  /** Null if another process writes there by now: going on beside it would damage the data of both. */
+  /** Reports a failure and returns null if another process now writes there. Continuing would damage the data of both. */
   #look(): FolderState | null {
     try {
       return this.#options.disk.look();
@@ -193,13 +193,13 @@ class FolderCare {
   }
 }
 
-/** Something that a replica cannot write for the moment, or can write again. It tries by itself, and loses nothing meanwhile. */
+/** Reports that a replica temporarily cannot write something, or can again. It retries automatically, and loses nothing meanwhile. */
 export interface DiskAlarm {
-  /** What happened, for a program. */
+  /** A machine-readable code for the event. */
   readonly code: LogStoreAlarm | 'folder-gone' | 'folder-there-again';
-  /** What it is that cannot be written. `folder`: the whole of it is not where it should be. */
+  /** What cannot be written. `folder` means that the whole folder is missing from its path. */
   readonly about: 'log' | 'identity' | 'snapshot' | 'folder';
-  /** Each alarm that has begun is told to be over, unless the process ends before. */
+  /** Every alarm that has `begun` is later reported as `over`, unless the process ends first. */
   readonly state: 'begun' | 'over';
   /** What is wrong and what to do, for an operator. */
   readonly message: string;
@@ -240,29 +240,29 @@ const ALARMS: Readonly<Record<LogStoreAlarm, Row>> = {
   'snapshot-written-again': ['snapshot', 'over', 'snapshots can be written again'],
 };
 
-/** Without a listener, the beginning of an alarm becomes a warning of the process. */
+/** Passes an alarm to `listener`. Without one, the start of an alarm is emitted as a process warning. */
 export function tellDiskAlarm(news: LogStoreAlarm | DiskAlarm, listener?: (alarm: DiskAlarm) => void): void {
   const alarm = typeof news === 'string' ? diskAlarm(news) : news;
   if (listener !== undefined) listener(alarm);
   else if (alarm.state === 'begun') process.emitWarning(alarm.message, 'ConclaveDiskWarning');
 }
 
-/** The alarm in words: in these, if more is known than the alarm says. */
+/** Builds the `DiskAlarm` for a code. `words` overrides the default message. */
 export function diskAlarm(code: LogStoreAlarm, words?: string): DiskAlarm {
   const [about, state, message] = ALARMS[code];
   return { code, about, state, message: words ?? message };
 }
 
-/** What a state is made of when no node runs. */
+/** A replica's state as stored on disk, for use without a running node. */
 export interface SavedState {
   readonly disk: DiskReader;
-  /** `name`: of its file on the disk. */
+  /** `name` is the snapshot's file name on `disk`. */
   readonly snapshot: { readonly name: string; readonly stored: StoredSnapshot } | null;
-  /** Those that follow. */
+  /** The entries after the snapshot. */
   readonly entries: readonly Entry[];
 }
 
-/** There is no other work to make way for. */
+/** An unlimited time budget, because there is no other work to yield to. */
 const NO_HURRY = { mayDoMore: true } as const;
 
 /** For commands that are applied without a caller. */
@@ -273,8 +273,8 @@ export const IGNORE_RESULTS: ApplyVisitor<unknown> = {
 };
 
 /**
- * Brings a state machine to where a saved state ends, without a node: it loads the snapshot and applies the entries behind it. Throws what the
- * machine throws, and `VersionError` if a later program wrote the state.
+ * Restores a state machine without a node, by loading the snapshot and applying the entries after it. Throws the machine's errors, and `VersionError`
+ * if a later release wrote the state.
  */
 export async function replay<Result>(
   saved: SavedState,
@@ -315,21 +315,21 @@ function load<Result>(
 }
 
 interface NewCluster {
-  /** The data folder of its first node. There must be nothing there yet. */
+  /** The first node's data folder, which must not hold anything yet. */
   readonly path: string;
   /** The first node. */
   readonly founder: NodeId;
-  /** All that are to belong to it, the first one included. */
+  /** All members, including the first node. */
   readonly nodes: readonly MemberAddresses[];
   readonly segmentBytes: number;
 }
 
 /**
- * Founds a cluster that begins with a state instead of with nothing. Its first node votes alone; the others belong to it as learners from
- * the start, are let in with whatever empty folder they come with, and vote once they have copied everything.
+ * Founds a cluster from an existing state. Its first node is the only voter. The others start as learners, are admitted with any empty folder, and
+ * vote once they have copied everything.
  *
- * It ends the sessions of all old nodes. None of them can take part: the new cluster has an identity of its own. The folder is made under another
- * name and renamed when it is complete and durable, so that it is there whole or not at all.
+ * The sessions of all old nodes are ended. None of them can take part, because the new cluster has its own ID. The folder is built under another name
+ * and renamed once it is complete and durable, so it appears atomically.
  */
 export async function foundWithState(applier: Applier<unknown>, cluster: NewCluster): Promise<void> {
   const { path, founder, nodes, segmentBytes } = cluster;
@@ -369,7 +369,7 @@ const learnerToBe = (node: MemberAddresses): ClusterMember => ({
   promote: true,
 });
 
-/** The connections of all nodes are over. */
+/** Ends every node's incarnation, and with it that node's client connections. */
 function endIncarnations(applier: Applier<unknown>): void {
   for (const [node, { incarnation, nonce }] of applier.sessions.entries()) {
     if (nonce === ENDED) continue;
@@ -394,7 +394,7 @@ function write(disk: NodeDisk, frozen: FrozenReplica): Promise<StoredSnapshot> {
   });
 }
 
-/** An empty log that goes on from the snapshot. */
+/** Writes an empty log that continues from the snapshot. */
 function beginLog(
   disk: NodeDisk,
   folderId: string,

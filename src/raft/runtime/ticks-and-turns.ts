@@ -1,24 +1,24 @@
-/** The longest time that a Node timer takes. */
+/** The longest delay that a Node timer supports. */
 const LONGEST_MS = 2 ** 31 - 1;
 
 /**
- * Ticks that a stalled event loop cannot bunch up. Timers run before sockets are read, so after a stall an overdue tick
- * would come before the heartbeats that already wait in the socket, and depose a healthy leader. The timer therefore
- * only marks the tick as due; it is delivered after one further poll, and there is never more than one on its way.
+ * Delivers ticks so that a stalled event loop cannot bunch them up. Timers run before sockets are read. After a stall, an overdue tick would precede
+ * the heartbeats waiting in the socket, and depose a healthy leader. So the timer only marks the tick as due, and it is delivered after one more
+ * poll. At most one tick is pending.
  */
 export class Ticker {
   readonly #tickMs: number;
   readonly #tick: () => void;
   readonly #nextMs: () => number | null;
   #timer: NodeJS.Timeout | null = null;
-  /** What the timer was begun for, by `performance.now`; null: there is none. */
+  /** The time that the timer was requested for, by `performance.now`, or null if there is no timer. */
   #atMs: number | null = null;
-  /** When it runs out. */
+  /** When the timer is due to fire. */
   #endsAtMs = 0;
   #state: 'idle' | 'due' | 'stopped' = 'idle';
   #lateMs = 0;
 
-  /** `nextMs`: when the next tick matters, by `performance.now`; null or not given: after `tickMs`. Call `look` when that may have changed. */
+  /** `nextMs` returns when the next tick is needed, by `performance.now`, or null for every `tickMs`. Call `look` when its result may have changed. */
   constructor(tickMs: number, tick: () => void, nextMs: () => number | null = () => null) {
     this.#tickMs = tickMs;
     this.#tick = tick;
@@ -26,12 +26,12 @@ export class Ticker {
     this.#sleepUntil(nextMs() ?? performance.now() + tickMs);
   }
 
-  /** How late the timer of the last tick ran out, in milliseconds: the process stood still, or had much to do. */
+  /** How late the last tick's timer fired, in milliseconds, because the process was paused or busy. */
   get lateMs(): number {
     return this.#lateMs;
   }
 
-  /** Sleeps for as long as nothing is due. */
+  /** Resets the timer if the result of `nextMs` has changed. */
   look(): void {
     const nextMs = this.#nextMs();
     if (this.#state === 'idle' && nextMs !== null && nextMs !== this.#atMs) this.#sleepUntil(nextMs);
@@ -54,7 +54,7 @@ export class Ticker {
     this.#state = 'due';
     this.#lateMs = Math.max(0, performance.now() - this.#endsAtMs);
     this.#atMs = null;
-    // A process that stood still may have much to read.
+    // After a pause there may be much to read, so allow a second poll.
     if (this.#lateMs < this.#tickMs) setImmediate(() => this.#deliver());
     else setImmediate(() => setImmediate(() => this.#deliver()));
   }
@@ -62,7 +62,7 @@ export class Ticker {
   #deliver(): void {
     if (this.#state !== 'due') return;
     this.#state = 'idle';
-    // A timer that is put off later wakes the process all the same: so none is begun before it is known how long it may sleep.
+    // Postponing a timer still wakes the process, so none is set until the length of the sleep is known.
     if (this.#nextMs() === null) this.#sleepUntil(performance.now() + this.#tickMs);
     this.#tick();
     this.look();
@@ -72,7 +72,7 @@ export class Ticker {
 /** How long `scheduleLater` waits for an input, at most. */
 const LATER_MS = 1;
 
-/** Runs a turn soon after it was asked for: once, however often it was asked for, behind the inputs that wait already. */
+/** Schedules turns. Any number of requests lead to one turn, which runs after the inputs that are already waiting. */
 export class Turns {
   readonly #turn: () => void;
   #asked: NodeJS.Immediate | null = null;
@@ -87,12 +87,12 @@ export class Turns {
     if (this.#state === 'running') this.#asked ??= setImmediate(() => this.runNow());
   };
 
-  /** A turn comes when one is asked for, and in a millisecond if none is. */
+  /** Schedules a turn in a millisecond, unless another turn runs first. */
   readonly scheduleLater = (): void => {
     if (this.#state === 'running') this.#later ??= setTimeout(this.schedule, LATER_MS);
   };
 
-  /** Runs the turn that was asked for at once, if one was: for who comes behind the inputs that wait already, like a tick. */
+  /** Runs the scheduled turn at once, if there is one. For callers that already run after the waiting inputs, such as a tick. */
   runNow(): void {
     if (this.#asked === null) return;
     this.#forgetAsked();

@@ -8,44 +8,44 @@ import { majorityOf } from '../core/quorum.ts';
 import { isSnapshotFileName } from './snapshot-file.ts';
 import type { FolderOptions } from './open-folder.ts';
 
-/** `format` and `check` stay what they are in every format to come: a digit that has flipped is not taken for a later one. */
+/** `format` and `check` keep their meaning in all future formats, so that a flipped digit is not mistaken for a later format. */
 const FORMAT = 2;
 const PUT_BACK = `Nothing was changed. Restore the file; ${OR_NAME_OTHERS}`;
 const HEX_ID = /^[0-9a-f]{32}$/;
 
-/** Whose folder this is. */
+/** The contents of identity.json, which records the folder's node and cluster. */
 export interface Identity {
   readonly nodeId: string;
-  /** Random identity of this folder, 32 hex digits: an emptied folder is another one, and so is one that was in doubt. */
+  /** The folder's random ID, 32 hex digits. A folder gets a new one when it is emptied or found in doubt. */
   readonly folderId: string;
-  /** All identities that the folder had before, oldest first: segments of those days are read. */
+  /** The folder's earlier IDs, oldest first. Segments written under them are still accepted. */
   readonly pastFolderIds: readonly string[];
   /** Random identity of the cluster, 32 hex digits, or null until the cluster's first entry is durable here. */
   readonly clusterId: string | null;
-  /** Who votes, by name, as this node last knew; empty if that is not known. */
+  /** The names of the last known voters, or empty if unknown. */
   readonly voters: readonly string[];
-  /** What lay in the folder was a cluster's, and was set aside: its node has forgotten one, and founds no other. */
+  /** True if the folder held a cluster's data that was set aside. Its node then never founds another cluster. */
   readonly forgotCluster: boolean;
-  /** A doubt that is being dealt with. */
+  /** A problem whose repair is not finished. */
   readonly doubt: NotedDoubt | null;
 }
 
-/** What others have proved of a log: that it lacks something, or that nothing in it can be relied on. */
+/** What other nodes have proved about a log. It lacks entries (`incomplete`), or none of it can be trusted (`useless`). */
 export type ForgottenLog = 'incomplete' | 'useless';
 
-/** A doubt, and the number under which files are set aside because of it. */
+/** A doubt as stored in identity.json. `aside` is the number under which its files are set aside. */
 export interface NotedDoubt extends Doubt {
   readonly aside: number;
   /** The term of the last entry that is lost, if that is known. */
   readonly lostTerm?: number;
-  /** All that lies in the folder is still to be set aside: its node begins with an empty log. */
+  /** True while the whole log and all snapshots still have to be set aside, so that the node starts with an empty log. */
   readonly setsAllAside?: boolean;
 }
 
 /** Releases 0.1 and 0.2 refuse an identity without these. */
 const FOR_EARLIER_RELEASES = { formerFolderIds: [], membersIndex: 0, settledMembersIndex: 0 };
 
-/** A new identity that no folder has had. */
+/** Generates a unique folder ID. */
 export function newFolderId(randomBytes: (count: number) => Uint8Array): string {
   return Buffer.from(randomBytes(FOLDER_IDENTITY_BYTES)).toString('hex');
 }
@@ -65,7 +65,7 @@ export function readIdentity(disk: DiskReader): Identity | null {
   return parse(disk.pathOf(IDENTITY_FILE), new TextDecoder().decode(bytes));
 }
 
-/** Makes or replaces the identity, atomically and durably. */
+/** Creates or replaces identity.json, atomically and durably. */
 export function writeIdentity(disk: Disk, identity: Identity): void {
   const fields = { format: FORMAT, ...FOR_EARLIER_RELEASES, ...identity };
   const text = `${JSON.stringify({ ...fields, check: checkOf(fields) }, null, 2)}\n`;
@@ -96,7 +96,7 @@ function parse(path: string, text: string): Identity {
   return { nodeId, folderId, pastFolderIds, clusterId, voters, forgotCluster, doubt };
 }
 
-/** The checksum of all other fields, in the order in which they stand in the file: a bit that flips in a name or a number may make sense as it is. */
+/** The checksum of all other fields, in file order. It is needed because a name or number with a flipped bit may still look valid. */
 function checkOf(fields: Readonly<Record<string, unknown>>): number {
   return crc32(JSON.stringify(fields));
 }
@@ -121,18 +121,18 @@ function isNotedDoubt(value: unknown): value is NotedDoubt {
 }
 
 /**
- * Why a folder cannot vouch for what this node once acknowledged.
- * - `suspect`: the log ends before its mark: the disk lost its end.
- * - `damaged`: something in the middle is damaged or missing, in the log or in the snapshot that it goes on from.
+ * Why a folder may lack data that this node has acknowledged.
+ * - `suspect`: the log ends before its mark, so the disk lost its tail.
+ * - `damaged`: data is damaged or missing in the middle of the log, or in the snapshot that the log continues from.
  * - `lost`: the folder belongs to a cluster, and its log is gone.
  * - `foreign`: the folder is another node's.
  */
 export type DoubtKind = 'suspect' | 'damaged' | 'lost' | 'foreign';
 
-/** What was found wrong with a folder when it was opened. It has been made usable since; nothing in it was deleted. */
+/** A problem found when a folder was opened. The folder has since been made usable, without deleting anything. */
 export interface Doubt {
   readonly kind: DoubtKind;
-  /** What was wrong, up to where the log is whole, and what was set aside: sentences for an operator. */
+  /** A message for the operator with the problem, how far the log is intact, and what was set aside. */
   readonly what: string;
   /** Full path. */
   readonly file: string;
@@ -143,11 +143,11 @@ export interface Doubt {
 const DOUBT_KINDS: readonly DoubtKind[] = ['suspect', 'damaged', 'lost', 'foreign'];
 
 /**
- * The folder's identity; a new one if the folder is empty. If it belongs to another node, or to one unknown, all that it
- * holds is set aside and this node begins anew, in doubt: what it may have acknowledged is not there. Throws `IdentityError`
- * instead if the others that the configuration names are no majority without this node, `LogFormatError` for an identity of an unknown version.
+ * Returns the folder's identity, and creates one if the folder is empty. If the folder belongs to another or an unknown node, its files are set
+ * aside. This node then starts empty and in doubt, because any data that it acknowledged is missing. Throws `IdentityError` instead if the other
+ * configured nodes are no majority. Throws `LogFormatError` for an identity of an unknown version.
  *
- * The identity is replaced last: who dies on the way finds the other's again, and goes on with what is left.
+ * The identity is replaced last. After a crash, the next start finds the old identity again, and sets aside the remaining files.
  */
 export function identifyFolder(options: FolderOptions): Identity {
   const { disk, nodeId, configured, randomBytes } = options;
@@ -175,7 +175,7 @@ export function identifyFolder(options: FolderOptions): Identity {
   return made;
 }
 
-/** Whether the others elect a leader without this node: they can bring back all that it ever acknowledged. */
+/** Whether the other voters form a majority without this node. They can then restore everything that it acknowledged. */
 export function areMajorityWithout(nodeId: string, voters: readonly string[]): boolean {
   return voters.filter((voter) => voter !== nodeId).length >= majorityOf(voters.length);
 }
@@ -187,7 +187,7 @@ type FoundIdentity =
       readonly kind: 'not-ours';
       readonly doubt: DoubtKind;
       readonly summary: string;
-      /** What it holds is a cluster's, or may be. */
+      /** Whether the folder holds, or may hold, a cluster's data. */
       readonly isOfCluster: boolean;
       readonly error: IdentityError;
     };
@@ -211,7 +211,7 @@ function findIdentity(disk: Disk, nodeId: string): FoundIdentity {
     const summary = `${file} is invalid.`;
     return { kind: 'not-ours', doubt: 'damaged', summary, isOfCluster: holdsRecords(disk), error };
   }
-  // Who died while all was set aside finds it there.
+  // `holdsRecords` also checks aside files, in case a process died while setting everything aside.
   if (!disk.list().some(isOwned) && !holdsRecords(disk)) return { kind: 'none' };
   const error = new IdentityError(
     file,
@@ -227,7 +227,7 @@ function findIdentity(disk: Disk, nodeId: string): FoundIdentity {
   };
 }
 
-/** For an operator. */
+/** The operator's message about files that were set aside. */
 export const asideWords = (aside: number): string =>
   `The folder's files were renamed with the prefix aside-${String(aside).padStart(4, '0')}.`;
 
@@ -236,7 +236,7 @@ export function isOwned(name: string): boolean {
   return sequenceOf(name) !== null || isSnapshotFileName(name);
 }
 
-/** A log that was written to, or a snapshot, in place or set aside; not a segment that is only reserved. */
+/** Whether the folder has a snapshot or a segment with records, in place or set aside. A merely reserved segment does not count. */
 function holdsRecords(disk: Disk): boolean {
   return disk.list().some((name) => {
     const original = nameBeforeAside(name);
@@ -263,9 +263,9 @@ function newIdentity(
 }
 
 /*
- * Nothing is deleted because of a doubt. What is cut, or does not belong to the log any more, stays in the folder under a
- * name that nothing but a person reads: `aside-0001-damaged-log-0000000003.seg`. All that one doubt sets aside has one
- * number. An operator removes these files when they are of no more use.
+ * A doubt never deletes data. Files that are cut or no longer belong to the log stay in the folder, under names such as
+ * `aside-0001-damaged-log-0000000003.seg`. A running node ignores them. All files of one doubt share a number. The operator removes them when they
+ * are no longer needed.
  */
 const NAME = /^aside-(\d{4,})-/;
 
@@ -276,7 +276,7 @@ export function asideName(number: number, why: DoubtKind, name: string): string 
 
 const SET_ASIDE = /^aside-\d{4,}-[a-z]+-(?:\d+-)?/;
 
-/** What the file was called before it was set aside, if it was. */
+/** Returns a file's name without its aside prefix, if it has one. */
 function nameBeforeAside(name: string): string {
   return name.replace(SET_ASIDE, '');
 }
@@ -286,7 +286,7 @@ function isAside(name: string): boolean {
   return NAME.test(name);
 }
 
-/** The files that were set aside under one number because a log was in doubt, as if they lay there under their own names. */
+/** Returns a reader for the `suspect` files set aside under this number, which presents them under their original names. */
 export function asideReader(disk: DiskReader, number: number): DiskReader {
   const before = asideName(number, 'suspect', '');
   return {
@@ -302,7 +302,7 @@ export function asideReader(disk: DiskReader, number: number): DiskReader {
   };
 }
 
-/** A number under which nothing was set aside yet. */
+/** Returns an unused number for setting files aside. */
 export function nextAside(names: readonly string[]): number {
   return names.reduce((next, name) => Math.max(next, Number(NAME.exec(name)?.[1] ?? 0) + 1), 1);
 }
@@ -316,8 +316,8 @@ export function moveAside(disk: Disk, number: number, why: DoubtKind, name: stri
 }
 
 /**
- * Keeps a copy of the first bytes of a file aside, durably. One that is there already is from an earlier attempt, and whole: by
- * now some of the file may have been overwritten with zeros. If it differs in anything else it was damaged anew, and both are kept.
+ * Durably sets aside a copy of a file's first bytes. An existing copy from an earlier attempt is complete, and is kept even if parts of the file have
+ * been zeroed since. Any other difference means new damage, and then both copies are kept.
  */
 export function copyAside(disk: Disk, number: number, why: DoubtKind, name: string, bytes: Uint8Array): void {
   const names = disk.list();
@@ -332,13 +332,13 @@ export function copyAside(disk: Disk, number: number, why: DoubtKind, name: stri
 const holds = (kept: Uint8Array, bytes: Uint8Array): boolean =>
   bytes.every((byte, at) => byte === 0 || byte === kept[at]);
 
-/** What was set aside in a folder and is still there. */
+/** The number and total size of a folder's aside files. */
 export interface AsideFiles {
   readonly files: number;
   readonly bytes: number;
 }
 
-/** Looks at the folder as it is now: an operator may have removed some. A folder that cannot be read has none. */
+/** Counts the aside files afresh, because an operator may have removed some. An unreadable folder counts as having none. */
 export function asideFilesIn(path: string): AsideFiles {
   let files = 0;
   let bytes = 0;
@@ -348,7 +348,7 @@ export function asideFilesIn(path: string): AsideFiles {
       files += 1;
     }
   } catch {
-    // One that is removed while it is looked at: the next look tells.
+    // A file may be removed during the scan. The next call corrects the count.
   }
   return { files, bytes };
 }

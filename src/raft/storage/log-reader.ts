@@ -21,10 +21,10 @@ import { decodeEntry } from '../codec/entries-and-messages.ts';
 import { RECORDS_START, readHeader } from './segments.ts';
 import { lackOf, type Disk, type DiskError, type DiskReader } from '../../files/disk.ts';
 
-/** The base of a log that is whole: the place before entry 1. */
+/** The position before entry 1. */
 export const BEGINNING: LogPosition = { index: NO_INDEX, term: NO_TERM };
 
-/** The terms of all entries of a log after its base, kept as runs: a few numbers however long the log is. */
+/** The terms of a log's entries after its base. They are run-length encoded, so even a long log needs few numbers. */
 export class TermRuns {
   readonly #runs: { readonly from: LogIndex; readonly term: Term }[] = [];
   #base: LogPosition;
@@ -35,7 +35,7 @@ export class TermRuns {
     this.#lastIndex = base.index;
   }
 
-  /** The place before the first entry. */
+  /** The position before the first entry. */
   get base(): LogPosition {
     return this.#base;
   }
@@ -49,7 +49,7 @@ export class TermRuns {
     return this.#runs.at(-1)?.term ?? this.#base.term;
   }
 
-  /** Term of an entry, or of the base; undefined for any other place. */
+  /** Returns the term of an entry or of the base, and undefined for any other index. */
   termAt(index: LogIndex): Term | undefined {
     if (index < this.#base.index || index > this.#lastIndex) return undefined;
     return this.#runs.findLast(({ from }) => from <= index)?.term ?? this.#base.term;
@@ -80,7 +80,7 @@ export class TermRuns {
     this.#lastIndex = logIndex(index - 1);
   }
 
-  /** Drops every entry: the log goes on after this place. */
+  /** Drops every entry. The log continues after `base`. */
   reset(base: LogPosition): void {
     this.#runs.length = 0;
     this.#base = base;
@@ -88,17 +88,17 @@ export class TermRuns {
   }
 }
 
-/** Turns records into the log that they describe, and asserts that a log can be so. */
+/** Rebuilds a log from its records, and checks its invariants. */
 export class LogReplay {
   readonly entries: Entry[] = [];
   readonly terms: TermRuns;
   /** Whether commands stay in memory. They are on the disk, too. */
   keepsCommands = true;
   #hardState: HardState | null = null;
-  /** Records before the first that is replayed were dropped: what is cut may reach into them. */
+  /** True if earlier records were dropped, so a truncation may reach below the base. */
   #beginsInTheMiddle: boolean;
 
-  /** `base`: the end of the log before the first record that is replayed. */
+  /** `base` is the end of the log before the first replayed record. */
   constructor(base: LogPosition) {
     this.terms = new TermRuns(base);
     this.#beginsInTheMiddle = base.index > 0;
@@ -113,7 +113,7 @@ export class LogReplay {
     return this.#hardState !== null;
   }
 
-  /** Throws `RaftInvariantError` for a record that cannot follow those before it, though it was written so. */
+  /** Applies a record. Throws `RaftInvariantError` if it is intact but cannot follow the earlier ones. */
   apply(record: LogRecord): void {
     switch (record.kind) {
       case 'entry':
@@ -145,7 +145,7 @@ export class LogReplay {
   }
 }
 
-/** Commands leave memory, and the bytes of their segment with them. Entries of other kinds stay, and must not keep all of it. */
+/** Copies an entry that is not `commands`. Such entries stay in memory, and would otherwise keep their segment's whole buffer alive. */
 const withoutItsFile = (entry: Entry): Entry =>
   entry.kind === 'commands' ? entry : decodeEntry(entry.bytes.slice(), 0);
 
@@ -165,9 +165,9 @@ function successor(before: HardState, after: HardState): HardState {
   return after;
 }
 
-/** Reads whole files into the same memory, one after the other: each is gone when the next one is read. */
+/** Reads whole files into one reused buffer. Each result is valid only until the next read. */
 export class FileAfterFile {
-  /** Room for a byte more than the first file has: what fills it may be longer. */
+  /** One byte longer than the largest file so far, because a read that fills the buffer may be incomplete. */
   #memory = new Uint8Array(0);
 
   read(disk: Pick<DiskReader, 'readFile' | 'readRange'>, name: string): Uint8Array {
@@ -188,22 +188,22 @@ export interface FoundBatch {
   readonly end: number;
 }
 
-/** How far a segment could be read, and what lies behind. */
+/** How far a segment could be read, and what follows. */
 export interface SegmentReading {
   /** Where the last complete batch ends. */
   readonly end: number;
   readonly lastBatch: number;
-  /** The highest number of a batch that any record here bears, torn ones included. */
+  /** The highest batch number in any record here, including torn batches. */
   readonly highestBatch: number;
-  /** Why the log does not go on at `end`. */
+  /** Why reading stopped at `end`. */
   readonly why: string;
-  /** A record behind `end` that was written after a batch which cannot be read any more. */
+  /** A record after `end` whose preceding batch can no longer be read. */
   readonly later: { readonly offset: number; readonly batch: number } | null;
 }
 
 /**
- * Reads the complete batches of a segment, one after the other from the batch that came before, each handed to `found`.
- * A batch whose last record is not there is not complete. The work is linear in the segment's bytes.
+ * Reads the complete batches that follow `batchBefore` in a segment, and passes each to `found`. A batch is complete only with its last record. The
+ * work is linear in the segment's size.
  */
 export function readSegment(
   segment: Uint8Array,
@@ -271,46 +271,46 @@ function none(why: string): BatchReading {
   return { kind: 'none', why };
 }
 
-/** Index and term name one entry: the same index may stand in the log several times, of terms that were cut off again. */
+/** Identifies an entry. The term is needed because truncations can leave several records with the same index on disk. */
 export type EntryName = Pick<Entry, 'index' | 'term'>;
 /**
- * Null if they cannot be read: `for-now` if they were dropped meanwhile, or the disk lacks something; otherwise they are damaged, and no later reading gives
- * them back.
+ * Receives the entries, or null if they cannot be read. `for-now` means that they were dropped meanwhile, or that the disk lacks a resource. Without
+ * it, they are permanently damaged.
  */
 export type EntriesRead = (entries: readonly Entry[] | null, hindrance?: 'for-now') => void;
 
 const PIECE_BYTES = 256 * 1024;
-/** How many places are remembered: so the next reading for each follower goes on where its last one ended. */
+/** How many read positions are cached, so that each follower's next read continues where its last one ended. */
 const MAX_PLACES = 8;
 const TERM_OFFSET = 8;
 const INDEX_OFFSET = 16;
 
-/** A place in a segment, before a record. */
+/** The position of a record in a segment. */
 interface Place {
   readonly name: string;
   readonly identity: Uint8Array;
   readonly position: number;
 }
 
-/** Reads entries back from the segments of a running log, in pieces, beside all that is written. */
+/** Reads entries back from an open log's segments in blocks, concurrently with writes. */
 export class EntryReader {
   readonly #disk: Pick<Disk, 'read'>;
   readonly #segmentOf: (index: number) => string | null;
-  /** Where readings ended, by the index that comes next there. */
+  /** The positions where earlier reads ended, by the index of the next entry. */
   readonly #places = new RecentMap<number, Place>(MAX_PLACES);
 
-  /** `segmentOf`: the name of the segment in which the log has this entry. */
+  /** `segmentOf` returns the name of the segment that holds an entry. */
   constructor(disk: Pick<Disk, 'read'>, segmentOf: (index: number) => string | null) {
     this.#disk = disk;
     this.#segmentOf = segmentOf;
   }
 
-  /** Reads these entries, which follow each other and are durable. */
+  /** Reads these entries, which must be consecutive and durable. */
   read(wanted: readonly EntryName[], done: EntriesRead): void {
     this.#open(wanted, [], done);
   }
 
-  /** Goes on with the next entry that is missing, in its segment. */
+  /** Continues in the segment of the next missing entry. */
   #open(wanted: readonly EntryName[], found: readonly Entry[], done: EntriesRead): void {
     const next = wanted[found.length];
     const name = next === undefined ? null : this.#segmentOf(next.index);
@@ -367,7 +367,7 @@ export class EntryReader {
     });
   }
 
-  /** The segment has ended: what is missing must be in another one. */
+  /** Called at the end of a segment. The missing entries must be in another one. */
   #openNext(before: string, wanted: readonly EntryName[], found: readonly Entry[], done: EntriesRead): void {
     const next = wanted[found.length];
     if (next === undefined || this.#segmentOf(next.index) === before) done(null);
@@ -375,7 +375,7 @@ export class EntryReader {
   }
 }
 
-/** A file that is not there was dropped, or will be there again with its folder. */
+/** Reports a failed read. A missing file counts as temporary, because it was dropped or will return with its folder. */
 function refuse(done: EntriesRead, error: DiskError | null): void {
   const isForNow = error !== null && (lackOf(error) !== null || error.code === 'closed');
   if (isForNow) done(null, 'for-now');
@@ -384,13 +384,13 @@ function refuse(done: EntriesRead, error: DiskError | null): void {
 
 interface Piece {
   readonly entries: readonly Entry[];
-  /** Where the first record begins that was not looked at. */
+  /** The offset of the first record that was not examined. */
   readonly end: number;
-  /** Bytes from there on that are needed to go on, or `nothing` if the records end there. */
+  /** The bytes needed from `end` on to continue, or `nothing` if the records end there. */
   readonly wants: number | 'nothing';
 }
 
-/** Null if a record is damaged. */
+/** Runs `readPiece`, and returns null if a record is damaged. */
 function soundPiece(bytes: Uint8Array, identity: Uint8Array, wanted: readonly EntryName[]): Piece | null {
   try {
     return readPiece(bytes, identity, wanted);

@@ -36,21 +36,21 @@ export function openLog(options: LogOptions): OpenedLog {
   return startLog(options, recoverLog({ disk, folderIds: [folderId, ...pastFolderIds], snapshot }));
 }
 
-/** What is known of a log from elsewhere. */
+/** Facts about a log's history that are not in the log itself. */
 interface LogPast {
-  /** It may have been cut just now, and it may not be durable either that there are zeros. */
+  /** True if the log may just have been truncated, so that even its zeros may not be durable. */
   readonly isInDoubt: boolean;
-  /** A term that the log may have forgotten: the next one is later. */
+  /** The term of entries that the log may have lost. The node's next term must be later. */
   readonly termAbove: Term;
-  /** All that had to be written first is durable. */
+  /** Called when the initial repair batch is durable. */
   readonly done: () => void;
 }
 
 const WHOLE: LogPast = { isInDoubt: false, termAbove: NO_TERM, done: () => undefined };
 
 /**
- * Opens a log that was found for appending. What is given back is durable, or follows from what is: a log that does not go with the
- * snapshot is reset, and the record of it goes before all that is appended, as does a term that the log does not know.
+ * Opens a recovered log for appending. The returned state is durable, or follows from durable data. A log that does not match the snapshot is reset.
+ * That reset, and any term that the log lacks, are written before all later appends.
  */
 export function startLog(options: LogOptions, found: FoundLog, past: LogPast = WHOLE): OpenedLog {
   const { snapshot, disk } = options;
@@ -62,7 +62,7 @@ export function startLog(options: LogOptions, found: FoundLog, past: LogPast = W
   const store = new LogWriter(options, settled);
   const { hardState, tornTail } = settled.log;
   const { base, log, reset } = alignFound(snapshot, settled.log.base, settled.log.entries);
-  // A snapshot may be of a term that the log has not seen. That term had a leader, and this node gave no vote in it: it would be on the disk.
+  // The snapshot's term may be newer than the log's. That term had a leader, and this node did not vote in it, or the vote would be on disk.
   const known = term(Math.max(snapshot?.term ?? 0, past.termAbove));
   const isBehind = hardState.term < known;
   const state: HardState = isBehind
@@ -74,8 +74,8 @@ export function startLog(options: LogOptions, found: FoundLog, past: LogPast = W
 }
 
 /**
- * A sync that fails leaves pages in the system's cache that the disk never got and that count as written: they can be read as if all were well, and no later
- * sync takes them along. So whatever no mark vouches for is written once more, as it was read.
+ * Rewrites the bytes that no mark covers. A failed sync can leave pages in the system's cache that count as written but never reached the disk. They
+ * read normally, and no later sync writes them.
  */
 function writeAgain(disk: Disk, name: string, { from, to }: FoundLog['unmarked']): void {
   for (let at = from; at < to; at += WRITTEN_AT_ONCE) {
@@ -84,7 +84,7 @@ function writeAgain(disk: Disk, name: string, { from, to }: FoundLog['unmarked']
   }
 }
 
-/** False if there is no room for this mark: what it would vouch for is durable all the same. */
+/** Writes a mark. Returns false if there is no space for it, which does not affect the durability of its records. */
 function isWritten(disk: Disk, name: string, { offset, bytes }: NextMark): boolean {
   try {
     disk.writeDurably(name, offset, bytes);
@@ -96,8 +96,8 @@ function isWritten(disk: Disk, name: string, { offset, bytes }: NextMark): boole
 }
 
 /**
- * Makes what was found durable before anything relies on it: a killed process may have left its last batch unsynced,
- * and without its mark, so that the loss of that batch would not be noticed.
+ * Makes the recovered log durable before anything relies on it. A killed process may have left its last batch unsynced and unmarked, so a loss of
+ * that batch would go unnoticed.
  */
 function settle(disk: Disk, found: FoundLog): FoundLog {
   const { current, unsealed, end } = found;
@@ -118,25 +118,25 @@ interface Waiting {
   /** The log's end, and its term and vote, once this batch has been written. */
   readonly end: Omit<LogEnd, 'batch'>;
   readonly hardState: HardState;
-  /** What drops entries that stand in earlier segments. */
+  /** The batch's truncations and resets, which may drop entries in earlier segments. */
   readonly drops: readonly LogRecord[];
   readonly done: () => void;
 }
 
-/** What was refused for want of room, though room had been reserved: file systems that copy on write need some for each write. */
+/** A write that failed for lack of space despite preallocation. Copy-on-write file systems need new space for each write. */
 interface RefusedWrite {
   readonly lack: Lack;
-  /** Writes it again; null while that is being tried. */
+  /** Retries the write. Null while a retry is in progress. */
   readonly again: (() => void) | null;
 }
 
-/** In the last segment there is, so much is kept for votes, no-ops, membership and resets. */
+/** The space that the last available segment keeps for votes, no-ops, memberships and resets. The smaller of the two values applies. */
 const KEPT_FOR_ESSENTIALS = { bytes: 1024 * 1024, ofSegment: 1 / 4 };
 
 /**
- * Writes batches, one after the other, each with one sync. What arrives meanwhile gathers, and goes together with the next one. Up to where the log
- * is durable the mark says, and never more: it is written when the sync is done, and durable with the next one. A segment that has no room
- * left is followed by the next one.
+ * Writes batches in order, with one sync per write. Batches that arrive meanwhile are written together with the next one. The mark records how far
+ * the log is durable, and never more. It is written after the sync, and becomes durable with the next one. When a segment is full, the log
+ * continues in the next one.
  *
  * After a failed sync the system may drop the unwritten pages and still show them as written, even to the next process. So a start rewrites
  * everything that no mark covers before it relies on it.
@@ -150,16 +150,16 @@ class LogWriter implements DiskLogStore {
   readonly #folderId: Uint8Array;
   readonly #reserver: SegmentReserver;
   readonly #older: OlderSegments;
-  /** The terms of the log, with all that waits. */
+  /** The terms of the log, including the waiting batches. */
   readonly #terms: TermRuns;
   #waitingHardState: HardState;
   readonly #waiting: Waiting[] = [];
   #waitingBytes = 0;
-  /** What the disk is writing now, behind the segment's position: that moves on only once it is durable. */
+  /** Bytes being written after the segment's position, which advances only once they are durable. */
   #writingBytes = 0;
   #state: 'idle' | 'busy' | 'failed' = 'idle';
   #refused: RefusedWrite | null = null;
-  /** What the last alarm said was lacking. */
+  /** The lack reported by the last alarm. */
   #toldLack: Lack = 'nothing';
   #segment: OpenSegment | null;
   /** Whether the newest mark names the end of the segment's records. */
@@ -169,7 +169,7 @@ class LogWriter implements DiskLogStore {
   #hardState: HardState;
   #highestBatch: number;
   readonly #reader: EntryReader;
-  /** What was written up to here need not be kept. */
+  /** A snapshot covers the entries up to this index, so they need not be kept. */
   #coveredUpTo = 0;
   /** Whether the next batch begins a new segment, although it would fit into this one. */
   #endsSegment = false;
@@ -241,7 +241,7 @@ class LogWriter implements DiskLogStore {
     });
   }
 
-  /** The term and vote must stand in what is left, and they do where a batch has been written: in a segment that was just begun, with the next one. */
+  /** Deletes the covered segments. Waits until the current segment has a batch, because the term and vote must remain in the log. */
   #dropCovered(): void {
     const { position = 0 } = this.#segment ?? {};
     if (this.#state === 'failed' || position <= RECORDS_START) return;
@@ -262,7 +262,7 @@ class LogWriter implements DiskLogStore {
       this.#isMarked = true;
       goOn();
     };
-    // No caller waits for it: what comes meanwhile is tried at once.
+    // Nothing depends on the mark, so waiting batches are tried at once.
     const refused = (lack: Lack): void => {
       this.#nowRefused({ lack, again: () => this.markEnd() });
       goOn();
@@ -300,7 +300,7 @@ class LogWriter implements DiskLogStore {
     this.#reserver.retry();
   }
 
-  /** Writes as much of what waits as fits into the segment, or begins the next one. */
+  /** Writes as many waiting batches as fit into the segment, or starts the next segment. */
   #writeNext(): void {
     const [first] = this.#waiting;
     if (this.#state !== 'idle' || first === undefined) return;
@@ -334,7 +334,7 @@ class LogWriter implements DiskLogStore {
     return count;
   }
 
-  /** A segment begins with the term and vote, so that those before it can be dropped one day. */
+  /** A segment begins with the term and vote, so that earlier segments can be deleted later. */
   #opening(segment: OpenSegment): readonly RecordBody[] {
     return segment.position === RECORDS_START ? [hardStateBody(this.#hardState)] : [];
   }
@@ -364,7 +364,7 @@ class LogWriter implements DiskLogStore {
     });
   }
 
-  /** Begins a segment: its header is durable before the segment before it announces it, and that before its first record. */
+  /** Starts a segment. First its header is made durable, then the previous segment's seal, and only then are records written. */
   #begin(reserved: ReservedSegment): void {
     const { name, sequence, bytes } = reserved;
     const identity = this.#options.randomBytes(SEGMENT_IDENTITY_BYTES);
@@ -385,7 +385,7 @@ class LogWriter implements DiskLogStore {
       this.#segment = begun;
       this.#isMarked = true;
       this.#state = 'idle';
-      // At once, so that a lack of room is known while there is a whole segment left. Not sooner: only the last segment may lack its header.
+      // Reserve now, so that a full disk is detected with a whole segment left. Sooner is unsafe, because only the last segment may lack a header.
       this.#reserver.prepare(0);
       this.#writeNext();
     };
@@ -396,7 +396,7 @@ class LogWriter implements DiskLogStore {
     });
   }
 
-  /** Makes these parts durable. If there is no room for them, the same is written at the same place when there is; until then all else waits. */
+  /** Writes these parts durably. If there is no space, the identical write is retried later, and all other writes wait. */
   #write(name: string, parts: readonly FilePart[], next: () => void): void {
     const write = (): void => {
       const refused = (lack: Lack): void => this.#nowRefused({ lack, again: write });
@@ -430,7 +430,7 @@ class LogWriter implements DiskLogStore {
     this.#options.onAlarm(lacks === 'nothing' ? 'room-again' : `no-${lacks}`);
   }
 
-  /** After a write or sync that failed for any other reason, what the disk holds is unknown: nothing is acknowledged, written or tried any more. */
+  /** Stops all writes and acknowledgements after an I/O error other than a lack of resources, because the disk's contents are then unknown. */
   #fail(error: DiskError): void {
     if (this.#state === 'failed') return;
     this.#state = 'failed';

@@ -54,45 +54,48 @@ import { BEGINNING } from './log-reader.ts';
 
 /** A node's data folder, ready for use. */
 export interface OpenedFolder {
-  /** Which server this is to the others. */
+  /** The folder's ID, by which the other nodes recognize this server. */
   readonly folderId: string;
-  /** The cluster that the folder is known to belong to. Null if it holds nothing of one: then any cluster may fill it. */
+  /** The folder's cluster. Null if it holds no data of a cluster, in which case it may join any. */
   readonly clusterId: string | null;
-  /** Goes with `snapshots.newest`. */
+  /** The log that continues from `snapshots.newest`. */
   readonly recovered: RecoveredLog;
   readonly store: DiskLogStore;
   readonly snapshots: SnapshotStore;
-  /** What was found wrong at this start. */
+  /** The problem found at this start, if any. */
   readonly doubt: Doubt | null;
-  /** The folder was a cluster's, and holds nothing of it any more or yet. */
+  /** True if the folder belonged to a cluster but currently holds none of its data. */
   readonly forgotCluster: boolean;
-  /** Notes durably which cluster the folder belongs to. */
+  /** Durably stores the folder's cluster ID. */
   rememberCluster(clusterId: string): void;
-  /** Notes durably who votes, if there is room for the note. */
+  /** Durably stores the voters, if there is disk space. */
   rememberVoters(voters: readonly string[]): 'noted' | 'no-room';
-  /** Notes durably that others know of something that this disk had confirmed and has lost: the next start finds the folder in doubt, and sets a useless log aside. Throws `DiskError`. */
+  /**
+   * Durably records that other nodes proved that this disk lost acknowledged data. The next start treats the folder as in doubt, and sets a `useless`
+   * log aside. Throws `DiskError`.
+   */
   noteForgotten(what: string, log?: ForgottenLog): void;
 }
 
 /**
- * Opens a folder: who it belongs to, its newest snapshot, and the log after it.
+ * Opens a data folder, and loads its identity, its newest snapshot and the log after it.
  *
- * A folder that has lost anything that was confirmed is a new server: it takes a new identity, keeps what is whole, and the others take it in.
- *   1. identity.json names the new identity and the doubt. Before this nothing was changed.
- *   2. What is cut or does not belong to the log is set aside, and the log is cut.
- *   3. identity.json forgets the doubt.
- * If the process dies on the way, the next start goes through the same steps again, and comes to the same end: see `cutLog`. No log is ever cut under
- * an identity that has spoken. A folder of another node has no identity to begin with: see `identifyFolder`.
+ * A folder that has lost acknowledged data becomes a new server. It gets a new ID, keeps what is intact, and is readmitted by the other nodes.
+ *   1. identity.json records the new ID and the doubt (the problem found). Nothing is changed before this.
+ *   2. Data that is cut off or does not belong to the log is set aside, and the log is truncated.
+ *   3. The doubt is removed from identity.json.
+ * After a crash, the next start repeats these steps with the same result (see `cutLog`). A log is never truncated under an ID that has
+ * sent messages. Another node's folder has no ID of this node, and is handled by `identifyFolder`.
  *
- * A single node keeps its identity if the log has lost its end: no other node remembers what was there. The voters are those of the newest
+ * A sole voter keeps its ID if the log has lost its tail, because no other node remembers the lost entries. The voters are those of the newest
  * membership that the folder has known, which identity.json records too, because its entry may be what was lost.
  *
- * A folder that has lost its identity never takes part in founding a cluster, so two empty disks and a damaged one are not a first start.
+ * A folder that has lost its identity never takes part in founding a cluster, so two empty disks and a damaged one do not look like a first start.
  * A damaged format version is recognized by its checksum. Segments that the snapshot covers are dropped before anything is written,
  * because the disk may be full. `conclave recover` reads the log in place or one that was set aside, whichever ends later.
  *
- * Throws `LogFormatError` for files of an unknown version, `DiskError` if the disk does not do what it is asked, and, unless there are
- * others to repair it, `LogDamagedError`, `LogForeignError` or `IdentityError`; nothing was changed by it then.
+ * Throws `LogFormatError` for files of an unknown version and `DiskError` if a disk operation fails. If no other nodes can repair the folder,
+ * throws `LogDamagedError`, `LogForeignError` or `IdentityError` without changing it.
  */
 export function openFolder(options: FolderOptions): OpenedFolder {
   const { disk } = options;
@@ -104,7 +107,7 @@ export function openFolder(options: FolderOptions): OpenedFolder {
     for (const { name } of snapshots.invalid) moveAside(disk, aside, 'damaged', name);
     return open(options, identity, snapshots, finding.found);
   }
-  // One that was being dealt with when the process died knows more than what it has left.
+  // If a process died during a repair, the recorded doubt describes the problem better than the half-repaired files do.
   const doubt = identity.doubt ?? finding.doubt;
   const doubted = inDoubt(options, identity, doubt);
   writeIdentity(disk, doubted);
@@ -115,8 +118,8 @@ export function openFolder(options: FolderOptions): OpenedFolder {
 }
 
 /**
- * Drops what the newest snapshot covers of the log in a folder that is not open yet, because its disk has no room even for a lock. A process that takes the
- * folder meanwhile has no use for that either. Where anything is wrong nothing is changed: it is for the start to find.
+ * Deletes the log segments that the newest snapshot covers, in an unopened folder whose disk is too full even for the lock. A process that takes the
+ * folder meanwhile does not need them either. If anything is wrong, this changes nothing and leaves the problem to `openFolder`.
  */
 export function dropCoveredLog(disk: Disk, nodeId: string): void {
   try {
@@ -126,11 +129,11 @@ export function dropCoveredLog(disk: Disk, nodeId: string): void {
     const recovery = tryRecoverLog({ disk, folderIds: folderIdsOf(identity), snapshot });
     if (recovery.kind === 'sound') removeAtStart(disk, recovery.found.covered);
   } catch {
-    // There is no room then, and that is said.
+    // No space was freed, and the caller reports the full disk.
   }
 }
 
-/** Sets aside all that the folder holds, if a doubt asks for that and it was not done yet. */
+/** Sets aside the whole log and all snapshots, if the recorded doubt still requires that. */
 function allAside(disk: Disk, identity: Identity): Identity {
   const { doubt } = identity;
   if (doubt?.setsAllAside !== true) return identity;
@@ -140,7 +143,7 @@ function allAside(disk: Disk, identity: Identity): Identity {
   return done;
 }
 
-/** Whose word counts about this folder: the newest voters that it has noted, or the configuration. */
+/** Returns the voters stored in the folder, or else the configured nodes. */
 const votersOf = ({ voters }: Identity, { configured }: FolderOptions): readonly string[] =>
   voters.length === 0 ? configured : voters;
 
@@ -160,10 +163,10 @@ function inDoubt(options: FolderOptions, identity: Identity, doubt: NotedDoubt):
 
 type Finding =
   | { readonly kind: 'sound'; readonly found: FoundLog }
-  /** `kept`: what the log is to be cut to; undefined if there is nothing to cut. */
+  /** `kept` is the prefix to truncate the log to, or undefined if no truncation is needed. */
   | { readonly kind: 'doubted'; readonly doubt: NotedDoubt; readonly kept?: SoundPrefix | null };
 
-/** Looks at log and snapshots together, and changes nothing. Throws what is wrong if no other node could bring back what is lost. */
+/** Checks the log and the snapshots together, without changing them. Throws the problem if no other nodes can restore the lost data. */
 function examine(options: FolderOptions, identity: Identity, snapshots: FoundSnapshots): Finding {
   const { disk, nodeId } = options;
   const { newest } = snapshots;
@@ -241,11 +244,11 @@ function open(
   };
   const { folderId, pastFolderIds, clusterId, forgotCluster, doubt } = identity;
   const snapshot = newest?.meta ?? null;
-  // First of all: there may be no room for anything else. Nothing is deleted because of a doubt.
+  // Free space first, because there may be none for anything else. A folder in doubt keeps all its files.
   if (doubt === null) removeAtStart(disk, [...log.covered, ...uselessSnapshots(disk.list(), newest)]);
   const { recovered, store } = startLog({ ...options, folderId, pastFolderIds, snapshot }, log, {
     isInDoubt: doubt !== null,
-    // It must not come again.
+    // The term of the lost entries must not be used again.
     termAbove: term(doubt?.lostTerm ?? 0),
     done: () => {
       if (identity.doubt === doubt && doubt !== null) noteIfThereIsRoom(() => note({ doubt: null }));
@@ -266,7 +269,7 @@ function open(
     noteForgotten: (what, log = 'incomplete') => {
       const file = disk.pathOf(IDENTITY_FILE);
       const aside = nextAside(disk.list());
-      // Where the others are no majority without this node, it is needed for what it has.
+      // Keep the log if the other nodes are no majority without this one, because they need its data.
       const setsAllAside =
         log === 'useless' && areMajorityWithout(options.nodeId, votersOf(identity, options));
       const then = setsAllAside ? `${asideWords(aside)} ${RECOVERS}` : RECOVERS;
@@ -283,7 +286,7 @@ function open(
   };
 }
 
-/** What is not noted is found out again at the next start, or means that this node trusts itself less than it could. */
+/** Skips the write if the disk lacks resources. The next start then finds the fact again, or the node is more cautious than necessary. */
 function noteIfThereIsRoom(note: () => void): 'noted' | 'no-room' {
   try {
     note();
@@ -299,26 +302,26 @@ const folderIdsOf = ({ folderId, pastFolderIds }: Identity): readonly string[] =
   ...pastFolderIds,
 ];
 
-/** What a node's data folder needs. */
+/** Options for opening a node's data folder. */
 export interface FolderOptions {
   readonly disk: Disk;
   readonly nodeId: string;
   /** Bytes of one preallocated file of the log; more than 4,096. */
   readonly segmentBytes: number;
   readonly randomBytes: (count: number) => Uint8Array;
-  /** The nodes that the configuration names. They count as the voters as long as the folder itself knows none, or it is unknown whose folder it is. */
+  /** The configured nodes. They count as the voters while the folder records none, or its owner is unknown. */
   readonly configured: readonly string[];
-  /** `message`: what is wrong and what to do, if more is known than the alarm says. */
+  /** Receives disk alarms. `message` gives details and advice, if there are any beyond the alarm's code. */
   readonly onAlarm: (alarm: LogStoreAlarm, message?: string) => void;
   /** The disk failed: the node must stop. Called once. */
   readonly onFailure: (error: DiskError) => void;
-  /** Which of the log's commands stay in memory: all unless given. */
+  /** Which of the log's commands stay in memory. Default: all. */
   readonly keptCommands?: 'all' | 'of-last-segment';
 }
 
 const ZEROS_BYTES = 1024 * 1024;
 
-/** Under which number and why files are set aside. */
+/** The number and reason in the names of files that are set aside. */
 interface Aside {
   readonly number: number;
   readonly why: DoubtKind;
@@ -334,9 +337,9 @@ function asidesOfCut(disk: Disk, prefix: SoundPrefix | null, { number, why }: As
 }
 
 /**
- * Cuts a log to what could be read of it, so that it is a sound one. Each step leaves a log that is found broken and is cut at the
- * very same place, until the last is done: later segments are moved aside, the last one first; a copy of the segment that is cut is kept;
- * its rest is overwritten with zeros; its mark says that it ends there.
+ * Truncates a broken log to its readable prefix. It moves later segments aside, last one first, and copies the segment to be cut. Then it zeroes that
+ * segment's remainder, and writes a mark for the new end. After a crash between any two steps, the log is still found broken and is cut at the same
+ * place.
  */
 function cutLog(disk: Disk, prefix: SoundPrefix | null, { number, why }: Aside): void {
   for (const sequence of segmentsBeyond(disk, prefix?.segment.sequence ?? 0).toReversed())
@@ -366,22 +369,22 @@ function segmentsBeyond(disk: Disk, last: number): readonly number[] {
     .filter((sequence) => sequence > last);
 }
 
-/** All that can be read of a data folder. */
+/** The readable contents of a data folder. */
 interface FolderContents {
   readonly identity: Identity;
-  /** Where the snapshot is read. */
+  /** The reader for the snapshot's file. */
   readonly disk: DiskReader;
   readonly snapshot: { readonly name: string; readonly stored: StoredSnapshot } | null;
-  /** Those that follow the snapshot. */
+  /** The entries after the snapshot. */
   readonly entries: readonly Entry[];
-  /** Why there are no more. Null if the log is whole. */
+  /** The problem at which reading stopped, or null if the log is intact. */
   readonly problem: LogProblem | null;
 }
 
 /**
- * Reads a data folder that no node uses, as far as it can be read, and changes nothing in it: the log, or one that was set aside as a whole, whichever ends later.
- * Null if it has never been used. Throws `IdentityError` if it is unknown whose it is, `LogFormatError` for files of an unknown version, `DiskError` if they cannot
- * be read.
+ * Reads as much as possible of a data folder that no node is using, without changing it. Returns the current log or one that was set aside as a
+ * whole, whichever ends later, or null if the folder was never used. Throws `IdentityError` if its owner is unknown, `LogFormatError` for files of an
+ * unknown version, and `DiskError` if files cannot be read.
  */
 export function readFolder(disk: DiskReader): FolderContents | null {
   const identity = readIdentity(disk);
@@ -391,12 +394,12 @@ export function readFolder(disk: DiskReader): FolderContents | null {
   return logs.reduce((most, log) => (endsLater(endOf(log), endOf(most)) ? log : most));
 }
 
-/** The last entry that is there; of index 0 if there is none. */
+/** Returns the position of the last entry, with index 0 if there is none. */
 export function endOf({ entries, snapshot }: Pick<FolderContents, 'entries' | 'snapshot'>): LogPosition {
   return entries.at(-1) ?? snapshot?.stored.meta ?? BEGINNING;
 }
 
-/** Which of two logs is more up-to-date (§5.4.1). */
+/** Whether `one` is more up-to-date than `other` (§5.4.1). */
 const endsLater = (one: LogPosition, other: LogPosition): boolean =>
   one.term === other.term ? one.index > other.index : one.term > other.term;
 

@@ -10,7 +10,7 @@ import { decodeEntryIn, entryChecksum } from '../codec/entries-and-messages.ts';
 import type { LogBatch } from './stores.ts';
 
 /*
- * The header of a record, little-endian. It names its segment and its batch under its checksum, so that bytes of an
+ * The header of a record, little-endian. The checksum covers the segment and batch that it names, so leftovers from an
  * earlier use of the file, or of a torn batch that was cut, never parse as part of the log:
  *
  *    0  u32      CRC-32 of bytes 4 to 39
@@ -24,9 +24,9 @@ import type { LogBatch } from './stores.ts';
  *   32  u64      number of the batch before it
  *   40  ...      body, then zeros up to a multiple of 8
  *
- * Numbers of batches grow through the whole log. They leap over those of torn batches, which is why a record names
- * the batch before its own: only what follows the last complete batch can belong to the log, and a record whose
- * predecessor is later than that proves that a later batch was complete.
+ * Batch numbers increase through the whole log, and skip those of torn batches. So each record also names the previous
+ * batch. Only a batch that follows the last complete one can belong to the log. A record whose previous batch is later
+ * than that proves that a later batch was once complete.
  */
 export const RECORD_HEADER_BYTES = 40;
 const IDENTITY_OFFSET = 16;
@@ -71,7 +71,7 @@ function putRecordHeader(
   view.setUint32(offset, crc32(target.subarray(offset + 4, offset + RECORD_HEADER_BYTES)), true);
 }
 
-/** The header at this offset if there is a valid one of this segment; its body is not looked at. */
+/** Returns the header at this offset if it is valid and belongs to this segment, or else null. The body is not checked. */
 export function readRecordHeader(
   { bytes, view }: RecordFile,
   offset: number,
@@ -92,12 +92,12 @@ export function readRecordHeader(
   };
 }
 
-/** Reads 8 bytes that a checksum has vouched for. */
+/** Reads a u64 without a range check, because a checksum has verified it. */
 function readU64(view: DataView, offset: number): number {
   return view.getUint32(offset, true) + view.getUint32(offset + 4, true) * 0x1_0000_0000;
 }
 
-/** Every valid header of this segment from an offset on, wherever it lies. */
+/** Scans for all valid headers of this segment from an offset on, even after gaps. */
 export function* recordHeadersFrom(
   file: RecordFile,
   from: number,
@@ -115,7 +115,7 @@ export function* recordHeadersFrom(
   }
 }
 
-/** What one record of the log says. */
+/** The content of one log record. */
 export type LogRecord =
   | { readonly kind: 'entry'; readonly entry: Entry }
   | { readonly kind: 'hard-state'; readonly hardState: HardState }
@@ -124,7 +124,7 @@ export type LogRecord =
    * is gone by the time this is read.
    */
   | { readonly kind: 'truncate'; readonly from: LogIndex; readonly previousTerm: Term }
-  /** Every entry is dropped: the log goes on after this place, which a snapshot covers. */
+  /** Every entry is dropped. The log continues after `base`, which a snapshot covers. */
   | { readonly kind: 'reset'; readonly base: LogPosition };
 
 /** A record's body, and the checksum that its header carries for it. */
@@ -147,7 +147,7 @@ const MAX_NODE_ID_BYTES = 1024;
 /** Whether the record with this header is an entry. */
 export const isEntry = ({ kindCode }: Pick<RecordHeader, 'kindCode'>): boolean => kindCode === ENTRY;
 
-/** A batch as records, in the order in which they take effect. `previousTerm`: of the last entry that its truncation leaves. */
+/** Converts a batch to records, in the order in which they take effect. `previousTerm` is the term of the last entry that its truncation keeps. */
 export function recordsOf(batch: LogBatch, previousTerm: Term): LogRecord[] {
   const records: LogRecord[] = [];
   if (batch.hardState !== null) records.push({ kind: 'hard-state', hardState: batch.hardState });
@@ -157,7 +157,7 @@ export function recordsOf(batch: LogBatch, previousTerm: Term): LogRecord[] {
   return records;
 }
 
-/** An entry's body is the entry's own bytes, by reference, and its own checksum: nothing is copied or summed again. */
+/** Encodes a record's body. An entry reuses its own bytes and checksum, so nothing is copied or checksummed again. */
 export function encodeBody(record: LogRecord): RecordBody {
   switch (record.kind) {
     case 'entry':
@@ -186,13 +186,13 @@ export function encodeBody(record: LogRecord): RecordBody {
   }
 }
 
-/** A file whose records are read one after the other: its bytes, and a view of all of them. */
+/** The bytes of a segment file, with a `DataView` of all of them. */
 export interface RecordFile {
   readonly bytes: Uint8Array;
   readonly view: DataView;
 }
 
-/** Reads and verifies the body that begins at `start` and is in the file as a whole. Throws `CodecError` if it is not what its header says. */
+/** Reads and verifies the body at `start`, which must lie completely within the file. Throws `CodecError` if it does not match its header. */
 export function decodeBody(
   { bytes, view }: RecordFile,
   start: number,

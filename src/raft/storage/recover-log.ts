@@ -39,7 +39,7 @@ import {
   type TermRuns,
 } from './log-reader.ts';
 
-/** What is wrong with a log that cannot be taken as it is. */
+/** A problem that makes a log unusable as it is. */
 export type LogProblem = LogDamagedError | LogSuspectError | LogForeignError;
 
 type Recovery =
@@ -48,7 +48,7 @@ type Recovery =
 interface BrokenLog {
   readonly kind: 'broken';
   readonly problem: LogProblem;
-  /** What could be read and belongs to the log, though something behind it is wrong. */
+  /** The readable part of the log before the problem. */
   readonly kept: SoundPrefix | null;
   /** The entries of `kept`. */
   readonly entries: readonly Entry[];
@@ -56,21 +56,20 @@ interface BrokenLog {
 
 interface RecoverOptions {
   readonly disk: DiskReader;
-  /** Identities of the folder, 32 hex digits each: first the one of today, then those that it had. */
+  /** The folder's IDs, 32 hex digits each. The current one comes first, then earlier ones. */
   readonly folderIds: readonly string[];
-  /** Where the newest snapshot ends, if there is one: what it covers need not be in the log. */
+  /** The position of the newest snapshot, if any. The entries that it covers need not be in the log. */
   readonly snapshot: LogPosition | null;
-  /** Which commands stay in memory: all unless given. The others are read again to be applied. The last file may be a spare, so the one before it counts, too. */
+  /** Which commands stay in memory (default: all). The others are reread to be applied. The last two files count as last, since one may be a spare. */
   readonly keptCommands?: 'all' | 'of-last-segment';
 }
 
 /**
- * Reads and verifies the log of a folder, segment by segment; changes nothing. The sound log, or throws `LogDamagedError` if
- * something is damaged or missing in the middle, `LogSuspectError` if the log ends before its mark, `LogForeignError`
- * for another folder's file, `LogFormatError` for an unknown version, and `DiskError` if a file cannot be read.
+ * Reads and verifies a folder's log, segment by segment, without changing it. Throws `LogDamagedError` if something in the middle is damaged or
+ * missing, `LogSuspectError` if the log ends before its mark, `LogForeignError` for another folder's file, `LogFormatError` for an unknown version,
+ * and `DiskError` if a file cannot be read.
  *
- * A batch that is not complete, with no record behind it that was written after a later batch, is a torn tail: the
- * log ends before it.
+ * An incomplete batch is a torn tail, unless a later record proves that it was once complete. The log ends before a torn tail.
  */
 export function recoverLog(options: RecoverOptions): FoundLog {
   const recovery = tryRecoverLog(options);
@@ -78,13 +77,13 @@ export function recoverLog(options: RecoverOptions): FoundLog {
   return recovery.found;
 }
 
-/** The same; the first three errors are given back instead, together with what could be read. */
+/** Like `recoverLog`, but returns a `LogProblem` together with the readable prefix instead of throwing it. */
 export function tryRecoverLog(options: RecoverOptions): Recovery {
   const { disk } = options;
   const runs = runsOf(disk.list()).map((run) => ({ run, needed: firstNeeded(options, run) }));
   const [last = { run: [], needed: -1 }] = runs.slice(-1);
-  // Runs before one that goes on from the snapshot: a crash has brought back, or spared, some of the segments that were dropped.
-  // That it does may show only when it is read: a truncation in it may reach back below where it begins.
+  // If the last run continues from the snapshot, earlier runs are dropped segments that a crash restored or spared.
+  // Only reading the run may reveal this, because a truncation in it can reach back before its start.
   const leftovers = runs.slice(0, -1).flatMap(({ run }) => run);
   const newest = recoverRun(options, last.run, last.needed, leftovers);
   const goesOn = newest.kind === 'sound' && newest.found.current !== null;
@@ -105,7 +104,7 @@ export function tryRecoverLog(options: RecoverOptions): Recovery {
 const entriesOf = (recovery: Recovery | null): readonly Entry[] =>
   (recovery?.kind === 'sound' ? recovery.found.log.entries : recovery?.entries) ?? [];
 
-/** Sequence numbers of segments in unbroken runs, in order. */
+/** Groups the segments' sequence numbers into consecutive runs, in order. */
 function runsOf(names: readonly string[]): readonly (readonly number[])[] {
   const runs: number[][] = [];
   for (const sequence of names.map(sequenceOf)) {
@@ -118,8 +117,8 @@ function runsOf(names: readonly string[]): readonly (readonly number[])[] {
 }
 
 /**
- * The place in a run of the first segment that the log cannot do without, -1 if the run is of no use: the last one
- * before which the log ended no later than the snapshot does. All that was written after the snapshot stands there or later.
+ * Returns the position in `run` of the first needed segment, or -1 if the run is unusable. That is the last segment that starts no later than just
+ * after the snapshot. Everything written after the snapshot is in it or in later segments.
  */
 function firstNeeded({ disk, folderIds, snapshot }: RecoverOptions, run: readonly number[]): number {
   return run.findLastIndex((sequence) => {
@@ -133,8 +132,8 @@ function firstNeeded({ disk, folderIds, snapshot }: RecoverOptions, run: readonl
 }
 
 /**
- * Reads a run from one segment before the first that is needed: its entries are what a follower may lack that was away for a
- * moment. If it cannot be read, nothing is lost. Further back only if no term and vote stand where it begins.
+ * Reads a run, starting one segment before the first needed one, because a briefly absent follower may lack its entries. If that segment is
+ * unreadable, nothing is lost. Starts further back only if no term and vote are found.
  */
 function recoverRun(
   options: RecoverOptions,
@@ -181,7 +180,7 @@ function walk(
       };
     }
     const skipped = [...leftovers, ...run.slice(0, start)].map(coveredSegment);
-    // Without a mark behind its first batch, the only term and vote that are surely durable may stand in one of these.
+    // Until a mark covers the current segment's first batch, the only surely durable term and vote may be in a skipped segment.
     const covered = found.unmarked.from > RECORDS_START ? skipped.map(({ name }) => name) : [];
     return {
       kind: 'sound',
@@ -209,35 +208,35 @@ function missingSegment(disk: DiskReader, sequence: number, what: string): LogDa
 const isLogProblem = (error: unknown): error is LogProblem =>
   error instanceof LogDamagedError || error instanceof LogSuspectError || error instanceof LogForeignError;
 
-/** A log as it was found, and where to go on writing it. */
+/** A recovered log, with the state needed to continue writing it. */
 export interface FoundLog {
   readonly log: RecoveredLog;
   readonly terms: TermRuns;
   readonly end: LogEnd;
-  /** The highest number that any batch bears, complete or torn. */
+  /** The highest number of any batch, complete or torn. */
   readonly highestBatch: number;
   /** The segment to append to, or null if none was ever begun. */
   readonly current: OpenSegment | null;
-  /** Bytes of it that no mark vouches for: they may be in the system's cache and nowhere else. */
+  /** The range of `current` that no mark covers. It may exist only in the system's cache. */
   readonly unmarked: { readonly from: number; readonly to: number };
-  /** The segment before it, if it may not say durably that the log goes on: nothing was written after the new one was begun. */
+  /** The segment before `current`, if its seal may not be durable because `current` has no records yet. */
   readonly unsealed: OpenSegment | null;
   /** A segment that was reserved and never used. */
   readonly spare: { readonly sequence: number; readonly bytes: number } | null;
   /** Segments before the current one, oldest first. */
   readonly older: readonly OlderSegment[];
-  /** Names of those that the snapshot covers, and that may go before anything is written. They were not read. */
+  /** The names of segments that the snapshot covers. They were not read, and may be deleted before anything is written. */
   readonly covered: readonly string[];
   /** Whether any term and vote were found. */
   readonly hasHardState: boolean;
 }
 
-/** As much of a log as could be read before something was wrong: where to cut it. */
+/** The part of a log that is readable before its first problem, which determines where to truncate it. */
 export interface SoundPrefix {
-  /** The last segment of which a batch could be read; its position is where that batch ends. */
+  /** The last segment with a readable batch. Its position is the end of that batch. */
   readonly segment: OpenSegment;
   readonly end: LogEnd;
-  /** The place before the first entry that is left. */
+  /** The position before the first remaining entry. */
   readonly base: LogPosition;
   readonly hardState: HardState;
 }
@@ -247,11 +246,11 @@ interface Visited {
   readonly segment: OpenSegment;
   readonly mark: Mark | null;
   readonly reading: SegmentReading;
-  /** Where the last byte that is not zero ends. */
+  /** The offset after the last nonzero byte. */
   readonly dataEnd: number;
 }
 
-/** Goes through the segments of a log in order, and holds each against what the ones before it said. */
+/** Reads a log's segments in order, and checks each against the earlier ones. */
 class LogWalk {
   readonly #disk: DiskReader;
   readonly #folderIds: readonly string[];
@@ -265,13 +264,13 @@ class LogWalk {
   #lastBatch = 0;
   #highestBatch = 0;
 
-  /** `folderIds`: identities that the folder has, first the one of today, and had. */
+  /** `folderIds` are the folder's current ID, then its earlier ones. */
   constructor(disk: DiskReader, folderIds: readonly string[]) {
     this.#disk = disk;
     this.#folderIds = folderIds;
   }
 
-  /** What could be read so far, though the next visit threw; null before the first batch. */
+  /** The part read so far, which stays valid if `visit` throws. Null before the first batch. */
   get prefix(): SoundPrefix | null {
     return this.#prefix;
   }
@@ -282,7 +281,7 @@ class LogWalk {
     return this.#replay.entries.slice(0, end.index - base.index);
   }
 
-  /** Reads a segment. The first to be visited may be any whose predecessors were dropped. */
+  /** Reads a segment. The walk may start at any segment whose predecessors were dropped. */
   visit(sequence: number, place: 'inner' | 'last', keepsCommands: boolean): void {
     const name = segmentFileName(sequence);
     const file = this.#disk.pathOf(name);
@@ -335,7 +334,7 @@ class LogWalk {
     return this.#previous.segment;
   }
 
-  /** The last segment may have been reserved and never used: then nothing was ever written behind its header, nor announced before it. */
+  /** Accepts a headerless segment as an unused spare. It must be the last one, hold no data, and not follow a sealed segment. */
   #acceptSpare(sequence: number, bytes: Uint8Array, place: 'inner' | 'last', why: string): void {
     const at = { file: this.#disk.pathOf(segmentFileName(sequence)), offset: 0 };
     if (place === 'inner') throw new LogDamagedError(at, `${why}, though later segments exist`);
@@ -377,7 +376,7 @@ class LogWalk {
     }
   }
 
-  /** What came before the first segment that is read is known from its header. */
+  /** Initializes the replay from the header of the first visited segment. */
   #begin(header: SegmentHeader): void {
     this.#replay = new LogReplay({
       index: logIndex(header.firstIndex - 1),
@@ -390,7 +389,7 @@ class LogWalk {
   #read(name: string, bytes: Uint8Array, header: SegmentHeader): Visited {
     const mark = newestMark(bytes, header.identity);
     let agreed = mark?.position === RECORDS_START;
-    // The last batch, and the one before, may be there without their marks: the power failed before a sync took these along.
+    // The last two batches may lack their marks, if the power failed before a sync made those durable.
     let previous = 0;
     let marked = 0;
     const { sequence, identity } = header;
@@ -467,7 +466,7 @@ class LogWalk {
     return { batch, index: lastIndex, term: lastTerm };
   }
 
-  /** The last segment that was begun must reach its mark, and must not announce another. */
+  /** Checks that the last started segment reaches its mark and is not sealed. */
   #checkEnd({ segment, mark, reading }: Visited): void {
     if (mark?.sealed === true) {
       const file = this.#disk.pathOf(segmentFileName(segment.sequence + 1));
@@ -481,7 +480,7 @@ class LogWalk {
     }
   }
 
-  /** What lies behind the end, unless it was already there when the log was last opened. */
+  /** Returns the data after the log's end, unless it was already there when the log was last opened. */
   #tornTail({ segment, mark, reading, dataEnd }: Visited): RecoveredLog['tornTail'] {
     if (dataEnd <= Math.max(reading.end, mark?.cutTo ?? 0)) return null;
     return { ...this.#place(segment.name, reading.end), bytes: dataEnd - reading.end };

@@ -5,16 +5,16 @@ import type { LogRecord } from './records.ts';
 import { lackOf, type Disk, type DiskError, type Lack } from '../../files/disk.ts';
 
 /*
- * A segment is one preallocated file. Its first 4096 bytes are the header block, in sectors of 512 bytes so that no two
- * things that are written at different times share one:
+ * A segment is one preallocated file. Its first 4096 bytes are the header block. Parts of it that are written at
+ * different times lie in separate sectors of 512 bytes:
  *
  *       0  header, written once and synced before the first record
  *     512  mark slot 0
  *    1024  mark slot 1
  *    4096  records, each beginning at a multiple of 8
  *
- * The header, little-endian; magic, version and checksum stay where they are in every version to come. From version 3 on the checksum is of bytes
- * 8 to 11 and 16 to 511: so a program can tell a version that it does not know from a flipped bit.
+ * The header, little-endian. Magic, version and checksum keep their offsets in all future versions. From version 3 on the checksum covers bytes
+ * 8 to 11 and 16 to 511, so that a program can distinguish an unknown version from a flipped bit.
  *
  *    0  8 bytes  magic
  *    8  u32      format version
@@ -62,7 +62,7 @@ export function sequenceOf(fileName: string): number | null {
   return digits === undefined ? null : Number(digits);
 }
 
-/** The header's sector. */
+/** Encodes the header as one sector. */
 export function encodeHeader(header: SegmentHeader): Uint8Array {
   const bytes = new Uint8Array(SECTOR_BYTES);
   const view = viewOf(bytes);
@@ -108,7 +108,7 @@ export function readHeader(file: Uint8Array): HeaderReading {
 
 const ZEROS = Buffer.alloc(64 * 1024);
 
-/** Where the last byte that is not zero ends; `from` if all are zero from there on. */
+/** Returns the offset after the last nonzero byte, or `from` if all bytes from there on are zero. */
 export function endOfData(file: Uint8Array, from: number): number {
   const bytes = Buffer.from(file.buffer, file.byteOffset, file.byteLength);
   let end = bytes.byteLength;
@@ -126,31 +126,31 @@ export interface OpenSegment {
   readonly name: string;
   readonly sequence: number;
   readonly identity: Uint8Array;
-  /** Bytes of the file. */
+  /** The file's size in bytes. */
   readonly capacity: number;
   /** Where the next record goes. */
   readonly position: number;
   /** Counter of the newest mark; 0 before the first. */
   readonly markCounter: number;
-  /** Up to here the remains of a torn batch may lie, which was cut when the log was opened. */
+  /** The end of the remains of a torn batch that was cut off when the log was opened. */
   readonly cutTo: number;
 }
 
-/** The last batch that a log holds, for its mark. */
+/** The last batch and entry of a log, as recorded in a mark. */
 export interface LogEnd {
   readonly batch: number;
   readonly index: LogIndex;
   readonly term: Term;
 }
 
-/** A mark that is to be written, and the segment once it is. */
+/** A mark to write, and the segment's state after the write. */
 export interface NextMark {
   readonly segment: OpenSegment;
   readonly offset: number;
   readonly bytes: Uint8Array;
 }
 
-/** The next mark of a segment: all that it names is durable. */
+/** Builds a segment's next mark. The records that it covers must already be durable. */
 export function nextMark(segment: OpenSegment, end: LogEnd, state: 'open' | 'sealed'): NextMark {
   const { name, sequence, identity, capacity, position, cutTo } = segment;
   const counter = segment.markCounter + 1;
@@ -163,18 +163,18 @@ export function nextMark(segment: OpenSegment, end: LogEnd, state: 'open' | 'sea
   };
 }
 
-/** The segment with so many more bytes of records. */
+/** Returns the segment with its position advanced by `bytes`. */
 export function grown(segment: OpenSegment, bytes: number): OpenSegment {
   const { name, sequence, identity, capacity, position, markCounter, cutTo } = segment;
   return { name, sequence, identity, capacity, position: position + bytes, markCounter, cutTo };
 }
 
 /*
- * A mark says up to where records are durable. It is written when their sync is done, into the slot that does not hold the newest
- * mark, and durable itself with the next one. So the power may take the newest, and never leaves one ahead of its records. Little-endian:
+ * A mark records how far the records are durable. It is written after their sync, into the slot that does not hold the newest mark, and becomes
+ * durable with the next sync. So a power cut may lose the newest mark, but never leaves a mark ahead of its records. Little-endian:
  *
  *    0  u32      CRC-32 of bytes 4 to 63
- *    4  u32      1 if the log goes on in the next segment, else 0
+ *    4  u32      1 if the log continues in the next segment, else 0
  *    8  u64      counter: the higher of two marks is the newer
  *   16  8 bytes  identity of the segment
  *   24  u64      position, in bytes, at which the last record ends
@@ -188,7 +188,7 @@ const SLOTS = [SECTOR_BYTES, 2 * SECTOR_BYTES] as const;
 
 export interface Mark {
   readonly counter: number;
-  /** The log goes on in the next segment: if that one is missing, it has been lost. */
+  /** True if the log continues in the next segment. If that segment is missing, it has been lost. */
   readonly sealed: boolean;
   readonly position: number;
   readonly term: Term;
@@ -246,13 +246,13 @@ function decodeMark(bytes: Uint8Array, identity: Uint8Array): Mark | null {
 export interface OlderSegment {
   readonly name: string;
   readonly sequence: number;
-  /** The highest index of an entry that is still in the log and stands in this segment or an earlier one. */
+  /** The highest index among the log's current entries that are stored in this segment or an earlier one. */
   readonly neededUpTo: number;
 }
 
 /**
- * The segments before the current one, oldest first, and what each is still needed for: a log loses segments from its front only,
- * each whole, and only when a snapshot covers all that it holds.
+ * Tracks the segments before the current one, oldest first, and the entries for which each is still needed. Segments are deleted only whole, from the
+ * front, once a snapshot covers all their entries.
  */
 export class OlderSegments {
   #segments: OlderSegment[];
@@ -265,23 +265,23 @@ export class OlderSegments {
     return this.#segments;
   }
 
-  /** The name of the segment in which the log has this entry; undefined if it stands behind all of these. */
+  /** Returns the name of the segment that holds this entry, or undefined if the entry comes after all older segments. */
   nameOf(index: number): string | undefined {
     return this.#segments.find(({ neededUpTo }) => neededUpTo >= index)?.name;
   }
 
-  /** This segment has been followed by one with this header. */
+  /** Adds a finished segment. `next` is the header of its successor. */
   add({ name, sequence }: OpenSegment, next: Pick<SegmentHeader, 'firstIndex'>): void {
     this.#segments.push({ name, sequence, neededUpTo: next.firstIndex - 1 });
   }
 
-  /** A record that stands after all of these segments: of what it drops, nothing is needed any more. */
+  /** Applies a later record. Entries that it truncates or resets are no longer needed. */
   apply(record: LogRecord): void {
     if (record.kind === 'truncate') this.#needOnlyUpTo(record.from - 1);
     if (record.kind === 'reset') this.#needOnlyUpTo(0);
   }
 
-  /** Takes out those from the front that a snapshot of everything up to and with `index` makes needless. */
+  /** Removes and returns the leading segments that a snapshot up to and including `index` covers. */
   takeCovered(index: number): readonly OlderSegment[] {
     const needed = this.#segments.findIndex(({ neededUpTo }) => neededUpTo > index);
     return this.#segments.splice(0, needed === -1 ? this.#segments.length : needed);
@@ -307,19 +307,16 @@ interface ReserverOptions {
   readonly sequence: number;
   /** Bytes of an ordinary segment. */
   readonly segmentBytes: number;
-  /** Bytes of the next segment's file, if there is one from an earlier run; otherwise 0. */
+  /** The size of the next segment's file if an earlier run left one, or else 0. */
   readonly spareBytes: number;
-  /** An attempt has ended: `take` may give more than before. */
+  /** Called when an attempt to reserve has ended, so `take` may now succeed. */
   readonly onReady: () => void;
-  /** `lacks` has changed. */
+  /** Called when `lacks` changes. */
   readonly onLack: () => void;
   readonly onFailure: (error: DiskError) => void;
 }
 
-/**
- * Keeps the next segment ready. A disk without room is no failure, nor is a process with too many files open: it says so, once,
- * and reserves when `retry` is called and there is room again.
- */
+/** Preallocates the next segment. A full disk or too many open files is not fatal. The reserver reports it once, and tries again on each `retry`. */
 export class SegmentReserver {
   readonly #options: ReserverOptions;
   #sequence: number;
@@ -334,23 +331,23 @@ export class SegmentReserver {
     this.#spareBytes = options.spareBytes;
   }
 
-  /** What there was none of when the next segment was last tried, until one is reserved: while it is being tried again nothing is better yet. */
+  /** The resource that the last attempt lacked. It stays set during retries, until a segment is reserved. */
   get lacks(): Lack {
     return this.#lacks;
   }
 
-  /** Bytes of the next segment, 0 while there is none. */
+  /** The size of the reserved segment, or 0 if none is ready. */
   get readyBytes(): number {
     return this.#state === 'reserving' ? 0 : this.#spareBytes;
   }
 
-  /** Reserves the next segment in the background, for at least so many bytes, unless that has been done or is being tried. */
+  /** Reserves a next segment of at least `bytes` in the background, unless that is done, in progress or waiting for `retry`. */
   prepare(bytes: number): void {
     this.#wantedBytes = Math.max(this.#wantedBytes, this.#options.segmentBytes, bytes);
     if (this.#state === 'idle' && this.#spareBytes < this.#wantedBytes) this.#reserve();
   }
 
-  /** The next segment, if one of at least so many bytes is ready. Otherwise it is prepared, and `onReady` follows. */
+  /** Takes the next segment if one of at least `bytes` is ready. Otherwise prepares it and returns null, and `onReady` follows. */
   take(bytes: number): ReservedSegment | null {
     if (this.#spareBytes < bytes || this.#state === 'reserving') {
       this.prepare(bytes);

@@ -13,15 +13,15 @@ import {
 import { DiskError, type Disk, type DiskReadDone, type DiskReader } from '../../files/disk.ts';
 
 /*
- * A snapshot is one file, the same bytes at the node that took it and at those that it was sent to. Little-endian; magic, version, checksum and
- * length of the head stay where they are in every version to come. From version 2 on the checksum is of bytes 8 to 11 and of the head: so a program
- * can tell a version that it does not know from a flipped bit.
+ * A snapshot is one file, identical on the node that took it and on those that received it. Little-endian. Magic, version, checksum and head
+ * length keep their offsets in all future versions. From version 2 on the checksum covers bytes 8 to 11 and the head, so that a program
+ * can distinguish an unknown version from a flipped bit.
  *
  *    0  8 bytes  magic
  *    8  u32      format version
  *   12  u32      CRC-32 of the head: bytes 20 to 20 + length
  *   16  u32      length of the head
- *   20  u64      index of the last entry that it stands for (lastIncludedIndex)
+ *   20  u64      index of the last entry that it covers (lastIncludedIndex)
  *   28  u64      term of that entry (lastIncludedTerm)
  *   36  f64      cluster time of that entry, milliseconds
  *   44  ...      payload of the members entry in force, to the end of the head
@@ -43,9 +43,9 @@ const SNAPSHOT_VERSION = 1;
 export const MAX_PIECE_BYTES = 65_536;
 const PIECE_HEADER_BYTES = 8;
 const TRAILER_BYTES = 20;
-/** Where the checksum of the whole stands, from the end. */
+/** The size of the file's checksum, which is its last field. */
 export const CHECKSUM_BYTES = 4;
-/** Where the head's length ends. */
+/** The offset of the head, after its length field. */
 export const HEAD_START = 20;
 
 const MAGIC = new TextEncoder().encode('CNCLVSNP');
@@ -54,7 +54,7 @@ const META_BYTES = 24;
 const MAX_HEAD_BYTES = 16 * 1024 * 1024;
 const NAME = /^snapshot-(\d{16})-(\d{16})-([0-9a-f]{8})\.snap$/;
 
-/** `snapshot-0000000000001000-0000000000000003-89abcdef.snap`: index, term, checksum; sorted as they reach. */
+/** `snapshot-0000000000001000-0000000000000003-89abcdef.snap` has index, term and checksum, so names sort by index. */
 export function snapshotFileName({ index, term, checksum }: Omit<SnapshotFileId, 'bytes'>): string {
   const digits = (n: number): string => String(n).padStart(16, '0');
   return `snapshot-${digits(index)}-${digits(term)}-${checksum.toString(16).padStart(8, '0')}.snap`;
@@ -64,7 +64,7 @@ export function isSnapshotFileName(name: string): boolean {
   return NAME.test(name);
 }
 
-/** Everything before the first piece. */
+/** Encodes everything before the first piece. */
 export function encodeHead({ index, term, clusterTimeMs, members }: SnapshotMeta): Uint8Array {
   const bytes = new Uint8Array(HEAD_START + META_BYTES + members.byteLength);
   const view = viewOf(bytes);
@@ -79,7 +79,7 @@ export function encodeHead({ index, term, clusterTimeMs, members }: SnapshotMeta
   return bytes;
 }
 
-/** What precedes a piece, and the checksum in it. Throws `RangeError` for one that is too large. */
+/** Returns a piece's header and checksum. Throws `RangeError` if the piece is too large. */
 export function encodePieceHeader(piece: Uint8Array): {
   readonly header: Uint8Array;
   readonly checksum: number;
@@ -96,7 +96,7 @@ export function encodePieceHeader(piece: Uint8Array): {
   return { header, checksum };
 }
 
-/** The trailer. `bytesBefore`: of the file, without it; `checksumBefore`: CRC-32 of those. */
+/** Encodes the trailer. `bytesBefore` and `checksumBefore` are the size and CRC-32 of the file before it. */
 export function encodeTrailer(
   pieces: number,
   bytesBefore: number,
@@ -114,7 +114,7 @@ export function encodeTrailer(
 
 type SnapshotStart =
   | { readonly kind: 'start'; readonly headBytes: number; readonly headChecksum: number }
-  /** Or a bit of its version has flipped: `isOfVersion` tells. */
+  /** This may also be a flipped bit in the version, which `isOfVersion` detects. */
   | {
       readonly kind: 'unknown-version';
       readonly version: number;
@@ -141,7 +141,7 @@ export function readStart(bytes: Uint8Array): SnapshotStart {
     : { kind: 'unknown-version', version, headBytes, headChecksum };
 }
 
-/** Whether a snapshot with this head is of the unknown version that it names. */
+/** Whether the checksum confirms this unknown version, which rules out a flipped bit. */
 function isOfVersion(version: number, head: Uint8Array, headChecksum: number): boolean {
   const named = new Uint8Array(4);
   viewOf(named).setUint32(0, version, true);
@@ -162,7 +162,7 @@ type NextPiece =
   | { readonly kind: 'piece'; readonly bytes: number; readonly checksum: number }
   | { readonly kind: 'end'; readonly pieces: number; readonly fileBytes: number };
 
-/** Reads what stands where a piece may begin: needs 16 bytes there for the end. Throws `CodecError`. */
+/** Reads a piece's header, or the first 16 bytes of the trailer. Throws `CodecError`. */
 function readPieceHeader(bytes: Uint8Array): NextPiece {
   const reader = new ByteReader(bytes);
   const length = reader.u32();
@@ -172,18 +172,18 @@ function readPieceHeader(bytes: Uint8Array): NextPiece {
 }
 
 /**
- * Asked of the disk at once: enough that to wait for it costs little beside. How many of the pieces are looked at in a turn is the caller's affair.
- * With room for the headers, so that 32 of half the size, as they usually are, fill it.
+ * The size of one disk read, large enough to make its latency negligible. The caller decides how many pieces to process per turn. It fits 32 pieces
+ * of the usual size, half the maximum, with their headers.
  */
 const BLOCK_BYTES = 16 * MAX_PIECE_BYTES + 32 * PIECE_HEADER_BYTES;
 
-/** Gives back the pieces of a snapshot's file, each verified. */
+/** Reads and verifies the pieces of a snapshot file. */
 export class PieceReader implements SnapshotReader {
   readonly #disk: DiskReader;
   readonly #name: string;
   readonly #fileBytes: number;
   readonly #closed: () => void;
-  /** One block is read while the caller looks at the other: new memory for each would cost more than to read it. */
+  /** One buffer is filled while the caller processes the other. Allocating one per block would cost more than the read. */
   #reading: Uint8Array;
   #lookedAt: Uint8Array;
   /** Where the next piece begins; 0 before the head was read. */
@@ -191,7 +191,7 @@ export class PieceReader implements SnapshotReader {
   #pieces = 0;
   #isClosed = false;
 
-  /** `closed`: called once, when the file is of no more use. */
+  /** `closed` is called once, when the reader is closed. */
   constructor(disk: DiskReader, name: string, fileBytes: number, closed: () => void) {
     this.#disk = disk;
     this.#name = name;
@@ -237,11 +237,11 @@ export class PieceReader implements SnapshotReader {
     });
   }
 
-  /** The whole pieces with which a block begins; null for the end. Throws `CodecError`. */
+  /** Returns the complete pieces at the start of a block, or null at the trailer. Throws `CodecError`. */
   #piecesIn(block: Uint8Array): readonly Uint8Array[] | null {
     const pieces: Uint8Array[] = [];
     let rest = block;
-    // What the end of the block cuts off begins the next one.
+    // A piece that the block's end cuts off is read again with the next block.
     while (pieces.length === 0 || !isCutOff(rest)) {
       const piece = this.#pieceIn(rest);
       if (piece === null) break;
@@ -251,7 +251,7 @@ export class PieceReader implements SnapshotReader {
     return pieces.length === 0 ? null : pieces;
   }
 
-  /** The piece with which the bytes begin, null for the end. Throws `CodecError`. */
+  /** Returns the piece at the start of `bytes`, or null at the trailer. Throws `CodecError`. */
   #pieceIn(bytes: Uint8Array): Uint8Array | null {
     const found = readPieceHeader(bytes);
     if (found.kind === 'end') {
@@ -272,7 +272,7 @@ export class PieceReader implements SnapshotReader {
   }
 }
 
-/** Neither a whole piece stands here, nor the trailer. Throws `CodecError`. */
+/** Whether `bytes` begins with neither a complete piece nor the trailer. Throws `CodecError`. */
 function isCutOff(bytes: Uint8Array): boolean {
   if (bytes.byteLength < TRAILER_BYTES) return true;
   const found = readPieceHeader(bytes);
@@ -280,20 +280,20 @@ function isCutOff(bytes: Uint8Array): boolean {
 }
 
 /**
- * A snapshot's file, read for a follower, and summed as it is read: it was whole when it was stored or last opened, and may have rotted
- * since. A reader that reads it from beginning to end gets an error instead of the last bytes. Bytes that were read before may be
- * read again. A reader that begins further on, because the follower has the rest, gets them unchecked, and the follower checks the whole.
+ * Reads a snapshot file for a follower and checksums it on the way, because it may have been corrupted since it was last verified. If so, reading
+ * from start to end gives an error instead of the last bytes. Ranges may be read again. A transfer that resumes mid-file is not checked here, but the
+ * follower verifies the whole file.
  */
 export class VerifiedFile implements SnapshotFile {
   readonly stored: StoredSnapshot;
   readonly #disk: Disk;
   readonly #name: string;
   readonly #closed: () => void;
-  /** What `#checksum` stands for: so many bytes from the beginning. */
+  /** The number of leading bytes that `#checksum` covers. */
   #summedBytes = 0;
   #checksum = 0;
 
-  /** `closed`: called once, when the file is of no more use. */
+  /** `closed` is called when the file is closed. */
   constructor(disk: Disk, name: string, stored: StoredSnapshot, closed: () => void) {
     this.stored = stored;
     this.#disk = disk;
@@ -315,7 +315,7 @@ export class VerifiedFile implements SnapshotFile {
     this.#closed();
   }
 
-  /** Goes on summing if the bytes go on from what was summed. False once all were, and their sum is another than it was. */
+  /** Extends the checksum if the bytes continue the checked range. Returns false if the file's checksum is complete and does not match. */
   #isWhole(offset: number, bytes: Uint8Array): boolean {
     if (offset === 0) {
       this.#summedBytes = 0;
@@ -327,7 +327,7 @@ export class VerifiedFile implements SnapshotFile {
     this.#checksum = continueChecksum(this.#checksum, bytes.subarray(0, summed));
     this.#summedBytes += bytes.byteLength;
     if (this.#summedBytes < sumEnd) return true;
-    // The last bytes hold the sum of the rest.
+    // The last bytes store the checksum of the rest.
     const held = new Uint8Array(CHECKSUM_BYTES);
     viewOf(held).setUint32(0, this.stored.checksum, true);
     const holds = bytes.subarray(summed).every((byte, at) => byte === held[offset + summed + at - sumEnd]);
@@ -340,10 +340,10 @@ export class VerifiedFile implements SnapshotFile {
   }
 }
 
-/** Few enough to stay in the processor's cache while they are summed. */
+/** The block size for checksumming, small enough to stay in the processor's cache. */
 const SUMMED_AT_ONCE = 256 * 1024;
 
-/** A file that has a snapshot's name, and is none. */
+/** A file that is named like a snapshot but is not a valid one. */
 interface InvalidSnapshot {
   readonly name: string;
   readonly why: string;
@@ -352,7 +352,7 @@ interface InvalidSnapshot {
 /** The snapshots that a folder holds. */
 export interface FoundSnapshots {
   readonly newest: StoredSnapshot | null;
-  /** Newer than the newest valid one. */
+  /** The invalid files that are newer than the newest valid snapshot. */
   readonly invalid: readonly InvalidSnapshot[];
 }
 
@@ -370,7 +370,7 @@ export function scanSnapshots(disk: DiskReader): FoundSnapshots {
   return { newest: null, invalid };
 }
 
-/** The snapshot in a file that must have its name, or why it is none. */
+/** Verifies a snapshot file and its name. Returns the snapshot, or the reason why it is invalid. */
 function verifySnapshot(disk: DiskReader, name: string): StoredSnapshot | string {
   const found = readSnapshotFile(disk, name);
   if (typeof found === 'string' || snapshotFileName({ ...found.meta, checksum: found.checksum }) === name)
@@ -378,7 +378,7 @@ function verifySnapshot(disk: DiskReader, name: string): StoredSnapshot | string
   return 'its content does not match its file name';
 }
 
-/** Verifies the whole of a file of any name: the snapshot in it, or why it is none. Throws `LogFormatError` for an unknown version. */
+/** Verifies a snapshot file of any name. Returns the snapshot, or the reason why it is invalid. Throws `LogFormatError` for an unknown version. */
 export function readSnapshotFile(disk: DiskReader, name: string): StoredSnapshot | string {
   const start = readStart(disk.readRange(name, 0, new Uint8Array(HEAD_START)));
   if (start.kind === 'unreadable') return start.why;
@@ -405,7 +405,7 @@ export function readSnapshotFile(disk: DiskReader, name: string): StoredSnapshot
   return isWhole ? stored : 'it does not match its checksum';
 }
 
-/** CRC-32 of all of a file but its last 4 bytes, block by block: a snapshot may be large. */
+/** Computes the CRC-32 of a file without its last 4 bytes. Reads in blocks, because a snapshot may be large. */
 function sumOf(
   disk: DiskReader,
   name: string,
@@ -417,7 +417,7 @@ function sumOf(
   for (;;) {
     const block = disk.readRange(name, bytes, memory);
     bytes += block.byteLength;
-    // What was held back is not the end of the file if so much follows it.
+    // The held-back bytes are not the stored checksum if at least 4 more bytes follow.
     const follows = block.byteLength >= CHECKSUM_BYTES;
     if (follows) checksum = continueChecksum(checksum, held);
     const all = follows ? block : Buffer.concat([held, block]);

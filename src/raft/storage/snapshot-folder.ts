@@ -32,7 +32,7 @@ import {
 } from './snapshot-file.ts';
 import { CodecError, continueChecksum, joinChecksums, viewOf } from '../codec/bytes.ts';
 
-/** `message`: what is wrong and what to do, if more is known than the alarm says. */
+/** Receives disk alarms. `message` gives details and advice, if there are any beyond the alarm's code. */
 type AlarmListener = (alarm: LogStoreAlarm, message?: string) => void;
 
 const shownMB = (bytes: number): string => String(Number((bytes / 1e6).toPrecision(2)));
@@ -47,18 +47,18 @@ export class SnapshotFolder implements SnapshotStore {
   readonly #disk: Disk;
   readonly #onAlarm: AlarmListener;
   readonly #end: SnapshotEnd;
-  /** How many read each file. */
+  /** The number of open readers of each file. */
   readonly #readers = new Map<string, number>();
-  /** Files that go when their last reader does. */
+  /** Files to delete when their last reader closes. */
   readonly #outdated = new Set<string>();
   #newest: StoredSnapshot | null;
   #writing: OwnSnapshot | null = null;
   #receiving: ReceivedSnapshot | null = null;
   #parts = 0;
-  /** Why the last one could not be written. */
+  /** The resource that the last snapshot lacked. */
   #lacks: Lack = 'nothing';
 
-  /** `newest`: as it was found. All other snapshots, and what was never finished, are removed. */
+  /** `newest` is the snapshot found at startup. Deletes all other snapshots and unfinished files. */
   constructor(disk: Disk, newest: StoredSnapshot | null, onAlarm: AlarmListener) {
     this.#disk = disk;
     this.#newest = newest;
@@ -83,7 +83,7 @@ export class SnapshotFolder implements SnapshotStore {
   }
 
   hasRoomFor({ bytes }: SnapshotFileId): boolean {
-    // What grows now makes way for it.
+    // Unfinished snapshots would be abandoned, so their space counts as free.
     const growing = (this.#receiving?.unfinishedBytes ?? 0) + (this.#writing?.unfinishedBytes ?? 0);
     const freeBytes = (this.#disk.freeBytes ?? Infinity) + growing;
     if (bytes <= freeBytes) return true;
@@ -108,7 +108,7 @@ export class SnapshotFolder implements SnapshotStore {
     return new PieceReader(this.#disk, name, stored.bytes, this.#hold(name));
   }
 
-  /** A name that no other file has, nor had when this process began: one that was abandoned, or left behind, may still be on its way out. */
+  /** Creates a `PartFile` with an unused number, because an abandoned or leftover file may still be being deleted. */
   #part(name: string): PartFile {
     this.#parts += 1;
     return new PartFile(this.#disk, `${name}-${this.#parts}`);
@@ -123,7 +123,7 @@ export class SnapshotFolder implements SnapshotStore {
       return;
     }
     this.#newest = stored;
-    // It may have been here before, and still be read by a reader that is to remove it.
+    // An identical file may be marked for deletion while a reader still holds it.
     this.#outdated.delete(nameOf(stored));
     if (before !== null && nameOf(before) !== nameOf(stored)) this.#retire(nameOf(before));
   }
@@ -144,7 +144,7 @@ export class SnapshotFolder implements SnapshotStore {
     else this.#disk.remove(name);
   }
 
-  /** Keeps a file until what is given back is called, once. */
+  /** Protects a file from deletion until the returned function is called. */
   #hold(name: string): () => void {
     this.#readers.set(name, (this.#readers.get(name) ?? 0) + 1);
     let isHeld = true;
@@ -161,7 +161,7 @@ export class SnapshotFolder implements SnapshotStore {
   }
 }
 
-/** All but the newest, and those that were never finished. */
+/** Returns the names of the unfinished files and of all snapshots but the newest. */
 export function uselessSnapshots(names: readonly string[], newest: StoredSnapshot | null): readonly string[] {
   const kept = newest === null ? null : nameOf(newest);
   return names.filter((name) => isPartFileName(name) || (isSnapshotFileName(name) && name !== kept));
@@ -171,22 +171,22 @@ function nameOf({ meta, checksum }: StoredSnapshot): string {
   return snapshotFileName({ ...meta, checksum });
 }
 
-/** Told of each snapshot that is durable, though it may have been abandoned in its last moment, and of each that failed. */
+/** Is notified of each snapshot that fails or becomes durable, even if it was abandoned at the last moment. */
 interface SnapshotEnd {
   published(stored: StoredSnapshot): void;
   failed(error: DiskError): void;
 }
 
-/** Writes a snapshot of this node's own. */
+/** Writes a snapshot of this node's own state. */
 class OwnSnapshot implements SnapshotWriter {
   readonly #meta: SnapshotMeta;
   readonly #part: PartFile;
   readonly #end: SnapshotEnd;
   #head: readonly Uint8Array[];
-  /** What one write takes to the disk, and then the next. */
+  /** The buffer for one write, reused for the next. */
   #gathered = new Uint8Array(0);
   #pieces = 0;
-  /** How many bytes of the file are made, and their CRC-32. */
+  /** The size and CRC-32 of the file so far. */
   #bytes = 0;
   #checksum = 0;
   #isAbandoned = false;
@@ -240,7 +240,7 @@ class OwnSnapshot implements SnapshotWriter {
     this.#part.abandon();
   }
 
-  /** Puts these bytes behind those that are there. Returns where they end. */
+  /** Copies bytes into the buffer at `at`, and returns the offset after them. */
   #gather(at: number, bytes: Uint8Array): number {
     const end = at + bytes.byteLength;
     if (end > this.#gathered.byteLength) {
@@ -267,14 +267,14 @@ class OwnSnapshot implements SnapshotWriter {
   }
 }
 
-/** Writes a leader's file as its bytes come, and looks at the whole before it counts. */
+/** Writes a leader's snapshot file as its bytes arrive, and verifies it before publishing it. */
 class ReceivedSnapshot implements SnapshotReceiver {
   readonly file: SnapshotFileId;
   readonly #part: PartFile;
   readonly #end: SnapshotEnd;
   /** The CRC-32 of all before the last 4 bytes. */
   #checksum = 0;
-  /** The file's beginning, as much as its head needs; and its last 4 bytes. */
+  /** The file's first bytes up to the end of its head, and its last 4 bytes. */
   #start: Uint8Array = new Uint8Array();
   #last: Uint8Array = new Uint8Array();
   #tooLong = false;
@@ -305,7 +305,7 @@ class ReceivedSnapshot implements SnapshotReceiver {
   finish(done: (error: DiskError | null, stored: StoredSnapshot | null) => void): void {
     const meta = this.#verified();
     if (meta === null) {
-      // An answer must not come from within the call: one more write, of nothing, is on its way before it.
+      // `done` must not be called synchronously, so it follows an empty write.
       this.#part.append([new Uint8Array()], (error) => {
         this.#part.abandon();
         done(error, null);
@@ -345,7 +345,7 @@ class ReceivedSnapshot implements SnapshotReceiver {
     return start.kind === 'start' ? HEAD_START + start.headBytes : HEAD_START;
   }
 
-  /** Null if the bytes are not the file that was announced. */
+  /** Returns the snapshot's metadata, or null if the bytes are not the announced file. */
   #verified(): SnapshotMeta | null {
     const { index, term, bytes, checksum } = this.file;
     if (this.#tooLong || this.received !== bytes || this.#checksum !== checksum) return null;
@@ -365,7 +365,7 @@ class ReceivedSnapshot implements SnapshotReceiver {
 
 const PART = '.part';
 
-/** A file that grows aside until it is whole. One call at a time. */
+/** A temporary file that is renamed once it is complete. It supports one call at a time. */
 class PartFile {
   readonly #disk: Disk;
   readonly #name: string;
@@ -378,23 +378,23 @@ class PartFile {
     this.#name = `${name}${PART}`;
   }
 
-  /** Bytes that the disk has taken. */
+  /** Bytes written so far. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** Bytes on the disk that are free again once it is abandoned. */
+  /** Bytes that abandoning the file would free. */
   get unfinishedBytes(): number {
     return this.#state === 'publishing' || this.#state === 'gone' ? 0 : this.#bytes;
   }
 
-  /** Appends, and makes the file first if it is not there. */
+  /** Appends to the file, and creates it first if needed. */
   append(chunks: readonly Uint8Array[], done: DiskDone): void {
     if (this.#state === 'not-made') this.#create(() => this.#write(chunks, done), done);
     else if (this.#state === 'open') this.#write(chunks, done);
   }
 
-  /** Makes it durable under its lasting name. */
+  /** Makes the file durable under its final name. */
   publish(name: string, done: DiskDone): void {
     if (this.#state !== 'open') return;
     this.#state = 'busy';
@@ -409,7 +409,7 @@ class PartFile {
     });
   }
 
-  /** Removes it, as soon as nothing is on its way to it; too late once it gets its name, which is told as ever. */
+  /** Deletes the file once no operation is in progress. Has no effect after the rename has begun, whose result is reported as usual. */
   abandon(): void {
     const before = this.#state;
     if (before === 'publishing') return;
@@ -448,7 +448,7 @@ class PartFile {
     );
   }
 
-  /** Goes on, unless it failed, or was abandoned meanwhile. */
+  /** Calls `next`, unless the operation failed or the file was abandoned meanwhile. */
   #settle(error: DiskError | null, done: DiskDone, next: () => void): void {
     const abandoned = this.#state === 'gone';
     if (abandoned || error !== null) {
@@ -461,12 +461,12 @@ class PartFile {
   }
 }
 
-/** Whether this file was left behind by a process that died while it grew. */
+/** Whether this is a temporary file, left by a process that died while writing it. */
 function isPartFileName(name: string): boolean {
   return name.endsWith(PART);
 }
 
-/** The number in the name of such a file; 0 for any other. */
+/** Returns the number in a temporary file's name, or 0 for any other file. */
 function partNumber(name: string): number {
   return isPartFileName(name) ? Number(/-(\d+)\.[a-z]+$/.exec(name)?.[1] ?? 0) : 0;
 }

@@ -6,30 +6,30 @@ import type { Disk, DiskDone, DiskError, Lack } from '../../files/disk.ts';
 import type { EntriesRead, EntryName } from './log-reader.ts';
 import type { Mark } from './segments.ts';
 
-/** One batch: made durable with one write and one sync, all of it or none. */
+/** A set of log changes that is made durable atomically, with one write and one sync. */
 export interface LogBatch {
   readonly hardState: HardState | null;
-  /** Drop every entry: the log goes on after this position, which a durable snapshot covers. Comes before the rest. */
+  /** Drops every entry, and continues the log after this position, which a durable snapshot covers. Applied before `truncateFrom` and `entries`. */
   readonly reset: LogPosition | null;
   readonly truncateFrom: LogIndex | null;
   readonly entries: readonly Entry[];
 }
 
-/** What a node finds on its disk at the start. */
+/** The log as read from disk at startup. */
 export interface RecoveredLog {
   readonly hardState: HardState;
-  /** The place before the first of `entries`: index 0 in term 0 if the log is whole. */
+  /** The position before the first of `entries`. Index 0 and term 0 if the log starts at its first entry. */
   readonly base: LogPosition;
   readonly entries: readonly Entry[];
-  /** Said in the log when a torn tail was cut: the file, the offset, and how many bytes. */
+  /** The file, offset and size of a torn tail that was cut off, for logging. */
   readonly tornTail: { readonly file: string; readonly offset: number; readonly bytes: number } | null;
 }
 
 /**
- * - `no-space`, `no-files`, `no-folder`, `room-again`: the next segment of the log cannot be reserved, because the disk is full, too many files are
- *   open, or the folder is not there; it was. What is kept for votes remains.
- * - `no-space-for-note`, `no-files-for-note`, …, `noted-again`: the same of identity.json. What it is to say first is not acknowledged.
- * - `no-space-for-snapshot`, `no-files-for-snapshot`, …, `snapshot-written-again`: the same of a snapshot, which is tried again with the next one.
+ * Alarms about writes that fail for now. `no-space` means a full disk, `no-files` too many open files, and `no-folder` a missing folder.
+ * - Without a suffix, the log's next segment cannot be reserved. The space kept for votes remains. `room-again` ends the alarm.
+ * - With `-for-note`, identity.json cannot be written. Nothing that depends on it is acknowledged. `noted-again` ends the alarm.
+ * - With `-for-snapshot`, a snapshot cannot be written. The next snapshot tries again. `snapshot-written-again` ends the alarm.
  */
 export type LogStoreAlarm =
   | `no-${Exclude<Lack, 'nothing'>}${'' | '-for-note' | '-for-snapshot'}`
@@ -37,20 +37,19 @@ export type LogStoreAlarm =
   | 'noted-again'
   | 'snapshot-written-again';
 
-/** The log on disk, running. */
+/** The open log on disk. */
 export interface LogStore {
   /**
-   * Appends a batch. While a sync runs, later batches gather and go with the next one, in order. `done` is called
-   * once the batch, and so all before it, is durable. If space for a new segment cannot be reserved, batches wait
-   * (`onAlarm('no-space')`) until it can. A failed write or sync calls `onFailure` once and never `done` again:
-   * the node must stop.
+   * Appends a batch. Batches that arrive during a sync are written together with the next one, in order. `done` is called once this batch and all
+   * earlier ones are durable. If no new segment can be reserved, batches wait (`onAlarm('no-space')`) until one can. After a failed write or sync,
+   * `onFailure` is called once, `done` is never called again, and the node must stop.
    */
   append(batch: LogBatch, done: () => void): void;
 }
 
 /** A log store whose space is bounded. */
 export interface DiskLogStore extends LogStore {
-  /** A durable snapshot covers every entry up to and with this one: segments that hold nothing else may go. */
+  /** Deletes the segments that hold only entries up to and including `index`. A durable snapshot must cover those. */
   dropUpTo(index: LogIndex): void;
   /**
    * Continues the log in a new segment, so that `dropUpTo` can remove all that was written so far. Calls back with the last index in the ended segments.
@@ -58,59 +57,59 @@ export interface DiskLogStore extends LogStore {
    */
   endSegment?(done: (lastIndex: number) => void): void;
   /**
-   * Bytes of entries of kind `commands` that may be appended now without touching what is kept for votes, no-ops, membership and
-   * resets, which always may: 0 while there is no room for the next segment. Above it, what was appended may wait for room, and all after it.
+   * Bytes of `commands` entries that may be appended now, or 0 while the next segment cannot be reserved. It excludes the space kept for votes,
+   * no-ops, memberships and resets, which may always be appended. A larger append may wait for space, and so may all later ones.
    */
   readonly roomBytes: number;
   /**
-   * Bytes of commands of earlier terms that may be appended now, without touching what is kept as above: no less than `roomBytes`. A new
-   * leader's log goes on after them, so without them nothing of it can be taken; while the disk is full this is the rest of the last segment.
+   * Like `roomBytes`, and never less, but for commands of earlier terms. A new leader's entries follow those commands, and cannot be accepted without
+   * them. While the disk is full, this is the rest of the last segment.
    */
   readonly reserveBytes: number;
-  /** What the log was refused when it last asked for something to write to, until it has got it. A disk that is slow to give it refuses nothing. */
+  /** The resource that the log's last reservation or write lacked, until that succeeds. A merely slow disk lacks `nothing`. */
   readonly lacks: Lack;
   /**
-   * Notes up to where the log is durable, if it goes on no further: what is gone before that one day was lost by the disk. No sync of its own, so
-   * that it costs little, and nothing waits for it: to be called now and then, when all else is done.
+   * Records how far the log is durable, if no batch is being written. Records before that mark that go missing later were lost by the disk. It is
+   * cheap, because it has no sync of its own and nothing waits for it. Call it periodically, after all other work.
    */
   markEnd(): void;
   /**
-   * Reads entries back that are durable and follow each other; null if they cannot be read, and whether that is only for now. A log that cannot do this has
-   * all entries stay in memory.
+   * Reads back consecutive durable entries. On failure, `done` gets null and whether the failure is temporary. If a store lacks this method, all
+   * entries stay in memory.
    */
   readEntries?(wanted: readonly EntryName[], done: EntriesRead): void;
-  /** Tries again to reserve a segment, if there was no room for it. To be called now and then; does nothing otherwise. */
+  /** Retries reserving a segment after a lack of space, and otherwise does nothing. Call it periodically. */
   retryReserve(): void;
 }
 
-/** What a log on disk needs. */
+/** Options for opening a log on disk. */
 export interface LogOptions {
   readonly disk: Disk;
   /** Identity of the data folder, 32 hex digits. */
   readonly folderId: string;
-  /** Identities that the folder had before: segments of those days are read. */
+  /** The folder's earlier IDs. Segments written under them are still accepted. */
   readonly pastFolderIds: readonly string[];
   /** Where the newest snapshot ends, if there is one. */
   readonly snapshot: LogPosition | null;
   /** Bytes of a segment file; a batch that is larger gets a segment of its own size. More than 4096. */
   readonly segmentBytes: number;
-  /** So many random bytes, for the identities of segments. */
+  /** Generates random bytes for segment IDs. */
   readonly randomBytes: (count: number) => Uint8Array;
   readonly onAlarm: (alarm: LogStoreAlarm) => void;
   /** A write or sync failed. Called once; nothing is acknowledged after it, and the node must stop. */
   readonly onFailure: (error: DiskError) => void;
 }
 
-/** A snapshot that is whole, verified and durable in the folder. */
+/** A complete, verified and durable snapshot in the folder. */
 export interface StoredSnapshot {
   readonly meta: SnapshotMeta;
-  /** The size of its file, which a leader sends as it is. */
+  /** The size of its file, which a leader sends unchanged. */
   readonly bytes: number;
-  /** CRC-32 of all of the file before the last 4 bytes, which hold it: with index and term it tells one snapshot from another. */
+  /** CRC-32 of the file except its last 4 bytes, which store this value. With index and term, it identifies the snapshot. */
   readonly checksum: number;
 }
 
-/** Says which bytes a chunk belongs to: a leader's file, as it was announced. */
+/** Identifies the leader's snapshot file that a chunk belongs to. */
 export interface SnapshotFileId {
   readonly index: number;
   readonly term: number;
@@ -119,49 +118,52 @@ export interface SnapshotFileId {
 }
 
 /**
- * A snapshot on its way to the disk, written aside. Calls wait for the `done` of the one before. An error abandons it; one of code
- * `no-space` has raised an alarm, and the next snapshot may find room. Nothing is called any more after `abandon`.
+ * Writes a snapshot to a temporary file. Each call must wait for the previous call's `done`. An error abandons the snapshot. A `no-space` error also
+ * raises an alarm, and a later snapshot may succeed. No callback runs after `abandon`.
  */
 export interface SnapshotWriter {
   /**
-   * Appends pieces of at most 64 KiB each, which are given back as they are when the snapshot is read. Copies each before it asks for the
-   * next. Throws `RangeError` for a larger one. Calls wait for the `done` of the one before.
+   * Appends pieces of at most 64 KiB each, which a reader gets back unchanged. Copies each piece before it requests the next. Throws `RangeError` for
+   * a larger piece. Each call must wait for the previous call's `done`.
    */
   add(pieces: Iterable<Uint8Array>, done: DiskDone): void;
-  /** Makes all of it durable under its name; from then on it is the newest. The one before goes only after that. */
+  /** Makes the snapshot durable under its final name, as the newest. The previous one is deleted only after that. */
   finish(done: (error: DiskFailure, stored: StoredSnapshot | null) => void): void;
   abandon(): void;
 }
 
-/** A leader's file on its way here, byte for byte, written aside. It survives a lost connection, not a restart. Errors are as a writer's. */
+/** Writes a leader's snapshot file byte for byte to a temporary file. It survives a lost connection but not a restart. Errors are as in `SnapshotWriter`. */
 export interface SnapshotReceiver {
   readonly file: SnapshotFileId;
-  /** How many bytes of it are here: where to go on. */
+  /** The number of bytes written so far, which is the offset to continue from. */
   readonly received: number;
-  /** Appends the bytes that follow `received`. Calls wait for the `done` of the one before. */
+  /** Appends the bytes that follow `received`. Each call must wait for the previous call's `done`. */
   add(bytes: Uint8Array, done: DiskDone): void;
-  /** Once all bytes are here: verifies the whole, and makes it durable under its name. `null` without an error: the bytes are not the file that was announced; all are dropped. */
+  /**
+   * Verifies the complete file, and makes it durable under its final name. `null` without an error means that it is not the announced file, and was
+   * dropped.
+   */
   finish(done: (error: DiskFailure, stored: StoredSnapshot | null) => void): void;
   abandon(): void;
 }
 
-/** Exactly one of the two is null, or both after the last piece. */
+/** Receives an error or pieces. Both are null after the last piece. */
 export type PiecesDone = (error: DiskFailure, pieces: readonly Uint8Array[] | null) => void;
 
 export type DiskFailure = Parameters<DiskDone>[0];
 
-/** The snapshots of a folder: the newest, and one on its way in either manner. */
+/** A folder's snapshots. It holds the newest, and at most one being written and one being received. */
 export interface SnapshotStore {
   readonly newest: StoredSnapshot | null;
-  /** Begins to write a snapshot of this node's own. Abandons one that was begun before. */
+  /** Starts writing this node's own snapshot. Abandons any earlier unfinished one. */
   write(meta: SnapshotMeta): SnapshotWriter;
-  /** Whether a leader's snapshot has room here, by the size that was announced. If not, an alarm says so. */
+  /** Whether there is disk space for a leader's snapshot of the announced size. Raises an alarm if not. */
   hasRoomFor?(file: SnapshotFileId): boolean;
-  /** Begins to receive a leader's. Abandons one that was begun before. */
+  /** Starts receiving a leader's snapshot. Abandons any earlier unfinished one. */
   receive(file: SnapshotFileId): SnapshotReceiver;
-  /** Reads the newest snapshot's file for a follower. An error says that the file cannot be relied on any more, and why: it is missing, cannot be read, or has rotted. */
+  /** Opens a snapshot's file for sending to a follower. A read error means that the file is missing, unreadable or corrupt. */
   open(stored: StoredSnapshot): SnapshotFile;
-  /** Gives the pieces of a stored snapshot, a few at a time, in order, each verified. */
+  /** Reads the verified pieces of a stored snapshot in order, a few at a time. */
   read(stored: StoredSnapshot): SnapshotReader;
 }
 
@@ -174,14 +176,14 @@ export interface SnapshotFile {
 
 export interface SnapshotReader {
   /**
-   * The next pieces, at least one, or null after the last. Calls wait for the `done` of the one before. Pieces stay as they are during
-   * the next call, and are overwritten by the one after it: so the disk may read the next ones while these are looked at.
+   * Reads at least one more piece, or null after the last. Each call must wait for the previous call's `done`. Pieces stay valid during the next
+   * call, and are overwritten by the one after it. So the next pieces can be read while these are processed.
    */
   next(done: PiecesDone): void;
   close(): void;
 }
 
-/** Where in a log something is wrong. */
+/** The location of a problem in the log. */
 export interface LogPlace {
   /** Full path of the segment file. */
   readonly file: string;
@@ -189,7 +191,7 @@ export interface LogPlace {
   readonly offset: number;
 }
 
-/** What else can be done about a folder that the others cannot bring back, by what it knows. */
+/** Further advice for the operator when, as far as the folder records, the other nodes cannot restore it. */
 export const OR_RECOVER =
   'If the other nodes are running without this one, move this folder away and start with an empty one. The node then copies their data. ' +
   'If they are not, conclave recover starts a new cluster from the data in one folder.';
@@ -197,8 +199,8 @@ export const OR_RECOVER =
 const KEPT = `Nothing was changed. Keep the folder as it is and check the disk. ${OR_RECOVER}`;
 
 /**
- * The log holds something that no crash can explain: a record, header or file is damaged or missing, and what was
- * written after it is still there. To cut it here would lose what this node has promised to keep.
+ * The log has damage that no crash can explain. A record, header or file is damaged or missing, but later data is still there. Truncating the log
+ * here would lose data that this node promised to keep.
  */
 export class LogDamagedError extends Error {
   override readonly name = 'LogDamagedError';
@@ -217,8 +219,8 @@ export class LogDamagedError extends Error {
 }
 
 /**
- * The log ends before its mark: the disk has lost records that it had confirmed. No power cut does that to what was synced, so this node
- * may have acknowledged them. It must not vote on the strength of what is left.
+ * The log ends before its mark, so the disk has lost synced records. A power cut cannot cause that, and this node may have acknowledged them. It must
+ * not vote based on the remaining log.
  */
 export class LogSuspectError extends Error {
   override readonly name = 'LogSuspectError';
@@ -226,7 +228,7 @@ export class LogSuspectError extends Error {
   readonly file: string;
   /** Where the log ends, in bytes from the beginning of the file. */
   readonly offset: number;
-  /** Up to where records were durable. */
+  /** The mark that shows how far the records were durable. */
   readonly mark: Mark;
   /** What is wrong, without what to do about it. */
   readonly summary: string;
@@ -242,7 +244,7 @@ export class LogSuspectError extends Error {
   }
 }
 
-/** A file of the log, a snapshot, or the folder's identity, is of another version than this program reads. */
+/** A log segment, snapshot or identity file has a format version that this program cannot read. */
 export class LogFormatError extends Error {
   override readonly name = 'LogFormatError';
   readonly code = 'LOG_FORMAT';
@@ -256,7 +258,7 @@ export class LogFormatError extends Error {
   }
 }
 
-/** A file of the log belongs to another data folder: it was copied here. */
+/** A log segment was copied here from another data folder. */
 export class LogForeignError extends Error {
   override readonly name = 'LogForeignError';
   readonly code = 'LOG_FOREIGN';
@@ -278,7 +280,7 @@ export class LogForeignError extends Error {
 export const OR_NAME_OTHERS =
   'or, only if the other nodes are running without this one, list them in the configuration so that this node copies their data.';
 
-/** The folder's identity does not fit: it is another node's, or it cannot be read, or it does not match its log. */
+/** The folder's identity belongs to another node, cannot be read, or does not match the log. */
 export class IdentityError extends Error {
   override readonly name = 'IdentityError';
   readonly code = 'IDENTITY';
