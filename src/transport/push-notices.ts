@@ -16,42 +16,43 @@ interface PushNoticesParts {
   readonly views: Pick<ChatViews, 'outside' | 'conversations'>;
   readonly sender: Pick<PushSender, 'send'>;
   readonly submit: (body: OutsideCommand) => void;
-  /** Writes to the log that a person could not be notified. */
+  /** Logs that a user could not be notified. */
   readonly warn: (why: string) => void;
   readonly nowMs: () => number;
-  /** What the clock on the wall shows. */
+  /** Milliseconds since 1970. */
   readonly wallTimeMs: () => number;
 }
 
-/** A person who reads on a computer needs no notification on the phone. */
+/** The delay for online users, so that a message read on a computer causes no notification on the phone. */
 const READS_WITHIN_MS = 30_000;
 /** A notification that could not be delivered within this time is dropped. */
 const LONGEST_PAUSE_MS = 600_000;
-/** Beyond them nobody is told: unread messages are counted all the same. */
+/** Notifications beyond this limit are dropped. Their messages still count as unread. */
 const MAX_WAITING = 10_000;
-/** Without a leader nobody takes the key. */
+/** The interval for resubmitting a new signing key, which is lost if there is no leader. */
 const KEY_AGAIN_MS = 10_000;
 const AT_ONCE = 8;
 const WARNS_EVERY_MS = 600_000;
 
-/** Somebody who is to be notified of a message. */
+/** A pending notification. */
 interface Waiting {
   readonly account: AccountIndex;
   readonly id: MessageId;
   readonly dueMs: number;
-  /** After this time nobody is notified of it any more. */
+  /** The deadline for retries. */
   readonly untilMs: number;
-  /** One browser; null: all of the account's. */
+  /** One browser's address, or null for all browsers of the account. */
   readonly browser: string | null;
 }
 
 /**
- * Tells people of messages while no page of theirs is open. The node that took a message does it, at most once: if it dies, nobody is told, and nothing else is lost.
+ * Sends Web Push notifications, which reach users who have no page open. The node that received a message sends them, at most once. If it crashes,
+ * only the notifications are lost.
  */
 export class PushNotices {
   readonly #parts: PushNoticesParts;
   #waiting: Waiting[] = [];
-  /** Of accounts that want no notices for now, the last message of each conversation. */
+  /** The last message of each conversation, for accounts that have paused notifications. */
   readonly #held = new Map<string, Waiting>();
   #sending: (() => Promise<void>)[] = [];
   #isSending = 0;
@@ -62,7 +63,7 @@ export class PushNotices {
     this.#parts = parts;
   }
 
-  /** This node has taken a message. */
+  /** Schedules the notifications for a message that this node received. */
   said(id: MessageId): void {
     const { views, nowMs } = this.#parts;
     const outside = views.outside();
@@ -74,7 +75,7 @@ export class PushNotices {
     }
   }
 
-  /** Tells those whose time has come. To be called now and then. */
+  /** Sends the notifications that are due. Call it periodically. */
   look(): void {
     const outside = this.#parts.views.outside();
     if (outside?.isOn !== true) {
@@ -127,7 +128,7 @@ export class PushNotices {
         this.#isSending -= 1;
         this.#sendOn();
       };
-      // In the next turn: most need no notice and end at once, so thousands would follow each other in this one.
+      // Continue in the next turn. Most jobs send nothing and finish immediately, so thousands could otherwise run in this one.
       void next().finally(() => setImmediate(release));
     }
   }
@@ -138,7 +139,7 @@ export class PushNotices {
     if (conversations === null) return;
     const concern = await runView(conversations.concern(account, id));
     const outside = views.outside();
-    // Asked just before: it may have been read, deleted or muted meanwhile.
+    // Checked just before sending, because the message may have been read, deleted or muted meanwhile.
     const notice = outside?.isOn === true ? outside.noticeFor(account, id, concern) : null;
     if (notice === null || outside === null || outside.key === null) return;
     const { key, contact, services } = outside;
@@ -173,16 +174,16 @@ export type Sent =
   | { readonly kind: 'later'; readonly afterMs: number }
   | { readonly kind: 'lost'; readonly why: string };
 
-/** How long services keep a notice for a phone that is off. */
+/** How long a service stores a notification for a device that is offline. */
 const KEPT_S = 24 * 3_600;
-/** Every service takes 4,096 bytes, encryption included. */
+/** Keeps the payload within the 4,096 bytes that every service accepts, encryption included. */
 const MAX_CHARACTERS = 500;
 const GIVE_CONTACT =
   'Apple takes notices only from who names a real mail address: npx --no conclave people push on --contact ADDRESS';
 const USUAL_PAUSE_MS = 60_000;
 /** The pause after a service did not answer. Otherwise a node without internet access would wait in vain for each message. */
 const SILENT_PAUSE_MS = 60_000;
-/** The longest pause that a service can ask for, as no other browser gets notices through it meanwhile. */
+/** Caps `Retry-After`, because a pause affects all browsers that use the service. */
 const LONGEST_SERVICE_PAUSE_MS = 3_600_000;
 const MAX_KNOWN = 1_000;
 
@@ -254,7 +255,7 @@ export class PushSender {
   }
 }
 
-/** Of the notices of one conversation, a phone that was off gets the last one. */
+/** One topic per conversation, so that a device that was offline receives only the latest notification of each. */
 const topicOf = ({ account, conversation }: PushNotice): string =>
   createHash('sha256').update(`${account} ${conversation}`).digest('base64url').slice(0, 32);
 
@@ -270,11 +271,11 @@ const SERVICES = [
 /** The address of a browser at its push service. */
 interface PushTarget {
   readonly url: URL;
-  /** Only operators allow addresses that are not public. */
+  /** `any` allows private addresses. It applies only to services that an operator added. */
   readonly reach: 'public' | 'any';
 }
 
-/** The URL, if nodes may call this address, which comes from a client; null: they may not. `added`: further services of the operators, as `host:port`. */
+/** Checks a client's push address against the allowed services; null if nodes may not call it. @param added the operator's services, as `host:port`. */
 export function pushTarget(address: string, added: readonly string[]): PushTarget | null {
   const url = URL.canParse(address) ? new URL(address) : null;
   if (url?.protocol !== 'https:' || url.username !== '' || url.password !== '') return null;
@@ -289,16 +290,16 @@ export const mayPushTo = (address: string, added: readonly string[]): boolean =>
   pushTarget(address, added) !== null;
 
 const TIMEOUT_MS = 10_000;
-/** Reads the answer to its end, so that the connection can be reused. */
+/** A response is read up to this size, so that the connection can be reused. */
 const MAX_ANSWER_BYTES = 16 * 1_024;
 
 interface PushAnswer {
   readonly status: number;
-  /** When to try again, if the service says so. */
+  /** The `Retry-After` delay, if any. */
   readonly retryAfterMs: number | null;
 }
 
-/** Sends one notice. Follows no redirect. Rejects if there is no answer in ten seconds. `ca`: the authority of the service, in tests. */
+/** Sends one notification, without following redirects. Rejects after ten seconds without a response. `ca` is the certificate authority in tests. */
 function callPushService(
   { url, reach }: PushTarget,
   headers: Readonly<Record<string, string | number>>,
@@ -333,7 +334,7 @@ function callPushService(
   });
 }
 
-/** Seconds, or a date. */
+/** Parses `Retry-After`, which holds seconds or a date. */
 function retryAfterMs(header: string | undefined): number | null {
   if (header === undefined) return null;
   const ms = /^\d+$/.test(header) ? Number(header) * 1_000 : Date.parse(header) - Date.now();
@@ -357,7 +358,7 @@ const SPECIAL = [
   ['203.0.113.0', 24],
   ['224.0.0.0', 3],
 ] as const;
-/** Those of IPv6 within 2000::/3, where all public addresses are. Some lead on to an address of IPv4. */
+/** Special-purpose IPv6 networks within the global range 2000::/3. Some of them tunnel to IPv4 addresses. */
 const SPECIAL_6 = [
   ['2001::', 23],
   ['2001:db8::', 32],
@@ -376,7 +377,7 @@ export const isPublic = (address: string): boolean =>
     ? !special.check(address, 'ipv4')
     : global.check(address, 'ipv6') && !special.check(address, 'ipv6');
 
-/** Looks a name up as Node does, and fails if it has an address that is not public: a name could lead to a machine in the private network. */
+/** A DNS lookup that fails if any address is not public, because a name could point into the private network. */
 const publicLookup: LookupFunction = (hostname, options, found) => {
   lookUp(hostname, { ...options, all: true }, (error, addresses) => {
     if (error !== null) {
@@ -410,7 +411,7 @@ const GOOD_FOR = '12h';
 const RENEWED_AFTER_MS = 6 * 3_600_000;
 const MAX_TOKENS = 100;
 
-/** A signed header for a push service, which is good for a while. */
+/** A cached `Authorization` header for a push service. */
 interface Token {
   readonly header: string;
   readonly madeMs: number;
@@ -420,7 +421,7 @@ interface Token {
 class PushTokens {
   readonly #known = new Map<string, Token>();
 
-  /** The `Authorization` header. `contact`: where the service may complain. `nowMs`: by the clock on the wall, as services read it. */
+  /** Returns the `Authorization` header. `contact` is where the service can report problems. `nowMs` is wall-clock time, which services check. */
   async headerFor(origin: string, key: string, contact: string | null, nowMs: number): Promise<string> {
     const name = [origin, key, contact].join(' ');
     const known = this.#known.get(name);
@@ -434,7 +435,7 @@ class PushTokens {
 
 async function headerOf(origin: string, key: string, contact: string | null): Promise<string> {
   const publicKey = publicKeyOf(key);
-  // After the byte for the format of the point.
+  // Skip the byte that gives the point's format.
   const point = Buffer.from(publicKey, 'base64url').subarray(1);
   const [x, y] = [point.subarray(0, 32), point.subarray(32)].map((it) => it.toString('base64url'));
   const signing = await importJWK({ kty: 'EC', crv: 'P-256', d: key, x: x ?? '', y: y ?? '' }, 'ES256');
@@ -447,15 +448,15 @@ async function headerOf(origin: string, key: string, contact: string | null): Pr
 
 const CURVE = 'prime256v1';
 
-/** A key with which the cluster signs what it sends to push services (RFC 8292), in base64url. */
+/** Creates the private key with which the cluster signs requests to push services (RFC 8292), in base64url. */
 export function newPushKey(): string {
   const pair = createECDH(CURVE);
   pair.generateKeys();
-  // Without its leading zeros it would be too short for others.
+  // Restore leading zeros, because other software requires the full length.
   return Buffer.from(pair.getPrivateKey('hex').padStart(64, '0'), 'hex').toString('base64url');
 }
 
-/** Its public half, which browsers want to know, as an uncompressed point in base64url. */
+/** Returns the public key that browsers subscribe with, as an uncompressed point in base64url. */
 export function publicKeyOf(privateKey: string): string {
   const pair = createECDH(CURVE);
   pair.setPrivateKey(privateKey, 'base64url');

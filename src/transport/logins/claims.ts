@@ -40,7 +40,7 @@ export const isSufficient = (claims: Claims, provider: Provider): boolean =>
 export const verifiedClaim = (claims: Claims): string | undefined =>
   DIFFERENCES.verifiedClaim.variants.find((it) => it in claims);
 
-/** The ID token wins. A flag about one address never verifies another. */
+/** Merges the claims, with priority for the ID token. UserInfo's verified flag is dropped if it refers to a different address. */
 export function mergeClaims(idToken: Claims, userInfo: Claims): Claims {
   const isSameAddress = !('email' in idToken) || idToken['email'] === userInfo['email'];
   const flags: readonly string[] = isSameAddress ? [] : DIFFERENCES.verifiedClaim.variants;
@@ -90,7 +90,7 @@ function nameFor(candidates: readonly string[]): string {
   return names.find((it) => it !== FALLBACK_NAME && !looksOfficial(it)) ?? FALLBACK_NAME;
 }
 
-/** `only`: such as `groups=chat`. The claim may be one value or a list. */
+/** Whether the claims satisfy `only`, such as `groups=chat`. The claim may be one value or a list. */
 export function isLetIn(only: string, claims: Claims): boolean {
   if (only === '') return true;
   const [name = '', ...rest] = only.split('=');

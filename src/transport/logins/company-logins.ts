@@ -1,4 +1,4 @@
-/* How people log in with what they have at their company. `provider.ts` speaks OpenID Connect, and `mail.ts` beside it writes letters. */
+/* Single sign-on. The OpenID Connect client is in `provider.ts`. */
 
 import {
   createCipheriv,
@@ -21,22 +21,22 @@ import {
 } from './provider.ts';
 
 export interface LoginParts {
-  /** Null: nobody logs in so. */
+  /** Null if single sign-on is off. */
   readonly provider: () => Provider | null;
-  /** The key that all nodes share; null: none of them has made it yet. */
+  /** The key that all nodes share; null until a node has created it. */
   readonly key: () => string | null;
-  /** Where browsers reach this node: its `publicUrl`, and never what a request says. */
+  /** This node's `publicUrl`. It is never taken from a request's headers. */
   readonly site: () => string | null;
   readonly client: Pick<ProviderClient, 'begin' | 'finish' | 'check'>;
-  /** Milliseconds since 1970, on which the nodes agree. */
+  /** Cluster time, in milliseconds since 1970. */
   readonly nowMs: () => number;
   /** Logs a sign-in that failed or lost its address. */
   readonly warn?: (text: string) => void;
 }
 
-/** For who types a password and a code in between. */
+/** How long a sign-in may take at the provider, including a password and a second factor. */
 const AT_THE_PROVIDER_MS = 600_000;
-/** The page takes its ticket at once. */
+/** A ticket's lifetime. The page redeems it immediately. */
 const TICKET_MS = 60_000;
 
 /** One cookie holds the sign-ins of several tabs. It must fit into the 4 KB that nginx allows for all headers of a response. */
@@ -53,7 +53,7 @@ const DONE = '/login/done';
 const COOKIE = 'login cookie';
 const TICKET = 'login ticket';
 
-/** `by`: how browsers reach this node. */
+/** A started sign-in: the provider's URL and the cookie to set. `by` is the scheme of this node's `publicUrl`. */
 export interface Begun {
   readonly url: string;
   readonly cookie: string;
@@ -61,8 +61,9 @@ export interface Begun {
   readonly by: 'https' | 'http';
 }
 
+/** A sign-in in progress, stored encrypted in the browser's cookie. */
 interface Kept extends Errand {
-  /** What the page's code is stored as. */
+  /** The hash of the page's code. */
   readonly for: string;
   readonly back: string;
   readonly issuer: string;
@@ -77,8 +78,8 @@ interface Ticket extends SeenPerson {
 }
 
 /**
- * Logs people in with what they have at their company. Nodes keep nothing of it: the browser carries what one has begun to the one that finishes it. A ticket
- * is good only with the code of the page that began, so that no link logs anybody in as somebody else.
+ * Runs single sign-on without state on the nodes. A sign-in in progress is stored in a cookie, so any node can finish it.
+ * The resulting ticket is valid only with the code of the page that started the sign-in, so a link cannot log its reader in as another user.
  */
 export class CompanyLogins {
   readonly #parts: LoginParts;
@@ -197,7 +198,7 @@ export class CompanyLogins {
     return { cookie, ageMs: cookie === '' ? 0 : AT_THE_PROVIDER_MS, by };
   }
 
-  /** Whom a ticket is about; null: it is no ticket for the page with this code, or too late. */
+  /** Returns the user in a ticket; null if the ticket is invalid, expired, or for a page with another code. */
   vouched(ticket: string, code: string): SeenPerson | null {
     const key = this.#parts.key();
     const found = key === null ? null : (verified(key, TICKET, ticket, this.#parts.nowMs()) as Ticket | null);
@@ -206,7 +207,7 @@ export class CompanyLogins {
     return { company, mail, name, displayName };
   }
 
-  /** Throws a `ProviderError` that says what is wrong with the provider, or the way back from it. */
+  /** Tests the provider and the redirect URI. Throws a `ProviderError` that describes the problem. */
   async check(): Promise<void> {
     const { provider, site } = this.#ready();
     await this.#parts.client.check(provider, `${site}${DONE}`);
@@ -220,26 +221,24 @@ export class CompanyLogins {
   }
 }
 
-/*
- * What one node writes and any other reads, though nobody else can write it, and nothing is stored: the key is derived from one that is part of the state.
- */
+/* Stateless tokens that any node can verify and only nodes can create. Their keys are derived from a key in the replicated state. */
 
 const KEY_BYTES = 32;
 const IV_BYTES = 12;
 const TAG_BYTES = 16;
-/** More fits into no command and no cookie. */
+/** A longer token would fit into neither a command nor a cookie. */
 const MAX_CHARACTERS = 4_000;
 
-/** Each use has a key of its own, so that nothing made for one is good for another. */
+/** Derives a separate key for each use, so that a token made for one use is invalid for another. */
 const keyFor = (key: string, use: string): Buffer => Buffer.from(hkdfSync('sha256', key, '', use, KEY_BYTES));
 
-/** Part of a ticket: how long it is good. */
+/** A token's expiry time. */
 interface Until {
   /** Milliseconds since 1970. */
   readonly untilMs: number;
 }
 
-/** A text that only nodes can read. */
+/** Encrypts a value so that only nodes can read it. */
 export function seal(key: string, use: string, value: Until): string {
   const iv = randomBytes(IV_BYTES);
   const cipher = createCipheriv('aes-256-gcm', keyFor(key, use), iv);
@@ -247,7 +246,7 @@ export function seal(key: string, use: string, value: Until): string {
   return Buffer.concat([iv, text, cipher.getAuthTag()]).toString('base64url');
 }
 
-/** Null: no node has written it for this use, or it is too late. */
+/** Decrypts the result of `seal`. Returns null if it is forged, for another use, or expired. */
 export function unseal(key: string, use: string, text: string, nowMs: number): unknown {
   const bytes = Buffer.from(text.slice(0, MAX_CHARACTERS), 'base64url');
   if (bytes.length <= IV_BYTES + TAG_BYTES) return null;
@@ -261,13 +260,13 @@ export function unseal(key: string, use: string, text: string, nowMs: number): u
   }
 }
 
-/** A ticket: anybody can read it, and only nodes can write it. Two parts with a dot between them. */
+/** Creates a ticket of the form `payload.signature`. Anybody can read it, but only nodes can create it. */
 export function sign(key: string, use: string, value: Until): string {
   const said = Buffer.from(JSON.stringify(value)).toString('base64url');
   return `${said}.${proofOf(key, use, said)}`;
 }
 
-/** Null: no node has written it for this use, or it is too late. */
+/** Verifies the result of `sign`, and returns its payload. Returns null if it is forged, for another use, or expired. */
 export function verified(key: string, use: string, ticket: string, nowMs: number): unknown {
   const [said = '', proof = '', ...others] = ticket.slice(0, MAX_CHARACTERS).split('.');
   const expected = Buffer.from(proofOf(key, use, said));
@@ -281,5 +280,5 @@ const proofOf = (key: string, use: string, said: string): string =>
 
 const inTime = (value: unknown, nowMs: number): unknown => (nowMs < (value as Until).untilMs ? value : null);
 
-/** What stands for a code where others can read it. */
+/** The hash that replaces a code wherever others could read it. */
 export const hashOf = (code: string): string => createHash('sha256').update(code).digest('base64url');

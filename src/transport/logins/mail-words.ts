@@ -108,10 +108,10 @@ const es: MailWords = {
 export const MAIL_WORDS = { en, de, fr, es } as const;
 export type MailLanguage = keyof typeof MAIL_WORDS;
 
-/** More than any browser says. */
+/** Longer than any browser's `accept-language` header. */
 const MAX_CHARACTERS = 200;
 
-/** The first language that the reader and the chat know. @param accepted what a browser says with `accept-language`, the best one first. */
+/** Returns the first accepted language that has a translation. @param accepted the `accept-language` header, with the preferred language first. */
 export function languageFor(accepted = ''): MailLanguage {
   for (const tag of accepted.slice(0, MAX_CHARACTERS).toLowerCase().split(',')) {
     const [code = ''] = tag.trim().split(/[-;]/, 1);
@@ -122,6 +122,6 @@ export function languageFor(accepted = ''): MailLanguage {
 
 export const wordsFor = (accepted?: string): MailWords => MAIL_WORDS[languageFor(accepted)];
 
-/** Puts values into a text. What they say is never looked at again. */
+/** Replaces the placeholders in a text. Placeholders inside the values are not expanded. */
 export const filled = (text: string, values: Readonly<Record<string, string>>): string =>
   text.replaceAll(/\{([a-z]+)\}/g, (braced, name: string) => values[name] ?? braced);

@@ -13,16 +13,16 @@ export { Mailer, type Letter } from './mailer.ts';
 
 export interface MailParts {
   readonly views: Pick<ChatViews, 'people' | 'credentialById'>;
-  /** Null: no mail is sent. */
+  /** Null if email is off. */
   readonly server: () => MailServer | null;
-  /** The key that all nodes share; null: none of them has made it yet. */
+  /** The key that all nodes share; null until a node has created it. */
   readonly key: () => string | null;
-  /** Where browsers reach this node. */
+  /** This node's `publicUrl`. */
   readonly site: () => string | null;
   readonly mailer: Pick<Mailer, 'send'>;
-  /** Milliseconds since 1970, on which the nodes agree. */
+  /** Cluster time, in milliseconds since 1970. */
   readonly nowMs: () => number;
-  /** Writes to the log that a letter did not go out. */
+  /** Logs a failed email. `waits` means that it will be retried. */
   readonly warn: (why: string, letter: 'waits' | 'lost') => void;
   /** The nodes that send a password link if this one cannot. */
   readonly peers?: ResetPeers | undefined;
@@ -32,19 +32,19 @@ const ADDRESS = 'mail address';
 const PASSWORD = 'mailed password';
 const END = 'end of mail';
 const DAY_MS = 86_400_000;
-/** How long links are good. */
+/** The lifetimes of links. */
 const ADDRESS_MS = DAY_MS;
 const PASSWORD_MS = 3_600_000;
 const END_MS = 365 * DAY_MS;
 
-/** To one address, and at the wish of one account, so that nobody is flooded in the name of the chat. */
+/** The burst and rate of emails per recipient and per requesting account, so that the chat cannot be used to flood a mailbox. */
 const AT_ONCE = 3;
 const A_SECOND = 1 / 1_200;
-/** At the wish of people who are not logged in, from one place: an office may have many. */
+/** The burst and rate of password reset requests per network address. Many users in an office may share one address. */
 const FROM_PLACE_AT_ONCE = 20;
 const FROM_PLACE_A_SECOND = 1 / 60;
 
-/** Good until the account has another password: who has asked for it may have been a thief. */
+/** Valid until the account's password changes, because an attacker with the old password may have requested it. */
 interface AddressTicket {
   readonly account: AccountIndex;
   readonly mail: string;
@@ -52,7 +52,7 @@ interface AddressTicket {
   readonly untilMs: number;
 }
 
-/** Good until the account has another password, so once. */
+/** Valid until the account's password changes, so it works only once. */
 interface PasswordTicket {
   readonly account: number;
   readonly credentialVersion: number;
@@ -64,7 +64,7 @@ interface EndTicket {
   readonly untilMs: number;
 }
 
-/** Many servers take only a few connections at once. */
+/** Concurrent deliveries. Many servers accept only a few connections at once. */
 const AT_A_TIME = 3;
 const MAX_WAITING = 1_000;
 /** The pauses before each retry. */
@@ -72,7 +72,7 @@ const RETRY_AFTER_MS = [60_000, 600_000];
 /** A password link is retried for as long as it leaves the user time to open it. */
 const PASSWORD_RETRY_AFTER_MS = [60_000, 120_000, 300_000, 600_000, 600_000, 600_000, 600_000];
 
-/** What became of a reminder. `taken`: the server has it, or may have it. `refused`: it will never be accepted. */
+/** The outcome of a reminder. `taken`: the server has it, or may have it. `refused`: it will never be accepted. */
 export type Outcome = 'taken' | 'refused' | 'not-now';
 
 /** An email that is sent at least once: it is retried even if the server may already have it. */
@@ -84,10 +84,10 @@ interface Waiting {
   readonly reset?: string;
 }
 
-/** `sent`: also if there is nobody to send it to, as others must not learn that. */
+/** `sent` is also returned if no account has the address, so that callers cannot probe for addresses. */
 export type Sent = 'sent' | 'off' | 'too-many';
 
-/** Writes letters with links, and reads what the links bring back. What a link leads to, a page does when somebody clicks there: mail scanners open links, too. */
+/** Sends emails with signed links, and verifies those links. A link acts only after a click on the page that it opens, because mail scanners open links too. */
 export class AccountMail {
   readonly resets: PendingResets;
   readonly #parts: MailParts;
@@ -95,7 +95,7 @@ export class AccountMail {
   readonly #places = new Paces(FROM_PLACE_AT_ONCE, FROM_PLACE_A_SECOND);
   readonly #waiting: Waiting[] = [];
   #underWay = 0;
-  /** How many letters are being sent, or wait for another try. */
+  /** The number of emails that are queued, being sent, or waiting for a retry. */
   #open = 0;
 
   constructor(parts: MailParts) {
@@ -103,7 +103,7 @@ export class AccountMail {
     this.resets = new PendingResets(parts.peers, (request) => this.#sendPasswordLink(request));
   }
 
-  /** Somebody who is logged in wants mail at this address: a link shows that it is theirs. @param languages of their browser. */
+  /** Sends a logged-in user a link that confirms their new address. @param languages the browser's `accept-language`. */
   confirm(
     account: { readonly index: AccountIndex; readonly name: string },
     mail: string,
@@ -129,7 +129,7 @@ export class AccountMail {
     return 'sent';
   }
 
-  /** Somebody has forgotten a password. @param place from where it is asked. @param languages of their browser. */
+  /** Handles a forgotten password. @param place the rate-limit key of the client's address. @param languages the browser's `accept-language`. */
   wayBack(mail: string, place: string, languages?: string): Sent {
     const ready = this.#ready(mail, this.#places, place);
     if (typeof ready === 'string') return ready;
@@ -171,18 +171,18 @@ export class AccountMail {
     if (!this.#queue({ letter, retryAfterMs: PASSWORD_RETRY_AFTER_MS, reset: id })) this.resets.forget(id);
   }
 
-  /** The account that a link to confirm an address is for, and that address; null: the link is invalid or too old. */
+  /** Returns the account and address of a confirmation link; null if the link is invalid or expired. */
   confirmed(ticket: string): { readonly account: AccountIndex; readonly mail: string } | null {
     const found = this.#read(ADDRESS, ticket) as AddressTicket | null;
     return found?.credentialVersion === this.#credentialVersionOf(found?.account) ? found : null;
   }
 
-  /** What a link lets its reader do in the place of a password; null: it is none. */
+  /** Returns the account and credential version of a password reset link; null if the ticket is not a valid one. */
   forgotten(ticket: string): Pick<PasswordTicket, 'account' | 'credentialVersion'> | null {
     return ticket.includes('.') ? (this.#read(PASSWORD, ticket) as PasswordTicket | null) : null;
   }
 
-  /** The address at which the owner of an account ends mail about what they missed. */
+  /** Returns the account's URL for unsubscribing from reminders of missed messages. */
   endOf(account: AccountIndex): string | null {
     const [key, site] = [this.#parts.key(), this.#parts.site()];
     if (key === null || site === null) return null;
@@ -190,7 +190,7 @@ export class AccountMail {
     return `${site}/mail/end?ticket=${sign(key, END, said)}`;
   }
 
-  /** The account that gets no more reminders by this link; null: the link is invalid or too old. */
+  /** Returns the account of an unsubscribe link; null if the link is invalid or expired. */
   ended(ticket: string): AccountIndex | null {
     return (this.#read(END, ticket) as EndTicket | null)?.account ?? null;
   }
@@ -253,7 +253,7 @@ export class AccountMail {
     });
   }
 
-  /** @returns after which time to try again; null: that is not needed, or in vain. */
+  /** Makes one delivery attempt. @returns the delay before a retry; null if there will be none. */
   async #try({ letter, retryAfterMs, reset }: Waiting): Promise<number | null> {
     const server = this.#parts.server();
     const isSentElsewhere = reset !== undefined && !this.resets.has(reset);
@@ -275,7 +275,7 @@ export class AccountMail {
     }
   }
 
-  /** @param asker by the name that `paces` knows. */
+  /** Checks that email is on, and charges the rate limits. @param asker the requester's key in `paces`. */
   #ready(
     mail: string,
     paces: Paces,
@@ -291,7 +291,7 @@ export class AccountMail {
     return { key, site };
   }
 
-  /** Null: there is no such account. */
+  /** Null if the account does not exist. */
   #credentialVersionOf(account: AccountIndex | undefined): number | null {
     const { views } = this.#parts;
     const name = account === undefined ? undefined : views.people()?.at(account)?.name;
@@ -313,8 +313,8 @@ const REMINDER_FAILURES = {
 const reported = ({ server }: MailServer, error: unknown): string =>
   `${new URL(server).host} reported: ${(error as Error).message}`;
 
-/** Mail programs make links of whatever looks like an address. What people are called is text, and stays so by a sign (U+2060) that nobody sees. */
+/** Inserts invisible word joiners (U+2060) into a name, so that mail programs do not turn it into a link. */
 export const linkless = (called: string): string => called.replaceAll(/[./@]/g, '$&\u2060');
 
-/** Whoever logs in through a company has none, and a banned account none that would help. */
+/** Single sign-on users have no password, and a new password would not help a banned user. */
 const mayHavePassword = ({ company, ban }: PersonSummary): boolean => company === '' && ban === null;

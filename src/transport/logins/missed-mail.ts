@@ -14,7 +14,7 @@ export interface MissedParts {
   readonly note: (account: AccountIndex, upTo: MessageId, done: TaskDone) => void;
   /** Calls `claim` just before the text leaves this node, and cancels the email if it returns false. */
   readonly send: (letter: Letter, claim: () => Promise<boolean>) => Promise<Outcome>;
-  /** The address at which somebody ends such mail; null: no link can be made just now. */
+  /** Returns the account's unsubscribe URL; null if no link can be created now. */
   readonly endOf: (account: AccountIndex) => string | null;
   readonly site: () => string | null;
   readonly nowMs: () => number;
@@ -22,29 +22,29 @@ export interface MissedParts {
   readonly wallTimeMs: () => number;
 }
 
-/** Who comes back within this time needs no mail. */
+/** A user who returns within this time gets no email. */
 const WAITS_MS = 3_600_000;
-/** After a temporary failure. The pause grows to an hour after this many. */
+/** The pause after a temporary failure. It grows to an hour after `QUICK_RETRIES` failures. */
 const RETRY_AFTER_MS = 600_000;
 const QUICK_RETRIES = 12;
 /** Many servers allow only a few connections from one client, and links need some, too. */
 const MAX_UNDER_WAY = 2;
 /** Reminders that are being sent or wait for a connection. */
 const MAX_QUEUED = 10;
-/** Steps in a turn. Most accounts take one step. */
+/** Steps per turn. Most accounts take one step. */
 const A_TURN = 50;
 const CONVERSATIONS_A_STEP = 10;
-/** Between one round and the next. */
+/** The interval between scans of the absent users. */
 const ROUND_MS = 60_000;
-/** Conversations that a letter names. */
+/** The most conversations that one email lists. */
 const MAX_NAMED = 10;
 
-/** Somebody who has missed something. */
+/** An offline user with missed messages. */
 interface Absent {
   mailAtMs: number;
-  /** Of the mail. The same for each try, so that nobody reads it twice. */
+  /** The email's ID. Retries keep it, so that mail programs can hide duplicates. */
   readonly id: string;
-  /** What the mail tells of, once the server has it, and until the chat knows. */
+  /** The last message covered by an email that has been sent, but not yet recorded in the log. */
   mailedUpTo: MessageId | null;
   /** What this node has recorded in the log for an email that the server has not accepted yet. */
   claimedUpTo: MessageId | null;
@@ -52,10 +52,11 @@ interface Absent {
 }
 
 /**
- * Emails users who were away for an hour who wrote to them, where, and how often. Only the leader does this, and a new leader starts the hour again.
+ * Emails users who have been away for an hour a summary of who wrote to them, where, and how often. Only the leader does this, and a new leader
+ * restarts the hour.
  *
- * A reminder is sent at most once: it is recorded in the log after the server has accepted the recipient, and before the text is sent. An earlier failure
- * leaves it due for any leader. If the server rejects the text temporarily, only this leader retries.
+ * A reminder is sent at most once. It is recorded in the log after the server has accepted the recipient, and before the text is sent. An earlier
+ * failure leaves it due for any leader. If the server rejects the text temporarily, only this leader retries.
  */
 export class MissedMail {
   readonly #parts: MissedParts;
@@ -63,7 +64,7 @@ export class MissedMail {
   /** Each connection sends its reminders one after another. */
   readonly #lanes = Array.from({ length: MAX_UNDER_WAY }, (): (() => Promise<void>)[] => []);
   #round: readonly AccountIndex[] = [];
-  /** The account that is being looked at, if that takes more than one step. */
+  /** The check of the current account, if it takes more than one step. */
   #steps: Generator<Pause, void> | null = null;
   #nextRoundMs = 0;
   #lookedAtMs = Number.POSITIVE_INFINITY;
@@ -72,17 +73,17 @@ export class MissedMail {
     this.#parts = parts;
   }
 
-  /** This node leads no longer, or mail is off. */
+  /** Drops all state. Call it when this node is no longer the leader, or email is off. */
   rest(): void {
     this.#absent.clear();
     this.#round = [];
     this.#steps = null;
   }
 
-  /** Looks at some more people. To be called now and then. */
+  /** Checks the next batch of users. Call it periodically. */
   look(): void {
     const { views, nowMs, wallTimeMs } = this.#parts;
-    // A node that was frozen may believe that it leads, while the next leader has sent the mail.
+    // After a long freeze, this node may still act as leader although its successor has sent the emails.
     if (nowMs() - this.#lookedAtMs >= WAITS_MS) this.rest();
     this.#lookedAtMs = nowMs();
     const [people, conversations] = [views.people(), views.conversations()];
@@ -178,7 +179,7 @@ export class MissedMail {
     });
   }
 
-  /** What they miss after their next visit, perhaps within this minute, is for another mail. */
+  /** Records the reminder in the log, then forgets the user, so that messages missed after their next visit get a new email. */
   #note(absent: Absent, account: AccountIndex, upTo: MessageId): void {
     this.#parts.note(account, upTo, (outcome) => {
       if (outcome === 'done' && this.#absent.get(account) === absent) this.#absent.delete(account);
@@ -191,7 +192,7 @@ async function drain(jobs: (() => Promise<void>)[]): Promise<void> {
   for (let job = jobs[0]; job !== undefined; jobs.shift(), job = jobs[0]) await job();
 }
 
-/** What an account has missed, in words for a mail. */
+/** A summary of missed messages for an email. */
 interface Missed {
   /** Such as `bob wrote you 3 messages`. */
   readonly lines: readonly string[];
@@ -199,13 +200,13 @@ interface Missed {
   readonly upTo: MessageId;
 }
 
-/** As others read it. The marks (U+200E) keep a line in order that has an Arabic or Hebrew name. */
+/** The name that other users see. Left-to-right marks (U+200E) keep an Arabic or Hebrew name from reordering the line. */
 const calledIn = (person: PersonSummary | null, name: string): string => {
   const shown = linkless(person?.displayName || name);
   return /[\u0590-\u08ff\ufb1d-\ufefc]/.test(shown) ? `\u200e${shown}\u200e` : shown;
 };
 
-/** Messages to the account, and those in rooms that mention it. Null: there are none that it wants to hear of. */
+/** Summarizes unread messages to the account, and its mentions in rooms. Returns null if its notification settings exclude them all. */
 function missedBy(
   account: AccountIndex,
   chats: readonly ChatSummary[],
@@ -243,7 +244,7 @@ function listed(names: readonly string[]): string {
   return new Intl.ListFormat('en-GB').format(some);
 }
 
-/** Unread texts are counted up to a hundred. */
+/** Formats a count. Unread messages are counted only up to 100. */
 function times(count: number): string {
   if (count === 1) return 'once';
   if (count === 2) return 'twice';

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import type { NodeId } from '../../base/ordered-log.ts';
 
-/** At the port for nodes. */
+/** A route on the peer port. */
 export const RESETS_PATH = '/password-resets';
 
 /** Each other node waits this much longer than the one before it, so that usually only one sends. */
@@ -19,15 +19,15 @@ const NoteSchema = z.discriminatedUnion('kind', [
 export type ResetRequest = z.output<typeof RequestSchema>;
 type Note = z.output<typeof NoteSchema>;
 
-/** The channel to the other nodes, beside the log. */
+/** The channel to the other nodes, outside the Raft log. */
 export interface ResetPeers {
   others(): readonly NodeId[];
   tell(to: NodeId, path: string, body: string): Promise<void>;
 }
 
 /**
- * The password links that no node has sent yet. The node that takes a request tells the others, which send the link unless they hear that it went out. Requests
- * stay out of the log, because anybody can make them without an account.
+ * Tracks the password links that no node has sent yet. The node that receives a request notifies its peers, which send the link unless it is reported
+ * as sent. Requests stay out of the log, because anybody can make them without an account.
  */
 export class PendingResets {
   readonly #peers: ResetPeers | undefined;
@@ -46,7 +46,7 @@ export class PendingResets {
     return this.#pending.has(id);
   }
 
-  /** Registers a request that this node took. */
+  /** Registers a request that this node received, and announces it to the peers. */
   begin(mail: string, languages?: string): ResetRequest {
     const request = { id: randomUUID(), mail, languages };
     this.#pending.set(request.id, undefined);
@@ -57,7 +57,7 @@ export class PendingResets {
     return request;
   }
 
-  /** The link went out, or no node can send it. */
+  /** Ends a request on all nodes, because the link was sent or no node can send it. */
   finish(id: string): void {
     const before = this.#announced.get(id) ?? [];
     this.forget(id);
@@ -65,14 +65,14 @@ export class PendingResets {
       void Promise.resolve(before[rank]).then(() => this.#tell(to, { kind: 'finished', id }));
   }
 
-  /** This node stops trying. The others go on. */
+  /** Ends a request on this node only. */
   forget(id: string): void {
     clearTimeout(this.#pending.get(id));
     this.#pending.delete(id);
     this.#announced.delete(id);
   }
 
-  /** Takes a note of another node. */
+  /** Handles a note from a peer. */
   receive(body: string): void {
     const note = noteIn(body);
     if (note?.kind === 'finished') this.forget(note.id);
@@ -81,7 +81,7 @@ export class PendingResets {
     this.#pending.set(note.request.id, timer);
   }
 
-  /** A node that is down or of an earlier release misses the note. */
+  /** Sends a note once. A node that is down or runs an earlier release misses it. */
   async #tell(to: NodeId, note: Note): Promise<void> {
     await this.#peers?.tell(to, RESETS_PATH, JSON.stringify(note)).catch(() => undefined);
   }

@@ -18,7 +18,7 @@ import { DIFFERENCES } from './provider-differences.ts';
 
 export type { SeenPerson };
 
-/** `unreachable`: the provider does not answer. `refused`: it does, but says nothing that lets anybody in. */
+/** `unreachable`: the provider does not respond. `refused`: it responds, but the sign-in cannot succeed. */
 export class ProviderError extends Error {
   override readonly name = 'ProviderError';
   readonly code: 'unreachable' | 'refused';
@@ -29,26 +29,26 @@ export class ProviderError extends Error {
   }
 }
 
-/** Most nodes never need it. */
+/** Loaded on demand, because most nodes never need it. */
 const library = (): Promise<typeof Oidc> => import('openid-client');
 
 const TIMEOUT_S = 5;
-/** How far its clock may be off. */
+/** The tolerated skew of the provider's clock. */
 const TOLERANCE_S = 60;
-/** What is known of a provider is asked for again after this time. */
+/** How long the discovery document is cached. */
 const KNOWN_FOR_MS = 3_600_000;
-/** And after this time, if it did not answer then. */
+/** How much longer a stale discovery document is used after a failed refresh. */
 const RETRY_AFTER_MS = 60_000;
 const SCOPES = 'openid email profile';
 
-/** What a node must remember while somebody is at the provider. */
+/** The values that are needed to verify the provider's response to an authorization request. */
 export interface Errand {
   readonly state: string;
   readonly nonce: string;
   readonly verifier: string;
 }
 
-/** How the provider is to ask who signs in, although the browser has a session there (OpenID Connect Core §3.1.2.1). */
+/** Makes the provider ask who signs in, even if the browser has a session there (OpenID Connect Core §3.1.2.1). */
 export type Prompt = 'select_account' | 'login';
 
 /** `all` adds the scope of the claim that `--only` requires. */
@@ -56,7 +56,7 @@ export type Scopes = 'all' | 'basic';
 
 type ClientAuth = (typeof DIFFERENCES.clientAuth.variants)[number];
 
-/** The company's provider of logins, which speaks OpenID Connect. */
+/** The OpenID Connect client for the single sign-on provider. */
 export class ProviderClient {
   readonly #ca: string | undefined;
   readonly #nowMs: () => number;
@@ -67,8 +67,8 @@ export class ProviderClient {
   #clientAuth: ClientAuth | null = null;
 
   /**
-   * @param ca the authority of its certificate, in tests.
-   * @param wallTimeMs milliseconds since 1970, on which the nodes agree: the clock of this one may be wrong.
+   * @param ca the certificate authority to trust, in tests.
+   * @param wallTimeMs cluster time in milliseconds since 1970, because this node's clock may be wrong.
    */
   constructor(
     ca?: string,
@@ -80,7 +80,7 @@ export class ProviderClient {
     this.#wallTimeMs = wallTimeMs;
   }
 
-  /** Where to send the browser. @param back the address to which it returns. */
+  /** Builds the authorization URL for the browser. @param back the redirect URI. */
   async begin(
     provider: Provider,
     back: string,
@@ -106,7 +106,7 @@ export class ProviderClient {
     return { url: url.href, errand };
   }
 
-  /** Exchanges the code in `came` for the user. Throws a `ProviderError`. @param warn gets what an operator should know of a sign-in that succeeded. */
+  /** Exchanges the code in the callback URL `came` for the user. Throws a `ProviderError`. @param warn receives warnings about a successful sign-in. */
   async finish(
     provider: Provider,
     came: URL,
@@ -237,7 +237,7 @@ export class ProviderClient {
     return config;
   }
 
-  /** What it last said of itself counts while it does not answer. */
+  /** Returns the provider's cached discovery document. A stale one is used while the provider does not respond. */
   async #serverOf({ issuer, client }: Provider): Promise<Oidc.ServerMetadata> {
     const before = this.#known?.by === issuer ? this.#known : null;
     if (before !== null && this.#nowMs() - before.sinceMs < KNOWN_FOR_MS) return before.server;
@@ -333,10 +333,10 @@ function asProviderError(error: unknown): ProviderError {
   });
 }
 
-/** What a provider says of itself, or of a person, is a few kilobytes. */
+/** The limit for a response. Discovery documents and claims take a few kilobytes. */
 const MAX_BYTES = 64 * 1_024;
 
-/** Calls a provider: only by HTTPS, without following it elsewhere, and without reading more than it can have to say. */
+/** Creates the fetch function for a provider. It uses only HTTPS, follows no redirects, and limits the size of responses. */
 const callProvider =
   (ca: string | undefined, reads: 'headers' | 'body' = 'body'): Oidc.CustomFetch =>
   (url, { method, headers, body, signal }) =>
