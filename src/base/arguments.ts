@@ -1,7 +1,4 @@
-/**
- * What is used of an `AbortSignal`. Any of them is one; written out, it needs neither the types of the DOM nor those of Node in a
- * program that is type-checked against the libraries.
- */
+/** The part of `AbortSignal` that the libraries use. It is declared here so that their users need neither DOM nor Node types. */
 export interface AbortSignalLike {
   readonly aborted: boolean;
   readonly reason?: unknown;
@@ -16,7 +13,7 @@ export const isAbortSignal = (value: unknown): value is AbortSignalLike =>
   'addEventListener' in value &&
   typeof value.addEventListener === 'function';
 
-/** Calls `act` when the signal is aborted, unless what is returned was called before. Does nothing of its own without a signal. */
+/** Calls `act` once when the signal is aborted. Returns a function that removes the listener. Does nothing without a signal. */
 export function whenAborted(signal: AbortSignalLike | undefined, act: () => void): () => void {
   if (signal === undefined) return () => undefined;
   const stop = (): void => signal.removeEventListener('abort', onAbort);
@@ -30,7 +27,7 @@ export function whenAborted(signal: AbortSignalLike | undefined, act: () => void
 
 const LONGEST = 60;
 
-/** What somebody handed in, as the end of a sentence that refuses it: `"10"`, `undefined`, `an array`. */
+/** Describes an invalid argument for an error message: `"10"`, `undefined`, `an array`. */
 export function nameValue(value: unknown): string {
   switch (typeof value) {
     case 'string':

@@ -16,19 +16,19 @@ export interface ColdStore {
  * A read that fails is fatal for the process: blocking reads throw, and the others never call back.
  */
 export interface ColdBytes {
-  /** At least `bytes` bytes from `at` on. Blocks on the disk unless they are cached. */
+  /** Returns a view of at least `bytes` bytes from offset `at`. Blocks on the disk unless they are cached. */
   window(at: number, bytes: number): ColdWindow;
-  /** Returns whether that window is cached. If not, starts to read it, and adds the reads to `pending`. */
+  /** Returns whether the range is cached. If not, starts reading it, and adds the reads to `pending`. */
   prefetch(at: number, bytes: number, pending: PendingReads): boolean;
-  /** All bytes, past the cache. Blocks on the disk. */
+  /** Reads all bytes, bypassing the cache. Blocks on the disk. */
   readAllSync(): Uint8Array;
-  /** All bytes, past the cache. Calls back at once if they are still in memory. */
+  /** Reads all bytes, bypassing the cache. Calls back synchronously if they are still in memory. */
   readAll(done: (bytes: Uint8Array) => void): void;
   /** Marks the bytes as in use. */
   retain(): void;
 }
 
-/** The requested bytes begin at `start` of the view. To be used at once. */
+/** The requested bytes begin at offset `start` of the view. Use them immediately. */
 export interface ColdWindow {
   readonly view: DataView;
   readonly start: number;
@@ -60,7 +60,7 @@ export class PendingReads {
 }
 
 /**
- * What a long view yields: nothing to let others run, or the reads to wait for. A caller that resumes the view early gets the same result, but blocks on the
- * disk.
+ * What a long-running view (a generator) yields: undefined to let other work run, or disk reads to wait for. A caller that resumes the view early
+ * gets the same result, but blocks on the disk.
  */
 export type Pause = PendingReads | undefined;

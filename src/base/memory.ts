@@ -1,19 +1,21 @@
-/* Memory outside of the heap that V8 collects, for messages and the log; and a map that forgets what is oldest. */
+/* Off-heap memory for messages and the log, and a bounded map that evicts its oldest entry. */
 
-/** The size of a slab: memory that is asked for at once, and then cut into pieces. */
+/** The size of a slab: a block of memory that is allocated at once and then cut into pieces. */
 export const SLAB_BYTES = 256 * 1024;
-/** V8 is told of one byte in so many: see `uncountedBytes`. */
+/** One in this many bytes is allocated where V8 counts it. See `uncountedBytes`. */
 const COUNTED_OF = 4;
 
 let madeBytes = 0;
 let countedBytes = 0;
 
 /**
- * Memory for large pieces of bytes that live long or come often: zeros at first. V8 counts what typed arrays hold outside of its
- * heap, and answers every 64 MiB of it with a collection of the whole heap, in which there is nothing of it to find: a message store
- * that grows, and a log that is kept in memory, would be looked through again and again. What lies in a SharedArrayBuffer V8 does not
- * count. Here it is shared with no other thread, and freed like any other memory when nothing refers to it any more. A quarter of it is counted all
- * the same, so that V8 looks once in 256 MiB at the latest, and what was let go does not stay for ever.
+ * Allocates zeroed memory for large buffers that are long-lived or frequent, mostly without V8 counting it.
+ *
+ * V8 counts the off-heap memory of typed arrays, and runs a full collection for every 64 MiB. A growing message store or an in-memory log would
+ * trigger many useless collections. V8 does not count a SharedArrayBuffer. These buffers are shared with no other thread, and are garbage-collected
+ * like any other.
+ *
+ * A quarter of the bytes is still counted, so that V8 collects at least every 256 MiB and frees unreferenced buffers.
  */
 export function uncountedBytes(bytes: number): Uint8Array {
   madeBytes += bytes;
@@ -26,19 +28,19 @@ const SCRATCH_BYTES = 16 * 1024;
 const WORD_BYTES = 8;
 const scratch = new Uint8Array(SCRATCH_BYTES + WORD_BYTES);
 
-/** Puts many bytes into such memory. */
+/** Copies a large array into memory from `uncountedBytes`. */
 export function copyToUncounted(from: Uint8Array, to: Uint8Array, at: number): void {
   copyThrough((to.byteOffset + at) % WORD_BYTES, from, to, at);
 }
 
-/** Takes many bytes from such memory. */
+/** Copies a large array out of memory from `uncountedBytes`. */
 export function copyFromUncounted(from: Uint8Array, to: Uint8Array, at: number): void {
   copyThrough(from.byteOffset % WORD_BYTES, from, to, at);
 }
 
 /**
- * Where both begin alike within a word, V8 copies to and from shared memory by words, and by single bytes where they do not, which takes six times as
- * long. So they go through other memory, in which they begin `shift` bytes behind a word, like the shared ones.
+ * V8 copies to and from shared memory word by word only if source and target have the same alignment. Otherwise it copies single bytes, which takes
+ * six times as long. So the bytes pass through a scratch buffer at offset `shift`, which matches the shared side's alignment.
  */
 function copyThrough(shift: number, from: Uint8Array, to: Uint8Array, at: number): void {
   for (let done = 0; done < from.length; done += SCRATCH_BYTES) {
@@ -48,21 +50,21 @@ function copyThrough(shift: number, from: Uint8Array, to: Uint8Array, at: number
   }
 }
 
-/** Anything larger gets memory of its own: what is left of a slab is lost when the next one is begun. */
+/** Larger pieces get their own allocation, because the rest of a slab is wasted when the next slab is started. */
 const LARGE_BYTES = SLAB_BYTES / 4;
 
-/** Gives memory for pieces of bytes. */
+/** Allocates byte arrays. */
 export type Cutter = Pick<SlabCutter, 'cut' | 'copy'>;
 
 /**
- * Cuts pieces from slabs, one behind the other: an array of its own for each would cost more. A slab is freed when the last of its
- * pieces is let go, so pieces of one cutter should be let go in about the order in which they were cut.
+ * A bump allocator over slabs, which is cheaper than one allocation for each piece. A slab is freed only when none of its pieces is referenced, so
+ * pieces should be released in roughly the order of allocation.
  */
 export class SlabCutter {
   #slab: Uint8Array = new Uint8Array(0);
   #used = 0;
 
-  /** Bytes that no other caller gets. They begin at a multiple of eight. */
+  /** Allocates `bytes` bytes, aligned to 8. */
   cut(bytes: number): Uint8Array {
     if (bytes > LARGE_BYTES) return uncountedBytes(bytes);
     if (this.#used + bytes > this.#slab.byteLength) {
@@ -74,7 +76,7 @@ export class SlabCutter {
     return this.#slab.subarray(from, from + bytes);
   }
 
-  /** A copy of these bytes. */
+  /** Allocates a copy of `bytes`. */
   copy(bytes: Uint8Array): Uint8Array {
     const copied = this.cut(bytes.byteLength);
     copied.set(bytes);
@@ -83,22 +85,22 @@ export class SlabCutter {
 }
 
 const REUSED_SLAB_BYTES = 2 * 1024 * 1024;
-/** A piece that is larger than this share of a slab gets memory of its own. */
+/** A piece larger than this fraction of a slab gets its own allocation. */
 const LARGE = 1 / 4;
 const MAX_SPARE = 4;
 
 /**
- * Cuts pieces from slabs, and cuts the slabs anew when their pieces are let go. Memory that is new to a process costs more than anything else that is done with it.
- * Who keeps a piece after it was let go finds it empty, and never sees what another one holds there.
+ * A bump allocator that reuses freed slabs, because first touching fresh memory costs more than any later use. A piece that is kept after its slab
+ * was freed becomes empty, so it never exposes another piece's data.
  */
 export class ReusedSlabs {
-  /** In the order in which they were begun. The last one is being cut. */
+  /** Oldest first. New pieces come from the last one. */
   readonly #slabs: ArrayBuffer[] = [];
   readonly #spare: ArrayBuffer[] = [];
   readonly #slabBytes: number;
-  /** Bytes of the slab that is being cut which are taken. */
+  /** Bytes allocated in the current slab. */
   #used: number;
-  /** Where the last piece begins. */
+  /** The offset of the latest piece. */
   #lastFrom: number;
 
   constructor(slabBytes = REUSED_SLAB_BYTES) {
@@ -107,7 +109,7 @@ export class ReusedSlabs {
     this.#lastFrom = slabBytes;
   }
 
-  /** Bytes that no other caller gets; what stands in them is of no meaning. They begin at a multiple of eight. */
+  /** Allocates `bytes` uninitialized bytes, aligned to 8. */
   cut(bytes: number): Uint8Array {
     if (bytes > this.#slabBytes * LARGE) {
       this.#lastFrom = this.#used;
@@ -124,36 +126,36 @@ export class ReusedSlabs {
     return new Uint8Array(slab, from, bytes);
   }
 
-  /** A copy of these bytes. */
+  /** Allocates a copy of `bytes`. */
   copy(bytes: Uint8Array): Uint8Array {
     const copied = this.cut(bytes.byteLength);
     copied.set(bytes);
     return copied;
   }
 
-  /** The piece that was cut last is of no use, and nobody has kept any of it: the next one takes its place. */
+  /** Undoes the latest allocation, so that the next one reuses its space. The caller must keep no reference to it. */
   takeBackLast(): void {
     this.#used = this.#lastFrom;
   }
 
-  /** Lets go of all slabs that were begun before that of this piece. Does nothing if it is in none of them. */
+  /** Frees all slabs older than the one that holds this piece. Does nothing if no slab holds it. */
   freeBefore({ buffer }: Uint8Array): void {
     const kept = this.#slabs.findIndex((slab) => slab === buffer);
     for (const slab of this.#slabs.splice(0, Math.max(0, kept))) {
-      // Takes the memory away from every view of it.
+      // Detaches the buffer, which empties every view of it.
       const free = structuredClone(slab, { transfer: [slab] });
       if (this.#spare.length < MAX_SPARE) this.#spare.push(free);
     }
   }
 }
 
-/** The numbers of a typed array in a larger one that has just been made. */
+/** Copies `old` into the newly allocated `larger`, and returns `larger`. */
 export function grown<Numbers extends Uint32Array | Float64Array>(old: Numbers, larger: Numbers): Numbers {
   larger.set(old);
   return larger;
 }
 
-/** A map of limited size. When it is full, it forgets what was set the longest time ago. */
+/** A map of limited size. When it is full, it evicts the least recently set entry. */
 export class RecentMap<Key, Value> extends Map<Key, Value> {
   readonly #most: number;
 
@@ -162,7 +164,7 @@ export class RecentMap<Key, Value> extends Map<Key, Value> {
     this.#most = most;
   }
 
-  /** Counts as recent again if it was there. */
+  /** Setting an existing key makes it the newest entry. */
   override set(key: Key, value: Value): this {
     this.delete(key);
     super.set(key, value);

@@ -1,38 +1,39 @@
 /**
- * A log of commands on which several nodes agree. Submit a command; be told every committed command in
- * order; wait until a read is safe. Nothing here knows Raft, and nothing here knows chat: Raft's driver
- * implements `OrderedLog`, chat implements `StateMachine`, its service implements `LogListener`.
+ * A replicated log of commands. Callers submit commands, receive every committed command in order, and request linearizable reads.
+ *
+ * This file separates Raft from the chat and depends on neither. The Raft driver implements `OrderedLog`, the chat implements `StateMachine`, and the
+ * chat's service implements `LogListener`.
  */
 export interface OrderedLog {
   /**
-   * Takes a copy of a command. It is applied at most once, after all that this node submitted before it.
-   * What becomes of it is told to the listener, unless `withdraw` got it back.
+   * Copies and submits a command. It is applied at most once, after all commands that this node submitted earlier. The listener receives the outcome,
+   * unless `withdraw` cancels the command.
    */
   submit(command: Uint8Array): SubmitAnswer;
   /**
-   * Takes a command back if it has not been numbered yet: then it is certainly not done, and the answer is
-   * `withdrawn`. Otherwise the answer is `in-doubt`: it may still be applied, and the listener is told if it is.
+   * Cancels a command that has no sequence number yet, and returns `withdrawn`: it will never be applied. Otherwise returns `in-doubt`: it may still
+   * be applied, and the listener is notified if it is.
    */
   withdraw(id: SubmissionId): 'withdrawn' | 'in-doubt';
-  /** Asks when the local replica may be read so that the read is linearizable (ReadIndex). Answered by `readSafe` or `readFailed`. */
+  /** Requests a linearizable read of the local replica (ReadIndex). The listener then receives `readSafe` or `readFailed`. */
   read(): ReadId;
-  /** Which node orders commands at the moment, as far as this node knows. */
+  /** The current leader, as far as this node knows. */
   leader(): NodeId | null;
 }
 
-/** Whether the log has taken a command. */
+/** Whether the log accepted a command. */
 export type SubmitAnswer =
   | { readonly kind: 'accepted'; readonly id: SubmissionId }
   /**
-   * `full`: too many commands wait already. `stopping`: this node is on its way out. `no-room`: the disks of so many nodes are full
-   * that nothing new can be agreed on. Certainly not done.
+   * The command will not be applied. `full`: too many commands are queued. `stopping`: this node is shutting down. `no-room`: so many nodes have full
+   * disks that nothing can be committed.
    */
   | { readonly kind: 'refused'; readonly reason: 'full' | 'stopping' | 'no-room' };
 
-/** A node's process, from its start to its end. The ordinal grows by one with each; a new one ends the old one. */
+/** The number of one run of a node's process. It grows by one with each run, and a new incarnation ends the previous one. */
 export type Incarnation = number;
 
-/** One committed command, as every replica sees it. Good during the call that it is handed to: the next command may come in the same object. */
+/** A committed command, identical on every replica. Valid only during the call that receives it, because the object is reused. */
 export interface CommittedCommand {
   /** Position of the entry in the log. Several commands may share one. */
   readonly index: number;
@@ -40,66 +41,67 @@ export interface CommittedCommand {
   readonly node: NodeId;
   /** Which of the node's processes submitted it. */
   readonly incarnation: Incarnation;
-  /** Cluster time in milliseconds: never falls, the same on every replica. For what decides (expiry, limits). */
+  /** Cluster time in milliseconds: monotonic, and identical on every replica. Use it for decisions such as expiry and limits. */
   readonly clusterTimeMs: number;
-  /** What the command's bytes lie in, from `start` to before `end`; never to be changed, nor kept: more may lie there. */
+  /** The buffer that holds the command from `start` up to `end`. It may hold other data too. Do not modify or keep it. */
   readonly bytes: Uint8Array;
-  /** Where the command begins in `bytes`; `bodyOf` gives it as a view. */
+  /** The command's offset in `bytes`. `bodyOf` returns the command as a view. */
   readonly start: number;
-  /** Where it ends: the first byte that is not its own. */
+  /** The command's end offset, exclusive. */
   readonly end: number;
 }
 
-/** The command's own bytes, as a view. */
+/** Returns a view of the command's bytes. */
 export const bodyOf = ({ bytes, start, end }: CommittedCommand): Uint8Array => bytes.subarray(start, end);
 
-/** A node's incarnation was replaced or ended: whatever belonged to an earlier one is over. */
+/** A node's incarnation was replaced or ended. Everything that belonged to an earlier incarnation ends with it. */
 export interface IncarnationChange {
   /** Position of the entry in the log. */
   readonly index: number;
-  /** Whose process has begun or ended. */
+  /** The node whose process started or ended. */
   readonly node: NodeId;
-  /** The incarnation that holds from here on. Everything of a lower one has ended. */
+  /** The node's current incarnation from this entry on. All lower ones have ended. */
   readonly incarnation: Incarnation;
-  /** As in `CommittedCommand`. */
+  /** Cluster time in milliseconds. See `CommittedCommand`. */
   readonly clusterTimeMs: number;
 }
 
 /** Applies committed commands. Deterministic and total: the same calls give the same state and results on any machine, and none throws. */
 export interface StateMachine<Result> {
-  /** Called once, before anything else, with the bytes that the cluster was founded with. */
+  /** Called once, before anything else, with the initial data that the cluster was created with. */
   genesis(body: Uint8Array): void;
-  /** Carries out one command, and returns what its proposer is answered. Must not throw: a refusal is a result. */
+  /** Applies one command, and returns the result for its proposer. Must not throw: return a refusal as a result. */
   apply(command: CommittedCommand): Result;
-  /** A node's process has begun or ended: what belonged to its connections is over. */
+  /** Called when a node's process has started or ended. The connections of its earlier processes are gone. */
   incarnationChanged(change: IncarnationChange): void;
-  /** A hash of the whole state, maintained and not recomputed; equal on replicas that have applied the same log. */
+  /** Returns a hash of the whole state, maintained incrementally. It is equal on replicas that have applied the same log. */
   stateHash(): string;
   /**
-   * From here on commands behave as this version of the program's rules says. Versions begin at 1, without a call, and only grow; each
-   * change is an entry of the log, so every replica changes its behaviour at the same place.
+   * Switches to this version of the rules for all later commands. The version starts at 1, without a call, and only grows. Each switch is a log
+   * entry, so every replica switches at the same index.
    */
   behaviourChanged(version: number): void;
   /**
-   * The state as it is at this moment, in pieces of any size, for `beginRestore` of any replica. Small ones keep the replica responsive. Freezing it takes a few
-   * milliseconds at most, and so does each piece; what is applied meanwhile does not show in it. A piece is
-   * good until the next one is asked for. Equal states may give different pieces.
+   * Returns a point-in-time snapshot of the state, for `beginRestore` on any replica. Commands applied during the iteration must not appear in it.
+   *
+   * Pieces may have any size, but small ones keep the replica responsive. This call, and each piece, must take at most a few milliseconds. A piece is
+   * valid until the next one is requested. Equal states may yield different pieces.
    */
   takeSnapshot(): Iterator<Uint8Array, undefined>;
-  /** Begins to build another state aside, from the pieces of a snapshot. The machine itself goes on unchanged until `finish`. */
+  /** Starts building a separate state from a snapshot's pieces. The current state stays in use, unchanged, until `finish`. */
   beginRestore(): StateRestore;
   /**
-   * Nodes that have something to tell their connections because of what was applied since the last call. A hint: they
-   * learn of it at once, others of what is committed a moment later. A machine that has no such nodes leaves it out.
+   * Optional. Returns the nodes that have output for their clients because of the commands applied since the last call. This is a hint: these nodes
+   * are notified of the commit immediately, and the others a moment later.
    */
   takeConcerned?(): Iterable<NodeId>;
 }
 
-/** A state on its way back from a snapshot. */
+/** A state that is being restored from a snapshot. */
 export interface StateRestore {
   /**
-   * Takes the next piece, as `takeSnapshot` gave it, whole: whoever kept or sent it has held it against a checksum. It is good during the call only. A few
-   * milliseconds at most. Throws if it cannot be one.
+   * Adds the next piece, exactly as `takeSnapshot` yielded it. Its checksum has already been verified. The piece is valid only during the call, which
+   * must take at most a few milliseconds. Throws if the piece is invalid.
    */
   add(piece: Uint8Array): void;
   /**
@@ -107,25 +109,25 @@ export interface StateRestore {
    * others in between. `finish` must do whatever is left. Throws like `finish`.
    */
   derive?(): 'more' | 'done';
-  /** The machine is in the restored state from here on. Throws, and changes nothing, if the pieces are not a whole state. */
+  /** Switches the state machine to the restored state. Throws, and changes nothing, if the pieces do not form a complete state. */
   finish(): void;
 }
 
-/** What a node is told about its own submissions and reads. Called between turns of the log, never from within a call to `OrderedLog`. */
+/** Receives the outcomes of this node's submissions and reads. Called between turns of the log, never from within a call to `OrderedLog`. */
 export interface LogListener<Result> {
   /** The command was applied, on this replica, with this result. In order of submission. */
   applied(id: SubmissionId, index: number, result: Result): void;
   /** The command was never applied and never will be. */
   voided(id: SubmissionId): void;
-  /** The command may have been applied, but this node did not see it (its replica jumped ahead). Only ever after a snapshot. */
+  /** The command may have been applied, but its result is unknown because this replica skipped ahead by installing a snapshot. */
   lost(id: SubmissionId): void;
-  /** The local state holds everything that was answered before this read was asked for. */
+  /** The local state now includes every command that was acknowledged before this read was requested. */
   readSafe(id: ReadId): void;
-  /** No such promise can be given now; ask again. */
+  /** A linearizable read is not possible at the moment. The caller may retry. */
   readFailed(id: ReadId, reason: string): void;
-  /** This node has an incarnation from now on: what it submits is numbered under it. */
+  /** This node's incarnation has begun. Its submissions are numbered within that incarnation. */
   incarnationBegan(incarnation: Incarnation): void;
-  /** This node's incarnation was ended by the others, who had not heard of it for too long. Its connections are over. */
+  /** The cluster ended this node's incarnation because the node was unreachable for too long. Its client connections have ended. */
   incarnationEnded(): void;
   /** Committed commands were applied, up to this index. Called once a turn, after the calls to `applied` of that turn. */
   caughtUp(index: number): void;
@@ -133,7 +135,7 @@ export interface LogListener<Result> {
   leaderChanged(leader: NodeId | null): void;
 }
 
-/** Brands for what must not be mixed. Each is made in one place, here. */
+/** Brands keep the ID types apart. Only the functions below create branded values. */
 
 declare const nodeIdBrand: unique symbol;
 declare const submissionIdBrand: unique symbol;
@@ -141,14 +143,14 @@ declare const readIdBrand: unique symbol;
 
 /** The name of a node, as in the configuration: `n1`. */
 export type NodeId = string & { readonly [nodeIdBrand]: true };
-/** One submitted command, counted by the node that submitted it, for as long as its process lives. */
+/** Identifies a submitted command within the process that submitted it. */
 export type SubmissionId = number & { readonly [submissionIdBrand]: true };
-/** One request for a linearizable read, counted likewise. Never used twice. */
+/** Identifies a request for a linearizable read within the requesting process. Never reused. */
 export type ReadId = number & { readonly [readIdBrand]: true };
 
-/** The brand for a name. */
+/** Brands a string as a `NodeId`. */
 export const nodeId = (name: string): NodeId => name as NodeId;
-/** The brand for a submission's number. */
+/** Brands a number as a `SubmissionId`. */
 export const submissionId = (n: number): SubmissionId => n as SubmissionId;
-/** The brand for a read's number. */
+/** Brands a number as a `ReadId`. */
 export const readId = (n: number): ReadId => n as ReadId;

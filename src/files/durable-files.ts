@@ -1,4 +1,4 @@
-/* Small files that are whole after a power cut. `node-disk.ts` beside it is the disk of the log, and `folder-lock.ts` keeps a second process out. */
+/* Crash-safe writes of small files. See `node-disk.ts` for the log's disk, and `folder-lock.ts` for locking. */
 
 import {
   closeSync,
@@ -21,14 +21,16 @@ import { dirname, join, resolve } from 'node:path';
 import { readFile } from 'node:fs/promises';
 import { DiskError, diskErrorCode, isNothingThere, systemCode } from './disk.ts';
 
-/** What is written aside has this ending. A file that has it was left behind by a process that died, and is none. */
+/** The suffix of temporary files. Such a file is ignored, because it may be left over from a crash. */
 export const ASIDE = '.tmp';
-/** Data, secrets, and addresses: none of it is for other users of the machine. */
+/** The files hold data, secrets and addresses, which other users of the machine must not read. */
 const OWNER_ONLY = 0o600;
 
 /**
- * Makes or replaces a small file that is to be kept: after a crash or a power cut it is there as it was, or as it is to be, and whole. Blocks until it
- * is on the disk. Throws what the system says; the file is as it was then. It keeps its owner and its rights; a new one is for the owner of the folder only.
+ * Creates or replaces a small file atomically. After a crash or power failure, it has either the old or the new content. Blocks until the file is
+ * durable. On failure, throws the system's error and leaves the file unchanged.
+ *
+ * An existing file keeps its owner and permissions. A new file is accessible only to the folder's owner.
  */
 export function replaceFile(path: string, content: Uint8Array | string): void {
   const aside = `${path}${ASIDE}`;
@@ -47,7 +49,7 @@ export function replaceFile(path: string, content: Uint8Array | string): void {
   syncFolder(dirname(path));
 }
 
-/** Gives a file that is complete its lasting name, durably, in place of any that has it, whose owner and rights it takes over. */
+/** Durably renames a finished file to its final name. If it replaces a file, it inherits that file's owner and permissions. */
 export function publishFile(from: string, to: string): void {
   withFile(from, 'r+', (file) => {
     keepRights(file, from, to);
@@ -57,7 +59,7 @@ export function publishFile(from: string, to: string): void {
   syncFolder(dirname(to));
 }
 
-/** An open file that is to be renamed gets the owner and the rights of the one whose name it takes. */
+/** Gives an open file the owner and permissions of the file `to`, which it is about to replace. */
 function keepRights(file: number, from: string, to: string): void {
   const before = lstatSync(to, { throwIfNoEntry: false });
   adoptFile(file, from, before);
@@ -69,7 +71,7 @@ export function syncFolder(folder: string): void {
   withFile(folder, 'r', fsyncSync);
 }
 
-/** The kernel may take less than it was given: then the rest is written after it. */
+/** Writes all bytes, continuing after short writes. */
 export function writeWhole(file: number, bytes: Uint8Array, offset: number): void {
   for (let written = 0; written < bytes.byteLength;) {
     written += writeSync(file, bytes, written, bytes.byteLength - written, offset + written);
@@ -86,8 +88,8 @@ function withFile(path: string, flags: string, work: (file: number) => void): vo
 }
 
 /**
- * Makes a folder and those above it that are missing, each durable before the next one. Throws a `DiskError` that names the one
- * that cannot be made. One at a time: Node's `recursive` never returns from where nothing can be made, `/proc` for instance.
+ * Creates a folder and its missing parents, each durably before the next. Throws a `DiskError` that names the folder that failed. Node's `recursive`
+ * option is avoided because it hangs where nothing can be created, such as in `/proc`.
  */
 export function makeFolder(path: string): void {
   const missing: string[] = [];
@@ -101,19 +103,19 @@ function make(folder: string): void {
     adoptPath(folder);
     syncFolder(dirname(folder));
   } catch (cause) {
-    // Another process was quicker.
+    // Another process created it first.
     if (systemCode(cause) === 'EEXIST' && isFolder(folder)) return;
     const why = `cannot create the folder ${folder} (${systemCode(cause)}). Choose another location for the data`;
     throw new DiskError(diskErrorCode(cause), folder, why, { cause });
   }
 }
 
-/** False if nothing is there. Throws if something else is. */
+/** Returns false if the path does not exist. Throws if it exists but is not a folder. */
 function isFolder(path: string): boolean {
   try {
     if (statSync(path).isDirectory()) return true;
   } catch (cause) {
-    // Below a file there is nothing either; it is found on the way up.
+    // If a parent is a file, the caller detects that as it walks up the path.
     if (isNothingThere(cause)) return false;
     throw new DiskError(diskErrorCode(cause), path, `cannot access ${path}: ${(cause as Error).message}`, {
       cause,
@@ -123,15 +125,15 @@ function isFolder(path: string): boolean {
 }
 
 /*
- * Operators type commands as root, and a node runs as a user of its own, which must be able to read what root has written. Only root can give files away, so
- * for any other user this does nothing.
+ * Operators run commands as root, but a node runs as its own user, which must be able to read what root wrote. The functions below change the owner.
+ * Only root can do that, so they do nothing for other users.
  */
 
 type Owner = Pick<Stats, 'uid' | 'gid'>;
 
 const isRoot = (): boolean => process.getuid?.() === 0;
 
-/** Gives an open file that was just made at `path` to the owner of the folder it is in, or to the given one. Whatever a link there leads to is not given away. */
+/** Changes the owner of an open file just created at `path` to `owner`, by default the folder's owner. Never changes the target of a symlink. */
 export function adoptFile(file: number, path: string, owner?: Owner): void {
   if (!isRoot()) return;
   const [open, there] = [fstatSync(file), lstatSync(path)];
@@ -139,12 +141,12 @@ export function adoptFile(file: number, path: string, owner?: Owner): void {
   ignoringRefusal(() => fchownSync(file, ...idsOf(owner ?? lstatSync(dirname(path)))));
 }
 
-/** The same for a folder, or a file that is closed. */
+/** Changes the owner of a folder or closed file to `owner`, by default the parent folder's owner. Does not follow a symlink. */
 export function adoptPath(path: string, owner?: Owner): void {
   if (isRoot()) ignoringRefusal(() => lchownSync(path, ...idsOf(owner ?? lstatSync(dirname(path)))));
 }
 
-/** Gives a folder and all that is in it to the owner of another one. */
+/** Recursively changes the owner of a folder to the owner of `like`. */
 export function adoptTree(path: string, like: string): void {
   if (!isRoot()) return;
   const owner = lstatSync(like);
@@ -155,7 +157,7 @@ export function adoptTree(path: string, like: string): void {
 
 const idsOf = ({ uid, gid }: Owner): [number, number] => [uid, gid];
 
-/** Some file systems know no owners, and on others root has no special rights. */
+/** Some file systems have no owners, and on others root has no special rights. */
 function ignoringRefusal(give: () => void): void {
   try {
     give();
@@ -168,8 +170,8 @@ function ignoringRefusal(give: () => void): void {
 const POLL_EVERY_MS = 2_000;
 
 /**
- * Reads files again and again, and tells when they hold something else. Neither their times nor the system's events are relied on: files are replaced through
- * links, copied with their old times, and mounted from elsewhere.
+ * Polls files and reports changes of their contents. Modification times and file system events are unreliable here, because files are replaced
+ * through symlinks, copied with their old times, and mounted from elsewhere.
  */
 export class WatchedFiles {
   readonly #files: readonly string[];
@@ -180,8 +182,8 @@ export class WatchedFiles {
   #look: Promise<void> | null = null;
 
   /**
-   * @param known what they hold now.
-   * @param tell `changed` with all of their contents; `failed` each time when one cannot be read.
+   * @param known the files' current contents.
+   * @param tell `changed` receives the contents of all files. `failed` is called on every poll in which a file cannot be read.
    */
   constructor(
     files: readonly string[],
@@ -207,7 +209,7 @@ export class WatchedFiles {
     try {
       contents = await Promise.all(this.#files.map((file) => readFile(file)));
     } catch (error) {
-      // Whatever can be read again is news.
+      // Report the next successful read as a change.
       this.#known = [];
       return this.#failed(error as Error);
     }

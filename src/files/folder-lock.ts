@@ -22,22 +22,22 @@ const LOCK = 'lock';
 const ATTEMPTS = 5;
 
 export interface FolderLock {
-  /** The name of its file. */
+  /** The name of the lock file. */
   readonly name: string;
-  /** Takes it again if its file has been removed. Throws `DiskError` `locked` if another process was quicker. */
+  /** Reacquires the lock if its file was removed. Throws `DiskError` `locked` if another process has acquired it. */
   renew(): void;
-  /** Gives the folder free. */
   release(): void;
 }
 
 /**
- * Keeps a second process out of a data folder, by a file that names the process which uses it, and which that process keeps locked. A lock whose process is
- * gone is taken over, even if another process has got its number since. Throws `DiskError` `locked`, naming the
- * folder and the process, or another `DiskError` if the lock cannot be written.
+ * Locks a data folder against other processes. The lock file identifies its holder, which also keeps a kernel lock on it. A stale lock is taken over,
+ * even if its PID has been reused. Throws `DiskError` `locked`, naming the folder and the holder, or another `DiskError` if the lock cannot be
+ * written.
  *
- * `makeRoom` is called if the disk has no room for the lock, which is tried again then. No process has the folder at that moment, but this is not certain.
+ * If the disk is full, calls `makeRoom` and retries. The folder is probably unused at that moment, but that is not guaranteed.
  *
- * Where the system can lock a file (see `takeKernelLock`), processes of other containers are kept out too; elsewhere only those whose numbers can be looked up from here.
+ * Where kernel locks work (see `takeKernelLock`), processes in other containers are excluded too. Elsewhere, only processes whose PIDs are visible
+ * from here are excluded.
  */
 export function lockFolder(folder: string, makeRoom: () => void = () => undefined): FolderLock {
   const path = join(resolve(folder), LOCK);
@@ -66,7 +66,7 @@ function takeWithRoom(folder: string, path: string, makeRoom: () => void): Taken
 
 interface Taken {
   readonly text: string;
-  /** Keeps it locked while it is open. */
+  /** The descriptor that holds the kernel lock while it is open. */
   readonly file: number;
 }
 
@@ -91,7 +91,7 @@ function take(folder: string, path: string): Taken {
   throw locked(folder, path, null);
 }
 
-/** Makes the lock, complete and locked at once, if there is none. @returns the open file that keeps it locked. */
+/** Atomically creates the lock file, already written and locked. @returns its descriptor, or null if a lock file exists. */
 function claim(path: string, mine: string): number | null {
   const aside = asideOf(path);
   const file = openSync(aside, 'wx+', 0o600);
@@ -106,12 +106,12 @@ function claim(path: string, mine: string): number | null {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST') return null;
     throw error;
   } finally {
-    // There, but empty, if the disk is full.
+    // On a full disk the temporary file exists but is empty.
     rmSync(aside, { force: true });
   }
 }
 
-/** Removes a lock that no process holds any more. Throws if one does. */
+/** Removes a stale lock. Throws if a process still holds it. */
 function takeOver(folder: string, path: string, file: number): void {
   try {
     const isHeld = takeKernelLock(file) === 'held-by-another';
@@ -119,7 +119,7 @@ function takeOver(folder: string, path: string, file: number): void {
     const holder = parseHolder(text);
     const isSeen = holder !== null && isRunning(holder);
     if (isSeen || (isHeld && holder !== null && isElsewhere(holder))) throw locked(folder, path, holder);
-    // Another process is taking it over from one that is gone.
+    // Another process is taking over this stale lock.
     if (isHeld) throw locked(folder, path, null);
     // Only the process that has the file locked removes it. It may have been removed before we locked it.
     if (isStillAt(path, file)) removeStale(path, text);
@@ -129,8 +129,8 @@ function takeOver(folder: string, path: string, file: number): void {
 }
 
 /**
- * Removes a lock that was found stale. Another process may have done so first, and have made its own: what was moved away
- * is therefore looked at again, and put back if it is another.
+ * Removes a stale lock. Another process may already have replaced it with its own. So the file is first renamed and reread, and is restored if its
+ * content differs.
  */
 function removeStale(path: string, stale: string): void {
   const aside = asideOf(path);
@@ -144,12 +144,12 @@ function removeStale(path: string, stale: string): void {
   unlinkSync(aside);
 }
 
-/** A name that no other process takes: in each of two containers the node may be process 1. */
+/** Returns a unique temporary name. The PID alone is not enough, because the node may be process 1 in each of two containers. */
 function asideOf(path: string): string {
   return `${path}.${process.pid}-${randomBytes(6).toString('hex')}.tmp`;
 }
 
-/** Unlocked last: who sees the lock free finds none any more. */
+/** Removes the file before unlocking it, so that no process finds the lock file present but unlocked. */
 function release(path: string, { text, file }: Taken): void {
   try {
     if (readIfThere(path) === text) unlinkSync(path);
@@ -199,13 +199,13 @@ function full(folder: string, path: string, cause: unknown): DiskError {
   );
 }
 
-/** Which process holds the lock of a folder, by the lock file. An earlier release may have written less than this. */
+/** The process that holds a folder's lock, as recorded in the lock file. Earlier releases may have written fewer fields. */
 interface Holder {
   readonly pid: number;
-  /** See `processStart`; null where the system does not tell. */
+  /** See `processStart`. Null if unavailable. */
   readonly started: string | null;
   readonly host: string | null;
-  /** Which processes the number is counted among: each container has its own. Null where the system does not tell. */
+  /** The PID namespace, which differs between containers. Null if unavailable. */
   readonly processes: string | null;
   /** ISO 8601. */
   readonly since: string | null;
@@ -221,7 +221,7 @@ function thisProcess(): Holder {
   };
 }
 
-/** Null for what is no lock of ours: a file that was cut short when the power failed. */
+/** Returns null for invalid content, such as a file truncated by a power failure. */
 function parseHolder(text: string): Holder | null {
   try {
     const { pid, started, host, processes, since } = JSON.parse(text) as Partial<Holder>;
@@ -238,14 +238,14 @@ function parseHolder(text: string): Holder | null {
   }
 }
 
-/** Whether the process runs, as far as it can be seen from here: that of another container cannot. */
+/** Whether the holder is running and visible from here. Processes in other containers are not visible. */
 function isRunning({ pid, started }: Holder): boolean {
   if (!isAlive(pid)) return false;
   const startedNow = processStart(pid);
   return started === null || startedNow === null || started === startedNow;
 }
 
-/** Whether its number is one of another container or machine, and says nothing here. */
+/** Whether the holder is in another container or on another machine, so that its PID is meaningless here. */
 function isElsewhere({ host, processes }: Holder): boolean {
   return host !== null && (host !== hostname() || processes !== processesHere());
 }
@@ -268,13 +268,13 @@ function processesHere(): string | null {
 const matching = (value: unknown, pattern: RegExp): string | null =>
   typeof value === 'string' && pattern.test(value) ? value : null;
 
-/** Where the fields of /proc/PID/stat stand, counted behind the name in parentheses. */
+/** Field positions in /proc/PID/stat, counted after the name in parentheses. */
 const STATE = 0;
 const START_TIME = 19;
 
 /**
- * What tells a living process from an earlier one with the same number: when it started, and in which boot of the
- * machine. Null if the system does not say (it has no /proc), or if there is no such process.
+ * Returns the machine's boot ID and the process's start time, which distinguish processes with the same PID. Returns null if there is no /proc or no
+ * such process.
  */
 export function processStart(pid: number): string | null {
   const fields = statOf(pid);
@@ -283,7 +283,7 @@ export function processStart(pid: number): string | null {
   return `${readText('/proc/sys/kernel/random/boot_id') ?? 'unknown boot'} ${startTime}`;
 }
 
-/** Whether a process of this number runs. One that has died but was not yet taken note of by its parent does not. */
+/** Whether a process with this PID is running. Zombies do not count. */
 export function isAlive(pid: number): boolean {
   const state = statOf(pid)?.[STATE];
   if (state === 'Z' || state === 'X') return false;
@@ -308,19 +308,20 @@ function readText(path: string): string | null {
   }
 }
 
-/** A network file system may take its time. */
+/** Locking can be slow on a network file system. */
 const TIMEOUT_MS = 5_000;
-/** The first place behind standard error. */
+/** The first descriptor after standard error. */
 const INHERITED = 3;
 
-/** `impossible`: the system has no program `flock`, or the file system knows no such locks. */
+/** `impossible`: the `flock` program is missing, or the file system does not support such locks. */
 type KernelLock = 'taken' | 'held-by-another' | 'impossible';
 
 /**
- * Takes the system's own lock (flock(2)) on an open file. It holds among all processes that reach the file, in whatever container, and over NFS on whatever
- * machine; and it ends when this process closes the file or ends, however it does. Node has no call for it, so the program `flock` (of util-linux
- * or BusyBox) takes it on the descriptor that it inherits: such a lock belongs to the open file, not to the process that took it.
- * Nothing else inherits the descriptor, so nothing that outlives this process keeps the lock.
+ * Takes a flock(2) lock on an open file. The lock applies across containers and, over NFS, across machines. It is released when this process closes
+ * the file or exits for any reason.
+ *
+ * Node has no API for it, so the `flock` program (util-linux or BusyBox) locks an inherited descriptor. That works because the lock belongs to the
+ * open file, not to the process that took it. No other child inherits the descriptor, so the lock cannot outlive this process.
  */
 function takeKernelLock(file: number): KernelLock {
   const { status, stderr } = spawnSync('flock', ['-x', '-n', String(INHERITED)], {
@@ -329,6 +330,6 @@ function takeKernelLock(file: number): KernelLock {
     killSignal: 'SIGKILL',
   });
   if (status === 0) return 'taken';
-  // BusyBox ends with 1 whatever happened, but says what if it is anything else.
+  // BusyBox exits with 1 on every failure, but prints a message unless the lock is held.
   return status === 1 && stderr.byteLength === 0 ? 'held-by-another' : 'impossible';
 }

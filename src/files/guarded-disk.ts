@@ -15,8 +15,8 @@ import {
 import type { NodeDisk } from './node-disk.ts';
 
 /**
- * `written-again`: it was removed, and is whole again. `gone`: it is not where it should be, and nothing can be done from here. `what` says what happened and, if there
- * is something to do, what.
+ * `written-again`: files were deleted and have been restored. `gone`: the folder is missing, and this node cannot restore it. `what` describes the
+ * problem and any fix for the operator.
  */
 export type FolderState =
   | { readonly kind: 'there' }
@@ -26,8 +26,8 @@ export type FolderState =
 const THERE: FolderState = { kind: 'there' };
 
 /**
- * A folder may be removed, moved or replaced while the process uses it. That would go unnoticed until the next start, and then everything would be lost. From
- * `guard` on, each `look` notices it and writes again what was removed.
+ * A disk that detects when its folder is deleted, moved or replaced while in use. Otherwise that would go unnoticed until the next start, and all
+ * data would be lost. After `guard`, each `look` checks the folder and restores deleted files.
  */
 export class GuardedDisk implements Disk {
   readonly #disk: NodeDisk;
@@ -47,7 +47,7 @@ export class GuardedDisk implements Disk {
       if (isData(name) || name === IDENTITY_FILE || name === JOINED_FILE) this.#hold(name);
   }
 
-  /** To be called now and then. Blocks, for as long as it takes to write the folder if that is to be done. Throws `DiskError` `locked` if another process has begun to use it. */
+  /** Checks the folder; call it periodically. Blocks while it restores files. Throws `DiskError` `locked` if another process has taken the folder. */
   look(): FolderState {
     if (this.#state === 'unguarded') return THERE;
     // Editors save by replacing the file, and that must not be undone.
@@ -112,14 +112,14 @@ export class GuardedDisk implements Disk {
 
   writeInOrder(name: string, parts: readonly FilePart[], done: DiskDone): void {
     this.#disk.writeInOrder(name, parts, (error) => {
-      // A segment of an earlier run is opened when the log comes to it: then nothing has been written yet.
+      // A segment from an earlier run is opened on first use, so `not-found` means that nothing was written yet.
       if (error?.code === 'not-found' && this.look().kind === 'written-again')
         this.#disk.writeInOrder(name, parts, done);
       else done(error);
     });
   }
 
-  /** Before `guard`: nothing is held yet. */
+  /** Only called before `guard`, when no file is held yet. */
   removeNow(names: readonly string[]): void {
     this.#disk.removeNow(names);
   }
@@ -168,9 +168,9 @@ export class GuardedDisk implements Disk {
     if (this.#state !== 'unguarded' && !name.startsWith('aside-')) this.#held.hold(this.pathOf(name));
   }
 
-  /** Makes a file. While that is under way no file is held under its name: the old one is about to go, and the new one is not there yet. */
+  /** Creates a file. The name is unguarded meanwhile, because the old file is about to be replaced and the new one does not exist yet. */
   #make(name: string, done: DiskDone, make: (made: DiskDone) => void): void {
-    // What lies there now may belong to another process.
+    // The folder now at this path may belong to another process.
     if (this.#isGone) return void setImmediate(done, this.#refusal(name));
     this.#held.drop(this.pathOf(name));
     make((error) => {
@@ -188,12 +188,12 @@ export class GuardedDisk implements Disk {
     try {
       this.#lock.renew();
     } catch (error) {
-      // Without room for it now, there may be at the next look.
+      // Other errors, such as a full disk, are retried by the next `look`.
       if (error instanceof DiskError && error.code === 'locked') throw error;
     }
   }
 
-  /** Why the folder must not be written again: it exists elsewhere, or another has its place. Null if it was simply removed. */
+  /** Returns why the folder must not be restored: it was moved, unmounted or replaced. Returns null if it was just deleted. */
   #whereItIs(missing: readonly string[]): string | null {
     const place = missing.map((path) => this.#held.placeOf(path)).find((found) => found !== null);
     if (place !== undefined) {
@@ -207,13 +207,13 @@ export class GuardedDisk implements Disk {
     return `the data folder ${this.#folder} was replaced by a different one. Do not stop this node, or its data is lost. Move the new folder away, and the node will restore its own`;
   }
 
-  /** @returns why it cannot be done; null if it is. */
+  /** Restores the missing files. @returns null on success, otherwise the reason for the failure. */
   #writeAgain(missing: readonly string[]): string | null {
     const identity = this.pathOf(IDENTITY_FILE);
     try {
       makeFolder(this.#folder);
       this.#lock.renew();
-      // The identity last: it vouches for the rest.
+      // Restore the identity file last, because its presence means that the folder is complete.
       for (const path of missing.toSorted(
         (one, other) => Number(one === identity) - Number(other === identity),
       )) {
@@ -229,7 +229,7 @@ export class GuardedDisk implements Disk {
   }
 }
 
-/** Whether the folder's identity there is not the one that is held; an earlier state of the same folder is no other. */
+/** Whether the identity file at `path` belongs to a different folder than `held`. An older copy of the same folder does not count. */
 function isOther(path: string, held: string): boolean {
   try {
     return folderIdIn(fs.readFileSync(path, 'utf8')) !== folderIdIn(held);
@@ -249,14 +249,11 @@ interface HeldFile {
 
 const PIECE_BYTES = 1024 * 1024;
 
-/**
- * Keeps every file of a folder open, and nothing else is done with them: what is open is not gone, even if its name is. So files that are removed
- * under a running process can be written again as they were.
- */
+/** Keeps a folder's files open. An open file survives the deletion of its name, so its content can still be restored. */
 class HeldFiles {
   readonly #files = new Map<string, HeldFile>();
 
-  /** Holds the file that has this path now, in place of any that had it before. */
+  /** Opens the file now at this path, and closes any file held under that path before. */
   hold(path: string): void {
     this.drop(path);
     try {
@@ -264,11 +261,11 @@ class HeldFiles {
       const { dev: device, ino: inode } = fs.fstatSync(descriptor);
       this.#files.set(path, { descriptor, device, inode });
     } catch {
-      // Gone again, or too many files are open: it is as safe as it would be without this.
+      // The file is already gone, or too many files are open. It then just stays unguarded.
     }
   }
 
-  /** The file is to go, or to have another name. */
+  /** Stops holding a file that is about to be removed or renamed. */
   drop(path: string): void {
     const held = this.#files.get(path);
     if (held === undefined) return;
@@ -276,12 +273,12 @@ class HeldFiles {
     fs.closeSync(held.descriptor);
   }
 
-  /** Paths that lead to the file that is held no longer, in the order in which they were first held. */
+  /** Returns the paths that no longer lead to their held file, in the order in which they were first held. */
   missing(): readonly string[] {
     return [...this.#files].filter(([path, held]) => !leadsTo(path, held)).map(([path]) => path);
   }
 
-  /** Where the file is now; null if it has been removed, or the system does not say. */
+  /** Returns the held file's current path, or null if it was deleted. Without /proc, returns `path` for a file that still has a link. */
   placeOf(path: string): string | null {
     const held = this.#files.get(path);
     if (held === undefined || fs.fstatSync(held.descriptor).nlink === 0) return null;
@@ -300,7 +297,7 @@ class HeldFiles {
     return bytes.toString('utf8', 0, fs.readSync(held.descriptor, bytes, 0, bytes.byteLength, 0));
   }
 
-  /** Writes the file again under its path, as it is now, durably, and holds that one. Blocks. Throws what the system says. */
+  /** Durably copies the held file back to its path, and holds the copy. Blocks. Throws the system's error. */
   writeAgain(path: string): void {
     const held = this.#files.get(path);
     if (held === undefined) return;
@@ -329,7 +326,7 @@ function leadsTo(path: string, { device, inode }: HeldFile): boolean {
     const { dev, ino } = fs.statSync(path);
     return dev === device && ino === inode;
   } catch (error) {
-    // Without the right to look, or with a disk that does not answer, we cannot know.
+    // After a permission or I/O error the answer is unknown, so assume that the file is there.
     return !isNothingThere(error);
   }
 }

@@ -62,7 +62,7 @@ class Extent {
   checksums: readonly number[] = [];
   idleSweeps = 0;
   isReleased = false;
-  /** Undefined once a reader has got `bytes`, because it may keep them. */
+  /** Undefined once a reader has received `bytes`, because it may keep them. */
   onFree: (() => void) | undefined;
 
   constructor(bytes: Uint8Array, onFree?: () => void) {
@@ -72,7 +72,7 @@ class Extent {
   }
 }
 
-/** A read of the pages from `from` to before `to` of an extent. */
+/** A read of an extent's pages from `from` up to, but excluding, `to`. */
 interface Read {
   readonly extent: Extent;
   from: number;
@@ -82,7 +82,7 @@ interface Read {
 }
 
 /**
- * The file in which a node keeps old messages. It is a cache of the snapshot and the log: no other node knows of it, and it ends with the process. Has no
+ * The file in which a node keeps old messages. It is a local cache of the snapshot and the log, and is discarded when the process ends. It has no
  * timers, and does all I/O through `RawFile`, so the simulator runs it unchanged.
  */
 export class HistoryFile implements ColdStore {
@@ -100,7 +100,7 @@ export class HistoryFile implements ColdStore {
   /** Extents to write, and released ones to overwrite with zeros. */
   readonly #writes = new Set<Extent>();
   readonly #reads: Read[] = [];
-  /** The page that `prefetch` last moved to the young end of the cache. */
+  /** The page that `prefetch` last marked as recently used. */
   #refreshed: DataView | null = null;
   #writing: Extent | null = null;
   #reading = 0;
@@ -315,7 +315,7 @@ export class HistoryFile implements ColdStore {
     for (let page = Math.floor(at / this.#pageBytes); page < this.#pagesOf(at + bytes); page++) {
       const cached = this.#cached(extent, page);
       if (cached !== undefined) {
-        // The page must outlast those that are read for the same caller.
+        // Mark the page as recently used, so that this caller's other reads do not evict it.
         if (cached !== this.#refreshed) this.#cache.set((extent.first ?? 0) + page, cached);
         this.#refreshed = cached;
         continue;
@@ -358,7 +358,7 @@ export class HistoryFile implements ColdStore {
     for (const done of waiting) done(bytes);
   }
 
-  /** Each page gets memory of its own, so that it does not keep its neighbours there. */
+  /** Copies each page, so that a cached page does not keep the whole read buffer in memory. */
   #cachePages(first: number, bytes: Uint8Array): void {
     const size = this.#pageBytes;
     for (let at = 0; at < bytes.length; at += size)
@@ -376,7 +376,7 @@ export class HistoryFile implements ColdStore {
     return { into, position: ((first ?? 0) + from) * size };
   }
 
-  /** Why these pages are not what was written; null if they are. */
+  /** Verifies the pages. Returns the problem, or null if they match what was written. */
   #damageIn({ first, checksums, isReleased }: Extent, from: number, bytes: Uint8Array): string | null {
     if (isReleased) return 'they were released before the read';
     const size = this.#pageBytes;

@@ -12,7 +12,7 @@ import {
   type FilePart,
 } from './disk.ts';
 
-/** A folder of the real file system. */
+/** Implements `Disk` on a folder of the real file system. */
 export class NodeDisk implements Disk {
   readonly #folder: string;
   readonly #handles = new FileHandles();
@@ -37,7 +37,7 @@ export class NodeDisk implements Disk {
   get freeBytes(): number {
     try {
       const { bavail, blocks, bsize } = fs.statfsSync(this.#folder);
-      // Some file systems do not tell, and say that they have no blocks at all.
+      // File systems that do not report their size return zero blocks.
       return blocks === 0 ? Infinity : bavail * bsize;
     } catch {
       return Infinity;
@@ -65,7 +65,7 @@ export class NodeDisk implements Disk {
     return this.#told('read', path, () => readAll(this.#handles.descriptor(path), offset, into));
   }
 
-  /** Another file has this name now, and is opened when it is next needed. */
+  /** Drops the cached descriptor after the file was replaced. The new file is opened on next use. */
   reopen(name: string): void {
     this.#handles.forget(this.pathOf(name));
   }
@@ -86,7 +86,7 @@ export class NodeDisk implements Disk {
       try {
         fs.rmSync(path, { force: true });
       } catch {
-        // It takes room, and nothing else.
+        // A leftover file only wastes space.
       }
     }
   }
@@ -107,7 +107,7 @@ export class NodeDisk implements Disk {
   }
 
   write(name: string, offset: number, chunks: readonly Uint8Array[], done: DiskDone): void {
-    // Into the system's cache, which takes microseconds: less than a trip through the thread pool. The sync makes that trip.
+    // A write to the page cache takes microseconds, less than a trip through the thread pool. Only the sync uses the pool.
     this.#run('write', name, done, (file, finish) => {
       const error = writeChunks(file, offset, chunks);
       process.nextTick(finish, error);
@@ -188,15 +188,12 @@ export class NodeDisk implements Disk {
     );
   }
 
-  /**
-   * Closes all files once what is on its way to them has ended. Whatever is asked of the disk from now on that does not block is refused:
-   * another may have the folder.
-   */
+  /** Closes all files once their pending operations finish. Later asynchronous calls are refused, because another process may then own the folder. */
   close(): Promise<void> {
     return (this.#closing ??= new Promise((resolve) => this.#handles.closeAll(resolve)));
   }
 
-  /** Whether it is being closed; then `done` is told so. */
+  /** If the disk is closing, fails `done` with `closed` and returns true. */
   #refuses(verb: string, path: string, done: DiskDone): boolean {
     if (this.#closing === null) return false;
     const why = `cannot ${verb} ${path}: the disk has been closed`;
@@ -204,7 +201,7 @@ export class NodeDisk implements Disk {
     return true;
   }
 
-  /** For what opens its own file. */
+  /** Runs an asynchronous operation that needs no cached descriptor. */
   #enter(
     verb: string,
     path: string,
@@ -238,6 +235,7 @@ export class NodeDisk implements Disk {
     }
   }
 
+  /** Runs a blocking operation, and converts its errors to `DiskError`. */
   #told<T>(verb: string, path: string, operate: () => T): T {
     try {
       return operate();
@@ -247,7 +245,7 @@ export class NodeDisk implements Disk {
   }
 }
 
-/** Reads until the memory is full, or the file ends. */
+/** Reads until `into` is full or the file ends. */
 function readAll(file: number, offset: number, into: Uint8Array): Uint8Array {
   let read = 0;
   for (let more = 1; more > 0 && read < into.byteLength; read += more) {
@@ -256,7 +254,7 @@ function readAll(file: number, offset: number, into: Uint8Array): Uint8Array {
   return into.subarray(0, read);
 }
 
-/** The kernel may give less than was asked for: then the rest is read after it, unless the file ends there. */
+/** Reads asynchronously until `target` is full or the file ends, continuing after short reads. */
 function readInto(
   target: Uint8Array,
   from: number,
@@ -271,7 +269,7 @@ function readInto(
   });
 }
 
-/** The kernel may take less than it was given: then the rest is written after it. Of nothing it takes nothing, which is no failure. */
+/** Writes all chunks, continuing after short writes. Skips empty chunks, so that a write of zero bytes always means failure. */
 function writeChunks(file: number, offset: number, chunks: readonly Uint8Array[]): Error | null {
   let rest: readonly Uint8Array[] = chunks.filter(({ byteLength }) => byteLength > 0);
   let at = offset;
@@ -299,7 +297,7 @@ function after(chunks: readonly Uint8Array[], written: number): readonly Uint8Ar
   return [];
 }
 
-/** Always `io`, even if the system says that there is no room: after a failed sync nobody knows what is on the disk, and writing again does not help. */
+/** Always `io`, even if the system reports a full disk. After a failed sync the file's content is unknown, and retrying does not help. */
 function syncError(path: string, cause: Error): DiskError {
   return new DiskError('io', path, `cannot sync ${path}: ${cause.message}`, { cause });
 }
@@ -311,18 +309,17 @@ function diskError(verb: string, path: string, cause: unknown): DiskError {
 }
 
 /**
- * So many go in one write. Linux may keep in one piece of its cache what was written so, and ext4 then looks through all blocks of the piece
- * whenever something small is written into it: with a mebibyte a batch took a quarter longer to write. Less than this is hardly better, and
- * each write is a trip through the thread pool.
+ * The zeros for one write. Linux may cache a large write as one unit, and ext4 then scans all its blocks on every small write into it. With 1 MiB,
+ * writing a batch took 25% longer. Smaller sizes gain little, and each write costs a trip through the thread pool.
  */
 const ZEROS = new Uint8Array(256 * 1024);
 
 type Reserved = (error: Error | null, descriptor: number | null) => void;
 
 /**
- * Makes a file of zeros: written, not merely promised by the file system, so that later writes neither need room nor
- * change the file's size. It is filled and synced aside and then renamed, so that it is complete or not there.
- * Gives back its open descriptor, or an error after which nothing is left behind.
+ * Creates a file of zeros. They are really written, so that later writes neither need space nor change the file's size. The file is filled and synced
+ * under a temporary name and then renamed, so it is either complete or absent. Calls back with its open descriptor, or with an error after cleaning
+ * up.
  */
 function fillWithZeros(aside: string, path: string, bytes: number, reserved: Reserved): void {
   fs.open(aside, 'w+', 0o600, (error, file) => {
@@ -367,22 +364,22 @@ function syncFolderLater(folder: string, done: (error: Error | null) => void): v
 
 interface Handle {
   readonly descriptor: number;
-  /** Operations on their way in the thread pool: closing now would let them reach another file that gets the same number. */
+  /** Operations pending in the thread pool. Closing now could send them to another file that reuses the descriptor number. */
   inFlight: number;
-  /** Another file has taken the name, or all is being closed: close as soon as nothing is on its way. */
+  /** The descriptor has left the cache, and is closed as soon as no operation is pending. */
   retired: boolean;
 }
 
 const KEPT_OPEN = 8;
 
-/** Keeps the few files open that are being written to, and closes each only when nothing is on its way to it. */
+/** A small LRU cache of open descriptors. A descriptor is closed only when it has no pending operation. */
 class FileHandles {
   readonly #handles = new Map<string, Handle>();
   #inFlight = 0;
   #whenIdle: (() => void) | null = null;
   #closing = false;
 
-  /** Takes over an open descriptor under this path, in place of any that was open there. */
+  /** Adds an open descriptor under this path, replacing any cached one. */
   adopt(path: string, descriptor: number): void {
     if (this.#closing) {
       fs.closeSync(descriptor);
@@ -406,14 +403,14 @@ class FileHandles {
     return { descriptor: handle.descriptor, release: this.#releaser(handle) };
   }
 
-  /** Closes the file under this path once nothing is on its way to it: its name is about to mean another file, or none. */
+  /** Closes this path's descriptor once it is idle. Called when the file is about to be replaced, renamed or removed. */
   forget(path: string): void {
     const handle = this.#handles.get(path);
     this.#handles.delete(path);
     if (handle !== undefined) this.#retire(handle);
   }
 
-  /** Counts an operation that opens its own file. */
+  /** Counts a pending operation. Returns the function to call when it has finished. */
   enter(): () => void {
     this.#inFlight += 1;
     return () => {
@@ -422,7 +419,7 @@ class FileHandles {
     };
   }
 
-  /** Closes every file, each once nothing is on its way to it; then calls back. */
+  /** Closes every descriptor once it is idle, then calls back. */
   closeAll(closed: () => void): void {
     this.#closing = true;
     this.#whenIdle = closed;
@@ -442,7 +439,7 @@ class FileHandles {
     return this.#keep(path, fs.openSync(path, 'r+'));
   }
 
-  /** Others go first: this one is about to be used. */
+  /** Evicts before inserting, so that the new descriptor is not closed before its use. */
   #keep(path: string, descriptor: number): Handle {
     this.#closeOldest();
     const handle: Handle = { descriptor, inFlight: 0, retired: false };

@@ -7,17 +7,17 @@ import { ConfigError } from '../config/config-error.ts';
 import { WatchedFiles } from '../files/durable-files.ts';
 
 const HOUR_MS = 3_600_000;
-/** Programs that renew certificates do so weeks before. */
+/** Automatic renewal happens weeks before expiry, so a warning at this point means that it failed. */
 const WARNED_BEFORE_MS = 7 * 24 * HOUR_MS;
 
 interface CertificateListener {
-  /** Another certificate is in use from now on. */
+  /** A new certificate is now in use. */
   changed(): void;
-  /** What an operator should look at; null if nothing is wrong any more. Told again and again. */
+  /** Reports a problem for the operator, or null if there is none any more. Called repeatedly. */
   trouble(sentence: string | null): void;
 }
 
-/** With what a node meets people who connect by TLS. The files are read again when they change; what cannot be used then changes nothing. */
+/** The TLS certificate that a node presents to clients. It is reloaded when its files change. Invalid files leave the previous one in use. */
 export class Certificate {
   #files: CertificateFiles;
   readonly #listener: CertificateListener;
@@ -27,7 +27,7 @@ export class Certificate {
   #inUse: Loaded;
 
   /**
-   * @param hosts to which clients are sent, so that the certificate must cover them.
+   * @param hosts the names that clients connect to, which the certificate must cover.
    * @throws {ConfigError} that names the file.
    */
   constructor(files: CertificateFiles, listener: CertificateListener, hosts: readonly string[] = []) {
@@ -42,7 +42,7 @@ export class Certificate {
     this.#check();
   }
 
-  /** Takes the certificate from other files, as soon as they can be used. */
+  /** Switches to other files. Their certificate is used as soon as they are valid. */
   lookAt(files: CertificateFiles): void {
     void this.#watched.close();
     this.#listener.trouble(null);
@@ -58,17 +58,17 @@ export class Certificate {
     });
   }
 
-  /** For each connection anew. */
+  /** Read this for each connection, because it changes on reload. */
   get context(): SecureContext {
     return this.#inUse.context;
   }
 
-  /** After that moment clients refuse it. */
+  /** The expiry time. */
   get endsAt(): Date {
     return this.#inUse.endsAt;
   }
 
-  /** Why clients may refuse it, as a sentence, if that depends on what they were told; null if there is no such reason. */
+  /** A warning if clients may reject the certificate, depending on which authorities they trust. Otherwise null. */
   get doubt(): string | null {
     const { missing } = this.#inUse;
     return missing?.fault === 'possible' ? withoutChain(this.#files.certFile, missing) : null;
@@ -83,7 +83,7 @@ export class Certificate {
     try {
       this.#inUse = load(this.#files, cert, key);
     } catch (error) {
-      // One of the two may have been replaced a moment before the other.
+      // The certificate and the key may be replaced a moment apart.
       return this.#listener.trouble(`${(error as Error).message} The previous certificate is still in use.`);
     }
     this.#listener.changed();
@@ -139,7 +139,7 @@ function load({ certFile, keyFile }: CertificateFiles, cert: Buffer, key: Buffer
   };
 }
 
-/** OpenSSL's own message helps no one, and may quote the file. */
+/** Replaces OpenSSL's error message, which is unhelpful and may quote the file. */
 function parse<Parsed>(file: string, what: string, parsed: () => Parsed): Parsed {
   try {
     return parsed();
@@ -161,23 +161,23 @@ function read(file: string): Buffer {
 
 const IN_PEM = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
-/** Where systems keep the authorities that their browsers and programs know. */
+/** The usual locations of the system's trusted certificate authorities. */
 const SYSTEM_FILES = [
   '/etc/ssl/certs/ca-certificates.crt',
   '/etc/pki/tls/certs/ca-bundle.crt',
   '/etc/ssl/cert.pem',
 ];
 
-/** An authority whose own certificate is not where clients need it. */
+/** An issuer whose certificate is missing from the chain. */
 interface MissingIssuer {
   readonly name: string;
-  /** `certain`: clients refuse the chain. `possible`: it may be an authority that the operator's clients were told of. */
+  /** `certain`: clients reject the chain. `possible`: the issuer may be a private authority that the operator's clients trust. */
   readonly fault: 'certain' | 'possible';
 }
 
 /**
- * Finds out whether a certificate file lacks what leads to the authority that clients know; null if nothing is missing. An authority of one's own cannot be told
- * from one that has another above it; public ones say where the certificate of the issuer is to be had.
+ * Returns the issuer that is missing between the file's chain and a trusted root, or null if none is. A private root cannot be distinguished from an
+ * intermediate authority. Public authorities are recognized by their "CA Issuers" URL.
  */
 export function missingIssuer(pem: string): MissingIssuer | null {
   const [own, ...others] = certificatesIn(pem);
@@ -211,7 +211,7 @@ function certificatesIn(pem: string): readonly X509Certificate[] {
     try {
       return [new X509Certificate(text)];
     } catch {
-      // Of a kind that this version of OpenSSL does not know: it is no link of a chain that clients understand.
+      // This version of OpenSSL cannot parse it, so clients cannot use it in a chain either.
       return [];
     }
   });
@@ -225,5 +225,5 @@ function textOf(file: string): string {
   }
 }
 
-/** `CN=R11`, or all that is said of an authority without such a name. */
+/** Returns the issuer's common name (`R11` for `CN=R11`), or its full name if it has none. */
 const nameOf = (issuer: string): string => /^CN=(.+)$/m.exec(issuer)?.[1] ?? issuer.replaceAll('\n', ', ');

@@ -5,27 +5,27 @@ import { channel } from 'node:diagnostics_channel';
 import type { Socket } from 'node:net';
 import { TLSSocket, connect, createSecureContext, type SecureContextOptions } from 'node:tls';
 
-/** What the nodes of a cluster, and its operators, are known by: the contents of `cluster.secret.json`. */
+/** The contents of `cluster.secret.json`, which authenticate a cluster's nodes and operators. */
 export interface ClusterKeys {
-  /** One at least. A node takes connections by any of them, and offers them in this order. */
+  /** At least one. A node accepts connections with any of them, and tries them in this order when it connects. */
   readonly secrets: readonly string[];
-  /** Whether nodes may still connect without a secret: as long as the cluster takes one up. */
+  /** Whether nodes may still connect without a secret. That is allowed while a cluster introduces its first secret. */
   readonly plainPeers: 'taken' | 'refused';
-  /** Who may change the cluster, besides those who can read the secret itself. */
+  /** The operators who may change the cluster, besides users who can read the secret itself. */
   readonly operators: readonly Operator[];
 }
 
-/** An operator's key is derived from the secret and this entry. So the list holds no keys, and an operator who is not on it has none. */
+/** An operator's key is derived from the secret and this entry. So the list holds no keys, and removing an entry revokes its key. */
 export interface Operator {
   /** `anna`; unique in the list. */
   readonly name: string;
-  /** Random. A name that was taken off the list and put on it again gets another key. */
+  /** Random, so that an operator who is removed and added again gets a different key. */
   readonly id: string;
   /** The day on which the key was made, `2026-01-31`. */
   readonly since: string;
 }
 
-/** A key that both ends of a connection hold, and the name by which they speak of it in the open. */
+/** A TLS pre-shared key and its public identity. */
 export interface SharedKey {
   /** Not secret: it is sent unencrypted. */
   readonly identity: string;
@@ -38,15 +38,15 @@ const SALT = 'conclave keys v1';
 /** Fewer characters could be guessed. */
 export const MIN_SECRET_CHARACTERS = 32;
 
-/** A new secret of a cluster: 32 random bytes as 43 characters that every shell and file leaves alone. */
+/** Generates a cluster secret: 32 random bytes as 43 characters that need no quoting or escaping. */
 export const newSecret = (): string => randomBytes(KEY_BYTES).toString('base64url');
 
-/** Names a secret without telling anything of it: 8 hex digits. */
+/** Returns 8 hex digits that identify a secret without revealing it. */
 export function secretId(secret: string): string {
   return createHash('sha256').update(derive(secret, 'id')).digest('hex').slice(0, 8);
 }
 
-/** By which the nodes of one cluster know each other. */
+/** Derives the key with which a cluster's nodes authenticate each other. */
 export function peerKey(secret: string): SharedKey {
   return { identity: `conclave peer ${secretId(secret)}`, key: derive(secret, 'peer') };
 }
@@ -56,14 +56,14 @@ export function derive(secret: string, purpose: string): Buffer {
   return Buffer.from(hkdfSync('sha256', secret, SALT, purpose, KEY_BYTES));
 }
 
-/** An operator who wants to change the cluster, with the key. */
+/** An operator's name and key. */
 interface KnownOperator {
   /** `anna`, or `root@oslo` for a user who can read the secret itself. */
   readonly name: string;
   readonly key: Buffer;
 }
 
-/** The operator whose key has this name; null if there is none, or the key was revoked. */
+/** Looks up an operator by key identity. Returns null if the identity is unknown or the key was revoked. */
 export type FindOperator = (identity: string) => KnownOperator | null;
 
 const HOLDER = /^conclave holder ([A-Za-z0-9._-]{1,32}@[A-Za-z0-9._-]{1,32}) ([0-9a-f]{8})$/;
@@ -78,7 +78,7 @@ export function operatorKey(secret: string, { name, id }: Pick<Operator, 'name' 
 
 /**
  * The key of a user who can read the secret itself, as on a machine of the cluster.
- * @param user and `host`: the names that the user gives, for the log.
+ * @param user and `host` are self-reported, and only used for logging.
  */
 export function holderKey(secret: string, user: string, host: string): SharedKey {
   const plain = (text: string): string => text.replace(/[^A-Za-z0-9._-]/g, '-').slice(0, 32) || '-';
@@ -89,8 +89,8 @@ export function holderKey(secret: string, user: string, host: string): SharedKey
 }
 
 /**
- * Finds out whose key has this name. What can be is worked out beforehand: a stranger may name hundreds of keys at once, and each costs nothing.
- * What it gives never throws.
+ * Builds the lookup of operators by key identity. All keys are derived in advance, because an unauthenticated client may offer hundreds of identities
+ * at once. The returned function never throws.
  */
 export function operatorFinder({ secrets, operators }: ClusterKeys): FindOperator {
   const holders = new Map(secrets.map((secret) => [secretId(secret), derive(secret, 'holder')]));
@@ -110,16 +110,16 @@ export function operatorFinder({ secrets, operators }: ClusterKeys): FindOperato
 }
 
 /**
- * While a cluster has no secret, each node keeps one of its own in its data folder. A user who may read that folder can read everything that people wrote. So a node
- * takes those who know this secret for its operators.
+ * While a cluster has no secret, each node keeps a private one in this file. The node accepts anyone who knows it as an operator, because a user who
+ * can read the data folder can already read all messages.
  *
- * In a folder of its own: a node writes again what is missing from the data folder itself. No release looks into folders there.
+ * The file is in a subfolder because a node restores files that are deleted from the data folder itself. No release looks into subfolders.
  */
 export const folderKeyFile = (nodeFolder: string): string => join(nodeFolder, 'notes', 'operator.key');
 
 const SECRET = /^[A-Za-z0-9_-]{43}$/;
 
-/** What the file holds; null if there is none that can be read. */
+/** Returns the secret in the file, or null if the file is unreadable or invalid. */
 export function readFolderKey(file: string): string | null {
   try {
     const text = readFileSync(file, 'latin1').trim();
@@ -129,10 +129,10 @@ export function readFolderKey(file: string): string | null {
   }
 }
 
-/** Stands in the name of such a key behind that of its node, where others have their machine. */
+/** The host part in the identity of a key from `folderKeyFile`: `NODE@folder` instead of `USER@HOST`. */
 export const FOLDER_HOST = 'folder';
 
-/** The ways that are worth trying at this node: not by what another one keeps in its folder. */
+/** Returns the credentials to try with `node`, which excludes the folder keys of other nodes. */
 export const waysTo = (node: string, ways: readonly Way[]): readonly Way[] =>
   ways.filter(
     (way) =>
@@ -141,34 +141,34 @@ export const waysTo = (node: string, ways: readonly Way[]): readonly Way[] =>
       way.key.identity.includes(` ${node}@${FOLDER_HOST} `),
   );
 
-/** How a connection is made. */
+/** How a connection is authenticated. */
 export type Way =
   /** Encrypted, after both ends have proved that they hold the key. */
   | { readonly kind: 'proved'; readonly key: SharedKey }
-  /** Unencrypted and without proof: every client that reaches the port is believed. */
+  /** Unencrypted and unauthenticated. Every client that reaches the port is trusted. */
   | { readonly kind: 'plain' };
 
-/** While a cluster has no secret. */
+/** The credentials of a cluster without a secret. */
 export const PLAIN: readonly Way[] = [{ kind: 'plain' }];
 
-/** The ways of those who hold these keys, in the order in which they are to be tried. */
+/** Returns the credentials for these keys, in the order in which to try them. */
 export const waysBy = (keys: readonly SharedKey[], plain: 'taken' | 'refused'): readonly Way[] => [
   ...keys.map((key): Way => ({ kind: 'proved', key })),
   ...(plain === 'taken' ? PLAIN : []),
 ];
 
-/** Tells ways apart, and says nothing secret. */
+/** Returns a unique name for the credentials that contains nothing secret. */
 export const nameOfWay = (way: Way): string => (way.kind === 'plain' ? 'plain' : way.key.identity);
 
-/** The key of this name among these ways; null if there is none. */
+/** Returns the key with this identity among the credentials, or null. */
 export const keyIn = (ways: readonly Way[], identity: string): Buffer | null =>
   ways
     .flatMap((way) => (way.kind === 'proved' && way.key.identity === identity ? [way.key.key] : []))
     .at(0) ?? null;
 
 /**
- * TLS 1.3 with a key that both ends hold: each proves to the other that it has it, and what is recorded cannot be read later with the key (ECDHE).
- * Node's callback for such keys takes this one cipher only. There are no tickets: with one, an operator could come back after the key was revoked.
+ * TLS 1.3 with a pre-shared key, which authenticates both ends. ECDHE provides forward secrecy. Node's PSK callback supports only this cipher.
+ * Session tickets are disabled, because a ticket would let an operator reconnect after the key was revoked.
  */
 const PROVING: SecureContextOptions = {
   minVersion: 'TLSv1.3',
@@ -180,20 +180,20 @@ const PROVING: SecureContextOptions = {
 /** Without a certificate, so the key is the only way in. */
 const asServer = createSecureContext(PROVING);
 
-/** Tells of each socket that speaks over another one, as Node's `net.client.socket` tells of plain ones. */
+/** The diagnostics channel that publishes each TLS socket wrapped around another socket, like Node's `net.client.socket` for plain ones. */
 export const SECURED = 'conclave.secured.socket';
 
-/** The other end has proved that it holds this key. */
+/** A connection whose other end has proved that it holds the key named `identity`. */
 export interface Proof {
-  /** Speaks in the clear to us, and encrypted on the line. */
+  /** The TLS socket, which carries the decrypted stream. */
   readonly socket: Socket;
   readonly identity: string;
 }
 
 /**
- * Makes the other end of this socket prove that it holds a key. Nothing that it sends is read before.
- * @param keyOf the key of this name; null if there is none.
- * @param proved called once, when the proof is there. If there is none the socket is closed, and nothing is called.
+ * Runs the server side of the PSK handshake. No application data is read before it succeeds.
+ * @param keyOf returns the key for an identity, or null.
+ * @param proved called once on success. On failure the socket is closed, and nothing is called.
  */
 export function demandProof(
   socket: Socket,
@@ -204,7 +204,7 @@ export function demandProof(
   const secured = new TLSSocket(socket, {
     isServer: true,
     secureContext: asServer,
-    // Whatever it throws ends the process. TLS asks for each name that is offered, and goes by the first that has a key.
+    // An exception here would end the process. TLS calls this for each offered identity, and uses the first that has a key.
     pskCallback: (_socket: TLSSocket, identity: string): Buffer | null => {
       const key = keyOf(identity);
       if (key !== null) named = identity;
@@ -220,14 +220,14 @@ export function demandProof(
 }
 
 /**
- * Proves over this connected socket that we hold the key, and has the other end prove the same.
- * @returns the socket to speak over, once it tells `secureConnect`. If the other end does not hold the key it tells `error` and `close` instead.
+ * Runs the client side of the PSK handshake on a connected socket. It authenticates both ends.
+ * @returns the TLS socket, usable after `secureConnect`. If the other end lacks the key, it emits `error` and `close` instead.
  */
 export function giveProof(socket: Socket, { identity, key }: SharedKey): TLSSocket {
   const secured = connect({
     ...PROVING,
     socket,
-    // No certificate in the world takes the place of the key.
+    // Trust no certificate, so that only the key can authenticate the server.
     ca: [],
     checkServerIdentity: () => undefined,
     pskCallback: () => ({ identity, psk: key }),

@@ -5,7 +5,7 @@ import { ConfigError, decodeText, formatKeyPath } from '../config/config-error.t
 import { replaceFile } from '../files/durable-files.ts';
 import { MIN_SECRET_CHARACTERS, type ClusterKeys } from './cluster-keys.ts';
 
-/** What `conclave init` calls it. */
+/** The file name that `conclave init` uses. */
 export const SECRET_FILE_NAME = 'cluster.secret.json';
 
 const ABOUT =
@@ -37,19 +37,19 @@ const SecretFileContents = z.strictObject({
 
 /**
  * Reads the file that holds a cluster's secret.
- * @throws {ConfigError} that names the file and says what to type, and never what is in it.
+ * @throws {ConfigError} that names the file and the fix, and never quotes a secret.
  */
 export function readSecretFile(file: string): ClusterKeys {
   return parseSecretFile(readSecretBytes(file), file);
 }
 
-/** The same for what was read already. */
+/** Parses the contents of a secret file. Throws `ConfigError` if they are invalid. */
 export function parseSecretFile(bytes: Uint8Array, file: string): ClusterKeys {
   let written: unknown;
   try {
     written = JSON.parse(decodeText(bytes));
   } catch {
-    // The parser's own words quote the file.
+    // The parser's message would quote the file.
     throw new ConfigError({ file, key: null, what: `is not valid JSON. ${CURE}.` });
   }
   const checked = SecretFileContents.safeParse(written);
@@ -64,12 +64,12 @@ export function parseSecretFile(bytes: Uint8Array, file: string): ClusterKeys {
   throw new ConfigError({ file, key: formatKeyPath(issue?.path ?? []), what: `${what}. ${CURE}.` });
 }
 
-/** Makes or replaces the file, for its owner only. */
+/** Creates or replaces the file. A new file is readable only by its owner. */
 export function writeSecretFile(file: string, keys: ClusterKeys): void {
   replaceFile(file, `${JSON.stringify({ about: ABOUT, ...keys }, null, 2)}\n`);
 }
 
-/** A warning about the file's rights for the operator who starts a node; null if only its owner may read it. */
+/** Returns a startup warning if other users can access the file, otherwise null. */
 export function looseRights(file: string): string | null {
   const { mode } = statSync(file);
   // systemd grants access to a credential with an ACL, which shows as group permissions.
