@@ -3,7 +3,7 @@ import { readPerson } from '../people.ts';
 
 /** How long lines wait for a display name. After that, they appear with the account's name alone. */
 const WAIT_MS = 1_000;
-/** Of names that are remembered, and of lines that wait. */
+/** The limit for cached names, and for waiting lines. */
 const MAX = 10_000;
 
 interface Waiting {
@@ -34,12 +34,12 @@ export class DisplayNames {
     this.#drain();
   }
 
-  /** This profile has changed. */
+  /** Drops a cached name after its profile has changed. */
   forget(name: string): void {
     this.#known.delete(name);
   }
 
-  /** For a new connection, which has no subscription and may have missed changes. */
+  /** Clears the cache for a new connection, which has no subscription and may have missed changes. */
   reset(): void {
     this.#known.clear();
     this.#isSubscribed = false;
@@ -70,7 +70,7 @@ export class DisplayNames {
       this.#isSubscribed = true;
       await ask('who|on');
     }
-    // A cluster of an earlier version refuses this.
+    // An older cluster rejects this request.
     const reply = await ask(`people|@${name}`);
     clearTimeout(timer);
     if (this.#known.size >= MAX) this.#known.clear();

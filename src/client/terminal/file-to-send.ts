@@ -11,8 +11,9 @@ const PHOTO = /\.(?:jpe?g|png|webp|avif|hei[cf]|tiff?|dng)$/i;
 const FILM = /\.(?:mp4|m4v|mov|3gp)$/i;
 
 /**
- * The files that a person means who has typed this, or dropped them on the terminal. Terminals write a path as it is, in quotes of either kind, with backslashes,
- * or as an address. A name may have all these signs itself, so the disk decides. If no file is there, the likeliest path.
+ * Resolves text that was typed, or dropped on the terminal, to file paths. Terminals insert a path verbatim, in single or double quotes, with
+ * backslash escapes, or as a file URL. A file name can itself contain those characters, so each reading is checked on disk. If no file exists,
+ * returns the likeliest path.
  */
 export async function pathsMeant(typed: string): Promise<readonly string[]> {
   const words = shellWords(typed);
@@ -34,7 +35,7 @@ export async function pathsMeant(typed: string): Promise<readonly string[]> {
 
 const withHome = (path: string): string => (path.startsWith('~/') ? join(homedir(), path.slice(2)) : path);
 
-/** The path, if a file is there. Letters with accents are written in two ways. */
+/** Returns the path if a file exists there. Also tries both Unicode normal forms of accented letters. */
 async function fileAt(typed: string): Promise<string | null> {
   const path = typed.startsWith('file://') && URL.canParse(typed) ? pathOfAddress(typed) : withHome(typed);
   for (const way of new Set([path, path.normalize('NFC'), path.normalize('NFD')])) {
@@ -52,7 +53,7 @@ function pathOfAddress(address: string): string {
   }
 }
 
-/** Words as a shell reads them. A quotation mark that is never closed is part of a name. */
+/** Splits text into words as a shell does. An unclosed quotation mark is part of a name. */
 function shellWords(typed: string): readonly string[] {
   const words: string[] = [];
   const piece = /'([^']*)'|"((?:[^"\\]|\\[^])*)"|\\([^])|(\s+)|([^])/gy;
@@ -68,7 +69,7 @@ function shellWords(typed: string): readonly string[] {
   return word === '' ? words : [...words, word];
 }
 
-/** What is sent of a file. Photos and films go without the place where they were made. */
+/** Returns the path or content to upload. Location metadata is removed from photos and videos. */
 export async function fileToSend(path: string): Promise<string | FileContent> {
   try {
     if (FILM.test(path)) {

@@ -7,16 +7,16 @@ import { lastWord } from './slash-commands.ts';
 const CLEAR_BELOW = '\u001b[J';
 
 /**
- * What to write to a terminal so that a text appears above the line that is being typed. `rowsAbove`: how many rows of
- * the prompt and the typed line lie above the cursor. The line is gone afterwards, and the cursor is as many rows below
- * the text, where readline expects it when it draws the line anew (`prompt(true)`: it goes up and clears first).
+ * Returns the terminal output that prints a text above the line being typed. `rowsAbove` is the number of prompt and input rows above the cursor. The
+ * output erases the line and leaves the cursor that many rows below the text. Readline expects it there, because `prompt(true)` moves up and clears
+ * before it redraws.
  */
 export function insertAbove(text: string, rowsAbove: number): string {
   const up = rowsAbove > 0 ? `\u001b[${rowsAbove}A` : '';
   return `${up}\r${CLEAR_BELOW}${text}\n${'\n'.repeat(rowsAbove)}`;
 }
 
-/** How far a password has been typed. */
+/** The state of password entry. */
 type HiddenInput =
   | { readonly kind: 'typing'; readonly typed: string }
   | { readonly kind: 'done'; readonly typed: string }
@@ -24,7 +24,7 @@ type HiddenInput =
 
 export const emptyHiddenInput: HiddenInput = { kind: 'typing', typed: '' };
 
-/** Takes what the keyboard sent in one piece: characters, Enter, Backspace, Ctrl-U; Ctrl-C, Ctrl-D and Escape cancel. Other keys do nothing. */
+/** Applies one chunk of keyboard input. Handles characters, Enter, Backspace and Ctrl-U. Ctrl-C, Ctrl-D and Escape cancel. Other keys are ignored. */
 export function typeHidden(input: HiddenInput, keys: string): HiddenInput {
   if (input.kind !== 'typing') return input;
   if (keys === '\u001b') return { kind: 'cancelled' };
@@ -47,14 +47,14 @@ const END = '\u001b[201~';
 const PASTES_ON = '\u001b[?2004h';
 const PASTES_OFF = '\u001b[?2004l';
 
-/** What came from a keyboard: keys, and texts that were pasted, in their order. */
+/** A piece of terminal input, either typed or pasted. */
 export type Input =
   { readonly kind: 'keys'; readonly keys: string } | { readonly kind: 'paste'; readonly text: string };
 
-/** Tells what was pasted from what was typed, however the terminal cuts it. */
+/** Separates pasted text from typed keys, even if a paste marker is split across chunks. */
 export class PastedKeys {
   #held = '';
-  /** What was pasted so far; null: nothing is being pasted. */
+  /** The text pasted so far; null outside a paste. */
   #paste: string | null = null;
 
   take(chunk: string): readonly Input[] {
@@ -83,7 +83,7 @@ export class PastedKeys {
   }
 }
 
-/** How many characters at the end may be the beginning of the mark. */
+/** Returns the length of the longest suffix of `text` that could be the start of `mark`. */
 function cutOff(text: string, mark: string): number {
   for (let length = Math.min(text.length, mark.length - 1); length > 0; length--)
     if (mark.startsWith(text.slice(-length))) return length;
@@ -92,30 +92,30 @@ function cutOff(text: string, mark: string): number {
 
 export interface KeyboardListener {
   line(typed: string): void;
-  /** Several lines, or tabs, that were pasted, with what was typed around them: one text. */
+  /** Called for a paste that contains newlines or tabs. The text includes what was typed around it. */
   pasted(text: string): void;
-  /** What may stand there instead of the last word of this line. */
+  /** Returns the completions for the last word of the line. */
   complete(line: string): Promise<readonly string[]>;
-  /** Ctrl-D or Ctrl-C on an empty line, or the end of the terminal. */
+  /** Called on Ctrl-D or Ctrl-C on an empty line, and when the terminal closes. */
   end(): void;
 }
 
-/** A person's terminal: a line that is edited, and text that appears above it. */
+/** An interactive terminal with an editable input line. Output appears above that line. */
 export class Keyboard {
   readonly #input: ReadStream;
   readonly #output: WriteStream;
   readonly #listener: KeyboardListener;
   readonly #pastes = new PastedKeys();
   #readline: Interface | null = null;
-  /** What readline reads: keys, without what was pasted. */
+  /** Readline's input, which has the typed keys without pasted text. */
   #keys = new PassThrough();
   #history: string[] = [];
   #prompt: string;
-  /** What stands in the last line while a password is asked for. */
+  /** The prompt that is shown during password entry. */
   #question: string | null = null;
-  /** What was pasted and waits for Enter. */
+  /** Pasted text that waits for Enter. */
   #pending: string | null = null;
-  /** The terminal may cut what comes within a letter. */
+  /** Decodes input, whose chunks may end within a multi-byte character. */
   readonly #letters = new StringDecoder();
   readonly #onKeys = (chunk: Buffer): void => this.#took(this.#letters.write(chunk));
 
@@ -149,7 +149,7 @@ export class Keyboard {
     this.#readline.prompt(true);
   }
 
-  /** Asks for a line that is not shown; null if it was cancelled. Keys are hidden at once, even if the question comes later. */
+  /** Reads a line without echo; null if it was cancelled. Echo is turned off at once, even if `question` resolves later. */
   async askHidden(question: string | Promise<string>): Promise<string | null> {
     this.#pause();
     let isAnswered = false;
@@ -166,7 +166,7 @@ export class Keyboard {
     return answer;
   }
 
-  /** Gives the terminal back. */
+  /** Restores the terminal's mode and stops reading. */
   close(): void {
     this.#pause();
     this.#input.pause();
@@ -191,10 +191,10 @@ export class Keyboard {
       this.#history = history;
     });
     readline.on('SIGINT', () => this.#interrupted(readline));
-    // Ctrl-Z: under npx it could not be resumed.
+    // Ignore Ctrl-Z, because under npx the process could not be resumed.
     readline.on('SIGTSTP', () => undefined);
     readline.on('close', () => {
-      // Closed by us, to ask for a password, is not the end.
+      // Ignore the event if this class closed readline itself, as it does to ask for a password.
       if (this.#readline !== readline) return;
       this.#readline = null;
       this.#listener.end();
@@ -220,13 +220,13 @@ export class Keyboard {
   #took(chunk: string): void {
     for (const input of this.#pastes.take(chunk)) {
       if (input.kind === 'keys') this.#keys.write(input.keys);
-      // A line by itself can be edited like one that was typed.
+      // A single pasted line can be edited like a typed one.
       else if (/[\n\t]/.test(input.text.trimEnd())) this.#hold(input.text.trimEnd());
       else this.#readline?.write(input.text.trimEnd());
     }
   }
 
-  /** Shows what was pasted, and asks once whether it is meant. */
+  /** Shows pasted text, and asks for confirmation before it is sent. */
   #hold(text: string): void {
     const readline = this.#readline;
     if (readline === null) return;
@@ -253,7 +253,7 @@ export class Keyboard {
     return pending;
   }
 
-  /** Clears the line, as in most programs; an empty one ends the chat. */
+  /** Handles Ctrl-C. It clears the line, or ends the chat if the line is empty. */
   #interrupted(readline: Interface): void {
     if (this.#takePending() === null && readline.line === '') {
       this.#listener.end();

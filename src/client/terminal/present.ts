@@ -14,17 +14,17 @@ import { readReactions, type Reaction } from '../messages.ts';
 import { readChat, readHook, readMember, readOutsider, readRoom, type Room } from '../rooms.ts';
 import { styledText, type Paint } from './styled-text.ts';
 
-/** `id=12;at=2026-01-01T12:00:00.000Z;state=pushed`: the line of a reply to `3` that is for programs. */
+/** Matches the machine-readable line of a reply to command `3`, such as `id=12;at=2026-01-01T12:00:00.000Z;state=pushed`. */
 const SEND_FACTS = /^id=(\d+);at=[^;|]*;state=(pushed|kept|said)$/;
 
-/** A reply as the original protocol words it. Safe to print. */
+/** Formats a reply in the original protocol's wording. Safe to print. */
 export function presentReply(reply: ClientReply): string {
   const lines = reply.lines.filter((line) => !isFacts(reply, line));
   const text = withoutBrackets(reply.text);
   return [...lines, text].map(saidText).join('\n');
 }
 
-/** What became of a text to the partner, in few words; a refusal is told in full. */
+/** Formats a short delivery status for a sent message. A refusal is shown in full. */
 export function presentDelivery(reply: ClientReply, partner: string): string {
   const state = reply.lines.map((line) => SEND_FACTS.exec(line)?.[2]).find((found) => found !== undefined);
   if (reply.code !== 'ok' || state === undefined) return presentReply(reply);
@@ -40,12 +40,12 @@ export const wasKept = (reply: ClientReply): boolean =>
 export const sentId = (reply: ClientReply): number =>
   Number(reply.lines.map((line) => SEND_FACTS.exec(line)?.[1]).find((found) => found !== undefined) ?? 0);
 
-/** A message as the original protocol pushes it. */
+/** Formats a message as the original protocol pushes it. */
 export function presentMessage({ from, text }: PushedMessage): string {
   return saidText(`${from}: ${plainFileText(text)}`);
 }
 
-/** When a message was sent, on the reader's clock: `14:05`, and before today `Sat 19 Dec 14:05`; nothing if its time makes no sense. */
+/** Formats a message's time in the local zone: `14:05` for today, otherwise `Sat 19 Dec 14:05`. Empty if the time is invalid. */
 export function presentTime({ time }: PushedMessage, now = new Date()): string {
   return presentWhen(time, now);
 }
@@ -59,7 +59,7 @@ export function presentWhen(time: string, now = new Date()): string {
   return `${weekday} ${Number(day)} ${month}${at.getFullYear() === now.getFullYear() ? '' : ` ${year}`} ${clock}`;
 }
 
-/** Whether the command has its answer: anything but the client's own codes for uncertain or given up. */
+/** Whether the cluster answered the command. False for the codes that the client sets itself when it is in doubt or gives up. */
 export function isAnswered({ code }: ClientReply): boolean {
   return !['unavailable', 'unknown', 'expired', 'kept'].includes(code);
 }
@@ -82,11 +82,11 @@ export interface Look {
 
 const PLAIN: Look = { dim: (text) => text, author: (name) => name };
 
-/** What helps to show lines of conversations. */
+/** Context for formatting the lines of conversations. */
 export interface Known {
-  /** How a message reads, by its number. */
+  /** Returns a message's text by its ID. */
   readonly textOf: (id: number) => string | undefined;
-  /** The reactions to a message, in words. */
+  /** Returns the formatted reactions to a message. */
   readonly reactionsTo: (id: number) => string;
   readonly numbers: 'shown' | 'hidden';
   readonly look?: Look | undefined;
@@ -94,13 +94,13 @@ export interface Known {
 
 const NOTHING_KNOWN: Known = { textOf: () => undefined, reactionsTo: () => '', numbers: 'hidden' };
 
-/** What the fields of a reply for programs say, in words for a person; null if the command has none. */
+/** Formats the machine-readable lines of a reply for a person; null for a refusal, or a command without such lines. */
 export function presentFields(reply: ClientReply, known: Known = NOTHING_KNOWN): string | null {
   const [command = ''] = reply.line.split('|');
   const present = PRESENTERS[command];
   if (reply.code !== 'ok' || present === undefined) return null;
   if (reply.lines.length === 0) return presentNothing(reply);
-  // It says for how long they are kept.
+  // The reply's text states how long conversations are kept.
   const end = command === 'chats' ? [reply.text] : [];
   return [...reply.lines.map((fields) => present(fields, known)), ...end].join('\n');
 }
@@ -200,7 +200,10 @@ function presentLine(
   return `${numbers === 'shown' ? `${id}  ` : ''}${presentSaid(line, where, textOf(about), look)}${reactionsTo(id)}`;
 }
 
-/** A line of a conversation: `14:05 ann: hello`. `anywhere`: names the conversation. `before`: how the message read that it is about. */
+/**
+ * Formats a conversation line, such as `14:05 ann: hello`. `anywhere` adds the conversation's name. `before` is the text of the message that the line
+ * refers to.
+ */
 export function presentSaid(
   line: ConversationLine,
   where: 'here' | 'anywhere',
@@ -213,7 +216,7 @@ export function presentSaid(
   const what = whatHappened(line, before, look);
   if (where === 'here') return `${when} ${what}`;
   if (conversation.startsWith('#') || kind === 'clearing') return `${when} ${conversation} ${what}`;
-  // It must not look like something that was said in a room.
+  // A direct message must not look like a room message.
   if (conversation === from)
     return `${when} ${isText ? `${look.author(from)}, to you${answering(line, before)}: ${shownText(text, look)}` : what}`;
   // The person's own message, sent from another device.
@@ -224,11 +227,11 @@ export function presentSaid(
 const answering = ({ about }: ConversationLine, before: string | undefined): string =>
   about === 0 ? '' : before === undefined ? ' in reply' : ` on ${quoted(before)}`;
 
-/** Further lines are indented, so that none can pass for a message of its own. */
+/** Formats a message's text. Continuation lines are indented, so that none can pass for a separate message. */
 const shownText = (text: string, { paint }: Look): string =>
   (paint === undefined ? saidLines(plainFileText(text)) : styledText(text, paint)).replaceAll('\n', '\n  ');
 
-/** A message, by its first words. */
+/** Quotes the first words of a message. */
 export function quoted(text: string): string {
   const beginning = beginningOf(text.split('\n', 1)[0] ?? '', MAX_QUOTED);
   return `"${saidText(beginning)}${beginning === text ? '' : '…'}"`;

@@ -15,7 +15,7 @@ import { readMember } from '../rooms.ts';
 
 type OwnAction = 'quit' | 'help' | 'raw';
 
-/** What only this client knows: the cluster has no command for it. */
+/** Commands that this client handles locally. */
 const OWN: readonly TerminalForm<OwnAction>[] = [
   {
     typed: '/quit',
@@ -40,27 +40,26 @@ const OWN: readonly TerminalForm<OwnAction>[] = [
   },
 ];
 
-/** Other words for the same. */
 const ALIASES: Readonly<Record<string, string>> = { '/exit': '/quit', '/bye': '/quit' };
 
 export interface KnownForm extends TerminalForm<TerminalAction | OwnAction> {
-  /** The version of the rules that began with it. */
+  /** The version of the rules that introduced the command. */
   readonly since: number;
 }
 
-/** Everything that may be typed behind a `/`, in the order of the declarations. */
+/** All slash commands, in declaration order. */
 const FORMS: readonly KnownForm[] = [
   ...SPOKEN.flatMap(({ since, spoken }) => formsOf(spoken.terminal).map((it) => ({ since, ...it }))),
   ...OWN.map((it) => ({ ...it, since: 1 })),
 ].filter(({ since }) => since <= NEWEST);
 
-/** `/invite`, of `/invite NAME`. */
+/** Returns the command word, such as `/invite` for `/invite NAME`. */
 const verbOf = ({ typed }: Pick<TerminalForm, 'typed'>): string => typed.split(' ', 1)[0] ?? '';
 
 /** In alphabetical order. */
 export const SLASH_WORDS: readonly string[] = [...new Set(FORMS.map(verbOf))].toSorted();
 
-/** Finds what a verb such as `/create` stands for; undefined if it is not known. `rest` tells `/create ann` from `/create #den`. */
+/** Looks up a command such as `/create`; undefined if it is unknown. `rest` distinguishes `/create ann` from `/create #den`. */
 export function formOf(verb: string, rest: string): KnownForm | undefined {
   const forms = FORMS.filter((it) => verbOf(it) === (ALIASES[verb] ?? verb));
   return forms.find(({ typed }) => typed.includes(' #') === rest.startsWith('#')) ?? forms[0];
@@ -83,7 +82,7 @@ const BARS: ReadonlyMap<string, number> = new Map(
   ]),
 );
 
-/** The line as a device writes it, with newlines and tabs of its text escaped. */
+/** Escapes the newlines and tabs in a line's text field, as the protocol requires of devices. */
 export function asDevice(line: string): string {
   const parts = line.split('|');
   const bars = BARS.get(parts[0] ?? '');
@@ -94,15 +93,15 @@ export function asDevice(line: string): string {
 
 export const WELCOME = '/to NAME or /to #ROOM opens a conversation. /help lists all commands.';
 
-/** So wide is the column of what is typed, and the text. */
+/** The widths of the help's command column and of a whole help line. */
 const TYPED = 22;
 const MAX_COLUMNS = 78;
 
 const LAST = 'Tab completes names. Pasted text is sent as one message. // escapes a /.';
 
 /**
- * Lines of up to 78 columns, from what the commands declare.
- * @param as `program`: the cluster knows neither rooms nor history.
+ * Builds the help from the command declarations, in lines of up to 78 columns.
+ * @param as `program` if the cluster supports neither rooms nor history.
  */
 export function helpFor(as: 'program' | 'device', wanted = ''): string {
   if (as === 'program')
@@ -114,7 +113,7 @@ export function helpFor(as: 'program' | 'device', wanted = ''): string {
 
 const explained = ({ typed, help }: (typeof FORMS)[number]): string => `${typed.padEnd(TYPED)}${help}`;
 
-/** What another page explains: `/help rooms        /rooms /join`. */
+/** Lists the commands of another help page, as in `/help rooms        /rooms /join`. */
 function listed(page: HelpPage): readonly string[] {
   const lines = [''];
   for (const verb of new Set(FORMS.filter((it) => it.page === page).map(verbOf))) {
@@ -127,10 +126,10 @@ function listed(page: HelpPage): readonly string[] {
 
 const MAX_NAMES = 50;
 
-/** What is being typed: empty behind a space. */
+/** Returns the word being typed; empty after a space. */
 export const lastWord = (line: string): string => line.split(/\s/).at(-1) ?? '';
 
-/** What the last word of a line may become: a command, a room, or a person's name, also after an `@`. Asks the cluster for names. */
+/** Completes the last word of a line as a command, a room or a user name, with or without `@`. Queries the cluster for names. */
 export async function completions(
   line: string,
   partner: string | null,
@@ -147,7 +146,7 @@ export async function completions(
     const found = here.length > 0 ? here : await names(called, ask);
     return found.map((name) => `@${name}`);
   } catch {
-    // No completions while no node can serve.
+    // There are no completions while no node is available.
     return [];
   }
 }

@@ -27,7 +27,7 @@ const isBlock = ({ type }: Markup): boolean => ['block', 'quote', 'list', 'headi
 
 const unstyled = (parts: readonly Markup[]): string => render(parts, [], (_style, text) => text);
 
-/** Each run of text gets all its styles anew, because terminals cannot nest them. */
+/** Applies all active styles to each run of text separately, because terminals cannot nest styles. */
 function render(parts: readonly Markup[], styles: readonly TextStyle[], paint: Paint): string {
   const run = (text: string, ...more: readonly TextStyle[]): string =>
     text.replace(/.+/g, (line) => [...styles, ...more].reduce((it, style) => paint(style, it), line));

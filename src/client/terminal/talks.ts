@@ -12,10 +12,10 @@ const MAX_SHOWN = 1_000;
 
 type ShownLine = Pick<ConversationLine, 'id' | 'conversation' | 'from' | 'time' | 'kind' | 'text'>;
 
-/** Lines that can be answered. */
+/** The kinds of lines that can be replied to. */
 const SAID: ReadonlySet<string> = new Set(['text', 'edited', 'notice']);
 
-/** What the terminal knows about conversations: the current one, unread messages, and the person's last message. */
+/** The terminal's conversation state: the current conversation, unread messages, and the user's last message. */
 export class Talks {
   partner: string | null = null;
   /** By conversation: how many messages are unread, and the last of them. */
@@ -26,25 +26,25 @@ export class Talks {
   readonly #firstUnread = new Map<string, number>();
   /** The last message that was typed here. `id`: 0 if it was not sent. */
   last: { readonly id: number; readonly text: string } | null = null;
-  /** The account's name with its capitals. */
+  /** The account's name in its original case. */
   name: string | null = null;
   /** The text that was last shown for each line, by ID, as edits do not repeat the old text. */
   readonly #shown = new Map<number, ShownLine>();
   /** Who had reacted to each message when its reactions were last shown. */
   readonly #reacted = new Map<number, ReadonlySet<string>>();
-  /** Conversations that the person does not want to hear of. */
+  /** Muted conversations, in lowercase. */
   #muted: ReadonlySet<string> = new Set();
-  /** The latest lines that were typed here, by ID. */
+  /** The IDs of the latest lines that were sent from this terminal. */
   readonly #said = new Set<number>();
 
-  /** Names of conversations with their unread lines, those with the most first. */
+  /** Conversations with their unread counts, highest first. */
   get unread(): readonly (readonly [name: string, count: number])[] {
     return Array.from(this.#unread, ([name, { count }]) => [name, count] as const).sort(
       ([, a], [, b]) => b - a,
     );
   }
 
-  /** A line has come. Returns whether it belongs to the current conversation. */
+  /** Returns whether an incoming line belongs to the current conversation. If not, a message counts as unread. */
   came({ id, conversation, kind, from }: ConversationLine, me: string | null): 'here' | 'elsewhere' {
     if (isSame(conversation, this.partner)) return 'here';
     const isText = ['text', 'notice'].includes(kind) && !isSame(from, me) && !this.isMuted(conversation);
@@ -53,7 +53,7 @@ export class Talks {
     return 'elsewhere';
   }
 
-  /** What was typed here has added this line to a conversation; 0: none. */
+  /** Records the ID of a line that was sent from this terminal. 0 is ignored. */
   said(id: number): void {
     if (id === 0) return;
     this.#said.add(id);
@@ -64,7 +64,7 @@ export class Talks {
     return this.#said.has(id);
   }
 
-  /** A line is on the screen. */
+  /** Records that a line was displayed. */
   shown(line: ConversationLine): void {
     const { id, kind, about, text } = line;
     this.#shown.set(id, line);
@@ -77,7 +77,7 @@ export class Talks {
     forgetOldest(this.#shown);
   }
 
-  /** How a message was shown last; undefined if it was not, or long ago. */
+  /** Returns a message's last displayed text; undefined if it was never displayed or has left the cache. */
   textOf(id: number): string | undefined {
     return this.#shown.get(id)?.text;
   }
@@ -87,14 +87,14 @@ export class Talks {
     return this.#shown.get(id)?.conversation;
   }
 
-  /** Whether a line in a room mentions or answers this person. */
+  /** Whether a line in a room mentions the user or replies to them. */
   calls({ conversation, kind, from, about, text }: ConversationLine, me: string | null): boolean {
     if (me === null || !conversation.startsWith('#') || !SAID.has(kind) || isSame(from, me)) return false;
     const answered = this.#shown.get(about);
     return mentions(text, me) || (answered !== undefined && isSame(answered.from, me));
   }
 
-  /** The number of a message that was shown: by its number, by its time or its author where the person is, or, for null, the last one there. */
+  /** Finds the ID of a displayed message. `word` is an ID, or a time or author in the current conversation. null selects that conversation's last message. */
   find(word: string | null, by: 'anybody' | 'others', me: string | null): number | undefined {
     if (word !== null && this.#shown.has(Number(word))) return Number(word);
     const author = word === null ? null : (calledName(word) ?? '');
@@ -110,7 +110,7 @@ export class Talks {
     return ids.length === 0 ? undefined : Math.max(...ids);
   }
 
-  /** These are all reactions that a message has now. Gives those that are new, as `ann 👍`, without one's own. */
+  /** Stores a message's current reactions. Returns the new ones by other users, such as `ann 👍`. */
   reacted(message: number, reactions: readonly Reaction[], me: string | null): readonly string[] {
     const all = reactions.flatMap(({ emoji, by }) => by.map((name) => [name, emoji] as const));
     const before = this.#reacted.get(message);
@@ -148,7 +148,7 @@ export class Talks {
     return oldest <= (this.#firstUnread.get(conversation.toLowerCase()) || Infinity) ? newest : 0;
   }
 
-  /** The line from which older history continues; 0: from the newest. */
+  /** Returns the ID of the oldest displayed line, where paging back continues; 0 to start at the newest. */
   oldestOf(conversation: string): number {
     return this.#onScreen.get(conversation.toLowerCase())?.oldest ?? 0;
   }
@@ -158,7 +158,7 @@ export class Talks {
     return id >= oldest && id <= newest;
   }
 
-  /** These lines were shown, and adjoin those that were shown before. */
+  /** Extends the displayed range by these lines, which must be adjacent to it. */
   paged(conversation: string, ids: readonly number[]): void {
     if (ids.length === 0) return;
     const key = conversation.toLowerCase();
@@ -166,7 +166,7 @@ export class Talks {
     this.#onScreen.set(key, { oldest: Math.min(oldest, ...ids), newest: Math.max(newest, ...ids) });
   }
 
-  /** Lines of this conversation were not shown; null: of any conversation. */
+  /** Resets a conversation's displayed range after lines were skipped. null resets all conversations. */
   skipped(conversation: string | null): void {
     if (conversation === null) this.#onScreen.clear();
     else this.#onScreen.delete(conversation.toLowerCase());
@@ -194,7 +194,7 @@ function forgetOldest(map: Map<number, unknown>): void {
   for (const oldest of map.keys()) if (map.size > MAX_SHOWN) map.delete(oldest);
 }
 
-/** What became of a text that was sent. An answer names the message that it is about. */
+/** Formats the delivery status of a sent message. For a thread reply, quotes the message that it replies to. */
 export function deliveryInWords(reply: ClientReply, talks: Talks): string {
   const [word, to = ''] = reply.line.split('|');
   if (word !== 'reply') return presentDelivery(reply, to);
@@ -203,7 +203,7 @@ export function deliveryInWords(reply: ClientReply, talks: Talks): string {
   return `${presentDelivery(reply, where)}${text === undefined ? '' : `, on ${quoted(text)}`}`;
 }
 
-/** A reply for a person, who knows messages by their words and not by their numbers. */
+/** Formats a reply for a person. Message IDs are replaced by quotes of their text. */
 export function replyInWords(reply: ClientReply, talks: Talks): string {
   const text = presentReply(reply);
   const [word = '', first = '', second = '', third = ''] = reply.line.split('|');
@@ -222,7 +222,7 @@ export function replyInWords(reply: ClientReply, talks: Talks): string {
   });
 }
 
-/** Messages that are fetched for one page because others on it answer them. */
+/** The most replied-to messages that are fetched for one page. */
 const MAX_FETCHED = 10;
 
 type Ask = (line: string) => Promise<ClientReply | null>;
@@ -238,7 +238,7 @@ export const withoutChanges = (reply: ClientReply): ClientReply => ({
   ),
 });
 
-/** Fetches what is needed to show a page of lines: the messages that they answer, and reactions. */
+/** Fetches what is needed to show a page of lines: the messages that they reply to, and reactions. */
 export async function knownOf(
   reply: ClientReply,
   numbers: Known['numbers'],
@@ -257,7 +257,7 @@ export async function knownOf(
   return { textOf: (id) => talks.textOf(id), reactionsTo: (id) => reactions.get(id) ?? '', numbers };
 }
 
-/** `  👍 3  🎉 1`, by the number of the message. */
+/** Fetches reaction summaries such as `  👍 3  🎉 1`, by message ID. */
 async function reactionsOn(
   lines: readonly ConversationLine[],
   ask: Ask,

@@ -25,7 +25,7 @@ export interface Terminal {
   readonly output: WriteStream;
   /** Dims a text; does nothing where colours are off. */
   readonly dim: (text: string) => string;
-  /** Makes a text bold, likewise. */
+  /** Makes a text bold; does nothing where colours are off. */
   readonly bold: (text: string) => string;
   /** Renders markup. Missing where colours are off. */
   readonly paint?: Paint | undefined;
@@ -41,7 +41,7 @@ export async function interactiveChat(
 ): Promise<boolean> {
   const leaving = new AbortController();
   const talks = new Talks();
-  /** The account's own lines that arrive while a typed line is unanswered. Only the reply tells whether they were typed here. */
+  /** The account's own lines that arrive while a command is pending. They are held until the reply shows whether they were typed here. */
   const echoes: (() => void)[] = [];
   let typedUnanswered = 0;
   let before: Promise<unknown> = Promise.resolve();
@@ -49,7 +49,7 @@ export async function interactiveChat(
   let typedBefore = '';
   const names = new DisplayNames((line) => client.send(line));
   const look: Look = { paint, dim, author: (name) => alsoCalled(name, names.of(name)) };
-  /** For a line that mentions or answers the person. */
+  /** The style of a line that mentions the user or replies to them. */
   const calling: Look = {
     ...look,
     author: (name) => bold(paint?.('yellow', look.author(name)) ?? look.author(name)),
@@ -125,7 +125,7 @@ export async function interactiveChat(
       return enteredName(typed.trim());
     const question = passwordQuestion(typed, { login: client.login, isRepeated });
     if (question === null) return inTurn(() => chat.enter(typed));
-    // At once: what is typed next must not be taken for a message.
+    // Hide input immediately, so that the password cannot be sent as a message.
     const answer = await keyboard.askHidden(question);
     return inTurn(() => {
       password = answer;
@@ -188,9 +188,9 @@ export async function interactiveChat(
     showPrompt();
   }
 
-  /** What was typed here stands on the screen already; what was said on another device does not. */
+  /** Prints a line, unless it was typed here and so is on the screen already. */
   function showLine(line: ConversationLine, where: 'here' | 'elsewhere'): void {
-    // The person is told about their own removals in the room, and about joining by the reply.
+    // Skip duplicates. Removals by the user appear in the room, and the reply to a join confirms it.
     const isTold = ['removal', 'joined'].includes(line.kind) && isSame(line.from, me());
     const isKnown = talks.wasSaidHere(line.id) || isTold;
     const isUnwanted = where === 'elsewhere' && talks.isMuted(line.conversation);
@@ -226,9 +226,9 @@ const SCRIPT_CLOSE_WAIT_MS = 10_000;
 
 /** How long a script waits before it gives up. */
 export interface Timeouts {
-  /** For a first node that serves; before there is one, nothing is sent. */
+  /** The wait for the first available node. Nothing is sent until there is one. */
   readonly serveMs: number;
-  /** For one answer, changes of node included. */
+  /** The wait for one reply, including failovers. */
   readonly answerMs: number;
 }
 
@@ -243,9 +243,9 @@ export interface Streams {
 }
 
 /**
- * Chats for a script: each line of the input is a command, sent when the one before it has been answered. It stops at the first line without an answer, and
- * says that the following ones were not sent.
- * @returns true if all lines were sent and done.
+ * Runs the chat for a script. Each input line is a command, and is sent after the previous reply. At the first command without a reply, it stops and
+ * reports that the remaining lines were not sent.
+ * @returns true if all lines were sent and succeeded.
  */
 export async function pipedChat(
   options: Pick<ClientOptions, 'nodes' | 'stateFile'>,
@@ -318,10 +318,10 @@ async function readAll(
   return worst;
 }
 
-/** Most changes of node are over before a user notices. */
+/** The delay before a lost node is reported. Most failovers end before a user notices. */
 const WONDER_AFTER_MS = 1_500;
 
-/** Puts a client's events into words for an audience. The audience formats messages itself. */
+/** Returns handlers that print a client's status events. Messages are handled by the caller. */
 function clientNotices(
   audience: Pick<Audience, 'print' | 'whisper'>,
 ): Pick<ClientOptions, 'onStatus' | 'onNotice' | 'onExpired' | 'onLateReply'> {
@@ -354,11 +354,11 @@ function clientNotices(
   };
 }
 
-/** Puts changes of the connection into one short line each; most changes need none. */
+/** Turns changes of the connection status into short lines. Most changes produce none. */
 export class StatusTeller {
   /** The node that went away, until another one is found. */
   #gone: string | null = null;
-  /** What became of it. */
+  /** How the node was lost, as a phrase for the message. */
   #how = '';
   #connectedBefore: string | null = null;
   #said: 'nothing' | 'nobody answers' = 'nothing';
@@ -386,7 +386,7 @@ export class StatusTeller {
     }
   }
 
-  /** The line for a person who has waited for a while since a node went away; null if there is nothing to say. */
+  /** Returns the line to show when finding another node takes a while; null if none is needed. */
   stillLooking(): string | null {
     return this.#gone === null || this.#said !== 'nothing'
       ? null

@@ -32,9 +32,9 @@ export interface Audience {
   print(text: string): void;
   /** Extra information, shown dimmed. */
   whisper(text: string): void;
-  /** The line could not be carried out as it stands. */
+  /** Reports why a line could not be run. */
   explain(text: string): void;
-  /** Asks for a password that is not shown; null if the person would rather not. */
+  /** Asks for a password without echo; null if the user cancels. */
   askPassword(question: string): Promise<string | null>;
   /** How to show lines by these authors. Without it, they are plain. */
   lookFor?(authors: readonly string[]): Promise<Look>;
@@ -46,28 +46,28 @@ export type LineOutcome =
   | 'refused'
   /** The outcome is unknown, or the command was given up. */
   | 'unanswered'
-  /** It was not sent: it made no sense. */
+  /** The line was invalid, and was not sent. */
   | 'not-sent'
   | 'quit';
 
-/** What a conversation needs from a client. `as` is missing in clients that are never devices. */
+/** The part of a client that `TypedChat` needs. `as` is missing in clients that are never devices. */
 export type Speaker = Pick<CommandClient, 'send' | 'login'> & { readonly as?: CommandClient['as'] };
 
-/** How many recent lines to show when the person turns to a conversation. */
+/** How many recent lines to show when the user opens a conversation. */
 const CONTEXT_LINES = 10;
-/** The same if some are unread. */
+/** How many lines to fetch when the opened conversation has unread messages. */
 const UNREAD_LINES = 100;
 const NAME = /^[\w.-]{1,35}$/;
-/** Questions that are answered with lines of conversations, or with their numbers. */
+/** Requests whose replies contain conversation lines or their IDs. */
 const SHOWS_LINES = /^(?:search|pins|reactions)\|/;
 
-/** Carries out typed lines: sends them, and prints what comes of it. */
+/** Runs typed lines: sends them to the cluster, and prints the results. */
 export class TypedChat {
   readonly talks: Talks;
   readonly #client: Speaker;
   readonly #audience: Audience;
   readonly #background = new Coalescer();
-  /** The account that is deleted if the next line says so again. */
+  /** The account whose deletion the next line can confirm. */
   #toDelete: string | null = null;
   #typedBefore = '';
   /** The recipient of the last text, if that went to a mailbox. */
@@ -79,7 +79,7 @@ export class TypedChat {
     this.talks = talks;
   }
 
-  /** To whom plain text goes. */
+  /** The conversation that receives plain text. */
   get partner(): string | null {
     return this.talks.partner;
   }
@@ -95,7 +95,7 @@ export class TypedChat {
       login: this.#client.login,
       last: this.talks.last,
       isRepeated,
-      // What a script names was not shown here.
+      // A script may refer to messages that were never displayed here.
       ...(who === 'script' ? {} : { find: (word, by) => this.talks.find(word, by, this.#me) }),
     });
     const toDelete = this.#toDelete;
@@ -166,12 +166,12 @@ export class TypedChat {
       this.talks.read(name);
     }
     this.talks.partner = name;
-    // The reply to joining or creating a room has said so already.
+    // After a join or create, the reply has already named the room.
     if (first === null) this.#audience.whisper(`you are talking to ${await this.#described(name)}`);
     return text === '' ? 'answered' : this.#send(`3|${name}|${text}`, 'delivery');
   }
 
-  /** Adds the person's profile, such as an away message. */
+  /** Returns the name with the user's profile, such as an away message. */
   async #described(name: string): Promise<string> {
     if (name.startsWith('#') || this.#client.as !== 'device') return name;
     const reply = await this.#ask(`people|@${name}`);
@@ -202,7 +202,7 @@ export class TypedChat {
     }
   }
 
-  /** A person who mistypes a name should learn it before writing a long message. */
+  /** Checks a recipient's name, so that a typo is noticed before a long message is written. */
   async #exists(name: string): Promise<'yes' | 'no'> {
     // Rooms are checked later, and deleted accounts are called name~number.
     if (this.#audience.who === 'script' || /^#|~\d+$/.test(name)) return 'yes';
@@ -210,7 +210,7 @@ export class TypedChat {
     return (await this.#askForName(name))?.code === 'not-found' ? 'no' : 'yes';
   }
 
-  /** The ID of the account with this name or ID; null if there is none, undefined if the cluster does not tell. */
+  /** Returns the ID of the account with this name or ID; null if there is none, undefined if the lookup fails. */
   async accountId(name: string): Promise<string | null | undefined> {
     const reply = await this.#askForName(name);
     if (reply?.code !== 'ok') return reply?.code === 'not-found' ? null : undefined;
@@ -287,7 +287,7 @@ export class TypedChat {
     );
   }
 
-  /** A person can answer what they read, so they see its number. Scripts get the lines as they are. */
+  /** Fetches the context for showing lines to a person, who may need their IDs to reply. Scripts get the lines without it. */
   async #known(reply: ClientReply | null, numbers: Known['numbers']): Promise<Known | undefined> {
     if (reply?.code !== 'ok' || this.#audience.who !== 'person' || this.#client.as !== 'device')
       return undefined;
@@ -313,7 +313,7 @@ export class TypedChat {
       this.#audience.whisper(`${news.join(', ')} on ${quoted(text)}`);
   }
 
-  /** A room was renamed. If the person is in it, they stay there under its new name. */
+  /** Updates the name of the current room after it was renamed. */
   followRoom(): Promise<void> {
     return this.#background.run('room', () => this.#followRoom());
   }
@@ -354,7 +354,7 @@ export class TypedChat {
     return outcome;
   }
 
-  /** The rooms for newcomers. A cluster of an earlier version does not know the word. */
+  /** Joins the default rooms for new users. An older cluster rejects the `welcome` command. */
   async #welcome(): Promise<void> {
     if ((await this.#ask('welcome'))?.code !== 'ok') return;
     const reply = await this.#ask('rooms');
@@ -386,7 +386,7 @@ export class TypedChat {
     return outcome;
   }
 
-  /** Includes messages that another device has received but the account has not read. */
+  /** Prints the unread counts. They include messages that another device has received but the account has not read. */
   async #tellUnread(): Promise<void> {
     const unread = (await this.#chats())
       .filter((it) => it.unread > 0 && it.notify !== 'none')
@@ -394,7 +394,7 @@ export class TypedChat {
     if (unread.length > 0) this.#audience.whisper(`unread: ${unread.join(', ')}`);
   }
 
-  /** Also notes which conversations are muted. */
+  /** Fetches the account's conversations, and records which are muted. */
   async #chats(): Promise<readonly Chat[]> {
     const reply = await this.#ask('chats');
     if (reply?.code !== 'ok') return [];
@@ -456,7 +456,7 @@ export class TypedChat {
 
   #answered(reply: ClientReply | null, show: 'reply' | 'delivery', known?: Known): LineOutcome {
     if (reply === null) return 'not-sent';
-    // What became of a text is an answer as well, which a script may want to read.
+    // A delivery status counts as output too, because a script may need it.
     if (show !== 'delivery' || reply.code !== 'ok')
       this.#audience.print(presentFields(reply, known) ?? this.#inWords(reply));
     else if (this.#isNews(reply)) this.#tellDelivery(deliveryInWords(reply, this.talks));
@@ -464,7 +464,7 @@ export class TypedChat {
     return reply.code === 'ok' ? 'answered' : 'refused';
   }
 
-  /** A person learns only which message a reply answers, and, once, that the recipient is offline. */
+  /** Whether to print a delivery status. A person sees it only for thread replies, and once when the recipient is offline. */
   #isNews(delivery: ClientReply): boolean {
     const [word, to = ''] = delivery.line.split('|', 2);
     if (this.#audience.who === 'script' || word === 'reply') return true;
@@ -474,7 +474,7 @@ export class TypedChat {
   }
 
   #inWords(reply: ClientReply): string {
-    // Only this client knows the code of a new webhook, or a program's password.
+    // Only this client has the secret of a new webhook or app password, so scripts need it printed too.
     const isForAll = this.#audience.who === 'person' || /^(?:hook|app)\|/.test(reply.line);
     return isForAll ? replyInWords(reply, this.talks) : presentReply(reply);
   }

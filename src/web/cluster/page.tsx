@@ -105,12 +105,12 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
   );
 }
 
-/** An election is over sooner, and its story follows at once. */
+/** Shorter outages get no card. A normal election ends sooner, and its failover card appears instead. */
 const LONG_MS = 1_500;
 
 const isOutage = ({ kind }: Verdict): boolean => kind === 'no-quorum' || kind === 'electing';
 
-/** After pressing a button, the user wants to see the effect. */
+/** Wraps the buttons so that each press first calls `pressed`. The page uses this to stop a replay and show the effect. */
 function pressable(buttons: ButtonsState, pressed: () => void): Buttons | null {
   if (buttons === null || buttons === 'link-was-used') return null;
   return {
@@ -142,7 +142,7 @@ if (root !== null) {
   render(<ClusterPage store={store} />, root);
 }
 
-/** The cluster in one sentence: a shape, a colour and words. Read aloud when it changes, but not ten times a second. */
+/** Shows the cluster's health as an icon, a colour and a sentence. Screen readers announce changes, but not the running clock. */
 function VerdictLine({ verdict }: { readonly verdict: Verdict }): JSX.Element {
   const { kind, text, spare } = verdict;
   const tone = kind === 'no-quorum' ? 'bad' : kind === 'led' && spare > 0 ? 'good' : 'warn';
@@ -166,8 +166,8 @@ const RETRY_AFTER_MS = 500;
 type Hear = (message: PageMessage) => void;
 
 /**
- * Reads the streams of all nodes, for as long as the page is open: first that of the node that served the page, which names the others. `conclave up` passes
- * on the streams of all nodes as one.
+ * Reads the event streams of all nodes while the page is open. It starts with the node that served the page, whose stream lists the others. `conclave
+ * up` merges the streams of all nodes into one.
  */
 function readFeeds(hear: Hear): void {
   let others: 'unknown' | 'read' | 'passed on' = 'unknown';
@@ -197,9 +197,9 @@ function readFeeds(hear: Hear): void {
 }
 
 /**
- * Reads a stream, and opens it again whenever it ends. Uses a WebSocket, because a browser has only six other connections to a server, and each page would
- * hold one. A node of an earlier version, or a proxy, may only support server-sent events.
- * @param nodes the nodes of this stream, as far as they are known before it names them.
+ * Reads a stream, and reopens it whenever it ends. Prefers a WebSocket, because a browser allows only six HTTP connections per server, and each open
+ * page would hold one. Falls back to server-sent events for older nodes and for proxies.
+ * @param nodes the nodes that this stream is already known to cover.
  */
 function follow(
   url: string,

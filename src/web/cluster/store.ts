@@ -3,14 +3,14 @@ import { EMPTY_VIEW, Flights, hear, type ClusterView, type PageMessage } from '.
 import { judge, stageAfter, type GuideStage, type Verdict } from './model/verdict.ts';
 import type { Sample } from '../../transport/http/stream-message.ts';
 
-/** Everything that is shown at one moment. */
+/** The state for one render of the page. */
 export interface Shown {
   readonly view: ClusterView;
   readonly verdict: Verdict;
-  /** When there was a leader last; null if the page has seen none. */
+  /** When there last was a leader; null if the page has seen none. */
   readonly ledAtMs: number | null;
   readonly nowMs: number;
-  /** How far a learner has come. */
+  /** The user's current step in the tutorial. */
   readonly guide: GuideStage;
 }
 
@@ -45,7 +45,7 @@ export class Store {
   }
 }
 
-/** Milliseconds since 1970 by a clock that never goes back. */
+/** Milliseconds since 1970, on a monotonic clock. */
 export const pageNowMs = (): number => performance.timeOrigin + performance.now();
 
 export function useShown(store: Store): Shown {
@@ -61,11 +61,11 @@ export function useShown(store: Store): Shown {
 const STEP_MS = 500;
 const POINTS = 600;
 
-/** What the charts draw. Each array has a value for each of `seconds`; null where there was none. */
+/** The data of the charts. Each array has one value per element of `seconds`, or null for a gap. */
 export interface Columns {
-  /** Since 1970. */
+  /** Timestamps, in seconds since 1970. */
   readonly seconds: readonly number[];
-  /** Commands that the leader took, a second. */
+  /** Commands per second that the leader accepted. */
   readonly rate: readonly (number | null)[];
   readonly commitMs: readonly (number | null)[];
   readonly slowestCommitMs: readonly (number | null)[];
@@ -105,13 +105,13 @@ export class History {
     }
     raise(point.lag, node, 0);
     for (const { id, matchIndex } of peers) {
-      // A new leader knows nothing of a follower until it has answered.
+      // A new leader has no match index for a follower until that follower responds.
       const end = matchIndex === null || matchIndex === 0 ? this.#ends.get(id) : matchIndex;
       if (end !== undefined) raise(point.lag, id, Math.max(0, lastIndex - end));
     }
   }
 
-  /** Up to this moment: a time without a leader is a gap. */
+  /** Returns the chart data up to now. Periods without a leader are gaps. */
   columns(nowMs: number): Columns {
     const last = Math.floor(nowMs / STEP_MS) - 1;
     const first = Math.max(last - POINTS + 1, this.#points[0]?.step ?? last);

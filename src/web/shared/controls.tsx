@@ -10,7 +10,7 @@ interface ButtonProps {
   readonly children: ComponentChildren;
 }
 
-/** A button with words on it. */
+/** A button with a text label. */
 export function Button({
   look = 'plain',
   type = 'button',

@@ -11,13 +11,13 @@ import type {
   VoteMessage,
 } from '../../../transport/http/stream-message.ts';
 
-/** Everything that the page knows about the cluster. Times are the page's own, in milliseconds since 1970. */
+/** The page's state of the cluster. Times are on the page's clock, in milliseconds since 1970. */
 export interface ClusterView {
-  /** By name. */
+  /** Sorted by name. */
   readonly nodes: readonly NodeView[];
-  /** What happened on all nodes, the oldest first. */
+  /** The events of all nodes, oldest first. */
   readonly events: readonly ClusterEvent[];
-  /** What can be done to each node; null where there are no buttons. */
+  /** The process state of each node, for the buttons; null on a page without buttons. */
   readonly controls: readonly ControlledNode[] | null;
   /** Since when the page has received events without interruption. */
   readonly listensSinceMs: number;
@@ -26,7 +26,7 @@ export interface ClusterView {
 export interface NodeView {
   readonly id: string;
   readonly member: 'voter' | 'learner';
-  /** Of its stream. */
+  /** The state of the node's event stream. */
   readonly link: 'opening' | 'open' | 'closed';
   /** When it last sent anything; null: never. */
   readonly heardAtMs: number | null;
@@ -39,9 +39,9 @@ export interface ClusterEvent {
   readonly node: string;
   readonly atMs: number;
   readonly what: Happening;
-  /** The process that it happened to. A restarted one has not followed a leader yet. */
+  /** The process that reported the event. A restarted process has not followed a leader yet. */
   readonly pid: number;
-  /** No two that differ have the same. */
+  /** Unique per event. */
   readonly key: string;
 }
 
@@ -49,10 +49,10 @@ export type PageMessage = StreamMessage | ControlsMessage;
 
 export const EMPTY_VIEW: ClusterView = { nodes: [], events: [], controls: null, listensSinceMs: 0 };
 
-/** More are forgotten, the oldest first. */
+/** Beyond this limit, the oldest events are dropped. */
 const MAX_EVENTS = 2_000;
 
-/** The page's knowledge after this message. Pure. */
+/** Returns the view updated with one message. Pure. */
 export function hear(view: ClusterView, message: PageMessage, nowMs: number): ClusterView {
   switch (message.kind) {
     case 'about':
@@ -79,7 +79,7 @@ export function hear(view: ClusterView, message: PageMessage, nowMs: number): Cl
   }
 }
 
-/** Every node that is named gets a place. Nodes that are no longer members lose theirs. */
+/** Updates the list of nodes from the message: adds new members and removes former ones. */
 function hearAbout(view: ClusterView, about: About, nowMs: number): ClusterView {
   const known = new Map(view.nodes.map((node) => [node.id, node]));
   const nodes = about.members.map(({ id, role }): NodeView => {
@@ -91,7 +91,7 @@ function hearAbout(view: ClusterView, about: About, nowMs: number): ClusterView 
     link: 'open',
     heardAtMs: nowMs,
     about,
-    // A process that was started again has another clock.
+    // The clock estimate is reset when the process restarts.
     clock: clockFrom(node.about?.pid === about.pid ? node.clock : UNKNOWN_CLOCK, about.atMs, nowMs),
   }));
 }
@@ -109,19 +109,19 @@ const newNode = (id: string): NodeView => ({
 const sorted = (nodes: readonly NodeView[]): readonly NodeView[] =>
   [...nodes].sort((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }));
 
-/** A node with a broken stream may not be known yet, if no stream has named the members. */
+/** Adds an unknown node if no stream has listed the members yet, so that its broken stream can be shown. */
 const withPlaceFor = (view: ClusterView, id: string): ClusterView =>
   view.nodes.some((node) => node.id === id || node.about !== null)
     ? view
     : { ...view, nodes: sorted([...view.nodes, newNode(id)]) };
 
-/** A removed node may continue to send. It has no place any more. */
+/** Updates one node. Unknown IDs are ignored, because a removed node may continue to send. */
 const change = (view: ClusterView, id: string, changed: (node: NodeView) => NodeView): ClusterView => ({
   ...view,
   nodes: view.nodes.map((node) => (node.id === id ? changed(node) : node)),
 });
 
-/** A reopened stream begins with events that were sent before. */
+/** Inserts an event in time order. Duplicates are skipped, because a reopened stream repeats earlier events. */
 function withEvent(view: ClusterView, { node: id, seq, atMs, what }: Happened): readonly ClusterEvent[] {
   const node = view.nodes.find((candidate) => candidate.id === id);
   const pid = node?.about?.pid ?? 0;
@@ -144,7 +144,7 @@ type Clock = { readonly behindMs: number } | null;
 
 const UNKNOWN_CLOCK: Clock = null;
 
-/** Clocks that differ by less are treated as the same. On one machine they are, and a busy page receives messages late. */
+/** Smaller clock offsets are ignored. On one machine they only mean that a busy page received messages late. */
 const SAME_MS = 500;
 
 /** The fastest message gives the best estimate of a clock. */
@@ -153,12 +153,12 @@ function clockFrom(before: Clock, sentAtMs: number, heardAtMs: number): Clock {
   return { behindMs: before === null ? behindMs : Math.min(before.behindMs, behindMs) };
 }
 
-/** The same moment on the page's clock. */
+/** Converts a node's timestamp to the page's clock. */
 function pageTimeOf(clock: Clock, atMs: number): number {
   return clock === null || Math.abs(clock.behindMs) < SAME_MS ? atMs : atMs + clock.behindMs;
 }
 
-/** The state of a node, as the page sees it. `silent`: its stream is open, and nothing comes although the page listens. */
+/** The state of a node, as the page sees it. `silent`: the stream is open, but no messages arrive. */
 type Presence = 'opening' | 'starting' | 'up' | 'silent' | 'cut-off' | 'paused' | 'down';
 
 /** Samples come every 100 ms, later on a busy machine. */
@@ -172,21 +172,21 @@ export function presenceOf(view: ClusterView, node: NodeView, nowMs: number): Pr
   if (control?.state === 'ended' || node.link === 'closed') return 'down';
   if (control?.state === 'paused' || control?.state === 'cut-off') return control.state;
   if (node.heardAtMs === null || node.sample === null) return 'opening';
-  // Messages that arrived while the browser was busy are still to be read.
+  // Messages that arrived while the browser was busy may still be queued.
   return nowMs - Math.max(node.heardAtMs, view.listensSinceMs) > SILENT_AFTER_MS ? 'silent' : 'up';
 }
 
-/** What the picture shows of a node. */
+/** A node as the diagram draws it. */
 export interface Actor {
   readonly id: string;
   readonly presence: Presence;
   readonly role: RaftRole | 'starting';
   readonly term: number;
-  /** How much of its election timeout is over, from 0 to 1; null of a leader, and where nothing runs. */
+  /** The elapsed fraction of the election timeout, from 0 to 1; null for a leader or a node that is not running. */
   readonly timer: number | null;
 }
 
-/** The picture as it is now. Pure. */
+/** Returns the current state of each node for the diagram. Pure. */
 export function liveScene(view: ClusterView, nowMs: number): readonly Actor[] {
   return view.nodes.map((node) => {
     const { id, sample } = node;
@@ -200,7 +200,7 @@ export function liveScene(view: ClusterView, nowMs: number): readonly Actor[] {
   });
 }
 
-/** The label of a node: its role, unless something else is more important. */
+/** Returns a node's label: its role if it is up, otherwise its presence. */
 export function stateWord({ presence, role }: Pick<Actor, 'presence' | 'role'>): string {
   switch (presence) {
     case 'down':
@@ -222,25 +222,25 @@ export function stateWord({ presence, role }: Pick<Actor, 'presence' | 'role'>):
   }
 }
 
-/** What a message looks like on its way: a shape for each, so that no colour is needed to tell them apart. */
+/** The shape of an animated message. Each kind has its own shape, so they can be told apart without colour. */
 export type FlightLook = 'heartbeat' | 'entries' | 'answer' | 'request' | 'yes' | 'no';
 
-/** A message, or a few that were sent at once, on its way from one node to another. */
+/** An animated message from one node to another. It may stand for several that were sent together. */
 export interface Flight {
   readonly key: string;
   readonly from: string;
   readonly to: string;
   readonly look: FlightLook;
-  /** Of entries: how many. */
+  /** The number of log entries that it carries. */
   readonly count: number;
   readonly startMs: number;
   readonly endMs: number;
 }
 
-/** Real messages arrive within a millisecond, too fast to be seen. */
+/** Duration of the animation. Real messages arrive within a millisecond, too fast to be seen. */
 const FLIGHT_MS = 600;
 const VOTE_FLIGHT_MS = 900;
-/** How many similar messages are shown. */
+/** The minimum interval between animated messages of one kind from one node to another. */
 const EVERY_MS: Readonly<Record<FlightLook, number>> = {
   heartbeat: 600,
   answer: 600,
@@ -268,7 +268,7 @@ export const VOTE_LOOK: Readonly<Record<VoteMessage, FlightLook>> = {
   refused: 'no',
 };
 
-/** The messages that are to be seen now: a selection, as there may be thousands a second. */
+/** The messages that are being animated. They are a sample, because there may be thousands a second. */
 export class Flights {
   #flights: readonly Flight[] = [];
   readonly #lastMs = new Map<string, number>();

@@ -1,33 +1,33 @@
 import { VOTE_LOOK, type Actor, type Flight, type ClusterEvent } from './cluster-view.ts';
 
-/** A time in which one node led: from the moment it was elected. */
+/** The period in which one node was leader, starting at its election. */
 export interface Reign {
   readonly leader: string;
   readonly term: number;
   readonly fromMs: number;
-  /** When it was last heard, or answered for the last time; null while it leads. */
+  /** When the leader was last heard from; null while it is still the leader. */
   readonly toMs: number | null;
 }
 
-/** How one leader followed another. */
+/** One change of leader. */
 export interface Failover {
   readonly old: { readonly leader: string; readonly term: number };
   readonly leader: string;
   readonly term: number;
-  /** Until then the old leader could acknowledge what it was sent; from `answersMs` on the new one can. */
+  /** The last time at which the old leader could acknowledge commands. The new one can from `answersMs` on. */
   readonly lastHeardMs: number;
-  /** How `lastHeardMs` is known, as the streams may have had no readers at that moment. */
+  /** The evidence for `lastHeardMs`. It varies, because the streams may have had no readers at that moment. */
   readonly startsWith: 'last-message' | 'broken-connection' | 'first-doubt';
   readonly answersMs: number | null;
   /** `planned`: leadership was handed over. */
   readonly cause: 'died' | 'silent' | 'planned';
-  /** All that happened meanwhile, the oldest first. */
+  /** The events during the failover, oldest first. */
   readonly events: readonly ClusterEvent[];
 }
 
-/** Two nodes may last hear a leader at different times, but these differ by no more than this. */
+/** The most by which two nodes can differ in when they last heard from a leader. */
 const BEFORE_DOUBT_MS = 3_000;
-/** What belongs to a failover, and comes after its end: the last votes, and who follows. */
+/** Events up to this long after a failover still belong to it, such as the last votes and new followers. */
 const AFTERMATH_MS = 100;
 
 type RoleChange = ClusterEvent & { readonly what: Extract<ClusterEvent['what'], { kind: 'role' }> };
@@ -39,7 +39,7 @@ function electionsIn(events: readonly ClusterEvent[]): readonly RoleChange[] {
   return won.filter(({ what }, place) => won.findIndex((other) => other.what.term === what.term) === place);
 }
 
-/** All changes of the leader that the page knows from their beginning, the oldest first. Pure. */
+/** Returns the leader changes that the page has seen from their start, oldest first. Pure. */
 export function failoversIn(events: readonly ClusterEvent[]): readonly Failover[] {
   const elections = electionsIn(events);
   return elections.slice(1).map((won, place) => failoverTo(won, elections[place] ?? won, events));
@@ -49,7 +49,7 @@ function failoverTo(won: RoleChange, old: RoleChange, events: readonly ClusterEv
   const { term } = won.what;
   const between = events.filter(({ atMs }) => atMs > old.atMs && atMs <= won.atMs);
   const roles = between.filter(isRole);
-  // The new leader's own steps, from when it last followed the old one.
+  // The new leader's role changes since it last followed the old one.
   const followed = roles.findLastIndex(({ node, what }) => node === won.node && what.leader === old.node);
   const road = roles.slice(followed + 1).filter(({ node }) => node === won.node);
   const doubtMs = doubtIn(roles, old.node) ?? road[0]?.atMs ?? won.atMs;
@@ -60,7 +60,7 @@ function failoverTo(won: RoleChange, old: RoleChange, events: readonly ClusterEv
   );
   const broken = between.find(
     ({ node, what, atMs }) =>
-      // One that leads again had lost the others.
+      // If the old leader was re-elected, look for its own lost connections.
       (old.node === won.node
         ? node === old.node
         : node !== old.node && what.kind === 'peer' && what.peer === old.node) &&
@@ -86,8 +86,8 @@ function failoverTo(won: RoleChange, old: RoleChange, events: readonly ClusterEv
 }
 
 /**
- * When the old leader was first given up, by the nodes that followed it longest. Nodes that were cut off earlier, or started later, do not count. undefined:
- * no node had followed it.
+ * Returns when the first node stopped following the old leader; undefined if no node had followed it. Only the nodes that followed it longest count,
+ * not those that were cut off earlier or started later.
  */
 function doubtIn(roles: readonly RoleChange[], old: string): number | undefined {
   const nodes = new Set(roles.map(({ node }) => node).filter((node) => node !== old));
@@ -103,7 +103,7 @@ function doubtIn(roles: readonly RoleChange[], old: string): number | undefined 
     : Math.min(...given.filter((atMs) => atMs > lastMs - BEFORE_DOUBT_MS));
 }
 
-/** Who led when. Pure. */
+/** Returns the period of each leader. Pure. */
 export function reignsIn(events: readonly ClusterEvent[]): readonly Reign[] {
   const failovers = failoversIn(events);
   return electionsIn(events).map(({ node, what, atMs }, place) => ({
@@ -114,13 +114,13 @@ export function reignsIn(events: readonly ClusterEvent[]): readonly Reign[] {
   }));
 }
 
-/** A line of the story of a failover, in the words of the Raft paper. */
+/** One line in the explanation of a failover, in the terms of the Raft paper. */
 interface Step {
-  /** Since the old leader was last heard. */
+  /** Time since the old leader was last heard from. */
   readonly afterMs: number;
   readonly node: string;
   readonly text: string;
-  /** Where the rule stands. */
+  /** The section of the paper or dissertation that has the rule. */
   readonly source: string;
 }
 
@@ -178,7 +178,7 @@ function wordsFor(
         };
       return null;
     case 'peer':
-      // Without them there was no majority.
+      // Reconnections are listed, because there was no majority without them.
       return what.what === 'connected'
         ? { text: `${[node, what.peer].sort().join(' and ')} reach each other again`, source: '' }
         : null;
@@ -192,13 +192,13 @@ function wordsFor(
   }
 }
 
-/** A failover takes a fraction of a second: the replay shows it in so many. */
+/** The duration of a replay. The real failover takes a fraction of a second. */
 const PLAYS_MS = 9_000;
 const BEFORE_MS = 800;
 const AFTER_MS = 1_500;
 const FLIGHT_MS = 900;
 
-/** A failover that is shown again, slowly. */
+/** A slow-motion replay of a failover. */
 export interface Replay {
   readonly failover: Failover;
   readonly startedAtMs: number;
@@ -207,10 +207,10 @@ export interface Replay {
 const lastsMs = ({ lastHeardMs, events }: Failover): number =>
   Math.max(1, (events.at(-1)?.atMs ?? lastHeardMs) - lastHeardMs);
 
-/** How many times slower than it was. */
+/** The replay's slowdown factor. */
 export const slownessOf = (failover: Failover): number => PLAYS_MS / lastsMs(failover);
 
-/** When something that happened is seen. */
+/** Converts an event's time to the time at which the replay shows it. */
 function seenAtMs({ failover, startedAtMs }: Replay, atMs: number): number {
   return startedAtMs + BEFORE_MS + (atMs - failover.lastHeardMs) * slownessOf(failover);
 }
@@ -218,7 +218,7 @@ function seenAtMs({ failover, startedAtMs }: Replay, atMs: number): number {
 export const isOver = ({ startedAtMs }: Replay, nowMs: number): boolean =>
   nowMs > startedAtMs + BEFORE_MS + PLAYS_MS + AFTER_MS;
 
-/** The picture at a moment of the replay: roles as they were then. Pure. */
+/** Returns the state of each node at a moment of the replay. Pure. */
 export function replayScene(replay: Replay, nodes: readonly string[], nowMs: number): readonly Actor[] {
   const { old, events, cause, term } = replay.failover;
   const happened = events.filter(({ atMs }) => seenAtMs(replay, atMs) <= nowMs);
@@ -240,7 +240,7 @@ export function replayScene(replay: Replay, nodes: readonly string[], nowMs: num
   });
 }
 
-/** The votes on their way at a moment of the replay. Pure. */
+/** Returns the vote messages in flight at a moment of the replay. Pure. */
 export function replayFlights(replay: Replay, nowMs: number): readonly Flight[] {
   return replay.failover.events.flatMap(({ key, node, atMs, what }) => {
     const startMs = seenAtMs(replay, atMs);

@@ -1,21 +1,24 @@
 import { judgeCopies, lackingText, type Copies } from '../../../transport/http/stream-message.ts';
 import { presenceOf, wordsOfMs, type ClusterView, type NodeView } from './cluster-view.ts';
 
-/** The cluster in one sentence. */
+/** A one-sentence summary of the cluster's health. */
 export interface Verdict {
-  /** `unheard`: too few nodes can be heard, but the browser may be the problem. */
+  /** `unheard`: too few nodes respond, but the browser may be the problem. */
   readonly kind: 'opening' | 'starting' | 'led' | 'electing' | 'no-quorum' | 'unheard';
   readonly text: string;
   /** The leader, if it has a majority; else null. */
   readonly leader: string | null;
   readonly term: number;
-  /** How many more nodes can be lost before the chat stops, or a file is lost with them. */
+  /** How many more nodes can fail without stopping the chat or losing a file. */
   readonly spare: number;
 }
 
 const quorumOf = (voters: number): number => Math.floor(voters / 2) + 1;
 
-/** @param ledAtMs when there was a leader last; null if the page has seen none. */
+/**
+ * Summarizes the cluster's health.
+ * @param ledAtMs when there last was a leader; null if the page has seen none.
+ */
 export function judge(view: ClusterView, ledAtMs: number | null, nowMs: number): Verdict {
   const voters = view.nodes.filter(({ member }) => member === 'voter');
   const up = voters.filter((node) => presenceOf(view, node, nowMs) === 'up');
@@ -61,7 +64,7 @@ export function judge(view: ClusterView, ledAtMs: number | null, nowMs: number):
 export const withoutDuration = ({ text }: Verdict): string =>
   text.replace(/(,| for) [\d.]+ (ms|s|min|h)(?=$|[:.])/, '');
 
-/** Learners have files, too. */
+/** Checks the copies of uploaded files on the nodes that are up. Learners count, because they store files too. */
 const copiesAmong = (view: ClusterView, nowMs: number): Copies =>
   judgeCopies(
     view.nodes.flatMap((node) =>
@@ -71,7 +74,7 @@ const copiesAmong = (view: ClusterView, nowMs: number): Copies =>
     ),
   );
 
-/** Why the page cannot tell whether there is a majority; null: it can. */
+/** Returns why the page cannot determine whether there is a majority, or null if it can. */
 function whyUnheard(
   view: ClusterView,
   voters: readonly NodeView[],
@@ -89,7 +92,7 @@ function whyUnheard(
   return are('down').length === voters.length && !isKnown ? 'no node can be reached from this browser' : null;
 }
 
-/** Of several nodes that claim to lead, the one with the highest term. The others do not know about it yet. */
+/** Returns the leader with the highest term. Any other node that claims to lead has not seen that term yet. */
 function leaderAmong(up: readonly NodeView[]): NodeView | null {
   const leaders = up.filter(({ sample }) => sample?.role === 'leader');
   return [...leaders].sort((a, b) => (b.sample?.term ?? 0) - (a.sample?.term ?? 0))[0] ?? null;
@@ -104,13 +107,13 @@ function follows({ sample }: NodeView, leader: NodeView): boolean {
   );
 }
 
-/** The steps of the tutorial. Each is done as soon as it has happened, in any way. */
+/** The steps of the tutorial. A step is complete once its outcome occurs, whatever caused it. */
 export type GuideStage = 'kill' | 'cut-off' | 'bring-back' | 'bring-all-back' | 'done';
 
 const isWhole = ({ controls }: ClusterView, { kind }: Verdict): boolean =>
   kind === 'led' && controls?.every(({ state }) => state === 'running') === true;
 
-/** Pure. */
+/** Advances the tutorial if the current step is complete. Pure. */
 export function stageAfter(stage: GuideStage, view: ClusterView, verdict: Verdict): GuideStage {
   const { controls } = view;
   if (controls === null) return stage;
@@ -132,7 +135,7 @@ export function stageAfter(stage: GuideStage, view: ClusterView, verdict: Verdic
   }
 }
 
-/** The sentence for it; null: there are no buttons, or nothing can be done at this moment. Pure. */
+/** Returns the instruction for a tutorial step; null if there are no buttons or fewer than three voters. Pure. */
 export function guideText(
   stage: GuideStage,
   { nodes, controls }: ClusterView,
@@ -140,7 +143,7 @@ export function guideText(
 ): string | null {
   const voters = nodes.filter(({ member }) => member === 'voter').length;
   if (controls === null || voters < 3) return null;
-  // The line keeps its place meanwhile.
+  // A placeholder keeps the layout stable during an election.
   if (leader === null && (stage === 'kill' || stage === 'cut-off')) return 'The nodes are electing a leader…';
   const majority = `${Math.floor(voters / 2) + 1} of ${voters}`;
   switch (stage) {

@@ -54,12 +54,12 @@ interface ChartProps {
 }
 
 const HEIGHT = 130;
-/** Of the lines, in their order; `theme.css` has no colours for charts. */
+/** The colours of the lines, in order. They are not in `theme.css`. */
 const COLOURS = ['--line-0', '--line-1', '--line-2', '--line-3', '--line-4', '--line-5', '--line-6'];
-/** Lines are told apart without colours, too. */
+/** Dash patterns, so that lines can be told apart without colour. */
 const DASHES = [[], [6, 3], [2, 3], [10, 3, 2, 3], [], [6, 3], [2, 3]];
 
-/** A chart of the last minutes. Its newest values stand beside the title, for those who do not see the lines. */
+/** A chart of the last minutes. The newest values are also shown as text, for users who cannot see the lines. */
 function Chart({ title, unit, seconds, lines }: ChartProps): JSX.Element {
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<UPlot | null>(null);
@@ -119,7 +119,7 @@ function Chart({ title, unit, seconds, lines }: ChartProps): JSX.Element {
   );
 }
 
-/** The places of values that no line leads to. */
+/** Returns the indexes of values without a neighbour, which a line would not show. */
 function lonely(values: ArrayLike<number | null | undefined>): number[] {
   return Array.from(values).flatMap((value, at) =>
     typeof value === 'number' && typeof values[at - 1] !== 'number' && typeof values[at + 1] !== 'number'
@@ -158,7 +158,7 @@ function optionsFor(element: HTMLElement, names: readonly string[]): UPlot.Optio
       {
         ...axis,
         size: 24,
-        // The scale is as long as its span.
+        // The scale's range equals one of the spans, so this finds that span's marks.
         splits: (_plot, _axis, first, last) => spanFor(last - first).marks.map((mark) => last - mark),
         values: (plot, splits) =>
           splits.map((at) => markWords(Math.round((plot.scales['x']?.max ?? at) - at))),
@@ -178,12 +178,12 @@ function optionsFor(element: HTMLElement, names: readonly string[]): UPlot.Optio
   };
 }
 
-/** Of the whole width: a bar that is narrower has no room for its words. */
+/** The minimum width of a bar with a label, as a fraction of the lane. */
 const ROOM_FOR_WORDS = 0.08;
 
 interface TimelineProps {
   readonly view: ClusterView;
-  /** Until then the last leader has led; null if it leads now. */
+  /** When the last leader stopped leading; null if it still leads. */
   readonly endedAtMs: number | null;
   readonly nowMs: number;
 }
@@ -284,7 +284,7 @@ function Lane({ name, kind, bars, nowMs, spanMs }: LaneProps): JSX.Element {
 const SHOWN = 20;
 const TERM_COLOURS = 6;
 
-/** The end of each node's log, one below the other: a column is an index, a colour a term. What is not committed has a dashed edge. */
+/** Shows the tail of each node's log as a row. A column is an index, and a colour is a term. Uncommitted entries have a dashed border. */
 export function LogEnds({ view }: { readonly view: ClusterView }): JSX.Element {
   const last = Math.max(0, ...view.nodes.map(({ sample }) => sample?.lastIndex ?? 0));
   const first = Math.max(1, last - SHOWN + 1);
@@ -323,10 +323,10 @@ function Cell({ node: { sample }, index }: { readonly node: NodeView; readonly i
   );
 }
 
-/** How far back the pictures reach: as far as there is something to see, and no further. */
+/** The time range of a chart or the timeline. */
 export interface Span {
   readonly seconds: number;
-  /** Where the axis has its marks: so many seconds ago, the longest first. */
+  /** The axis ticks, in seconds ago, oldest first. */
   readonly marks: readonly number[];
 }
 
@@ -337,7 +337,10 @@ const SPANS: readonly Span[] = [
   LONGEST,
 ];
 
-/** @param knownForS since when anything is known, in seconds. */
+/**
+ * Returns the shortest span that covers the data, or else the longest one.
+ * @param knownForS the age of the oldest data, in seconds.
+ */
 const spanFor = (knownForS: number): Span => SPANS.find(({ seconds }) => knownForS <= seconds) ?? LONGEST;
 
 /** `−30 s`, `−2 min` */

@@ -12,13 +12,13 @@ interface FailoversProps {
   readonly playing: number | null;
   /** The present outage, if there is no leader. */
   readonly outage: JSX.Element | null;
-  /** The page of `conclave replay` as `conclave up` serves it; null on the page of a node, which serves its own. */
+  /** The URL of the `conclave replay` page that `conclave up` serves; null on a node's page, which links to its own. */
   readonly stepsUrl: string | null;
-  /** null: back to the present. */
+  /** Starts a replay. null returns to the live view. */
   readonly onReplay: (failover: Failover | null) => void;
 }
 
-/** The last change of the leader in full, and those before it in a line each. */
+/** Shows the latest failover in full, and earlier ones in one line each. */
 export function Failovers(props: FailoversProps): JSX.Element {
   const { failovers, playing, outage, stepsUrl, onReplay } = props;
   const shown = [...failovers].sort((a, b) => b.term - a.term).slice(0, SHOWN);
@@ -68,11 +68,11 @@ interface FailoverCardProps {
   readonly failover: Failover;
   readonly playing: boolean;
   readonly stepsUrl: string | null;
-  /** Begins the replay, or ends it. */
+  /** Starts or stops the replay. */
   readonly onReplay: () => void;
 }
 
-/** A change of leaders: how long no client was answered, and what happened meanwhile. */
+/** Shows how long clients got no response during a failover, and the steps of the election. */
 function FailoverCard({ failover, playing, stepsUrl, onReplay }: FailoverCardProps): JSX.Element {
   const { lastHeardMs, answersMs } = failover;
   return (

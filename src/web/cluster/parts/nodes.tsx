@@ -77,7 +77,7 @@ interface NodeButtonsProps {
   readonly buttons: Buttons;
 }
 
-/** What can be done to a node now. */
+/** The buttons for the actions that the node's current state allows. */
 function NodeButtons({ node, controlled, buttons }: NodeButtonsProps): JSX.Element {
   const [trouble, setTrouble] = useState<string | null>(null);
   // `up` can neither block nor stop processes that it has not started.
@@ -107,17 +107,17 @@ function NodeButtons({ node, controlled, buttons }: NodeButtonsProps): JSX.Eleme
   );
 }
 
-/** Sends the press of a button to `conclave up`. */
+/** Sends button presses to `conclave up`. */
 export interface Buttons {
   /** The address of the page that shows the last election step by step. */
   readonly replay: string;
-  /** @returns a sentence if nothing was done. */
+  /** @returns an error message, or null on success. */
   press(node: string, action: ControlAction): Promise<string | null>;
 }
 
 const KEY = 'conclave-session';
 
-/** Exchanges the token in the link for a session of this page, which a reload keeps. `null`: this page has no buttons. */
+/** Exchanges the token in the URL for a session that survives a reload. Returns null if this page has no buttons. */
 export async function openButtons(): Promise<Buttons | 'link-was-used' | null> {
   const token = location.hash.slice(1);
   if (token !== '') {
@@ -157,7 +157,7 @@ interface FactsTableProps {
   readonly nowMs: number;
 }
 
-/** Everything that the cards and the picture say, as a table. */
+/** The contents of the cards and the diagram, as a table. */
 export function FactsTable({ view, actors, nowMs }: FactsTableProps): JSX.Element {
   const names = view.nodes[0] === undefined ? [] : factsOf(view.nodes[0], nowMs).map(({ name }) => name);
   return (
@@ -199,10 +199,10 @@ export interface Fact {
   readonly value: string;
 }
 
-/** Shorter times change constantly and mean nothing. */
+/** Shorter times are shown as "now", because they change constantly and mean nothing. */
 const AT_ONCE_MS = 200;
 
-/** The same facts in the same order for every node. Pure. */
+/** Returns a node's facts, in an order that is the same for every node. Pure. */
 function factsOf(node: NodeView, nowMs: number): readonly Fact[] {
   const { sample } = node;
   const count = (value: number | null | undefined): string =>
@@ -220,7 +220,7 @@ function factsOf(node: NodeView, nowMs: number): readonly Fact[] {
   ];
 }
 
-/** For a follower, when it last heard its leader; for a leader, when it last heard any follower; for a silent node, when the page last heard it. */
+/** Formats the time since a follower heard from its leader, or a leader from any follower. For a silent node, uses its last message to the page. */
 function lastContact({ sample, heardAtMs }: NodeView, nowMs: number): string {
   if (sample === null || heardAtMs === null) return '–';
   const sinceMs = nowMs - heardAtMs;
@@ -250,7 +250,7 @@ export function TermsList(): JSX.Element {
   );
 }
 
-/** The words of the field that the page uses, in the order in which one meets them. */
+/** The Raft terms that the page uses, in the order in which a reader meets them. */
 const TERMS: readonly (readonly [word: string, meaning: string])[] = [
   ['Leader', 'The node that accepts new entries and replicates them to the others.'],
   ['Follower', 'A node that replicates the leader’s log and votes.'],
@@ -269,5 +269,5 @@ const TERMS: readonly (readonly [word: string, meaning: string])[] = [
   ['Learner', 'A new node that replicates the log but does not vote yet.'],
 ];
 
-/** What one of them means. */
+/** Looks up a term in the glossary. */
 const meaningOf = (word: string): string | undefined => TERMS.find(([one]) => one === word)?.[1];

@@ -71,7 +71,7 @@ interface FlightLayerProps {
   readonly flightsAt: (nowMs: number) => readonly Flight[];
 }
 
-/** The messages on their way. Hidden for users who prefer reduced motion, as the cards have the same facts. */
+/** Animates the messages in flight. Hidden for users who prefer reduced motion, as the cards have the same facts. */
 function FlightLayer({ places, actors, flightsAt }: FlightLayerProps): JSX.Element {
   const nowMs = useFrames();
   if (nowMs === null) return <g />;
@@ -102,7 +102,7 @@ function FlightLayer({ places, actors, flightsAt }: FlightLayerProps): JSX.Eleme
   );
 }
 
-/** The same shapes are in the legend. */
+/** The shape of a message, in the diagram and in the legend. */
 function Shape({ look }: { readonly look: FlightLook }): JSX.Element {
   switch (look) {
     case 'heartbeat':
@@ -122,7 +122,7 @@ function Shape({ look }: { readonly look: FlightLook }): JSX.Element {
   }
 }
 
-/** The moment of each frame; null for those who prefer less motion. */
+/** Returns the time of the current animation frame; null if the user prefers reduced motion. */
 function useFrames(): number | null {
   const [nowMs, setNowMs] = useState<number | null>(null);
   useEffect(() => {
@@ -163,7 +163,7 @@ export function Legend(): JSX.Element {
   );
 }
 
-/** Where things are in the picture, in its own units. */
+/** A position in the diagram, in SVG units. */
 interface Point {
   readonly x: number;
   readonly y: number;
@@ -172,12 +172,12 @@ interface Point {
 const WIDTH = 640;
 const HEIGHT = 430;
 const NODE_RADIUS = 49;
-/** Of the arc around a node. */
+/** The radius of the election timer's arc around a node. */
 const TIMER_RADIUS = 60;
 
 const MIDDLE: Point = { x: WIDTH / 2, y: HEIGHT / 2 };
 
-/** The place of one of so many nodes: on an ellipse, the first at the top. An odd number sits a little lower, to be in the middle. */
+/** Returns the position of node number `place` among `of` nodes. They lie on an ellipse, the first at the top. Three nodes are shifted down to look centred. */
 function placeOf(place: number, of: number): Point {
   if (of === 1) return MIDDLE;
   const angle = (2 * Math.PI * place) / of - Math.PI / 2;
@@ -187,7 +187,7 @@ function placeOf(place: number, of: number): Point {
   return { x: MIDDLE.x + across * Math.cos(angle), y: MIDDLE.y + lift + up * Math.sin(angle) };
 }
 
-/** A point on the way between two nodes, from the edge of one to the edge of the other; messages keep to their right. */
+/** Returns the point at fraction `share` of the path between the edges of two nodes. It is offset to the right, so that opposite messages do not overlap. */
 function onTheWay(from: Point, to: Point, share: number): Point {
   const [dx, dy] = [to.x - from.x, to.y - from.y];
   const length = Math.hypot(dx, dy);
@@ -198,7 +198,7 @@ function onTheWay(from: Point, to: Point, share: number): Point {
   return { x: from.x + ux * far - uy * aside, y: from.y + uy * far + ux * aside };
 }
 
-/** An arc from the top, clockwise, around a centre: the `d` of a path. */
+/** Returns the SVG path data of an arc that runs clockwise from the top. */
 function arc({ x, y }: Point, radius: number, share: number): string {
   const part = Math.min(Math.max(share, 0), 0.9999);
   const angle = 2 * Math.PI * part - Math.PI / 2;

@@ -1,19 +1,19 @@
-/** `CLOSED` of both kinds of connections, whatever the page compares it with. */
+/** The values of `WebSocket.CLOSED` and `EventSource.CLOSED`. */
 const OVER = { socket: 3, events: 2 } as const;
 
-/** Connects for the page to nodes that it does not know from its start; null while there are none. */
+/** Relays connections to nodes that were added after the page loaded; null while there are none. */
 let worker: Worker | null = null;
-/** Those that the worker may connect to. */
+/** The node URLs that the worker may connect to. */
 let reached: ReadonlySet<string> = new Set();
 
-/** Learns where the nodes are now. New ones can be reached from then on, also when the server of this page is gone. */
+/** Refreshes the list of nodes. New nodes are reachable from then on, even if the node that served this page goes down. */
 export async function learnNodes(): Promise<void> {
   await askForNodes();
   const urls = siteNodes().map(({ url }) => url);
   if (urls.every((url) => isAllowed(url) || reached.has(url))) return;
   reached = new Set(urls);
   worker = new Worker(ownScript('/connections.js'), { type: 'module' });
-  // It could not be loaded. The next call tries again.
+  // If the worker fails to load, the next call tries again.
   worker.addEventListener('error', () => {
     reached = new Set();
   });
@@ -27,13 +27,13 @@ export const openSocket = (url: string): WebSocket =>
 export const openEvents = (url: string): EventSource =>
   isAllowed(url) ? new EventSource(url) : (relayed({ kind: 'events', url }) as unknown as EventSource);
 
-/** Whether the policy that this page came with names the node. */
+/** Whether the page's Content Security Policy allows a direct connection to this URL. */
 function isAllowed(url: string): boolean {
   const { origin } = new URL(url, location.href);
   return origin === location.origin || firstNodes().some((node) => new URL(node.url).origin === origin);
 }
 
-/** A connection of the worker: to the page it looks like one of its own. */
+/** Opens a connection through the worker. The result imitates a WebSocket or an EventSource. */
 function relayed(opening: Opening): EventTarget {
   const { port1: port, port2 } = new MessageChannel();
   const connection = Object.assign(new EventTarget(), {
@@ -58,24 +58,24 @@ function relayed(opening: Opening): EventTarget {
   return connection;
 }
 
-/** What the page asks of the worker, with a port for the connection. */
+/** The page's request to the worker to open a connection. It is sent with a message port. */
 export interface Opening {
   readonly kind: 'socket' | 'events';
   readonly url: string;
 }
 
-/** What happened to a connection of the worker. */
+/** An event of a connection, relayed by the worker. */
 export interface Happened {
   readonly type: 'open' | 'message' | 'error' | 'close';
-  /** Of a message. */
+  /** The payload of a message event; otherwise null. */
   readonly data: string | null;
   readonly readyState: number;
 }
 
-/** What the page wants of it: a text is sent, and null closes it. */
+/** A command for a relayed connection. A string is sent, and null closes the connection. */
 export type Wanted = string | null;
 
-/** Where a browser reaches a node: `http://127.0.0.1:8001`. */
+/** A node and its URL for browsers, such as `http://127.0.0.1:8001`. */
 export interface SiteNode {
   readonly id: string;
   readonly url: string;
@@ -83,27 +83,27 @@ export interface SiteNode {
 
 const TIMEOUT_MS = 3_000;
 
-/** A newer list from the nodes; null: none. */
+/** The most recently fetched list of nodes; null before the first one. */
 let learned: readonly SiteNode[] | null = null;
 
-/** All nodes of the cluster. The one that served this page may be the next to die, so the page has them from the start. */
+/** Returns all nodes of the cluster. The page embeds the list, because the node that served it may fail at any time. */
 export const siteNodes = (): readonly SiteNode[] => learned ?? firstNodes();
 
-/** Those that the server knew when it sent this page. */
+/** Returns the nodes that were embedded in the page when it was served. */
 function firstNodes(): readonly SiteNode[] {
   const content = document.querySelector('meta[name="conclave-nodes"]')?.getAttribute('content');
   const nodes = content === null || content === undefined ? [] : (JSON.parse(content) as SiteNode[]);
   return nodes.length > 0 ? nodes : [{ id: location.host, url: location.origin }];
 }
 
-/** Asks where the nodes are now. */
+/** Fetches the current list of nodes. */
 async function askForNodes(): Promise<void> {
   learned =
     ((await jsonFromAny('/nodes', (nodes) => (nodes as SiteNode[]).length > 0)) as SiteNode[] | null) ??
     learned;
 }
 
-/** What the first node answers that is up: the server of this page, or else another one. null: none does. */
+/** Fetches JSON from the node that served this page, or else from each other node in turn. Returns null if all fail. */
 export async function jsonFromAny(
   address: string,
   isWanted: (found: unknown) => boolean = () => true,
@@ -114,7 +114,7 @@ export async function jsonFromAny(
       const found: unknown = response.ok ? await response.json() : null;
       if (found !== null && isWanted(found)) return found;
     } catch {
-      // It is gone, or the page may not ask it. Try the next one.
+      // The node is down, or the page's policy blocks it. Try the next one.
     }
   }
   return null;
@@ -124,7 +124,7 @@ interface Policy {
   createScriptURL(url: string): string;
 }
 
-/** The address of one of our scripts, as the type that browsers require: the page's policy only allows trusted ones. */
+/** Returns the URL of one of our scripts as a Trusted Types value, which the page's Content Security Policy requires. */
 export function ownScript(address: '/service-worker.js' | '/connections.js'): string {
   const { trustedTypes } = globalThis as {
     trustedTypes?: { createPolicy(name: string, rules: Policy): Policy };

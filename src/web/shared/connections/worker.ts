@@ -3,8 +3,8 @@ import type { Happened, Opening, Wanted } from './open-connection.ts';
 const TYPES = ['open', 'message', 'error', 'close'] as const;
 
 /*
- * Connects to nodes that the page may not connect to because they are newer than it: a page keeps the policy that it came with, and this script comes with
- * one of its own. See `open-connection.ts`.
+ * Relays connections to nodes that were added after the page loaded. The page's Content Security Policy is fixed at load time and blocks them, but
+ * this worker is served with a current policy of its own. See `open-connection.ts`.
  */
 addEventListener('message', ({ data: { kind, url }, ports: [port] }: MessageEvent<Opening>) => {
   if (port === undefined) return;
