@@ -84,6 +84,8 @@ const BUGS_OF_THEME: Readonly<Record<string, readonly string[]>> = {
     'old-password-good-after-reset',
     'ban-forgotten-by-snapshots',
     'people-brought-twice',
+    'late-lines-come-twice',
+    'revocation-keeps-the-owner',
     'unfinished-import-stays',
     'webhook-outlives-its-import',
     'rests-up-to-the-first-absent',
