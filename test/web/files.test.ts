@@ -48,6 +48,9 @@ describe.skipIf(chromium === null)('files on the page (left out where no Chromiu
     ]);
     await cleo.page.getByText('Many browsers can’t show this format').waitFor();
     await cleo.page.keyboard.press('Enter');
+    // The photo is drawn anew when the other files join it.
+    const sound = cleo.page.locator('.tiles audio');
+    await sound.waitFor();
     const picture = cleo.page.locator('.picture img');
     await until('the photo is there', async () => (await picture.count()) === 1 && isLoaded(picture));
     const { width, height } = (await picture.boundingBox()) ?? { width: 0, height: 0 };
@@ -58,8 +61,6 @@ describe.skipIf(chromium === null)('files on the page (left out where no Chromiu
     expect(sent).toContain('Exif');
     expect(sent).not.toContain(LATITUDE);
 
-    const sound = cleo.page.locator('audio');
-    await sound.waitFor();
     const place = await sound.evaluate(async (it) => {
       if (!(it instanceof HTMLMediaElement)) return null;
       const sought = new Promise((resolve) => it.addEventListener('seeked', resolve, { once: true }));
