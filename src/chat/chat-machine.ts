@@ -43,15 +43,15 @@ import { currentClient, touchReaders } from './state/presence.ts';
 import { accountWithId } from './state/people.ts';
 
 interface ChatMachineOptions {
-  /** Every version of the rules, the first one first. */
+  /** Every version of the rules, oldest first. */
   readonly rules?: readonly Rules[];
   /** Holds old messages. Without it, all stay in memory. */
   readonly cold?: ColdStore | null;
 }
 
 /**
- * The chat as a deterministic machine: committed commands in, the same state and results out on every replica. A
- * command is decided (reading only), then its changes are carried out (which cannot fail).
+ * The chat as a deterministic state machine. The same committed commands produce the same state and results on every replica. A command is first
+ * decided, which only reads the state. Then its changes are carried out, which cannot fail.
  */
 export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   readonly #rules: readonly Rules[];
@@ -60,7 +60,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   #conversations: ConversationViews | null = null;
   #outside: OutsideViews | null = null;
   #lastSentMs = 0;
-  /** The cluster time at which that message was applied. */
+  /** The cluster time at which the last message was applied. */
   #lastSentAtMs = 0;
 
   constructor({ rules = RULES, cold = null }: ChatMachineOptions = {}) {
@@ -87,12 +87,12 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     this.#state = new Proxy(this.#state, { get: fail, set: fail });
   }
 
-  /** Everything that is stored, as it is now. */
+  /** Views of everything that is currently stored. */
   whole(): WholeViews {
     return new WholeViews(this.#state);
   }
 
-  /** The newest version of the rules that this machine can go by. A node announces this version to the others. */
+  /** The newest version of the rules that this machine supports. A node announces this version to the others. */
   get newestBehaviour(): number {
     return this.#rules.length;
   }
@@ -103,22 +103,22 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   /**
-   * The wall-clock time at this cluster time, no earlier than that of the last message; null if there is no message. Only used to tell people how old a state
-   * is.
+   * The wall-clock time at this cluster time, no earlier than that of the last message; null if there is no message. Only used to report the age of a
+   * state.
    */
   wallTimeAt(clusterTimeMs: number): number | null {
     const newestMs = this.#newestTimeMs();
     if (newestMs === null) return null;
     const { offsetMs } = this.#state.conversations;
-    // Cluster time stands still while the cluster is down; the nodes' clocks go on, and say so afterwards.
+    // Cluster time stops while the cluster is down. The nodes' clocks continue, and their reported offsets then include the gap.
     if (offsetMs !== 0) return Math.max(newestMs, Math.floor(clusterTimeMs + offsetMs));
     const sinceLastMs = this.#lastSentMs === 0 ? 0 : this.#lastSentMs + clusterTimeMs - this.#lastSentAtMs;
     return Math.max(newestMs, sinceLastMs);
   }
 
   /**
-   * Forgets all clients that number their commands: they are told so, and nothing that they send again is executed. For a restored backup, which may lack
-   * commands that were answered. Call it only on a state outside any cluster, or replicas would differ.
+   * Expires all clients that number their commands, so that their resent commands are rejected as `expired`. For a restored backup, which may lack
+   * commands that were acknowledged. Call it only on a state outside any cluster, or replicas would differ.
    */
   expireClients(): void {
     const clients = [...this.#state.clients.values()].sort((a, b) => a.lastUse - b.lastUse);
@@ -127,16 +127,16 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   /**
-   * Skips this many message numbers. For a restored backup: devices may know numbers that were given out after it was saved, and would take new messages for
-   * old ones. Call it only outside any cluster, like `expireClients`.
+   * Skips this many message numbers. For a restored backup, because devices may hold numbers that were assigned after it was saved, and would mistake
+   * new messages for old ones. Call it only outside any cluster, like `expireClients`.
    */
   skipMessageNumbers(count: number): void {
     this.#state.messages.skip(count);
   }
 
   /**
-   * Sends no push notices and takes no posts of other programs until an operator decides on it. For a restored backup, which may be a rehearsal. Call it only
-   * outside any cluster, like `expireClients`.
+   * Turns off push notifications, webhooks, single sign-on and email until an operator decides. For a restored backup, which may be a rehearsal. Call
+   * it only outside any cluster, like `expireClients`.
    */
   leaveOutsideToOperator(): void {
     leaveToOperator(this.#state);
@@ -151,7 +151,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return this.#state.limits;
   }
 
-  /** The founding bytes are the limits. Bytes that cannot be read leave all limits at nothing: every command that needs room is refused. */
+  /** Sets the limits from the founding entry. If it is unreadable, all limits stay 0, and every command that needs space is refused. */
   genesis(body: Uint8Array): void {
     const limits = decodeGenesis(body);
     if (limits !== null) carryOut(this.#state, { kind: 'set-limits', limits });
@@ -196,7 +196,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     state.presence.settle(state);
   }
 
-  /** A version that is not newer changes nothing. Throws an `UnknownRulesError` for one that this program does not have: the node must stop. */
+  /** Switches to a newer version of the rules, and ignores older ones. Throws an `UnknownRulesError` for an unsupported version; the node must then stop. */
   behaviourChanged(version: number): void {
     if (version <= this.#state.rules) return;
     this.#rulesOf(version);
@@ -253,7 +253,10 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return nodes;
   }
 
-  /** In ascending order. Deliveries and acknowledgements, which the node reported itself, do not touch a connection. */
+  /**
+   * Returns the node's touched connections in ascending order, and clears them. Deliveries and acknowledgements, which the node reported itself, do
+   * not touch a connection.
+   */
   takeTouched(node: NodeId): readonly ConnectionNumber[] {
     touchReaders(this.#state);
     const touched = this.#state.nodes.get(node)?.touched;

@@ -13,7 +13,7 @@ import { limits, type ChatLimits } from './state/records.ts';
 const FORMAT = 1;
 const WITH_REQUEST = 0x80;
 
-/** How a kind of command is written. */
+/** The code and codec of one kind of command. */
 interface Coded {
   readonly code: number;
   readonly codec: Codec<CommandBody>;
@@ -54,10 +54,7 @@ export function commandView({ connection, request, body }: ChatCommand): Uint8Ar
   return writer.view();
 }
 
-/**
- * The command that lies in these bytes, from `start` to before `end`, or null if this version cannot read it. A message's text
- * stays where it is. Never throws.
- */
+/** Decodes the command between `start` and `end` (exclusive). Returns null if this version cannot read it. A message's text is not copied. Never throws. */
 export function decodeCommand(bytes: Uint8Array, start = 0, end = bytes.length): ChatCommand | null {
   try {
     reader.open(bytes, start, end);

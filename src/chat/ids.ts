@@ -1,4 +1,4 @@
-/** Brands of the chat state machine. Each is made in one place, here. */
+/** The branded ID types of the chat state machine. Only the functions here create them. */
 
 export type { NodeId } from '../base/ordered-log.ts';
 
@@ -10,13 +10,13 @@ declare const conversationIndexBrand: unique symbol;
 
 /** An account's creation index, counted from 1. It is never reused, so a new owner of a name is never taken for the old one. */
 export type AccountIndex = number & { readonly [accountIndexBrand]: true };
-/** A message, numbered in the order in which the cluster took them, from 1. */
+/** A message's number, in the order in which the cluster accepted messages, from 1. */
 export type MessageId = number & { readonly [messageIdBrand]: true };
 /** A connection, counted by its node within one incarnation, from 1. */
 export type ConnectionNumber = number & { readonly [connectionNumberBrand]: true };
 /** What is stored of a client's secret `clientId`: the first 32 hex digits of its SHA-256. */
 export type ClientKey = string & { readonly [clientKeyBrand]: true };
-/** A conversation's creation index, rooms and conversations of two alike, from 1. */
+/** A conversation's creation index, from 1. Rooms and direct conversations share one sequence. */
 export type ConversationIndex = number & { readonly [conversationIndexBrand]: true };
 
 export const accountIndex = (n: number): AccountIndex => n as AccountIndex;

@@ -1,12 +1,12 @@
 /**
- * The newest version of the rules that is released. What later ones bring is switched off: the rules do not know it, nodes refuse it, and no help names it.
- * To try it, use `test/support/trial-copy.sh` for a new cluster: what is stored by unreleased rules may be unreadable tomorrow.
+ * The newest released version of the rules. Features of later versions are disabled in the rules, refused by nodes, and absent from the help. To try
+ * them, use `test/support/trial-copy.sh` with a new cluster, because data stored by unreleased rules may become unreadable.
  */
 export const NEWEST = 5;
 
-/** From this version on people can log in with what they have at their company, and get mail. */
+/** From this version on, the cluster supports single sign-on and email. */
 export const VERSION_WITH_LOGINS = 5;
-/** From this version on a cluster takes in what other chats exported. */
+/** From this version on, a cluster can import the exports of other chats. */
 export const VERSION_WITH_IMPORTS = 5;
 /** From this version on the text of history does not count against the memory limit, because nodes keep it on disk. */
 export const VERSION_WITH_HISTORY_ON_DISK = 6;
@@ -16,5 +16,5 @@ export const VERSION_WITH_COMMENTS = 6;
 export const VERSION_WITH_DEPARTURES = 6;
 /** From this version on, the log has the settings that all nodes share. */
 export const VERSION_WITH_SHARED_SETTINGS = 6;
-/** From this version on, a newer export takes away rights, and adds lines behind those that were written here. */
+/** From this version on, importing a newer export can revoke rights, and append lines after those that were written here. */
 export const VERSION_WITH_IMPORT_UPDATES = 6;

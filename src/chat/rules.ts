@@ -16,7 +16,7 @@ import { NEWEST } from './newest-rules.ts';
 import { NO_MAIL, type ChatResult } from './state/result.ts';
 import { heldMail } from './state/message-codec.ts';
 
-/** What commands come to under one version of the rules. Reads only, and is the same on every replica for ever. */
+/** Decides commands under one version of the rules. It only reads the state, and must behave the same on every replica for ever. */
 export type Rules = (state: ChatState, from: ConnectionRef, command: ChatCommand) => Decision;
 
 type Decide = (
@@ -26,7 +26,7 @@ type Decide = (
   body: CommandBody,
 ) => Decision;
 
-/** A program that knows only these rules could not read such a command. */
+/** The decision for a command that a release with only these rules could not read. */
 const UNREADABLE = changeNothing({ kind: 'unreadable' });
 
 /** For tests of a version that is not released yet. */
@@ -42,7 +42,7 @@ export function rulesOfVersion(version: number): Rules {
   return (state, ref, { request, body }) => known.get(body.kind)?.(state, ref, request, body) ?? UNREADABLE;
 }
 
-/** Programs that know only this version cannot read such a command, and remember nothing of it. */
+/** Treats commands that use newer fields as unreadable, and remembers no result, exactly as a release with only this version would. */
 function unlessNewer({ newer }: Command, version: number, decide: Decide): Decide {
   const unknown = newer.filter(({ since }) => since > version);
   return unknown.length === 0
@@ -53,7 +53,7 @@ function unlessNewer({ newer }: Command, version: number, decide: Decide): Decid
 
 type AnyRule = Rule<'account' & 'anyone' & 'connection' & 'node', unknown>;
 
-/** The same rule, but its refusals do not reveal hidden rooms. */
+/** Wraps a rule so that its refusals do not reveal hidden rooms. */
 const discreet =
   (rule: AnyRule): AnyRule =>
   (state, by, body, from) => {
@@ -61,7 +61,7 @@ const discreet =
     return decision.result.kind === 'refused' ? hidingRooms(state, from, body, decision) : decision;
   };
 
-/** The rule, after the checks that all commands of its kind have in common. */
+/** Wraps a rule in the checks that all commands with its kind of caller share. */
 function decideWith({ by, needs }: Command, rule: AnyRule): Decide {
   switch (by) {
     case 'node':
@@ -102,16 +102,16 @@ function decideWith({ by, needs }: Command, rule: AnyRule): Decide {
 export const VERSION_WITH_CONVERSATIONS = 2;
 /** Registration, passwords that change, operators' orders, and a share for each sender. */
 export const VERSION_WITH_PEOPLE = 3;
-/** Display names, reactions, replies, pins, ranks, levels, files, hooks and push notices. */
+/** Display names, reactions, replies, pins, ranks, levels, files, webhooks and push notifications. */
 export const VERSION_WITH_MARGINS = 4;
 
 /**
- * Every version of the rules, the first one first: a replica applies an old entry by the rules of its time. What would come
- * out differently for some command is a new version, added at the end; those before it never change.
+ * Every version of the rules, oldest first. A replica applies an old entry by the rules of its time. Any change to the outcome of a command needs a
+ * new version at the end. Earlier versions never change.
  */
 export const RULES: readonly Rules[] = Array.from({ length: NEWEST }, (_, i) => rulesOfVersion(i + 1));
 
-/** This program cannot go on: it would apply commands by other rules than the replicas that know this version. */
+/** The node must stop, because it would apply commands by other rules than the replicas that support this version. */
 export class UnknownRulesError extends Error {
   override readonly name = 'UnknownRulesError';
   readonly code = 'CHAT_UNKNOWN_RULES';
@@ -179,7 +179,7 @@ function decideOnce(
 const bare = (result: ChatResult): ChatResult =>
   result.kind === 'collected' ? { ...result, messages: NO_MAIL } : result;
 
-/** The result as it was given the first time. */
+/** Rebuilds a remembered result as it was first returned. */
 export function recalled(
   state: ChatState,
   client: Readonly<Client>,

@@ -87,8 +87,8 @@ import { trim, unpin } from './retention.ts';
 import { setClock } from './conversation-tables.ts';
 
 /**
- * What a decision may ask to be changed, and how it is carried out. Cannot fail: a change to something that does not exist does nothing. A new kind of change
- * is a new line here.
+ * Every kind of change that a decision can contain, with the function that applies it. A change cannot fail, and does nothing if its target does not
+ * exist. To add a kind, add an entry here.
  */
 const CHANGES = {
   'set-limits': (state: ChatState, { limits }: Has<{ limits: ChatLimits }>) => {
@@ -96,10 +96,10 @@ const CHANGES = {
   },
   'set-rules': setRules,
 
-  /** The account with the next index. */
+  /** Creates the account with the next index. */
   'create-account': (state: ChatState, it: Has<{ name: string; passwordHash: string | null }>) =>
     createAccount(state, it.name, it.passwordHash),
-  /** What is in flight to the connection that asked for it counts as read. */
+  /** Messages in flight to the requesting connection count as read. */
   'delete-account': (state: ChatState, it: Has<{ account: AccountIndex; by: ConnectionRef }>) =>
     deleteAccount(state, it.account, it.by),
   'begin-departure': (state: ChatState, it: Has<{ account: AccountIndex; name: string }>) =>
@@ -112,17 +112,17 @@ const CHANGES = {
       account.credentialVersion += 1;
     }),
 
-  /** Logs this connection in, or its client. Its own older login and the account's older session have ended before. */
+  /** Logs this connection in, or its client. Its previous login and the account's previous session must have ended. */
   'begin-session': (state: ChatState, it: Has<{ account: AccountIndex; at: ConnectionRef }>) =>
     beginSession(state, it.account, it.at),
-  /** Logs the account out wherever it is logged in. What was pushed there and not delivered goes back to the mailbox. */
+  /** Logs the account out wherever it is logged in. Pushed but undelivered messages return to the mailbox. */
   'end-session': (state: ChatState, it: Has<{ account: AccountIndex; because: LoggedOutBecause }>) =>
     endSession(state, it.account, it.because),
   'end-connection': (state: ChatState, it: Has<{ at: ConnectionRef }>) => endConnection(state, it.at),
 
   /** Stores the next message: in flight to the connection, or in the mailbox. */
   'store-message': (state: ChatState, it: NewMail) => storeMessage(state, it),
-  /** The whole mailbox goes in flight to the connection, by `collect`. */
+  /** Puts the whole mailbox in flight to the connection, marked as `collect`. */
   collect: (state: ChatState, it: Has<{ account: AccountIndex; at: ConnectionRef }>) => {
     state.alterConnection(it.at, () => {});
     flushMailbox(state, it.account, it.at, 'collect');
@@ -130,7 +130,7 @@ const CHANGES = {
   /** The whole mailbox is held for the client under the number of its command. */
   hold: (state: ChatState, it: Has<{ account: AccountIndex; client: ClientKey; number: number }>) =>
     holdMailbox(state, it.account, it.client, it.number),
-  /** What is in flight to the connection up to this ordinal is delivered: all of it, or what went one way. */
+  /** Marks the messages in flight to the connection up to this ordinal as delivered. `by` selects pushed ones, collected ones or both. */
   deliver: (
     state: ChatState,
     it: Has<{ at: ConnectionRef; upTo: number; by: 'push' | 'collect' | 'either' }>,
@@ -147,17 +147,17 @@ const CHANGES = {
   'move-client': (state: ChatState, it: Has<{ client: ClientKey; to: ConnectionRef }>) =>
     moveClient(state, it.client, it.to),
   'forget-client': (state: ChatState, it: Has<{ client: ClientKey }>) => forgetClient(state, it.client),
-  /** The same, except that the cluster remembers that there was such a client, among those that are bound to no account. */
+  /** Like `forget-client`, but the client stays recorded as expired, among the clients that are bound to no account. */
   'expire-client': (state: ChatState, it: Has<{ client: ClientKey }>) => expireClient(state, it.client),
-  /** Never lowers it. Results below it are dropped; what was collected under a number below it is delivered. */
+  /** Never lowers the floor. Drops the results below it, and marks messages collected under a number below it as delivered. */
   'raise-floor': (state: ChatState, it: Has<{ client: ClientKey; floor: number }>) =>
     raiseFloor(state, it.client, it.floor),
   remember: (state: ChatState, it: Has<{ client: ClientKey; number: number; remembered: Remembered }>) =>
     remember(state, it.client, it.number, it.remembered),
-  /** From now on the connection is that of a client that the cluster does not know. */
+  /** Marks the connection as belonging to a client that the cluster does not know. */
   'mark-expired': (state: ChatState, it: Has<{ at: ConnectionRef }>) => markExpired(state, it.at),
 
-  /** The client, which has just been made, is a device. */
+  /** Turns a newly created client into a device. */
   'make-device': (state: ChatState, it: Has<{ client: ClientKey }>) => makeDevice(state, it.client),
   'begin-device-login': (
     state: ChatState,
@@ -165,19 +165,20 @@ const CHANGES = {
   ) => beginDeviceLogin(state, it.client, it.account, it.after),
   'end-device-login': (state: ChatState, it: Has<{ client: ClientKey; because: LoggedOutBecause }>) =>
     endDeviceLogin(state, it.client, it.because),
-  /** The device has received everything of its account up to this message. */
+  /** The device has received all of its account's lines up to this message. */
   receive: (state: ChatState, it: Has<{ client: ClientKey; upTo: MessageId }>) =>
     receive(state, it.client, it.upTo),
 
-  /** A direct message: to the recipient's connection or mailbox, and into the conversation of the two. */
+  /** Sends a direct message to the recipient's connection or mailbox, and adds it to their conversation. */
   tell: (state: ChatState, it: Has<{ to: AccountIndex; line: NewLine; pushTo: ConnectionRef | null }>) =>
     tell(state, it.to, it.line, it.pushTo),
-  /** A line in the conversation of two that is for devices only. */
+  /** Adds a line that only devices receive to a direct conversation. */
   'tell-devices': (state: ChatState, it: Has<{ to: AccountIndex; line: NewLine }>) =>
     tellDevices(state, it.to, it.line),
+  /** Adds a line to a room. */
   say: (state: ChatState, it: Has<{ room: ConversationIndex; line: NewLine }>) =>
     say(state, it.room, it.line),
-  /** Says in a conversation what an operator of the cluster removes there. */
+  /** Adds a line that reports what a cluster operator removes from the conversation. */
   'say-cleared': (state: ChatState, it: Has<{ conversation: ConversationIndex; text: string }>) =>
     sayCleared(state, it.conversation, it.text),
   /** Removes lines that wait in no mailbox, without a trace. */
@@ -194,7 +195,7 @@ const CHANGES = {
   'set-margin': (state: ChatState, { margin }: Has<{ margin: Margin }>) => setMargin(state, margin),
   'set-file-limits': (state: ChatState, { limits }: Has<{ limits: FileLimits }>) =>
     setFileLimits(state, limits),
-  /** The oldest files above the limits go. `sender`: who has just sent one. */
+  /** Removes the oldest files above the limits. `sender` is the account that has just sent one. */
   'thin-files': (state: ChatState, { sender }: Has<{ sender: AccountIndex }>) => thinFiles(state, sender),
   'set-pins': (
     state: ChatState,
@@ -213,14 +214,14 @@ const CHANGES = {
   'set-blocks': (state: ChatState, it: Has<{ account: AccountIndex; blocks: readonly Block[] }>) =>
     setBlocks(state, it.account, it.blocks),
 
-  /** The room with the next index. */
+  /** Creates the room with the next index. */
   'found-room': (state: ChatState, it: Has<{ room: NewRoom }>) => foundRoom(state, it.room),
   /** `null`: removes the account's place. The room ends with its last member. */
   'set-place': (
     state: ChatState,
     it: Has<{ room: ConversationIndex; account: AccountIndex; place: Place | null }>,
   ) => setPlace(state, it.room, it.account, it.place),
-  /** A conversation of two for lines from elsewhere. */
+  /** Creates a direct conversation for imported lines. */
   'found-pair': (state: ChatState, it: Has<{ one: AccountIndex; other: AccountIndex; origin: string }>) =>
     void openPair(state, it.one, it.other, it.origin),
   'bring-lines': (
@@ -242,7 +243,7 @@ const CHANGES = {
 
   'set-room': (state: ChatState, it: Has<{ room: ConversationIndex; to: RoomSettings }>) =>
     setRoom(state, it.room, it.to),
-  /** The change of the setting itself must follow. */
+  /** Preserves what members may read when the room's history visibility changes. The change of that setting must follow. */
   'keep-reading': (state: ChatState, it: Has<{ room: ConversationIndex }>) => keepReading(state, it.room),
   'set-level': (state: ChatState, it: Has<{ level: Level }>) => setLevel(state, it.level),
 
@@ -252,7 +253,7 @@ const CHANGES = {
   trim: (state: ChatState) => trim(state),
 
   'set-person': ({ people }: ChatState, it: Has<{ person: Person }>) => people.persons.set(it.person),
-  /** The account's profile. */
+  /** Updates the given fields of the account's profile. */
   'set-profile': ({ people, news }: ChatState, it: Has<{ account: AccountIndex; to: Profile }>) => {
     people.persons.set({ ...people.personOf(it.account), ...it.to });
     news.profile(it.account, Object.keys(it.to));
@@ -278,7 +279,7 @@ const CHANGES = {
     const person = people.personOf(account);
     if (person.pass !== null) people.persons.set({ ...person, pass: null });
   },
-  /** How the login of this connection, or of its client, was proven. */
+  /** Records the app password with which this connection, or its client, logged in. */
   'set-app': (state: ChatState, it: Has<{ at: ConnectionRef; app: string }>) => setApp(state, it.at, it.app),
   'make-app': (state: ChatState, { app }: Has<{ app: AppPassword }>) => makeApp(state, app),
   'drop-app': ({ apps }: ChatState, it: Has<{ account: AccountIndex; name: string }>) =>
@@ -300,7 +301,7 @@ type Has<Fields> = Readonly<Fields>;
 type Changes = typeof CHANGES;
 type FieldsOf<CarryOut> = CarryOut extends (state: ChatState, it: infer Fields) => void ? Fields : never;
 
-/** What a decision may ask to be changed. */
+/** One modification of the state, as part of a decision. */
 export type Change = {
   [Kind in keyof Changes]: { readonly kind: Kind } & FieldsOf<Changes[Kind]>;
 }[keyof Changes];
@@ -310,14 +311,14 @@ export function carryOut(state: ChatState, change: Change): void {
   (CHANGES[change.kind] as (state: ChatState, change: Change) => void)(state, change);
 }
 
-/** Messages belong to conversations from version 2 of the rules on, and count for their senders from version 3 on. */
+/** Messages belong to conversations from version 2 of the rules on, and count against their sender's quota from version 3 on. */
 function setRules(
   state: ChatState,
   it: Has<{ version: number; withConversations: boolean; withPeople: boolean; withMargins: boolean }>,
 ): void {
   const { conversations, people } = state;
   state.rules = it.version;
-  // Devices are told the version along with the limits.
+  // Devices receive the version along with the limits.
   if (it.version >= VERSION_WITH_COMMENTS) state.news.historyLimits();
   if (it.withMargins && conversations.marginsFrom === 0) conversations.marginsFrom = state.nextMessage;
   if (it.withPeople && people.countedFrom === 0) people.countedFrom = state.nextMessage;

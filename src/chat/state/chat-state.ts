@@ -77,22 +77,22 @@ export class ChatState {
   rules = 1;
   readonly hash = new StateHash();
   readonly accounts = new RecordTable<AccountIndex, Account>(Account.copy);
-  /** Accounts by the key of their name. Their IDs need no index: an ID is a name with three digits behind it. */
+  /** Accounts by the key of their name. IDs need no index, because an ID is the name plus a three-digit suffix. */
   readonly accountByNameKey = new CowMap<string, AccountIndex>();
   /** A cache of recent account lookups by name; not part of the state. The code that fills it limits its size. */
   readonly calledLately = new Map<string, AccountIndex>();
-  /** Names in order of creation, an account's at the place of its index less one. */
+  /** Names in order of creation. An account's name is at position `index - 1`. */
   readonly nameList = new ChunkedList<string>();
   readonly messages: MessageStore;
   readonly clients = new RecordTable<ClientKey, Client>(Client.copy);
   /** The clients that are bound to no account, in no particular order. */
   readonly unboundClients = new Set<ClientKey>();
   readonly nodes = new Map<NodeId, NodeRecord>();
-  /** A hint, not part of the state: nodes with connections that were touched since they last asked. */
+  /** The nodes with connections that were touched since the last `takeConcerned`. A hint, not part of the state. */
   readonly concerned = new Set<NodeId>();
-  /** A hint, too: rooms with new lines, whose readers were not touched yet. */
+  /** The rooms with new lines whose readers have not been touched yet. A hint, not part of the state. */
   readonly roomsWithNews = new Set<ConversationIndex>();
-  /** Counts the uses of clients, so that they can be told apart by age. */
+  /** Counts the uses of clients, so that clients can be ordered by their last use. */
   clientUses = 0;
   readonly conversations = new ConversationTables();
   /** Tables that snapshots write and read as they are declared. */
@@ -118,7 +118,7 @@ export class ChatState {
   readonly presence = new Presence();
   /** Derived: how many devices are logged in, all accounts together. */
   deviceLogins = 0;
-  /** A hint, not part of the state. */
+  /** The changes that nodes still have to push to their connections. A hint, not part of the state. */
   readonly news = new PendingNews();
   /** The cluster time of the entry that is being applied. Not part of the state. */
   atMs = 0;
@@ -143,7 +143,7 @@ export class ChatState {
     return this.nodes.get(ref.node)?.connections.write(ref.number);
   }
 
-  /** The view of this connection may have changed. */
+  /** Marks the connection as dirty, because its view may have changed. */
   touch(ref: ConnectionRef): void {
     this.nodes.get(ref.node)?.touched.add(ref.number);
     this.concerned.add(ref.node);
@@ -168,7 +168,7 @@ export class ChatState {
     this.hash.add(Client.fact(client));
   }
 
-  /** Alters a connection's standing and login, and touches it. A connection that the state has not met before begins here. */
+  /** Alters a connection's standing and login, and touches it. Creates the connection's record if there is none yet. */
   alterConnection(ref: ConnectionRef, alter: (connection: Connection) => void): void {
     const connection = this.writeConnection(ref) ?? this.#beginConnection(ref);
     if (connection === undefined) return;
@@ -201,7 +201,7 @@ export class ChatState {
     return this.rules < VERSION_WITH_HISTORY_ON_DISK ? 0 : this.conversations.history.lineBytes;
   }
 
-  /** What counts against `limits.stateBytes`. */
+  /** The bytes that count against `limits.stateBytes`. */
   get limitedBytes(): number {
     return this.bytes - this.exemptBytes;
   }
@@ -250,7 +250,7 @@ interface Scalars {
   readonly people: PeopleScalars;
 }
 
-/** The hash of all facts, given the sum of those that are summed. */
+/** Combines the sum of the facts with the scalars into the state's hash. */
 function withScalars(sum: StateHash, it: Scalars): string {
   const hash = sum.copy();
   hash.add(rulesFact(it.rules));
@@ -289,7 +289,7 @@ interface FrozenNode {
   readonly connections: FrozenMap<ConnectionNumber, Readonly<Connection>>;
 }
 
-/** The hash of a state, made from all of its facts: what the maintained one must equal. */
+/** Computes a state's hash from all of its facts. The maintained hash must equal it. */
 export function recomputeHash(state: FrozenState): string {
   return withScalars(sumOfFacts(state), {
     rules: state.rules,
@@ -302,7 +302,7 @@ export function recomputeHash(state: FrozenState): string {
   });
 }
 
-/** The `limitedBytes` of a state, calculated from all of its facts: what the maintained number must equal. */
+/** Computes a state's `limitedBytes` from all of its facts. The maintained number must equal it. */
 export function recomputeBytes(state: FrozenState): number {
   const { messages, conversations, rules } = state;
   let bytes = sumOfFacts(state).bytes + messages.chunkBytes + state.nameList.chunkBytes;

@@ -25,7 +25,7 @@ import { LineIndex } from './containers/message-lists.ts';
 import type { ChatState } from './chat-state.ts';
 import { grown } from '../../base/memory.ts';
 
-/** The first message of an hour of cluster time in which there was one. */
+/** The first message of an hour of cluster time. Hours without messages have no record. */
 export type Hour = ValueOf<typeof Hour>;
 export const Hour = record('hour', { item: 16, fact: 24, bytes: 50 }, { hour: whole, first: message });
 
@@ -38,13 +38,13 @@ export const conversationLimitsFact = factOf(
   conversationLimits,
 );
 
-/** Below the first, two account indexes fit into a small integer, which is the quickest key; below the second, into one number. */
+/** Two account indexes below `TINY` fit into a small integer, which is the fastest key. Below `SMALL`, they fit into one number. */
 const TINY = 2 ** 15;
 const SMALL = 2 ** 26;
 const LONG_LIST = 1_024;
 const NONE: readonly never[] = [];
 
-/** What there is once for all conversations. */
+/** The cluster-wide values that concern conversations. */
 export type ConversationScalars = ValueOf<typeof ConversationScalars>;
 export const ConversationScalars = record(
   'conversations',
@@ -55,13 +55,13 @@ export const ConversationScalars = record(
     firstLine: whole,
     /** How many conversations there ever were. */
     ever: whole,
-    /** Up to this message history is forgotten: what is still stored there waits to be received, and goes then. */
+    /** History is removed up to this message. Earlier messages that still wait for their recipient are removed once received. */
     forgottenTo: whole,
-    /** From this conversation on, some may have more lines than the limit, since it was lowered; 0: none has. */
+    /** From this conversation on, some may exceed the line limit because it was lowered; 0: none does. */
     thinningFrom: whole,
-    /** Added to cluster time, it gives the time that people are shown. */
+    /** Added to cluster time, it gives the wall-clock time that users see. */
     offsetMs: signed,
-    /** From this message on, margins say when a message was last edited; 0: they do not yet. */
+    /** From this message on, `Margin` records hold a message's last edit; 0: not yet. */
     marginsFrom: later(0, messageOrNone),
   },
 );
@@ -77,7 +77,7 @@ export class ConversationTables implements ConversationScalars {
   thinningFrom = 0;
   offsetMs = 0;
   marginsFrom: MessageId | 0 = 0;
-  /** By how much each node's wall clock is ahead of cluster time, as it last said. */
+  /** How far each node's wall clock is ahead of cluster time, as last reported. */
   clocks: ReadonlyMap<NodeId, number> = new Map();
   /** Ascending. */
   hours: readonly Hour[] = [];
@@ -97,17 +97,17 @@ export class ConversationTables implements ConversationScalars {
   readonly #formerRooms = new Map<string, ConversationIndex>();
   /** Rooms by `#` and their display name. No other room can take that as a name. */
   readonly #displayedRooms = new Map<string, ConversationIndex>();
-  /** What imports have brought, by where they had it from. */
+  /** Imported conversations by their origin. */
   readonly #byOrigin = new Map<string, ConversationIndex>();
-  /** Talks by their people. Imports may bring several of the same ones. */
+  /** Group conversations by their accounts. Imports can create several for the same accounts. */
   readonly #talks = new Map<string, readonly ConversationIndex[]>();
   #talkCount = 0;
-  /** How many of them each account has begun. */
+  /** How many group conversations each account has created. */
   readonly #talksBegun = new Map<AccountIndex | 0, number>();
-  /** How many rooms, and how many talks, each account is a member of. */
+  /** How many rooms, and how many group conversations, each account is a member of. */
   readonly #memberships = { rooms: new Map<AccountIndex, number>(), talks: new Map<AccountIndex, number>() };
   readonly #ofAccount = new Map<AccountIndex, ConversationIndex[]>();
-  /** Where each conversation is in those lists, for long ones that have lost one. Leaving them all would take quadratic time otherwise. */
+  /** Each conversation's position in `#ofAccount`. Built for a long list on its first removal, since leaving all would otherwise take quadratic time. */
   readonly #positions = new Map<AccountIndex, Map<ConversationIndex, number>>();
   /** Conversations that nobody can read any more, ascending. Their lines are removed step by step. */
   ended: readonly ConversationIndex[] = [];
@@ -129,7 +129,7 @@ export class ConversationTables implements ConversationScalars {
     return conversationIndex(this.ever + 1);
   }
 
-  /** How many rooms there are, without talks. */
+  /** The number of rooms, excluding group conversations. */
   get rooms(): number {
     return this.#rooms.size - this.#talkCount;
   }
@@ -138,17 +138,17 @@ export class ConversationTables implements ConversationScalars {
     return this.#talkCount;
   }
 
-  /** The oldest talk that was begun for these accounts, in ascending order. */
+  /** The oldest group conversation that was created for these accounts, which must be in ascending order. */
   talkOf(talkers: readonly AccountIndex[]): ConversationIndex | undefined {
     return this.#talks.get(talkers.join())?.[0];
   }
 
-  /** How many talks there are that this account has begun, also if it is no longer in them. */
+  /** How many existing group conversations this account has created, including those that it has left. */
   talksBegunBy(account: AccountIndex): number {
     return this.#talksBegun.get(account) ?? 0;
   }
 
-  /** The number of rooms that the account is a member of, or of talks. */
+  /** The number of rooms, or of group conversations, that the account is a member of. */
   membershipsOf(account: AccountIndex, of: 'rooms' | 'talks'): number {
     return this.#memberships[of].get(account) ?? 0;
   }
@@ -159,7 +159,7 @@ export class ConversationTables implements ConversationScalars {
     addTo(room.talk === null ? this.#memberships.rooms : this.#memberships.talks, account, by);
   }
 
-  /** The conversation of these two accounts, in any order. The last answer is cached, as a decision and its changes both ask. */
+  /** The conversation of these two accounts, in any order. The last result is cached, because a decision and its changes both look it up. */
   pairOf(a: AccountIndex, b: AccountIndex): ConversationIndex | undefined {
     const last = this.#lastPair;
     if (last.a === a && last.b === b) return last.index;
@@ -175,7 +175,7 @@ export class ConversationTables implements ConversationScalars {
     return this.#rooms.get(key) ?? this.#formerRooms.get(key) ?? this.#displayedRooms.get(key);
   }
 
-  /** The conversation that an import has brought from there. */
+  /** The conversation that was imported from this origin. */
   broughtFrom(origin: string): ConversationIndex | undefined {
     return this.#byOrigin.get(origin);
   }
@@ -190,7 +190,7 @@ export class ConversationTables implements ConversationScalars {
     return this.#ofAccount.get(account) ?? NONE;
   }
 
-  /** The conversation can be found from now on. */
+  /** Adds the conversation to the lookup indexes. */
   index(conversation: Readonly<Conversation>): void {
     this.#lastPair.a = 0;
     if (conversation.origin !== '') this.#byOrigin.set(conversation.origin, conversation.index);
@@ -209,7 +209,7 @@ export class ConversationTables implements ConversationScalars {
     if (second.account !== first.account) this.joined(second.account, index);
   }
 
-  /** The conversation can no longer be found. */
+  /** Removes the conversation from the lookup indexes. */
   unindex(conversation: Readonly<Conversation>): void {
     this.#lastPair.a = 0;
     if (conversation.origin !== '') this.#byOrigin.delete(conversation.origin);
@@ -233,7 +233,7 @@ export class ConversationTables implements ConversationScalars {
     addTo(this.#talksBegun, begunBy, by);
   }
 
-  /** Nobody finds one that still comes. */
+  /** A group conversation that is still being imported is counted, but not indexed. */
   #indexTalk(room: Readonly<Room>): void {
     const { index, talk, begunBy } = room;
     if (talk === null) return;
@@ -293,7 +293,7 @@ export class ConversationTables implements ConversationScalars {
   }
 }
 
-/** All of it at one moment. */
+/** An immutable view of the conversation tables. */
 export interface FrozenConversations extends ConversationScalars {
   readonly table: FrozenMap<ConversationIndex, Readonly<Conversation>>;
   readonly blocks: FrozenMap<AccountIndex, Blocks>;
@@ -330,7 +330,7 @@ export function nameFor(
   return state.accounts.get(other) === undefined ? `${name}${GONE}${other}` : name;
 }
 
-/** Finds a conversation by this account's name for it, or says why there is none. */
+/** Finds a conversation by this account's name for it, or returns the reason why there is none. */
 export function conversationCalled(
   state: ChatState,
   account: AccountIndex,
@@ -365,7 +365,7 @@ export function knowsRoom({ conversations }: ChatState, account: AccountIndex, n
   return room?.kind === 'room' && (room.entry === 'open' || room.places.has(account));
 }
 
-/** The time of the command that is being decided, as it is shown to people. */
+/** The wall-clock time of the command that is being decided, derived from cluster time. */
 export const shownNow = ({ atMs, conversations }: ChatState): number =>
   Math.max(0, Math.floor(atMs + conversations.offsetMs));
 
@@ -383,13 +383,13 @@ export function withClock(
   return known;
 }
 
-/** What is added to cluster time to show it: the median of the nodes, so that one wrong clock has no effect. */
+/** The offset from cluster time to wall-clock time. It is the median of the nodes' offsets, so that one wrong clock has no effect. */
 export function shownOffset(clocks: Clocks): number {
   const sorted = [...clocks.values()].sort((a, b) => a - b);
   return sorted[(sorted.length - 1) >> 1] ?? 0;
 }
 
-/** Without any clock, time is shown as it was last. */
+/** Sets or removes a node's clock offset. If no clock is left, the last median stays in use. */
 export function setClock({ conversations, hash }: ChatState, node: NodeId, offsetMs: number | null): void {
   const before = conversations.clocks.get(node);
   if (before !== undefined) hash.remove(clockFact(node, before));
@@ -406,7 +406,7 @@ class HistoryShare {
   #bytes = 0;
   #lineBytes = 0;
   #conversations = 0;
-  /** How many of them each conversation has, and how many bytes they take. */
+  /** The number of history lines of each conversation, and their bytes. */
   #messagesOf = new Uint32Array(FIRST_SIZE);
   #bytesOf = new Float64Array(FIRST_SIZE);
 
@@ -418,12 +418,12 @@ class HistoryShare {
     return this.#bytes;
   }
 
-  /** `bytes` without the margins. */
+  /** `bytes` without the messages' metadata. */
   get lineBytes(): number {
     return this.#lineBytes;
   }
 
-  /** The margin of a line has grown by this many bytes, or shrunk. */
+  /** Counts a change in the size of a line's metadata. `bytes` may be negative. */
   changeBy(conversation: ConversationIndex, bytes: number): void {
     if (conversation >= this.#messagesOf.length) this.#grow(2 * conversation);
     this.#bytesOf[conversation] = (this.#bytesOf[conversation] ?? 0) + bytes;

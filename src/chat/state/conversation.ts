@@ -21,7 +21,7 @@ import { version } from './records.ts';
 import type { Fact } from '../declare/state-hash.ts';
 import type { ChatState } from './chat-state.ts';
 
-/** A conversation between two accounts, or in a room, as far as its history is kept. */
+/** A direct conversation or a room. */
 export type Conversation = Pair | Room;
 
 const side = group('side', {
@@ -31,12 +31,12 @@ const side = group('side', {
   /** Everything up to this message was read. */
   readUpTo: message,
 });
-/** Never changed: replaced by another one. */
+/** One participant of a direct conversation. Immutable. */
 export type Side = ValueOf<typeof side>;
 
 /**
- * The two accounts, the one with the lower index first; twice the same for notes to oneself. It ends with its last line, or when both accounts are gone.
- * Another side follows a side in snapshots, so later fields of both stand here.
+ * A direct conversation. The account with the lower index is `first`; for notes to oneself, both sides are the same account. It is removed with its
+ * last line, or when both accounts are deleted. In snapshots, `second` directly follows `first`, so fields added later belong here and not in `side`.
  */
 export type Pair = Of<typeof Pair, 'index' | 'kind'>;
 export const Pair = record(
@@ -48,10 +48,10 @@ export const Pair = record(
     kind: constant('pair'),
     first: side,
     second: side,
-    /** From this message on, the texts of the other one are unread again; 0: the read mark says it. */
+    /** From this message on, the other side's texts are marked unread again; 0: only the read mark applies. */
     firstUnreadFrom: later(0, messageOrNone),
     secondUnreadFrom: later(0, messageOrNone),
-    /** The first line that devices are shown by themselves, if what is before it was imported; 0: all. */
+    /** The first line that devices receive unrequested, if the earlier lines were imported; 0: all lines. */
     shownFrom: later(0, messageOrNone),
     origin: later('', text),
     /** The original time of the last line that an import appended behind lines that were written here; 0: none. */
@@ -62,11 +62,11 @@ export const Pair = record(
 /** Who may join: everyone, or only invited people. */
 const entry = word('open', 'invited');
 export type RoomEntry = ValueOf<typeof entry>;
-/** What a member may read: what was said since they last joined, or everything. */
+/** The history that a member may read: the lines since they last joined, or all. */
 const shows = word('joining', 'all');
 export type RoomShows = ValueOf<typeof shows>;
 
-/** Who may write: all members, its operators and those whom they let speak, or nobody. */
+/** Who may write: all members, only room operators and members with `speaks`, or nobody. */
 export const WRITERS = ['all', 'operators', 'nobody'] as const;
 export type RoomWriters = (typeof WRITERS)[number];
 /** Who may set the topic. */
@@ -74,20 +74,20 @@ export const TOPIC_SETTERS = ['all', 'operators'] as const;
 export type TopicSetters = (typeof TOPIC_SETTERS)[number];
 
 const RANKS = ['member', 'operator'] as const;
-/** The owner makes operators of members. */
+/** A member's rank. The owner can promote members to room operators. */
 export type Rank = (typeof RANKS)[number];
 
 export const place = oneOf('place', {
-  /** `since`: the line of their joining. The member with the lowest one has been there longest. */
+  /** `since` is the line that records the join. The member with the lowest one has been there longest. */
   member: {
     since: message,
     readUpTo: message,
     rank: later<Rank>('member', word(...RANKS)),
-    /** The first message that the member may read, where that is older than their joining; 0: it is not. */
+    /** The first message that the member may read, if that is older than their join; otherwise 0. */
     readsFrom: later(0, messageOrNone),
     /** May write where only operators may. */
     speaks: later(false, flag),
-    /** From this message on, the texts of others are unread again; 0: `readUpTo` says it. */
+    /** From this message on, the texts of others are marked unread again; 0: only `readUpTo` applies. */
     unreadFrom: later(0, messageOrNone),
     /** Whose invitation they accepted. */
     invitedBy: added(account),
@@ -98,13 +98,13 @@ export const place = oneOf('place', {
   /** Banned, until an operator of the room lifts it. */
   banned: {},
 });
-/** What an account is to a room. Never changed: replaced by another one. */
+/** An account's status in a room: member, invited, barred or banned. Immutable. */
 export type Place = ValueOf<typeof place>;
 
-/** Never null where it is written. */
+/** The accounts of a group conversation. The field is only written if it is not null. */
 const talkers = list(account) as Field<readonly AccountIndex[] | null>;
 
-/** It ends with its last member. */
+/** A room or a group conversation. It ends when its last member leaves. */
 export type Room = Of<typeof Room, 'index' | 'kind' | 'places'>;
 export const Room = record(
   'room',
@@ -113,7 +113,7 @@ export const Room = record(
     version,
     index: conversation,
     kind: constant('room'),
-    /** As it is shown, with its `#`. */
+    /** The name in its original case, including the `#`. */
     name: text,
     entry,
     shows,
@@ -124,23 +124,23 @@ export const Room = record(
       () => new Map<AccountIndex, Place>(),
       (it) => new Map(it),
     ),
-    /** From this message on, new members may read what was said before they joined; 0: `shows` says it. */
+    /** From this message on, new members may read lines from before they joined; 0: only `shows` applies. */
     opensFrom: later(0, messageOrNone),
     /** The previous name, which still finds the room. */
     formerName: later('', text),
     writes: later<RoomWriters>('all', word(...WRITERS)),
     topics: later<TopicSetters>('all', word(...TOPIC_SETTERS)),
-    /** The accounts for which a talk was begun, ascending: it is found by them. Null: a room with a name of its own. */
+    /** The accounts for which a group conversation was created, ascending. They are its lookup key. Null: a named room. */
     talk: later<readonly AccountIndex[] | null>(null, talkers),
-    /** Who began a talk: it counts for them as long as it is there. 0: nobody here. */
+    /** The creator of a group conversation. It counts against their limit for as long as it exists. 0: no local account. */
     begunBy: later<AccountIndex | 0>(0, accountOrNone),
-    /** Where an import had it from, which finds it again under any name; empty: it was made here. */
+    /** The room's identity in the export, by which imports find it under any name; empty: not imported. */
     origin: later('', text),
-    /** The same as in a conversation of two. */
+    /** The first line that devices receive unrequested, if the earlier lines were imported; 0: all lines. */
     shownFrom: later(0, messageOrNone),
     /** Shown instead of the name, in any letters and without `#`; empty: none. It also finds the room. */
     displayName: later('', text),
-    /** The same as in a conversation of two. */
+    /** The original time of the last line that an import appended behind lines that were written here; 0: none. */
     lateMs: later(0, whole),
   },
   [
@@ -166,10 +166,10 @@ export const Room = record(
 export type NewRoom = Pick<Room, 'name' | 'entry' | 'shows' | 'owner'> &
   Partial<Pick<Room, 'topic' | 'writes' | 'talk' | 'begunBy' | 'origin' | 'displayName'>>;
 
-/** Whether an import still brings lines for this room, which nobody is in until it is complete. One that has ended has no origin any more. */
+/** Whether the room is still being imported. It has no members until the import is complete. A room that has ended has no origin any more. */
 export const isComing = ({ origin, members }: Readonly<Room>): boolean => origin !== '' && members === 0;
 
-/** What its operators may change of a room. */
+/** The settings that room operators may change. */
 export type RoomSettings = Partial<
   Pick<
     Room,
@@ -183,7 +183,7 @@ export const copyConversation = (it: Readonly<Conversation>): Conversation =>
 export const conversationFact = (it: Readonly<Conversation>): Fact =>
   it.kind === 'pair' ? Pair.fact(it) : Room.fact(it);
 
-/** What an account is to a room. */
+/** The fact of an account's status in a room. */
 export const placeFact = factOf('place', { fact: 22, bytes: 150 }, conversation, account, place);
 
 /** The side of this account, if it has one. */
@@ -214,11 +214,11 @@ export const inviterOf = (place: Place | undefined): AccountIndex | undefined =>
 /** How far an account has read a conversation. */
 export interface Marks {
   readonly readUpTo: MessageId;
-  /** From this message on, texts of others are unread again; 0: `readUpTo` says it. */
+  /** From this message on, the texts of others are marked unread again; 0: only `readUpTo` applies. */
   readonly unreadFrom: MessageId | 0;
 }
 
-/** Null if the account takes no part in it. */
+/** The account's read marks; null if it is not a participant. */
 export function marksIn(
   conversation: Readonly<Conversation> | undefined,
   account: AccountIndex,
@@ -230,7 +230,7 @@ export function marksIn(
   return second.account === account ? { readUpTo: second.readUpTo, unreadFrom: secondUnreadFrom } : null;
 }
 
-/** The first message that a member may read: the lower of two numbers, one of the room and one of their place. 0: everything. */
+/** The first message that a member may read: the lower of the room's bound and the member's own. 0: everything. */
 export function firstReadable(
   { shows, opensFrom }: Readonly<Room>,
   { since, readsFrom }: Member,
@@ -242,7 +242,7 @@ export function firstReadable(
 /** Which messages of a conversation notify the account: all, mentions, or none. */
 export const LEVELS = ['all', 'mentions', 'none'] as const;
 
-/** What an account chose for a conversation, if it is not the default. */
+/** An account's notification level and star for a conversation. Only stored if they differ from the default. */
 export type Level = ValueOf<typeof Level>;
 export const Level = record(
   'level',
@@ -251,7 +251,7 @@ export const Level = record(
     conversation,
     account,
     level: word(...LEVELS),
-    /** The account wants to see it at the top of its list. */
+    /** The conversation is starred, and shown at the top of the account's list. */
     star: later(false, flag),
   },
 );
@@ -263,7 +263,7 @@ export const levelKey = (conversation: ConversationIndex, account: AccountIndex)
 const usualLevel = (it: Readonly<Conversation>): Level['level'] =>
   it.kind === 'room' && it.talk === null ? 'mentions' : 'all';
 
-/** Whether the account has this one at the top of its list. */
+/** Whether the account has starred the conversation. */
 export const isStarred = ({ levels }: ChatState, conversation: ConversationIndex, account: AccountIndex) =>
   levels.size > 0 && levels.get(levelKey(conversation, account))?.star === true;
 
@@ -276,7 +276,7 @@ export const levelOf = (
   (levels.size === 0 ? undefined : levels.get(levelKey(conversation.index, account))?.level) ??
   usualLevel(conversation);
 
-/** The account's other devices are told to ask again. */
+/** Stores a level, and prompts the account's other devices to reload their conversations. */
 export function setLevel(state: ChatState, level: Level): void {
   const conversation = state.conversations.table.get(level.conversation);
   if (conversation === undefined) return;
@@ -322,7 +322,7 @@ const NONE: readonly Block[] = [];
 export const blocksOf = ({ conversations }: ChatState, account: AccountIndex): readonly Block[] =>
   conversations.blocks.get(account)?.blocks ?? NONE;
 
-/** Lists of blocks are replaced and never changed, so the index of a list is always right. */
+/** Caches an index per list of blocks. The lists are immutable, so an index is never stale. */
 const indexes = new WeakMap<readonly Block[], ReadonlyMap<AccountIndex, readonly Block[]>>();
 
 /** The blocks in this list that are against one account. */
@@ -360,23 +360,23 @@ export function isHidden(blocks: readonly Block[], sender: AccountIndex, id: num
   return false;
 }
 
-/** Limits of what conversations may take. Part of the state, like the others, and changed by a command of an operator. */
+/** The limits for conversations. They are part of the state, and an operator's command changes them. */
 export type ConversationLimits = ValueOf<typeof conversationLimits>;
 export const conversationLimits = group('conversationLimits', {
   rooms: whole,
-  /** Of one room. As many more may be invited or barred. */
+  /** Members of one room. As many accounts again may be invited or barred. */
   roomMembers: whole,
   /** Rooms that one account is in. */
   roomsOfAccount: whole,
   /** Accounts that one account blocks. */
   blocked: whole,
-  /** Lines that are kept of one conversation. */
+  /** Lines that are kept per conversation. */
   historyLines: whole,
-  /** Days for which they are kept, by cluster time. */
+  /** Days for which lines are kept, in cluster time. */
   historyDays: whole,
 });
 
-/** In force until an operator changes them. */
+/** The defaults, which apply until an operator changes them. */
 export const FIRST_CONVERSATION_LIMITS: ConversationLimits = {
   rooms: 1_000,
   roomMembers: 2_000,

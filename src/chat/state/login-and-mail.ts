@@ -3,25 +3,25 @@ import type { Change } from './change.ts';
 import type { Person } from './people.ts';
 import type { WithSettings } from './settings-and-hooks.ts';
 
-/* Where people log in with what they have elsewhere, and the mail server. Settings, as only operators change them. */
+/* The configuration of single sign-on and of the mail server. It is stored as settings, because only operators change it. */
 
-/** Each is a setting of this name: `on`, `off`, or off since a restore. Its details have names that begin with it. */
+/** Each service has a setting of this name, whose value is `on`, `off` or `RESTORED`. Its details are settings with the name as a prefix. */
 export type Service = 'login' | 'mail';
 
-/** The provider that says who people are, such as that of a company. */
+/** The OpenID Connect provider for single sign-on. */
 export interface Provider {
   /** An `https:` address without a slash at its end. */
   readonly issuer: string;
-  /** The chat's name and password there. */
+  /** The chat's client ID and client secret at the provider. */
   readonly client: string;
   readonly secret: string;
-  /** What people call it, such as `Example Ltd`. */
+  /** The name shown to users, such as `Example Ltd`. */
   readonly name: string;
-  /** What it must say of a person, such as `groups=chat`. Empty: it lets everybody in. */
+  /** The claim that a user must have, such as `groups=chat`. Empty: every user of the provider may log in. */
   readonly only: string;
-  /** Whether mail addresses count that it does not call verified. */
+  /** Whether only addresses that the provider has verified are accepted, or all. */
   readonly mail: 'verified' | 'trusted';
-  /** For how many days a login there is good. */
+  /** For how many days a single sign-on is valid. */
   readonly days: string;
 }
 
@@ -30,7 +30,7 @@ export interface MailServer {
   readonly server: string;
   /** The sender's address. */
   readonly from: string;
-  /** Empty: it asks for none. */
+  /** Empty: the server needs no authentication. */
   readonly user: string;
   readonly password: string;
 }
@@ -45,7 +45,7 @@ const NAMES: { readonly [S in Service]: readonly (keyof Details[S])[] } = {
   mail: ['server', 'from', 'user', 'password'],
 };
 
-/** The settings that an operator gave it last; null: none yet. */
+/** The service's most recent configuration; null: never configured. */
 function detailsOf<S extends Service>({ settings }: WithSettings, service: S): Details[S] | null {
   const values = NAMES[service].map((name) => [
     name,
@@ -57,7 +57,7 @@ function detailsOf<S extends Service>({ settings }: WithSettings, service: S): D
 export const isOn = ({ settings }: WithSettings, service: Service): boolean =>
   settings.get(service)?.value === 'on';
 
-/** Null: nobody logs in through one. */
+/** Null: single sign-on is off. */
 export const providerOf = (state: WithSettings): Provider | null =>
   isOn(state, 'login') ? detailsOf(state, 'login') : null;
 
@@ -65,7 +65,7 @@ export const providerOf = (state: WithSettings): Provider | null =>
 export const mailServerOf = (state: WithSettings): MailServer | null =>
   isOn(state, 'mail') ? detailsOf(state, 'mail') : null;
 
-/** The changes that turn it on or off. `details`: null leaves them as they are. Gives null if it cannot be turned on, as nothing is known of it. */
+/** The changes that turn a service on or off. Null `details` keep the stored ones. Returns null for turning on a service that was never configured. */
 export function turned<S extends Service>(
   state: WithSettings,
   service: S,
@@ -82,10 +82,10 @@ export function turned<S extends Service>(
 
 const DAY_MS = 86_400_000;
 
-/** Until when a person's logins are good, as a cluster time; null: without end. They rest from then on, until the provider says again who it is. */
+/** The cluster time at which a user's logins expire; null: never. They are then suspended until the next single sign-on. */
 export function loginUntilMs(state: WithSettings, { company, companyMs }: Person): number | null {
   if (company === '' || !isOn(state, 'login')) return null;
-  // Only what is needed of the provider: this is asked of everybody in turn.
+  // Reads only this one setting, because the function is called for every user in turn.
   const days = state.settings.get('login.days')?.value;
   return days === undefined ? null : companyMs + Number(days) * DAY_MS;
 }
@@ -93,7 +93,7 @@ export function loginUntilMs(state: WithSettings, { company, companyMs }: Person
 export const isResting = (state: ChatState, person: Person): boolean =>
   (loginUntilMs(state, person) ?? Infinity) <= state.atMs;
 
-/** An address as mail servers take it, without a name before it. What else the standard allows, nobody has. */
+/** A plain email address without a display name. The other forms that the standard allows do not occur in practice. */
 const ADDRESS = /^[\w.!#$%&'*+/=?^`{}~-]{1,64}@[A-Za-z0-9-]{1,63}(?:\.[A-Za-z0-9-]{1,63}){0,8}$/;
 
 export const isMailAddress = (text: string): boolean => text.length <= 254 && ADDRESS.test(text);
@@ -115,7 +115,7 @@ export const addressCandidatesIn = (text: string): readonly string[] =>
     .filter((it) => it.includes('@'))
     .map((it) => asciiAddress(it.replace(/^'(.*)'$|^(.*)\.$/, '$1$2')));
 
-/** The valid addresses among them, each once. */
+/** The valid addresses in such a list, without duplicates. */
 export const addressesIn = (text: string): readonly string[] => [
   ...new Map(
     addressCandidatesIn(text)

@@ -20,7 +20,7 @@ import { decodeLineHead } from './message-codec.ts';
 import type { ChatState } from './chat-state.ts';
 import { IdList } from './containers/message-lists.ts';
 
-/** `list(taking(16, account))`, hashed in one loop: each reaction hashes all others of its message again. */
+/** Equivalent to `list(taking(16, account))`, but hashed in one loop, because each new reaction rehashes all reactions of its message. */
 const reactors: Field<readonly AccountIndex[]> = {
   ...list(account),
   hash: (into, accounts) =>
@@ -72,7 +72,7 @@ export const Margin = record(
   },
 );
 
-/** The pinned messages of a conversation, the last one pinned last. Never changed: replaced. Never empty. */
+/** The pinned messages of a conversation, in the order of pinning. Immutable and never empty. */
 export type Pins = ValueOf<typeof Pins>;
 export const Pins = record(
   'pins',
@@ -80,7 +80,7 @@ export const Pins = record(
   { conversation, messages: list(taking(8, message)) },
 );
 
-/** The most pinned messages of one conversation. */
+/** The maximum number of pinned messages per conversation. */
 export const MAX_PINS = 20;
 
 const NONE: readonly MessageId[] = [];
@@ -92,7 +92,7 @@ export const pinsOf = ({ pins }: ChatState, conversation: ConversationIndex): re
 export const isPinned = (state: ChatState, conversation: ConversationIndex, message: MessageId): boolean =>
   pinsOf(state, conversation).includes(message);
 
-/** Replaces a message's margin. Its size counts as history, like that of its message. */
+/** Replaces a message's metadata. Its size counts as history, like that of its message. */
 export function setMargin(state: ChatState, margin: Margin): void {
   const { margins, messages, files, hash, conversations } = state;
   const line = messages.lineHead(margin.message);
@@ -109,9 +109,9 @@ export function setMargin(state: ChatState, margin: Margin): void {
   if (margin.reactions !== before?.reactions) state.news.reactions(margin.message);
 }
 
-/** The message is about to be removed, or was deleted. */
+/** Removes the metadata of a message that is about to be removed, or was deleted. */
 export function dropMargin(state: ChatState, message: MessageId): void {
-  // Few messages have one.
+  // Few messages have metadata.
   if (state.margins.size === 0 || !state.margins.has(message)) return;
   setMargin(state, Margin.create({ message }));
 }
@@ -119,7 +119,7 @@ export function dropMargin(state: ChatState, message: MessageId): void {
 const isEmpty = ({ edit, reactions, file }: Margin): boolean =>
   edit === 0 && reactions.length === 0 && file === null;
 
-/** Rebuilds what is derived from restored margins while their messages are loaded. Afterwards, each message would have to be read back from the disk. */
+/** Rebuilds what is derived from restored metadata while the messages are loaded. Afterwards, each message would have to be read back from the disk. */
 export class RestoredMargins {
   readonly #state: ChatState;
   readonly #files: (readonly [MessageId, AccountIndex, StoredFile])[] = [];
@@ -129,7 +129,7 @@ export class RestoredMargins {
     this.#state = state;
   }
 
-  /** A message has been read. All margins come before the first one. */
+  /** Called for each message that is read. All metadata precedes the first message. */
   message(id: MessageId, bytes: BytesInPlace): void {
     const { margins, conversations } = this.#state;
     const margin = margins.size === 0 ? undefined : margins.get(id);
@@ -140,7 +140,7 @@ export class RestoredMargins {
     if (margin.file !== null) this.#files.push([id, line.sender, margin.file]);
   }
 
-  /** Yields after each file. Returns a message that has a margin and was not among them; undefined if there is none. */
+  /** Yields after each file. Returns a message that has metadata but was not in the snapshot; undefined if there is none. */
   *finish(): Generator<undefined, MessageId | undefined> {
     const { margins, messages, files } = this.#state;
     for (const file of this.#files.sort(([a], [b]) => a - b)) {
@@ -174,7 +174,7 @@ export function dropPin(state: ChatState, conversation: ConversationIndex, messa
   );
 }
 
-/** Limits of what files may take on the disks of the nodes, in bytes. Settings of the cluster. */
+/** The limits for files on the nodes' disks, in bytes. They are cluster settings. */
 export interface FileLimits {
   /** One file. */
   readonly file: number;
@@ -190,7 +190,7 @@ const FIRST_LIMITS: FileLimits = { file: 25 * 2 ** 20, inAll: 10 * GIGABYTE, ofS
 /** The most files that one command removes. */
 const MAX_DROPS = 64;
 
-/** The setting with the key of tickets for uploads. */
+/** The setting that holds the key for upload tickets. */
 export const UPLOAD_KEY = 'files.key';
 
 const settingOf = (limit: keyof FileLimits): string => `files.${limit}`;
@@ -237,10 +237,10 @@ export type FileNews =
   | { readonly kind: 'everything' }
   | { readonly kind: 'some'; readonly came: readonly string[]; readonly went: readonly string[] };
 
-/** Limits the list if it is never read. */
+/** Bounds the list of changes in case it is never read. */
 const MAX_NEWS = 10_000;
 
-/** Maps files to their messages, and counts what each account has sent. Derived from the margins. */
+/** Maps files to their messages, and counts what each account has sent. Derived from the messages' metadata. */
 export class FileIndex {
   #bytes = 0;
   readonly #messages = new IdList();

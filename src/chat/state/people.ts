@@ -20,14 +20,14 @@ import type { ChatState } from './chat-state.ts';
 import type { Account } from './records.ts';
 
 const passFields = group('pass', {
-  /** A digest of its code, as of an invitation's. */
+  /** A digest of the login code, computed like that of an invitation code. */
   key: digest,
-  /** Cluster time. */
+  /** The expiry, in cluster time. */
   untilMs: whole,
 });
 type Pass = ValueOf<typeof passFields>;
 
-/** Takes no bytes if there is none. What follows then begins with the code of a later field. */
+/** An optional login code. An absent one takes no bytes, which the reader detects by finding the code of a later field next. */
 const pass: Field<Pass | null> = {
   write: (writer, value) => value !== null && passFields.write(writer, value),
   read: (reader) => ((reader.nextByte ?? FIRST_LATER) < FIRST_LATER ? passFields.read(reader) : null),
@@ -44,22 +44,22 @@ const timeOrNone: Field<number | null> = {
   hash: (digest, value) => digest.whole(value === null ? 0 : value + 1),
 };
 
-/** What the cluster stores about the owner of an account, besides the account itself. Never changed: replaced. */
+/** What the cluster stores about the owner of an account, besides the account itself. Immutable. */
 export type Person = ValueOf<typeof Person>;
 export const Person = record(
   'person',
   { item: 23, fact: 30, bytes: 200 },
   {
     account,
-    /** When the account was created, as it is shown to people; 0: before the cluster kept this. */
+    /** When the account was created, in wall-clock time; 0: before the cluster recorded this. */
     createdMs: initially(0, whole),
-    /** The last login; 0: none since the cluster keeps this. */
+    /** The time of the last login; 0: none recorded. */
     loginMs: initially(0, whole),
-    /** Its password was made by an operator, and lets its owner choose one until this cluster time; null: it is the owner's own. */
+    /** The cluster time until which the temporary password from an operator lets the user choose a new one; null: the password is the user's own. */
     chooseUntilMs: initially(null, timeOrNone),
     /** Why the account is banned; null: it is not. */
     ban: initially(null, optional(text)),
-    /** A one-time login code. It ends with any login, and with whatever ends logins. */
+    /** A one-time login code. Any login revokes it, and so does anything that ends the account's logins. */
     pass: initially(null, pass),
     /** The display name, which may have any letters. */
     displayName: later('', text),
@@ -67,22 +67,22 @@ export const Person = record(
     /** The away message; empty: not away. */
     away: later('', text),
     isBot: later(false, flag),
-    /** No notices or mails go out before this time, as it is shown to people; 0: they do. */
+    /** Notifications and emails are paused until this wall-clock time; 0: not paused. */
     quietUntilMs: later(0, whole),
-    /** Who they are at the company's provider: 32 hex digits of a SHA-256 of issuer and subject. Empty: not known there. */
+    /** The user's single sign-on identity: 32 hex digits of a SHA-256 of issuer and subject. Empty: none. */
     company: later('', digest),
-    /** The cluster time of their last company login. */
+    /** The cluster time of the last single sign-on. */
     companyMs: later(0, whole),
     mail: later('', text),
-    /** An operator or an import gave the address: a company login with the same one finds the account. Otherwise its owner did. */
+    /** True if an operator or an import set the address, false if the user did. Only if true does a single sign-on with that address find the account. */
     isMailGiven: later(false, flag),
-    /** What they missed up to this message was mailed, and they were not here since; 0: nothing was. */
+    /** Missed messages up to this one were emailed, and the user has not been back since; 0: no such email. */
     mailedUpTo: later(0, messageOrNone),
-    /** Whom an import brought the account for; empty: nobody. */
+    /** The user in the export for whom an import created the account; empty: not imported. */
     origin: later('', text),
-    /** They want no mail about what they missed. */
+    /** The user has opted out of emails about missed messages. */
     isMailEnded: later(false, flag),
-    /** When the status expires, as it is shown to people; 0: never. */
+    /** When the status expires, in wall-clock time; 0: never. */
     statusUntilMs: later(0, whole),
     /** When notifications pause every day, such as `22:00-07:00 Europe/Berlin`; empty: never. Only nodes evaluate it. */
     quietHours: later('', text),
@@ -95,23 +95,23 @@ export const Person = record(
 export type Departure = ValueOf<typeof Departure>;
 export const Departure = record('departure', { item: 35, fact: 43, bytes: 100 }, { account, name: text });
 
-/** A password with which a program logs in as its owner, and can do nothing else to the account. */
+/** A password with which a client can log in as the user, but not manage the account. */
 export type AppPassword = ValueOf<typeof AppPassword>;
 export const AppPassword = record(
   'appPassword',
   { item: 32, fact: 40, bytes: 400 },
   {
     account,
-    /** What its owner calls it. No two of an account are the same, in any case. */
+    /** The user's label for it. Unique within the account, ignoring case. */
     name: text,
-    /** A digest of it, as of an invitation's code. */
+    /** A digest of the password, computed like that of an invitation code. */
     key: digest,
-    /** As it is shown to people. */
+    /** Wall-clock time. */
     createdMs: whole,
   },
 );
 
-/** How many of them an account may have. */
+/** The maximum number of app passwords per account. */
 export const MAX_APPS = 10;
 
 export const appKey = ({ account, name }: Pick<AppPassword, 'account' | 'name'>): string =>
@@ -124,13 +124,13 @@ export type Profile = Partial<Pick<Person, 'displayName' | 'status' | 'statusUnt
 export const REGISTRATIONS = ['open', 'invited', 'closed'] as const;
 export type Registration = (typeof REGISTRATIONS)[number];
 
-/** What there is once for all people. */
+/** The cluster-wide values that concern users. */
 export type PeopleScalars = ValueOf<typeof PeopleScalars>;
 export const PeopleScalars = record(
   'people',
   { item: 22, fact: 33, bytes: 0 },
   {
-    /** From this message on, unread messages count for their senders; 0: the cluster does not store people yet. */
+    /** From this message on, unread messages count against their sender's quota; 0: the cluster does not store people yet. */
     countedFrom: whole,
     registration: word(...REGISTRATIONS),
     invitationsEver: whole,
@@ -144,22 +144,22 @@ export const Invitation = record(
   'invitation',
   { item: 24, fact: 31, bytes: 250 },
   {
-    /** Counts the invitations that there ever were, from 1. */
+    /** The invitation's sequence number, from 1. */
     number: whole,
-    /** What is stored of its code, which is a secret: the first 32 hex digits of its SHA-256. */
+    /** The first 32 hex digits of the SHA-256 of the secret invitation code. */
     key: digest,
     /** How many more accounts it can create. */
     uses: whole,
-    /** Cluster time. */
+    /** The expiry, in cluster time. */
     untilMs: whole,
-    /** A note of its operator. */
+    /** A note by the operator who created it. */
     note: text,
-    /** The user who asked for it; 0: an operator. */
+    /** The user who created it; 0: an operator. */
     inviter: later<AccountIndex | 0>(0, accountOrNone),
   },
 );
 
-/** New ones go to the end: their places are their codes. */
+/** Append new kinds at the end, because a kind's index is its stored code. */
 export const DEED_KINDS = [
   'add',
   'reset',
@@ -185,7 +185,7 @@ export const DEED_KINDS = [
 ] as const;
 export type DeedKind = (typeof DEED_KINDS)[number];
 
-/** An entry of the operators' journal. */
+/** An entry of the journal, the audit log of what operators did. */
 export type Deed = ValueOf<typeof Deed>;
 export const Deed = record(
   'deed',
@@ -193,17 +193,17 @@ export const Deed = record(
   {
     /** The entry's number, counted from 1. */
     number: whole,
-    /** As it is shown to people. */
+    /** Wall-clock time. */
     atMs: whole,
     by: text,
     what: word(...DEED_KINDS),
-    /** The account that it was about, or what else it was. */
+    /** The account or other object of the action. */
     subject: text,
     note: text,
   },
 );
 
-/** How many of each kind are kept. */
+/** How many journal entries, and how many invitations, are kept. */
 export const MAX_DEEDS = 1_000;
 export const MAX_INVITATIONS = 1_000;
 
@@ -214,9 +214,9 @@ export class PeopleTables implements PeopleScalars {
   invitationsEver = 0;
   deedsEver = 0;
   readonly persons;
-  /** By who they are at the company's provider, for those who are known there. */
+  /** People by their single sign-on identity, if they have one. */
   readonly byCompany;
-  /** People with a mail address, by its key. */
+  /** People by the `mailKey` of their email address, if they have one. */
   readonly byMail;
   readonly invitations;
   /** The newest entries of the journal. */
@@ -240,12 +240,13 @@ export class PeopleTables implements PeopleScalars {
     return this.persons.get(account) ?? Person.create({ account });
   }
 
-  /** Those who are known at the company's provider, in the order of their accounts. */
+  /** The people who have a single sign-on identity, sorted by account. */
   ofCompany(): readonly Person[] {
     const found = Array.from(this.persons.values()).filter(({ company }) => company !== '');
     return found.sort((a, b) => a.account - b.account);
   }
 
+  /** Appends an entry to the journal, and drops the oldest one beyond the limit. */
   note(deed: Deed): void {
     this.journal.delete(deed.number - MAX_DEEDS);
     this.journal.set(deed);
@@ -276,7 +277,7 @@ class SenderShares {
     this.#inConversation[place] = (this.#inConversation[place] ?? 0) + 1;
   }
 
-  /** Counts it no longer. */
+  /** Stops counting a message that no longer waits for its recipient. */
   end(sender: AccountIndex, recipient: AccountIndex, conversation: ConversationIndex, bytes: number): void {
     const place = placeOf(sender, recipient, conversation);
     this.#messages[sender] = this.messagesOf(sender) - 1;
@@ -311,18 +312,18 @@ const placeOf = (sender: AccountIndex, recipient: AccountIndex, conversation: Co
   2 * conversation + (sender > recipient ? 1 : 0);
 
 const ID_SUFFIX = '123';
-/** The size of the cache of lookups. */
+/** The maximum size of the cache of lookups by name. */
 const CALLED_LATELY = 4_096;
 
 /** The ID of the account with this name. */
 export const idOfName = (name: string): string => name + ID_SUFFIX;
 
-/** Names and IDs are found under their key: ASCII letters in lower case, and nothing else changed, as no other letter can be in a name. */
+/** The lookup key of a name or ID. Only ASCII letters are lowercased, because a name can contain no other letters. */
 export function nameKey(name: string): string {
   return /[A-Z]/.test(name) ? name.replace(/[A-Z]+/g, (letters) => letters.toLowerCase()) : name;
 }
 
-/** Mail servers may tell capitals apart, but none does. Other letters than those of ASCII stay as they are. */
+/** The lookup key of an email address. Mail servers may be case-sensitive, but none is in practice. Only ASCII letters are lowercased. */
 export const mailKey = (address: string): string => nameKey(address);
 
 /** The account with this ID, without regard to case. */
@@ -334,8 +335,8 @@ export function accountWithId(state: ChatState, id: string): Readonly<Account> |
 }
 
 /**
- * The account with this name or ID, without regard to case. Never two: they share one namespace. As long as an account exists, its name means no other one,
- * so recent lookups can be cached.
+ * The account with this name or ID, ignoring case. Names and IDs share one namespace, so at most one account matches. A name refers to the same
+ * account for as long as that exists, so recent lookups can be cached.
  */
 export function accountCalled(state: ChatState, nameOrId: string): Readonly<Account> | undefined {
   const lately = state.calledLately.get(nameOrId);

@@ -4,7 +4,7 @@ import type { AccountIndex, MessageId } from '../ids.ts';
 import type { ChatState } from './chat-state.ts';
 import { storedFile, type StoredFile } from './margins.ts';
 
-/* Records that few accounts have, and that go with their account. */
+/* Records that few accounts have. They are deleted with their account. */
 
 const messages = initially<readonly MessageId[]>([], list(taking(8, message)));
 
@@ -18,7 +18,7 @@ export const ActivityMarks = record(
     readUpTo: initially(0, messageOrNone),
     /** Entries above `readUpTo` that were read one by one, ascending. */
     opened: messages,
-    /** The first messages of muted threads, the last one muted last. */
+    /** The first messages of muted threads, in the order of muting. */
     muted: messages,
   },
 );

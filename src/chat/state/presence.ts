@@ -3,7 +3,7 @@ import type { ChatState } from './chat-state.ts';
 import type { Account, Client, Connection } from './records.ts';
 import { memberOf } from './conversation.ts';
 
-/** The client whose connection this is, if it still is. */
+/** The connection's client, unless the client has moved or was forgotten. */
 export function currentClient(
   state: ChatState,
   connection: Readonly<Connection> | undefined,
@@ -16,7 +16,7 @@ export function loginOf(state: ChatState, connection: Readonly<Connection> | und
   return loginThrough(currentClient(state, connection), connection);
 }
 
-/** The same, for a connection and its client, if it has one. */
+/** Like `loginOf`, for a caller that has already looked up the connection's client. */
 export function loginThrough(
   client: Readonly<Client> | undefined,
   connection: Readonly<Connection> | undefined,
@@ -25,7 +25,7 @@ export function loginThrough(
   return connection.standing.kind === 'current' ? (client?.account ?? null) : connection.account;
 }
 
-/** The live connection that is logged in as this account: it is online exactly if there is one. */
+/** The live connection that is logged in as this account. The account is online exactly if there is one. */
 export function onlineConnection(
   state: ChatState,
   account: Readonly<Account>,
@@ -36,10 +36,7 @@ export function onlineConnection(
   return at === null || at === undefined ? undefined : state.connection(at);
 }
 
-/**
- * Which clients to forget first, to make room for `count`: idle ones before those that have a connection, those not
- * used for longest first.
- */
+/** The `count` clients to evict first. Idle clients come before connected ones, and within each group the least recently used comes first. */
 export function oldestClients(
   state: ChatState,
   among: Iterable<ClientKey>,
@@ -48,7 +45,7 @@ export function oldestClients(
   if (count <= 0) return [];
   const candidates = new Set(among);
   const chosen: ClientKey[] = [];
-  // Nearly always one is wanted: picking the least is cheaper than sorting all.
+  // `count` is nearly always 1, so finding the minimum is cheaper than sorting.
   while (chosen.length < count) {
     const oldest = oldestOf(state, candidates);
     if (oldest === undefined) break;
@@ -92,7 +89,7 @@ function* outstandingOf(state: ChatState, index: AccountIndex): Generator<Messag
 
 const NOBODY: ReadonlySet<AccountIndex> = new Set();
 
-/** Who is online, and in which rooms. Derived from logins and connections: a line in a room then costs nothing for members who are away. */
+/** Tracks who is online, and in which rooms, so that a line in a room costs nothing for offline members. Derived from logins and connections. */
 export class Presence {
   readonly #online = new Set<AccountIndex>();
   readonly #inRoom = new Map<ConversationIndex, Set<AccountIndex>>();
@@ -108,6 +105,7 @@ export class Presence {
     return this.#inRoom.get(room) ?? NOBODY;
   }
 
+  /** Marks the account for the next `settle`, because its logins may have changed. */
   stir(account: AccountIndex): void {
     this.#stirred.add(account);
   }
@@ -156,7 +154,7 @@ function isAccountOnline(state: ChatState, index: AccountIndex): boolean {
   return account.devices.some((key) => (state.clients.get(key)?.connection ?? null) !== null);
 }
 
-/** The views of the account's devices may have changed. */
+/** Touches the connections of the account's devices, because their views may have changed. */
 export function touchDevices(state: ChatState, account: AccountIndex): void {
   const devices = state.accounts.get(account)?.devices ?? [];
   for (const key of devices) {
@@ -165,7 +163,7 @@ export function touchDevices(state: ChatState, account: AccountIndex): void {
   }
 }
 
-/** The same for all connections that show the account's rooms. */
+/** Touches all connections that show the account's rooms: those of its devices and of its session. */
 export function touchReader(state: ChatState, account: AccountIndex): void {
   touchDevices(state, account);
   const record = state.accounts.get(account);
@@ -183,9 +181,9 @@ export function touchReaders(state: ChatState): void {
   for (const account of readers) touchReader(state, account);
 }
 
-/** What a node may have to tell its connections besides lines. A hint, not part of the state. */
+/** The changes besides new lines that a node may have to push to its connections. A hint, not part of the state. */
 export interface News {
-  /** Accounts that came or went. */
+  /** Accounts that went online or offline. */
   readonly presence: ReadonlySet<AccountIndex>;
   /** Conversations in which an account's read mark or place has changed, or others have received what it wrote. */
   readonly marks: ReadonlyMap<AccountIndex, ReadonlySet<ConversationIndex>>;
@@ -195,17 +193,17 @@ export interface News {
   readonly reactions: ReadonlySet<MessageId>;
   /** Conversations whose pinned messages have changed. */
   readonly pins: ReadonlySet<ConversationIndex>;
-  /** Accounts whose profile has changed, with the new one. */
+  /** Accounts whose profile has changed, with the names of the changed fields. */
   readonly profiles: ReadonlyMap<AccountIndex, ReadonlySet<string>>;
   /** Accounts whose marks in Activity have changed. */
   readonly activityMarks: ReadonlySet<AccountIndex>;
-  /** How long history is kept has changed, or the version of the rules. */
+  /** The history limits or the version of the rules have changed. */
   readonly history: boolean;
-  /** The state was put in place by a snapshot: anything may have changed. */
+  /** The state was restored from a snapshot, so anything may have changed. */
   readonly everything: boolean;
 }
 
-/** News that are still being gathered. */
+/** The mutable form of `News`, used while changes are collected. */
 interface Gathered extends News {
   readonly presence: Set<AccountIndex>;
   readonly marks: Map<AccountIndex, Set<ConversationIndex>>;
@@ -229,7 +227,7 @@ const nothing = (): Gathered => ({
   everything: false,
 });
 
-/** Collects changes for the nodes that have asked before, which is nearly always this one alone. */
+/** Collects changes for each node that has called `take` before. That is nearly always just the local node. */
 export class PendingNews {
   readonly #gathered = new Map<NodeId, Gathered>();
 

@@ -51,16 +51,16 @@ import { chatResult, type ChatResult } from './result.ts';
 import { FactDigest, type Fact } from '../declare/state-hash.ts';
 import type { BytesInPlace } from '../bytes/byte-writer.ts';
 
-/** Records name each other by key, never by reference: a record may be copied when it is changed. */
+/* Records refer to each other by key, never by reference, because a record may be copied when it is changed. */
 
-/** Every record in a `RecordTable` has it. */
+/** The copy-on-write version field that every record in a `RecordTable` has. */
 export const version = apart(() => 0);
 
 const loggedOutBecause = wordOrNone('elsewhere', 'deleted', 'password', 'operator', 'lapsed');
 export type LoggedOutBecause = ValueOf<typeof loggedOutBecause>;
 
 const connectionRef = group('connectionRef', { node, number: connectionNumber });
-/** A connection of its node's current incarnation: the state knows no others. */
+/** Identifies a connection of its node's current incarnation. The state holds none of earlier incarnations. */
 export type ConnectionRef = ValueOf<typeof connectionRef>;
 
 /** Where an account is logged in. A client keeps its login while it has no connection. */
@@ -89,7 +89,7 @@ export const Account = record(
     version,
     index: account,
     name: text,
-    /** null: an open account. */
+    /** null: the account has no password. */
     passwordHash: optional(text),
     /** Grows with each new password. */
     credentialVersion: initially(1, whole),
@@ -99,7 +99,7 @@ export const Account = record(
     ),
     /** How many of its messages are in flight to connections or held by clients' results. */
     outstanding: apart(() => 0),
-    /** Clients and connections say in a snapshot who they are logged in as. */
+    /** Not written with the account. In a snapshot, each client and connection records its own login. */
     session: writtenApart<Session | null>(null, hashSession),
     /** The clients that are bound to it, in no particular order. */
     clients: apart(() => NO_CLIENTS),
@@ -108,7 +108,7 @@ export const Account = record(
   },
 );
 
-/** How protocol part 2 sees a connection. */
+/** A connection's status with respect to its client (protocol part 2). */
 export type Standing = ValueOf<typeof standing>;
 const standing = oneOf('standing', {
   none: {},
@@ -117,7 +117,7 @@ const standing = oneOf('standing', {
   replaced: {},
   /** Its client was forgotten to make room. */
   forgotten: {},
-  /** It said hello for a client that the cluster does not know. */
+  /** It sent `hello` for a client that the cluster does not know. */
   expired: {},
 });
 
@@ -136,35 +136,35 @@ export const Connection = record(
     version,
     ref: ownRef,
     standing: initially<Standing>({ kind: 'none' }, standing),
-    /** The account that it is logged in as itself. A client's connection is not: its client is. */
+    /** The account that the connection itself is logged in as. Null for a client's connection, because the client holds the login. */
     account: initially(null, orNone(account)),
     loggedOutBecause: initially(null, loggedOutBecause),
-    /** The last ordinal that was given. */
+    /** The last ordinal that was assigned to a message in flight. */
     lastOrdinal: hashedApart(0, whole),
     inFlight: apart(
       () => new InFlightQueue(),
       (it) => it.copy(),
     ),
-    /** The app password by which it is logged in; empty: another way. */
+    /** The app password that it logged in with; empty: none. */
     app: later('', text),
   },
   ['ref', 'account', 'loggedOutBecause', 'standing', 'app'],
 );
 
-/** The result of a numbered command, and which command it was. That of a `collected` one is kept without its messages, which are held. */
+/** The result of a numbered command, and the command's fingerprint. A `collected` result is stored without its messages, which are in `held`. */
 export interface Remembered {
   readonly fingerprint: string;
   readonly result: ChatResult;
 }
 
 const held = group('held', { account, messages: list(message) });
-/** Collected under a number: delivered when the floor has passed that number, for then its reply was received. */
+/** The messages collected under a request number. They count as delivered once the floor passes that number, which proves that the reply arrived. */
 export type Held = ValueOf<typeof held>;
 
-/** The floor of a client that was forgotten by its account: all its numbers are below it, so it is never taken for a new client. */
+/** The floor of an expired client. All request numbers are below it, so the client is never mistaken for a new one. */
 export const EXPIRED_FLOOR = Number.MAX_SAFE_INTEGER;
 
-/** A client can only be logged in as the account that it is bound to, so a snapshot only says whether it is. */
+/** A client can only be logged in as the account that it is bound to, so a snapshot only stores a flag. */
 const login: Field<AccountIndex | null> = {
   ...orNone(account),
   write: (writer, value) => flag.write(writer, value !== null),
@@ -178,18 +178,18 @@ export const Client = record(
   {
     version,
     key: client,
-    /** No number below it is ever executed. */
+    /** No request with a lower number is ever executed. */
     floor: initially(1, whole),
-    /** The account that it last logged in to: whose bounded number of clients it counts in. */
+    /** The account that it last logged in to. The client counts against that account's limit of clients. */
     boundTo: initially(null, orNone(account)),
-    /** The account that it is logged in as: the same one, or none. */
+    /** The account that it is logged in as: `boundTo` or null. */
     account: initially(null, login),
     loggedOutBecause: initially(null, loggedOutBecause),
-    /** Connections say in a snapshot whose they are. */
+    /** Not written with the client. In a snapshot, each connection records its client. */
     connection: writtenApart<ConnectionRef | null>(null, hashConnection),
     /** When the client was last used, as a count of hellos and ended connections. Unique among clients. */
     lastUse: initially(0, whole),
-    /** Of a device: it has received everything of its account up to this ID. null: it is no device. */
+    /** The ID up to which a device has received all of its account's lines; null: the client is not a device. */
     receivedUpTo: apart<MessageId | null>(() => null),
     results: apart(
       () => new Map<number, Remembered>(),
@@ -199,17 +199,17 @@ export const Client = record(
       () => new Map<number, Held>(),
       (it) => new Map(it),
     ),
-    /** The app password by which it is logged in; empty: another way. */
+    /** The app password that it logged in with; empty: none. */
     app: later('', text),
   },
   ['key', 'floor', 'lastUse', 'boundTo', 'account', 'loggedOutBecause', 'connection', 'app'],
 );
 
-/** What a node has in the state. */
+/** A node's part of the state. */
 export interface NodeRecord {
   readonly incarnation: number;
   readonly connections: RecordTable<ConnectionNumber, Connection>;
-  /** A hint for the node itself; no part of the state. Names living connections only. */
+  /** The open connections whose view may have changed. A hint for the node itself, not part of the state. */
   readonly touched: Set<ConnectionNumber>;
 }
 
@@ -223,32 +223,32 @@ export const sameConnection = (a: ConnectionRef | null, b: ConnectionRef): boole
   a !== null && a.number === b.number && a.node === b.node;
 
 /**
- * The limits that `apply` uses. They are part of the state: given once, when the cluster is founded, from its
- * configuration, and the same on every replica for ever after.
+ * The limits that `apply` uses. They are part of the state. They come from the configuration when the cluster is founded, and then stay the same on
+ * every replica.
  */
 export type ChatLimits = ValueOf<typeof limits>;
 export const limits = group('limits', {
   /** Messages kept for, or in flight to, one account. */
   mailboxMessages: whole,
-  /** Stored messages in all. */
+  /** Stored messages in total. */
   storedMessages: whole,
   accounts: whole,
   /** Clients (protocol part 2) that one account keeps; the oldest idle one is forgotten. */
   clientsPerAccount: whole,
-  /** Clients that have never logged in, in all; the oldest idle one is forgotten. */
+  /** Clients that have never logged in, in total; the oldest idle one is forgotten. */
   clientsWithoutAccount: whole,
-  /** Numbers at or above its floor that one client may have outstanding. The protocol says 1,024. */
+  /** Request numbers at or above its floor that one client may have outstanding. The protocol specifies 1,024. */
   outstandingPerClient: whole,
-  /** Bytes that all of the state may take in memory, as `ChatState.bytes` reckons them. Nothing new is stored above it. */
+  /** Bytes that the whole state may take in memory, as estimated by `ChatState.bytes`. Nothing new is stored above it. */
   stateBytes: whole,
 });
 
-/**
- * What the state consists of: everything that can make a difference to a later command is one of these facts or of those of a `record`, and the state's hash
- * is the sum of theirs. Values that can be derived from facts (counts, indexes) are not facts.
+/*
+ * The state consists of facts. Everything that can affect a later command is either a fact below or the fact of a `record`. The state's hash is the
+ * sum of the facts' hashes. Values that can be derived from facts (counts, indexes) are not facts.
  *
- * `bytes`: what a fact takes in memory besides the letters of its texts: its objects, and its places in tables and indexes. Measured on states of a million
- * messages, and rounded up. A message costs the same wherever it is, so that moving it never makes the state larger.
+ * `bytes` is the memory that a fact takes besides the characters of its texts: its objects, and its entries in tables and indexes. It was measured on
+ * states of a million messages, and rounded up. A message costs the same wherever it is, so that moving it never makes the state larger.
  */
 
 const MESSAGE = { fact: 2, bytes: 100 };
@@ -260,7 +260,7 @@ const scratch = new FactDigest();
 export const messageFact = (id: MessageId, bytes: Uint8Array): FactDigest =>
   scratch.begin(MESSAGE.fact, MESSAGE.bytes).whole(id).raw(bytes);
 
-/** The same, for a message whose first `head` bytes are at `start`; the others are copied behind them. */
+/** Like `messageFact`, for a message whose first `head` bytes are at `start` in `to`. It copies `rest` behind them while hashing. */
 export const messageFactCopied = (
   id: MessageId,
   to: DataView,
@@ -283,7 +283,7 @@ const inFlight = [node, connectionNumber, whole, message, account] as const;
 const pushedFact = factOf('pushed', { fact: 4, bytes: 0 }, ...inFlight);
 const collectedFact = factOf('collected', { fact: 5, bytes: 0 }, ...inFlight);
 
-/** The last ordinal given to a connection. Apart from the connection's own fact because it changes with every push. */
+/** The last ordinal assigned on a connection. It is separate from the connection's own fact because it changes with every push. */
 export const ordinalFact = ({ ref, lastOrdinal }: Readonly<Connection>): Fact =>
   ordinalOf(ref.node, ref.number, lastOrdinal);
 
@@ -304,7 +304,7 @@ export const nodeFact = factOf('node', { fact: 11, bytes: 20_000 }, node, whole)
 
 export const limitsFact = factOf('limits', { fact: 12, bytes: 0 }, limits);
 
-/** How many accounts, messages and uses of clients there ever were: what the next ones are numbered by. */
+/** How many accounts, messages and uses of clients there have ever been. The next numbers derive from these counters. */
 export const countersFact = factOf('counters', { fact: 13, bytes: 0 }, whole, whole, whole);
 
 export const rulesFact = factOf('rules', { fact: 14, bytes: 0 }, whole);

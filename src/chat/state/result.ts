@@ -16,14 +16,14 @@ export interface Message {
   readonly text: string;
 }
 
-/** Messages as they were when the command took effect. Each is made when a reader comes to it. */
+/** Messages as they were when the command took effect. Each is decoded lazily during iteration. */
 export interface Mail extends Iterable<Message> {
   readonly ids: readonly MessageId[];
 }
 
 export const NO_MAIL: Mail = Object.assign([], { ids: [] });
 
-/** Deeds of the first releases have codes. Later ones are written as they are. */
+/** The actions of the first releases are stored as their index in this list. Later ones are stored as text. */
 const DEEDS = [
   'founded',
   'joined',
@@ -59,19 +59,19 @@ const deed: Field<string> = {
 };
 
 /**
- * What a command came to. Plain data: the pipe protocol makes the literal reply from it and from the command's own line. Those of a client's numbered
- * commands are remembered until its floor passes them, and lie in snapshots as this says. New ones go to the end.
+ * The result of a command. It is plain data, from which the pipe protocol builds the reply, together with the request line. The results of a client's
+ * numbered commands are remembered until its floor passes them, and are stored in snapshots as declared here. Append new kinds at the end.
  */
 export const chatResult = oneOf(
   'result',
   {
     created: { name: text },
-    /** Another account has the name, or its ID. `name` as it was asked for. */
+    /** Another account has the name, or its ID. `name` is spelled as in the request. */
     'name-taken': { name: text },
     'logged-in': { name: text },
-    /** No such ID, or not its password. */
+    /** The ID is unknown or the password is wrong. */
     'not-recognized': { id: text },
-    /** The account has changed since its password was checked, or has one that was not checked: check again and submit again. Never remembered. */
+    /** The account has changed since its password was checked, or the password was not checked. Check again and resubmit. Never remembered. */
     'check-again': {},
     'logged-out': {},
     sent: {
@@ -85,9 +85,9 @@ export const chatResult = oneOf(
     'mailbox-full': { recipient: text, limit: whole },
     'not-logged-in': {},
     /**
-     * `upTo`: in flight to this connection under ordinals up to this one; `delivered` with it once the socket took the
-     * reply. 0 for a client's command: its result holds the messages until the client's floor has passed its number.
-     * They are remembered apart from the result.
+     * `upTo`: the messages are in flight to this connection under ordinals up to this one. The node submits `delivered` with it once the socket has
+     * accepted the reply. It is 0 for a client's command, whose result holds the messages until the client's floor has passed its number. Those
+     * messages are remembered separately from the result.
      */
     collected: { id: text, messages: apart(() => NO_MAIL), upTo: whole },
     'nothing-kept': {},
@@ -100,7 +100,7 @@ export const chatResult = oneOf(
     hello: {},
     /** The client was forgotten, or was never known under a number above 1. Nothing that it sends is executed. */
     expired: {},
-    /** The number is below the client's floor: never executed now. */
+    /** The number is below the client's floor, so the command is not executed. */
     'below-floor': { floor: whole },
     /** The number was used for another command. */
     conflict: {},
@@ -109,21 +109,21 @@ export const chatResult = oneOf(
     /** The client has moved to another connection; this one may do nothing more for it. */
     replaced: {},
     acknowledged: {},
-    /** `6` on a connection that is no client's. */
+    /** `6` on a connection without a client. */
     'not-a-client': {},
-    /** The cluster's limit on accounts, on stored messages, or on the bytes of the state is reached. That of bytes is never remembered. */
+    /** The cluster's limit on accounts, stored messages or bytes of state is reached. The result for bytes is never remembered. */
     full: { what: word('accounts', 'messages', 'bytes'), limit: whole },
-    /** The command could not be read by this version, or was made by a version that was wrong. Changed nothing. */
+    /** This version could not read the command, or a faulty version produced it. */
     unreadable: {},
     /** Bookkeeping (`delivered`): no client waits for it. */
     noted: {},
     /** A command of version 2 of the rules or later was carried out. */
     done: {
-      /** What was done. The command that does it has the words for it. */
+      /** The action. The command that performs it defines the reply text. */
       deed,
-      /** The room that it was about, or else the person. */
+      /** The room concerned, or else the user. */
       subject: text,
-      /** The person, where it was about a room and a person. */
+      /** The user, if the command concerned both a room and a user. */
       name: text,
       /** The line that it added to a conversation, or the message that it was about; 0: neither. */
       id: messageOrNone,
@@ -135,7 +135,7 @@ export const chatResult = oneOf(
       subject: text,
       limit: whole,
     },
-    /** An operator's order was carried out. `subject`: whose account it was about, or what else. `count`: of what there were several. */
+    /** An operator's order was carried out. `subject` is the account or other object. `count` is the number of items affected. */
     ordered: { subject: text, count: whole },
   },
   { sent: ['id', 'wallTimeMs', 'sender', 'recipient', 'state'] },

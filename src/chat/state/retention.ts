@@ -6,7 +6,7 @@ import type { ChatState } from './chat-state.ts';
 
 const HOURS_A_DAY = 24;
 const HOUR_MS = 3_600_000;
-/** History takes no more than this share of what the state may hold, be it messages or bytes: beyond it, the oldest lines are removed. */
+/** The share of the state's message and byte limits that history may use. Above it, the oldest lines are removed. */
 export const HISTORY_SHARE = 1 / 2;
 /** Above this total, mailboxes included, history is removed faster, so that no command is refused because of it. */
 export const NEARLY_FULL = 7 / 8;
@@ -20,10 +20,10 @@ const DROPS_FOR_SHARE = 4;
 
 type Scarce = 'messages' | 'bytes';
 
-/**
- * Removes old history. Up to `forgottenTo`, all received messages have been removed; the others follow when they are received. Days are told by the first
- * message of each hour of cluster time. Pinned messages stay until they are unpinned. A command does a bounded part of the work, and the next one goes on
- * from there.
+/*
+ * Removes old history. Up to `forgottenTo`, all received messages have been removed; the others are removed once they are received. A message's age
+ * is derived from the recorded first message of each hour of cluster time. Pinned messages stay until they are unpinned. Each command does a bounded
+ * part of the work, and the next one continues it.
  */
 
 /** Whether there is history to remove. */
@@ -39,7 +39,7 @@ export const needsTrimming = (state: ChatState): boolean => {
   );
 };
 
-/** Removes some of it. */
+/** Removes a bounded amount of history. */
 export function trim(state: ChatState): void {
   emptyEnded(state);
   thinOut(state);
@@ -52,13 +52,13 @@ export function trim(state: ChatState): void {
   if (shortenLoudest(state, scarce, maxDrops) === 0) forget(state, state.messages.length, maxDrops);
 }
 
-/** The last message that is older than conversations are kept. */
+/** The last message that is older than the retention period. */
 function expiredTo({ conversations, messages, atMs }: ChatState): number {
   const { hours, limits } = conversations;
   const oldest = Math.floor(atMs / HOUR_MS) - limits.historyDays * HOURS_A_DAY;
   const [first] = hours;
   if (first === undefined) return conversations.forgottenTo;
-  // Nearly always.
+  // The common case.
   if (first.hour >= oldest) return first.first - 1;
   const kept = hours.find(({ hour }) => hour >= oldest);
   return kept === undefined ? messages.length : kept.first - 1;
@@ -102,7 +102,7 @@ function shortenLoudest(state: ChatState, scarce: Scarce, maxDrops: number): num
   return drops;
 }
 
-/** Forgets messages up to this one, the oldest first. */
+/** Removes history up to this message, oldest first. */
 function forget(state: ChatState, upTo: number, maxDrops: number): void {
   const { conversations, messages } = state;
   let drops = 0;
@@ -140,22 +140,22 @@ function isPinnedAnywhere(state: ChatState, id: MessageId): boolean {
 
 function forgetHours({ conversations, hash }: ChatState): void {
   const { hours, forgottenTo } = conversations;
-  // Keeps the last hour that begins at or before the oldest kept message, to tell its time.
+  // Keeps the last hour that begins at or before the oldest kept message, so that the message's age stays known.
   const first = hours.findIndex((_, at) => (hours[at + 1]?.first ?? Infinity) > forgottenTo + 1);
   if (first <= 0) return;
   for (const hour of hours.slice(0, first)) hash.remove(Hour.fact(hour));
   conversations.hours = hours.slice(first);
 }
 
-/** Conversations that nobody can read any more. */
+/** Removes lines of conversations that nobody can read any more. */
 function emptyEnded(state: ChatState): void {
   const [index] = state.conversations.ended;
-  // It is removed with its last line.
+  // The conversation is removed with its last line.
   const lines = index === undefined ? [] : state.conversations.lines.of(index).after(0, MAX_DROPS);
   for (const id of lines) dropLine(state, id);
 }
 
-/** Conversations that are longer than the limit since it was lowered. */
+/** Shortens the conversations that exceed the line limit after it was lowered. */
 function thinOut(state: ChatState): void {
   const { conversations } = state;
   for (let looks = 0; looks < MAX_LOOKS && conversations.thinningFrom !== 0; looks++) {

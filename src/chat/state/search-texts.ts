@@ -1,6 +1,6 @@
 /*
- * The texts of one slab in the form in which searches compare them, one after the other. One `indexOf` then replaces decoding and folding 2,000 messages.
- * Layout: the number of texts, the end of each text, the place of each message in its slab (all u32), then the texts in UTF-8.
+ * The texts of one slab, normalized for searching and concatenated. One `indexOf` then replaces decoding and folding 2,000 messages.
+ * Layout: the number of texts, the end of each text, the offset of each message in its slab (all u32), then the texts in UTF-8.
  */
 
 import { fileIn, withFileGone } from '../text/file-address.ts';
@@ -20,7 +20,7 @@ export function searchTextsOf(slab: Uint8Array): Uint8Array {
   let end = 0;
   for (let at = 0, next = 0; at < slab.length; at = next) {
     next = readRecord(view, at, slab.length, record);
-    // Erased.
+    // Skip erased records.
     if (record.id === 0) continue;
     const text = searchTextOf(decodeText(record));
     end += Buffer.byteLength(text);
@@ -41,7 +41,7 @@ function searchTextOf(text: string): string {
   return `${soughtIn(text)}\n${found === null ? '' : `${soughtIn(withFileGone(text, found.file))}\n`}`;
 }
 
-/** The places of the messages whose texts contain the word, which is not empty. */
+/** The slab offsets of the messages whose texts contain the word. The word must not be empty. */
 export function placesWith(word: string, searchTexts: Uint8Array): ReadonlySet<number> {
   const bytes = Buffer.from(searchTexts.buffer, searchTexts.byteOffset, searchTexts.length);
   const count = bytes.readUInt32LE(0);

@@ -8,7 +8,7 @@ export const Setting = record('setting', { item: 31, fact: 39, bytes: 100 }, { n
 
 export type WithSettings = Pick<ChatState, 'settings'>;
 
-/** The name of the setting that names the rooms which new accounts join. */
+/** The name of the setting that lists the rooms which new accounts join. */
 export const WELCOME = 'welcome';
 export const MAX_WELCOME_ROOMS = 5;
 /** The default. */
@@ -25,12 +25,12 @@ const wordsOf = ({ settings }: WithSettings, name: string): readonly string[] | 
 export const welcomeRooms = (state: WithSettings): readonly string[] =>
   wordsOf(state, WELCOME) ?? FIRST_ROOMS;
 
-/** What precedes the name of a setting that all nodes share. */
+/** The prefix of the settings that all nodes share. */
 export const SHARED = 'shared.';
-/** The shared setting that names the node whose file gave the first values. Nodes use their files until it is stored. */
+/** The shared setting that names the node whose file supplied the initial values. Nodes use their own files until it is stored. */
 export const MOVED_FROM = 'movedFrom';
 export const MAX_SHARED = 64;
-/** Of a name and its value together. */
+/** The maximum length of a name and its value together. */
 export const MAX_SHARED_CHARACTERS = 4_096;
 
 /** How many unused invitations to sign up each user may have; 0: only operators invite. */
@@ -47,14 +47,14 @@ export const sharedSettings = ({ settings }: WithSettings): ReadonlyMap<string, 
     ),
   );
 
-/* What the cluster has decided on push notices. Settings, as only operators and nodes change them. */
+/* The configuration of push notifications. It is stored as settings, because only operators and nodes change it. */
 
 export const PUSH = 'push';
 export const PUSH_CONTACT = 'push.contact';
 export const PUSH_SERVICES = 'push.services';
 export const PUSH_KEY = 'push.key';
 
-/** Off until an operator turns it on: the push services of browser makers learn who gets messages, and when. */
+/** Push is off until an operator turns it on, because the browser makers' push services learn who gets messages, and when. */
 export const isPushOn = ({ settings }: WithSettings): boolean => settings.get(PUSH)?.value === 'on';
 
 /** The contact for push services, a `mailto:` or `https:` address; null: not set. */
@@ -67,24 +67,24 @@ export const pushServices = (state: WithSettings): readonly string[] => wordsOf(
 /** The private key with which nodes sign what they send to push services, in base64url; null: no node has made one yet. */
 export const pushKey = ({ settings }: WithSettings): string | null => settings.get(PUSH_KEY)?.value ?? null;
 
-/** A browser's subscription to push notices, which it gets while no page is open. */
+/** A browser's subscription to push notifications, which it receives while no page is open. */
 export type Subscription = ValueOf<typeof Subscription>;
 export const Subscription = record(
   'subscription',
   { item: 30, fact: 38, bytes: 250 },
   {
     account,
-    /** Of the push service. No two have the same. */
+    /** The endpoint URL at the push service. Unique. */
     address: text,
     /** The browser's public key and its secret, in base64url. */
     key: text,
     auth: text,
-    /** When the browser last asked for it, as it is shown to people. */
+    /** When the browser last renewed the subscription, in wall-clock time. */
     renewedMs: whole,
   },
 );
 
-/** The most subscriptions of one account. Another one replaces the oldest, as browsers do not unsubscribe when they are removed. */
+/** The maximum number of subscriptions per account. A further one replaces the oldest, as browsers do not unsubscribe when they are removed. */
 export const MAX_SUBSCRIPTIONS = 8;
 
 /** A webhook: a URL at which other programs post into a room. It has an account of its own. */
@@ -96,13 +96,13 @@ export const Hook = record(
     /** The bot that posts. It is a member of the room for as long as the webhook exists, and cannot log in. */
     account,
     room: conversation,
-    /** What is stored of its code, which is a secret. No two have the same. */
+    /** A digest of the webhook's secret code. Unique. */
     key: digest,
     /** The account that made the webhook and knows its code; 0: an operator of the cluster. */
     maker: accountOrNone,
-    /** The same by name. */
+    /** The name of the maker. */
     by: text,
-    /** As they are shown to people. */
+    /** Wall-clock time, like `usedMs`. */
     createdMs: whole,
     /** 0: never. */
     usedMs: initially(0, whole),
@@ -116,7 +116,7 @@ const BOT = '-bot';
 const NAME = /^[A-Za-z0-9_.-]{1,28}$/;
 
 export const botOf = (hook: string): string => `${hook}${BOT}`;
-/** The name of the webhook by that of its account. */
+/** Converts a bot account's name to the name of its webhook. */
 export const hookOf = (bot: string): string => (bot.endsWith(BOT) ? bot.slice(0, -BOT.length) : bot);
 export const isHookName = (name: string): boolean => NAME.test(name);
 
@@ -127,30 +127,30 @@ export const NO_PASSWORD = `$scrypt$ln=1,r=8,p=1$AA$${'A'.repeat(43)}`;
 export const MAX_AT_ONCE = 60;
 const APART_MS = 1_000;
 
-/** Until when a webhook is busy if it posts now; null: it may not. */
+/** The webhook's `busyUntilMs` after a post at this time; null if the post exceeds the rate limit. */
 export function busyAfterPost({ busyUntilMs }: Pick<Hook, 'busyUntilMs'>, nowMs: number): number | null {
   const after = Math.max(busyUntilMs, nowMs) + APART_MS;
   return after - nowMs > MAX_AT_ONCE * APART_MS ? null : after;
 }
 
-/* What a chat does to the world outside: push notices go out, and posts of programs come in. After a restore, an operator decides on both. */
+/* Features that reach outside the cluster, such as push notifications and webhooks. After a restore, they are off until an operator decides. */
 
-/** In the place of `on`, and of the reason why the bot of a webhook is banned. */
+/** After a restore, this replaces the value `on` of a setting. It is also the ban reason of a webhook's bot. */
 export const RESTORED = 'restored from a backup';
-/** The reason after `conclave people hooks off`. */
+/** The ban reason after `conclave people hooks off`. */
 export const WEBHOOKS_OFF = 'webhooks are off';
 
 /** What has been off since the chat was restored. */
 export interface Undecided {
   readonly push: boolean;
-  /** How many take no posts. */
+  /** How many webhooks reject posts. */
   readonly webhooks: number;
-  /** Logins at a company, and mail. */
+  /** Single sign-on and email. */
   readonly login?: true;
   readonly mail?: true;
 }
 
-/** Turns everything off that was on. Nothing is lost: subscriptions and codes stay. For a state outside any cluster, or replicas would differ. */
+/** Turns off every such feature that was on. Subscriptions and codes are kept. Only call it on a state outside any cluster, or replicas would differ. */
 export function leaveToOperator(state: ChatState): void {
   for (const name of [PUSH, 'login', 'mail'])
     if (state.settings.get(name)?.value === 'on') state.settings.set({ name, value: RESTORED });
@@ -171,7 +171,7 @@ export function undecided({ settings, hooks, people }: ChatState): Undecided {
   };
 }
 
-/** As the rest of a sentence that begins with `this chat`; null: there is nothing to decide. */
+/** The warning text, as the rest of a sentence that begins with `this chat`; null: there is nothing to decide. */
 export function undecidedText({ push, webhooks, login, mail }: Undecided): string | null {
   const hooks = webhooks === 1 ? '1 webhook is off' : `${webhooks} webhooks are off`;
   const parts = [
