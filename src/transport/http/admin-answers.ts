@@ -18,86 +18,86 @@ import { ADDRESS_PATTERN, addressRule, isWildcardHost, parseAddress } from '../.
 import { NODE_ID_PATTERN } from '../../config/cluster-schema.ts';
 import { nodeId } from '../../base/ordered-log.ts';
 
-/** Carries out operators' requests, and gives joining nodes what they must know. */
+/** What the admin routes need from the node. `node/start-node.ts` implements it. */
 export interface AdminSource {
-  /** Does it, or says why not; calls back once. */
+  /** Runs or refuses an admin request. Calls back once. */
   administer(wish: AdminWish, done: AdminDone): void;
-  /** What its Raft core was told last, as JSON; null before it belongs to a cluster. */
+  /** The recent inputs of the Raft core, as JSON; null before the node belongs to a cluster. */
   recording(): string | null;
   /** The page of `conclave replay`. Rejects with a message for the operator. */
   replayPage(): Promise<string>;
-  /** The last lines of its log. */
+  /** The last lines that the node logged. */
   recentLog?(): readonly string[];
   /** `host:port` of a member's HTTP server; null if it is unknown. */
   httpOf(node: string): string | null;
   /** The limits of conversations; null before version 2 of the rules. */
   conversationLimits(): ConversationLimits | null;
-  /** Changes that on the whole cluster; calls back once. */
+  /** Sets the conversation limits for the whole cluster. Calls back once. */
   limitConversations(limits: ConversationLimits, done: (outcome: TaskOutcome) => void): void;
   /** How much space files may take on each node; null before version 4 of the rules. */
   fileLimits(): FileLimits | null;
-  /** Changes that on the whole cluster; calls back once. */
+  /** Sets the file limits for the whole cluster. Calls back once. */
   limitFiles(limits: FileLimits, done: (outcome: TaskOutcome) => void): void;
   /** The limits of the whole chat; null while the rules of the cluster cannot change them. */
   chatLimits(): ChatLimits | null;
-  /** Changes some of them on the whole cluster; calls back once. */
+  /** Changes some chat limits for the whole cluster. Calls back once. */
   limitChat(changes: ChatLimitChanges, done: TaskDone): void;
-  /** Why the nodes cannot hold a chat of so many bytes, as a sentence without its full stop; null if all can. */
+  /** Checks that every node has memory for a chat of this size. Returns the problem as a sentence without a full stop, or null. */
   memoryObjection(bytes: number): Promise<string | null>;
-  /** Everything as of one entry of the log, for a backup; or why there is none now, as a sentence. */
+  /** Opens a snapshot of the whole state for a backup. Returns an error message if none is available now. */
   openBackup(): Promise<SnapshotFile | string>;
-  /** What is wrong with logins at a company and with mail, a sentence each. Sends a letter to this address; empty: to nobody. */
+  /** Tests single sign-on and email, and returns one sentence per problem. Sends a test email to `mailTo` unless it is empty. */
   checkOutside(mailTo: string): Promise<readonly string[]>;
   /** Recent sign-ins that failed on this node, with what the provider sent. */
   signInProblems?(): readonly string[];
   /** Accounts and registration. */
   readonly people: PeopleSource;
   readonly imports: ImportSource;
-  /** Logs a request before it is carried out. `operator`: the name of a key. */
+  /** Logs a request before it runs. `operator` is the name of an operator key. */
   note(operator: string, request: string): void;
-  /** Timings, limits and the like of this node's own configuration: a joining node uses them unless it has its own. */
+  /** This node's configured timings and limits. A joining node uses them unless it has its own. */
   settings(): Readonly<Record<string, unknown>>;
-  /** The shared settings in the log, null while the files have them, and the IDs of the members. Missing in a release without them. */
+  /** The shared settings in the log (null while they come from files), and the member IDs. Absent in a release without shared settings. */
   sharedSettings?(): { readonly stored: SharedValues | null; readonly nodes: readonly string[] };
 }
 
-/** Answers of the commands that change something. All have a sentence for people; programs go by the status and the code. */
+/** The response to an admin request that changes something. `message` is for people. Programs use the status and `code`. */
 export type AdminReply =
   /** 200 */
   | { readonly code: 'done'; readonly message: string }
-  /** 409: it was not done; the sentence says why. */
+  /** 409: nothing was changed, and the message gives the reason. */
   | { readonly code: 'refused'; readonly message: string }
-  /** 307, with where to send it: only the leader can. */
+  /** 307: a redirect to the leader. */
   | { readonly code: 'not-leader'; readonly message: string; readonly leader: string; readonly http: string }
-  /** 503: there is no leader. It was not done. */
+  /** 503: there is no leader, and nothing was changed. */
   | { readonly code: 'no-leader'; readonly message: string }
-  /** 504: it may have been done. */
+  /** 504: timed out, but the change may still take effect. */
   | { readonly code: 'unknown'; readonly message: string }
-  /** 403: it came from elsewhere, or through a browser. */
+  /** 403: the caller is not an operator, or is a web page. */
   | { readonly code: 'not-allowed'; readonly message: string }
   /** 400 */
   | { readonly code: 'bad-request'; readonly message: string };
 
-/** Gives the operators' routes what they need to know about people, and carries out their orders. */
+/** What the routes for managing users need from the node. */
 export interface PeopleSource {
   /** Null before version 3 of the rules. */
   views(): PeopleViews | null;
   conversations(): ConversationViews | null;
-  /** Where people find the chat page of this node; null if no browser reaches it. */
+  /** The URL of this node's chat page; null if browsers cannot reach it. */
   page?(): string | null;
-  /** The same for all nodes. */
+  /** The chat page URLs of all nodes. */
   pages?(): readonly string[];
-  /** Sends a letter. `off`: the cluster has no mail server. */
+  /** Sends an email. Returns `off` if the cluster has no mail server. */
   mail?(to: string, subject: string, text: string): 'sent' | 'off';
   /** The name of the operator key that is named like this account, if there is one. */
   operatorKeyOf?(account: string): string | undefined;
-  /** Carries out an order on the whole cluster; calls back once. */
+  /** Submits an order to the cluster. Calls back once. */
   operate(by: string, order: Order, done: TaskDone): void;
 }
 
-/** Shorter than a connection may be silent. A change that a majority has not taken by then may still come about. */
+/** The timeout for admin requests, shorter than a connection's idle timeout. A change that is not committed by then may still take effect. */
 export const ANSWER_WITHIN_MS = 8_000;
-/** How long a route waits until its node has what the others were told before. */
+/** How long a route waits for its node to catch up before a linearizable read. */
 export const CURRENT_WITHIN_MS = 3_000;
 
 const STATUS: Readonly<Record<AdminReply['code'], number>> = {
@@ -121,14 +121,14 @@ export const CUT_OFF: AdminReply = {
     'Nothing was done: the node could not reach a majority that has free disk space. To see why: npx --no conclave status',
 };
 
-/** The reply without its brackets, which only distinguish it from messages. */
+/** Converts a chat refusal to an admin reply. Removes its brackets, which only distinguish replies from messages. */
 export function refusalOf(result: ChatResult): AdminReply {
   const { text } = result.kind === 'collected' ? { text: result.kind } : replyTo({ kind: 'help' }, result);
   const plain = withoutBrackets(text);
   return { code: 'refused', message: `Nothing was done: ${plain}.` };
 }
 
-/** The answer of something that calls back, or `late` if it has not within this time. It may still be done then. */
+/** Resolves with the value that `ask` calls back with, or with `late` after `ms`. The operation is not canceled. */
 export const answerWithin = <Answer>(
   ms: number,
   late: Answer,
@@ -142,10 +142,10 @@ export const answerWithin = <Answer>(
     });
   });
 
-/** Nodes, and their clients, give up a connection that is silent for longer than this. */
+/** Shorter than the idle timeouts of nodes and their clients. */
 const SIGN_OF_LIFE_MS = 3_000;
 
-/** Says now and then that the answer is still to come: its status is not known before. */
+/** Sends `102 Processing` periodically while `work` runs, to keep the connection open until the final status is known. */
 export async function withSignsOfLife<Done>({ raw }: FastifyReply, work: () => Promise<Done>): Promise<Done> {
   const signs = setInterval(() => raw.writeProcessing(), SIGN_OF_LIFE_MS);
   try {
@@ -180,7 +180,7 @@ const peerAddress = address.refine((text) => !isWildcardHost(parseAddress(text)?
   error: 'must be a host that the other nodes can reach, not a wildcard address',
 });
 
-/** A node to be added. `folderId` is sent by a node that joins by itself; without it the node says so when it comes. */
+/** A node to add. A node that joins by itself sends `folderId`. Otherwise the node reports it when it first connects. */
 export const NewMemberBody = z.strictObject({
   id: NodeName,
   peer: peerAddress,
@@ -193,12 +193,12 @@ export const NewMemberBody = z.strictObject({
     .default(null),
 });
 
-/** Leadership goes to this node; without one, to the first that has everything. */
+/** The target of a leadership transfer. Null selects the first node that is up to date. */
 export const TransferBody = z.strictObject({ to: NodeName.nullable().default(null) });
 
 export const NothingBody = z.strictObject({});
 
-/** Where and how a body is wrong, in one line. */
+/** Formats a validation error as one line. */
 export function explainBody(error: z.ZodError): string {
   return error.issues
     .map(({ path, message }) =>

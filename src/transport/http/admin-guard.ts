@@ -4,15 +4,15 @@ import type { IncomingMessage } from 'node:http';
 import { demandProof, type FindOperator } from '../../keys/cluster-keys.ts';
 import { send } from './admin-answers.ts';
 
-/** How a node knows its operators. */
+/** How a node authenticates operators. */
 export interface OperatorRules {
   /** The operators' keys; undefined while there are none. */
   readonly find?: FindOperator | undefined;
-  /** What the keys are derived from: the secret of the cluster, or, while it has none, a file in the node's data folder. */
+  /** The source of the keys, which is the cluster's secret or, without one, a file in the node's data folder. */
   readonly by: 'secret' | 'folder';
-  /** Whether the configuration says that people come through a proxy. It may change. */
+  /** Whether a proxy is configured. This can change at run time. */
   readonly proxied: 'by a proxy' | 'directly';
-  /** A request has come through a proxy, though the cluster has no secret. */
+  /** Called when a request comes through a proxy although the cluster has no secret. */
   readonly onProxied?: (() => void) | undefined;
 }
 
@@ -37,13 +37,13 @@ const THROUGH_A_PROXY =
   "Use the conclave command on the node's own machine, or create a secret: npx --no conclave secret new.";
 const FROM_A_PAGE = 'Admin commands are not accepted from web pages.';
 
-/** Connections whose other end has proved that it holds a key, by the key's name. */
+/** The key name of each authenticated connection. */
 const identities = new WeakMap<Socket, string>();
 
-/** The other end of this connection has proved that it holds the key of this name. */
+/** Marks a connection as authenticated with the named key. */
 const provedBy = (socket: Socket, identity: string): void => void identities.set(socket, identity);
 
-/** Whether a request came over a connection that was proved with a key. Web pages cannot do that. */
+/** Whether a request came over a connection authenticated with a key. Web pages cannot open such a connection. */
 export const isProved = ({ socket }: Pick<FastifyRequest, 'socket'>): boolean => identities.has(socket);
 
 /** Decides who may use a route. All routes use this guard. */
@@ -54,7 +54,7 @@ export class AdminGuard {
     this.#rules = rules;
   }
 
-  /** Refuses a request that is not allowed. @returns whether it is allowed. */
+  /** Returns whether the request is allowed. If not, it also sends a 403 response. */
   lets(request: FastifyRequest, reply: FastifyReply, admits: Admits): boolean {
     if (admits === 'anyone') return true;
     const asker = this.#judge(request, admits);
@@ -62,7 +62,7 @@ export class AdminGuard {
     return asker.kind === 'operator';
   }
 
-  /** Whether the caller may use restricted routes. Then answers can include more. */
+  /** Whether the caller may use restricted routes, and so may see more in responses. */
   trusts(request: FastifyRequest): boolean {
     return this.#judge(request, 'own-machine').kind === 'operator';
   }
@@ -86,8 +86,8 @@ export class AdminGuard {
 
   #judgeByPlace(request: FastifyRequest): Asker {
     const { remoteAddress = request.ip, localAddress } = request.socket;
-    // A program that connects to an address of its own machine has that very address as its source. It cannot be used from outside, as answers would not
-    // arrive there.
+    // A local program that connects to an address of its machine has that address as its source. A remote host cannot spoof it, because the replies
+    // would not reach that host.
     if (!isLoopback(remoteAddress) && remoteAddress !== localAddress) return refused(FROM_ELSEWHERE);
     return this.#rules.proxied === 'by a proxy' || isThroughProxy(request.raw)
       ? refused(THROUGH_A_PROXY)
@@ -110,9 +110,9 @@ export function isLoopback(address: string): boolean {
 export type Admits =
   /** Everyone who can reach the port. */
   | 'anyone'
-  /** Operators. While a cluster has no secret, also programs on the node's own machine, as long as no proxy and no browser is in between. */
+  /** Operators. If the cluster has no secret, also programs on the node's machine, except proxies and browsers. */
   | 'own-machine'
-  /** Callers that have proved that they hold a key or, while a cluster has no secret, that they can read the node's data folder. */
+  /** Callers that authenticate with a key or, if the cluster has no secret, prove that they can read the node's data folder. */
   | 'operators';
 
 declare module 'fastify' {
@@ -125,7 +125,7 @@ declare module 'fastify' {
   }
 }
 
-/** What a route is registered with. */
+/** The route options that declare who may use a route. */
 export const admits = (who: Admits): { readonly config: { readonly admits: Admits } } => ({
   config: { admits: who },
 });
@@ -152,14 +152,14 @@ export function watchRoutes(app: FastifyInstance): readonly Route[] {
 
 type Serve = (this: Server, socket: Socket) => void;
 
-/** The first byte of TLS. No request begins with it. */
+/** The first byte of a TLS handshake. No HTTP request begins with it. */
 const TLS = 0x16;
 
 /**
- * Lets operators use the HTTP port with a key: a connection that begins with TLS must prove that it holds one. Call this before other code handles the
- * server's connections.
- * @param silenceMs how long a connection may take to begin, and to prove its key.
- * @returns a function that closes connections which have not begun.
+ * Adds key authentication to the HTTP port. A connection that begins with TLS must prove that it holds an operator key. Call this before other code
+ * handles the server's connections.
+ * @param silenceMs the timeout for the first bytes and the handshake.
+ * @returns a function that closes the connections that are still in that phase.
  */
 export function letOperatorsIn(server: Server, find: FindOperator, silenceMs: number): () => void {
   const waiting = new Set<Socket>();
@@ -197,7 +197,7 @@ export function letOperatorsIn(server: Server, find: FindOperator, silenceMs: nu
   };
 }
 
-/** Headers that proxies, tunnels and content networks add to requests. Local programs have no reason to send any of them. */
+/** Headers that proxies, tunnels and CDNs add to requests. Local programs have no reason to send any of them. */
 const FORWARDING = new Set([
   'forwarded',
   'via',
@@ -239,9 +239,9 @@ const hasForwardingHeader = ({ headers }: Pick<IncomingMessage, 'headers'>): boo
   );
 
 /**
- * Whether a request shows that a proxy has passed it on. Nginx with nothing but `proxy_pass` adds no header, and names the node's own host; but it speaks
- * HTTP/1.0, as no program does by itself any more, or announces an upgrade in each request that it passes on for the sake of WebSockets. A proxy that hides
- * all of that cannot be detected.
+ * Whether a request shows signs of a proxy. Nginx with only `proxy_pass` adds no header and sends the node's own host name. But it either uses
+ * HTTP/1.0, which current clients don't, or sends `Connection: upgrade` with every request to support WebSockets. A proxy that hides all these signs
+ * cannot be detected.
  */
 export const isThroughProxy = (request: Pick<IncomingMessage, 'headers' | 'httpVersion'>): boolean =>
   hasForwardingHeader(request) || request.httpVersion === '1.0' || isEmptyUpgrade(request);

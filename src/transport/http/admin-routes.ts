@@ -72,7 +72,7 @@ export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void 
     '/checks',
     admits('operators'),
     async ({ query: { mailTo = '' } }, reply) => ({
-      // A provider or a mail server may be silent for longer than a connection may be.
+      // A provider or mail server may take longer than the connection's idle timeout.
       wrong: await withSignsOfLife(reply, () => source.checkOutside(String(mailTo))),
       notes: source.signInProblems?.() ?? [],
     }),
@@ -111,7 +111,7 @@ class AdminRequests {
     return send(reply, answer === null ? UNKNOWN : this.#replyTo(answer));
   }
 
-  /** The same for a path that names a node. */
+  /** Like `take`, for a route with a node ID in its path. */
   takeNamed<Body>(
     request: FastifyRequest<{ Params: { id: string } }>,
     reply: FastifyReply,
@@ -161,7 +161,7 @@ const count = (least: number, most: number) => {
   return z.number({ error }).int(error).min(least, error).max(most, error).optional();
 };
 
-/** What may be changed, and how far. */
+/** The limits that operators can change, and their ranges. */
 const LimitsBody = z.strictObject({
   rooms: count(0, 100_000),
   roomMembers: count(1, 10_000),
@@ -169,11 +169,11 @@ const LimitsBody = z.strictObject({
   blocked: count(0, 10_000),
   historyLines: count(1, 50_000_000),
   historyDays: count(1, 36_500),
-  /** In megabytes: one file, all files together, and those of one sender. */
+  /** In megabytes: the limits for one file, for all files, and for one sender's files. */
   fileMB: count(0, 100_000),
   filesMB: count(0, 100_000_000),
   filesOfSenderMB: count(0, 100_000_000),
-  /** Of the whole chat. */
+  /** This and the following are limits of the whole chat. */
   memoryMB: count(1, 1_000_000),
   storedMessages: count(1, 50_000_000),
   accounts: count(1, 10_000_000),
@@ -187,7 +187,7 @@ const FILE_NAMES: readonly (readonly [string, keyof FileLimits])[] = [
   ['filesOfSenderMB', 'ofSender'],
 ];
 
-/** The limits of files by the names that operators know, in megabytes. */
+/** The file limits under their public names, in megabytes. */
 const shownFileLimits = (limits: FileLimits | null): Readonly<Record<string, number>> =>
   limits === null
     ? {}
@@ -245,7 +245,7 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
   });
 }
 
-/** Why none of it can be done; null if all can, as far as this node knows. */
+/** Returns a refusal if this node can already tell that a change is impossible; otherwise null. */
 async function objection(source: AdminSource, changes: readonly Change[]): Promise<AdminReply | null> {
   if (source.conversationLimits() === null) return OLD_RULES;
   if (changes.some(([name]) => isOfFiles(name)) && source.fileLimits() === null) return OLD_RULES;
@@ -262,7 +262,7 @@ async function objection(source: AdminSource, changes: readonly Change[]): Promi
   return why === null ? null : refused(why);
 }
 
-/** What may be refused goes first, so that nothing is done then. */
+/** Applies the changes. The chat limits go first because they can be refused, so a refusal changes nothing. */
 async function carryOut(source: AdminSource, changes: readonly Change[]): Promise<AdminReply> {
   const untilMs = performance.now() + ANSWER_WITHIN_MS;
   const of = (is: (name: string) => boolean): Readonly<Record<string, number>> | null => {
@@ -303,12 +303,12 @@ const chatChanges = (given: Readonly<Record<string, number>>): ChatLimitChanges 
   Object.fromEntries(CHAT_LIMITS.map((name) => [name, given[name] ?? null])) as unknown as ChatLimitChanges;
 
 const CHUNK_BYTES = 256 * 1_024;
-/** How long whoever saves it may take nothing, such as a slow disk. */
+/** How long the client may stop reading a backup, for example because of a slow disk. */
 const STALLED_MS = 120_000;
-/** A pause after each chunk, so that the chat goes first. At most 16 MB/s. */
+/** A pause after each chunk, so that chat traffic has priority. It limits a backup to 16 MB/s. */
 const REST_MS = 16;
 
-/** `GET /backup`: the whole chat as of one entry of the log, as a file. It holds everything that people wrote, so only operators get it. */
+/** `GET /backup` streams a snapshot of the whole chat. It contains every message, so only operators may fetch it. */
 function addBackupRoute(app: FastifyInstance, source: AdminSource): void {
   // A HEAD request would cause the whole snapshot to be written.
   app.get('/backup', { ...admits('operators'), exposeHeadRoute: false }, async (request, reply) => {
@@ -325,7 +325,10 @@ function addBackupRoute(app: FastifyInstance, source: AdminSource): void {
   });
 }
 
-/** An action stands even if it cannot be noted: a backup is needed most when the cluster cannot write. The node's log mentions it in any case. */
+/**
+ * Records an action in the journal, and ignores failures, because a backup is needed most when the cluster cannot write. The node logs the action in
+ * any case.
+ */
 async function noteInJournal({ people, ...source }: AdminSource, { by, order }: AuditNote): Promise<void> {
   if (people.views() === null) return;
   await new PeopleRequests(people, source).order(by, order);

@@ -1,6 +1,6 @@
 /*
- * Journal entries for actions that the chat's rules do not know, and that released rules must not learn. Each is written as an invitation that is already used
- * up, and the operator's name gets a mark that no name can contain. Earlier releases show it as such.
+ * Journal entries for actions that the chat rules don't define. Released rules cannot change, so each is stored as an invitation with no uses left.
+ * The operator's name gets a suffix that no real name can contain. Earlier releases show the entry as an invitation.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -36,7 +36,7 @@ export const backupDeed = (operator: string): AuditNote =>
 export const limitsDeed = (operator: string, changes: string): AuditNote =>
   noteOf(operator, 'limits', changes);
 
-/** An entry as operators read it. */
+/** Converts a journal entry for display, decoding the entries written by this file. */
 export function shownDeed(deed: Deed): Omit<Deed, 'what'> & { readonly what: Deed['what'] | Action } {
   const [, by, action] = MARKED.exec(deed.by) ?? [];
   if (deed.what !== 'invite' || by === undefined) return deed;

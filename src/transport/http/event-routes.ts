@@ -9,16 +9,16 @@ import { FairPlaces } from './http-limits.ts';
 /** Provides the route with the events of its node. */
 export interface EventStream {
   /**
-   * Calls back with the present state first, then with each event.
-   * @returns a function that ends it.
+   * Calls back with the current state first, then with each event.
+   * @returns a function that unsubscribes.
    */
   subscribe(take: TakeMessage): () => void;
 }
 
-/** `json`: a `StreamMessage`. One that is `replaceable` says nothing that the next of its kind does not say too. */
+/** Receives a `StreamMessage` as JSON. A `replaceable` message may be dropped, because the next of its kind supersedes it. */
 export type TakeMessage = (json: string, worth: 'needed' | 'replaceable') => void;
 
-/** When a browser that lost the stream comes back, in milliseconds. */
+/** How long a browser waits before it reconnects. */
 const RETRY_MS = 500;
 
 /** `GET /events`: what happens on this node, as server-sent events. */
@@ -28,7 +28,7 @@ export function addEventsRoute(
   addresses = new ClientAddresses(),
 ): void {
   app.get('/events', { ...admits('anyone'), exposeHeadRoute: false }, async (request, reply) => {
-    // The server's headers already say whose pages may read. Others would only take up places.
+    // The CORS header is already set for allowed origins. Other pages could not read the stream, but would occupy a slot.
     if (request.headers.origin !== undefined && !reply.hasHeader('access-control-allow-origin'))
       return refuse(reply, 403, 'not-allowed', 'Only pages of the nodes of this cluster may read this.');
     const leave = takePlace(stream, addresses.of(request.raw), () => reply.raw.destroy());
@@ -60,8 +60,8 @@ function serve(reply: FastifyReply, stream: EventStream, gone: () => void): void
 const TRY_AGAIN_LATER = 1013;
 
 /**
- * The messages of `GET /events` in a WebSocket, `ws://HOST:PORT/events`: a browser keeps six connections to a server for everything else, and
- * each open page would hold one of them.
+ * Serves the messages of `GET /events` over a WebSocket, `ws://HOST:PORT/events`. A browser allows only six HTTP connections per server, and each
+ * open page would otherwise use one.
  */
 export class EventSockets {
   readonly #stream: EventStream;
@@ -94,24 +94,24 @@ export class EventSockets {
     });
   };
 
-  /** Ends them: the server cannot close before. */
+  /** Closes all sockets, which would otherwise keep the server from closing. */
   close(): void {
     for (const socket of this.#sockets) socket.terminate();
   }
 }
 
-/** More than enough for people who look at their cluster. */
+/** More than enough for the operators who watch a cluster. */
 const MAX_READERS = 64;
-/** How many of them are reserved for the node's own machine. */
+/** The reader slots that are reserved for the node's own machine. */
 const OWN_MACHINE = 8;
 
-/** The function that ends each reader. */
+/** The reader slots of each stream. A slot holds the function that disconnects its reader. */
 const readers = new WeakMap<EventStream, FairPlaces<() => void>>();
 
 /**
- * Takes a place for a reader of a stream. When all are taken, an address with many loses one to an address with fewer.
- * @param end ends this reader if its place is needed.
- * @returns a function that frees the place; null if there is none for this address.
+ * Takes a reader slot. When all are taken, it evicts a reader from an address that has more of them.
+ * @param end disconnects this reader if it is evicted.
+ * @returns a function that frees the slot; null if this address gets none.
  */
 export function takePlace(stream: EventStream, address: string, end: () => void): (() => void) | null {
   const places = readers.get(stream) ?? new FairPlaces(MAX_READERS);
@@ -136,17 +136,17 @@ interface StreamOutput {
   destroy(): void;
 }
 
-/** Bytes that may wait for one reader. A slower reader is disconnected, and gets the present state when it returns. */
+/** The most bytes buffered for one reader. A slower reader is disconnected, and gets the current state when it reconnects. */
 const MAX_WAITING_BYTES = 256 * 1_024;
-/** While more than this waits, a reader skips messages that the next one replaces. */
+/** While more than this is buffered, a reader skips replaceable messages. */
 const SLOW_BYTES = 16 * 1_024;
 
-/** One browser that reads the stream, fast or slow: it costs a bounded number of bytes. */
+/** Writes the stream to one browser, and bounds the bytes buffered for a slow one. */
 export class StreamReader {
   readonly #output: StreamOutput;
   readonly #frame: (json: string) => string;
 
-  /** @param frame how a message is written: as a server-sent event. */
+  /** @param frame encodes a message. The default is a server-sent event. */
   constructor(output: StreamOutput, frame = (json: string): string => `data: ${json}\n\n`) {
     this.#output = output;
     this.#frame = frame;

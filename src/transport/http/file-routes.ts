@@ -17,22 +17,22 @@ import type { FileStore } from '../../file-store/file-store.ts';
 import { readsOn } from './http-limits.ts';
 import { admits } from './admin-guard.ts';
 
-/** What the routes of files depend on. */
+/** What the file routes need from the node. */
 export interface FileRouteSource {
   readonly store: FileStore;
   /** Null before version 4 of the rules. */
   readonly views: () => FileViews | null;
-  /** Whether an account may still upload: a ticket is good for hours. */
+  /** Whether an account may still upload. Tickets are valid for hours, so it may have been closed since. */
   readonly mayUpload?: (account: number) => boolean;
-  /** Resolves when this node has applied all that was answered anywhere before the call, or cannot in time. */
+  /** Resolves when this node has applied everything acknowledged anywhere before the call, or after a timeout. */
   readonly untilCurrent?: () => Promise<unknown>;
-  /** Whether the request comes from no web page, or from one of this cluster. */
+  /** Whether the request comes from one of this cluster's pages, or not from a web page at all. */
   readonly isFromUs: (request: FastifyRequest) => boolean;
 }
 
-/** People upload over telephones that lose their network for a while. */
+/** The idle timeout of a transfer. It is long because phones lose their network for a while. */
 const SILENCE_MS = 60_000;
-/** How long a file is looked for on the other nodes, if this one lacks it. */
+/** The timeout for fetching a missing file from the other nodes. */
 const FOUND_WITHIN_MS = 20_000;
 
 /** Types that browsers can safely show in the page. All others are downloaded. */
@@ -57,8 +57,8 @@ const SHOWN = new Set([
   'audio/x-flac',
 ]);
 /**
- * A file opened in the browser cannot run scripts or load anything else. The browser's own player asks for a film once more, and is only answered if it is of the same
- * origin: so films and sound keep theirs.
+ * The Content Security Policy, which keeps an opened file from running scripts or loading anything else. Video and audio keep their origin, because
+ * the browser's player requests the file again, which works only from the same origin.
  */
 const policyFor = (type: string): string =>
   `default-src 'none'; img-src 'self'; media-src 'self'; sandbox${/^(?:video|audio)\//.test(type) ? ' allow-same-origin' : ''}`;
@@ -76,7 +76,7 @@ const STATUS: Readonly<Record<UploadFault | FileFolderFault, number>> = {
   unwritable: 503,
 };
 
-/** What a form may add to its file. */
+/** The allowance for multipart overhead. */
 const MAX_FORM_BYTES = 16 * 1_024;
 
 /** `POST /files?ticket=…&name=photo.jpg` uploads a file, and `GET /files/ID/photo.jpg` downloads it. */
@@ -104,7 +104,7 @@ export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): vo
     async (request, reply) => {
       const { id, name } = request.params;
       const file = await find(source.views, untilCurrent, id);
-      // The name must match, so that links cannot give the file another one.
+      // The name must match, so that a link cannot rename the file.
       if (file === null || file.name !== name)
         return refuse(reply, 404, 'not-found', 'There is no such file, or not any more.');
       const etag = `"${file.checksum}"`;
@@ -129,7 +129,7 @@ export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): vo
         );
       reply.headers({
         'content-type': shown ?? 'application/octet-stream',
-        // The browser takes the name from the address.
+        // The browser takes the file name from the URL.
         'content-disposition': shown === undefined ? 'attachment' : 'inline',
       });
       return sendBytes(request, reply, source.store, id, etag);
@@ -137,7 +137,7 @@ export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): vo
   );
 }
 
-/** Somebody may open a file at this node before it has heard of the message that brought it. */
+/** Looks up a file. On a miss it catches up and retries, because this node may not have applied the file's message yet. */
 async function find(
   views: FileRouteSource['views'],
   untilCurrent: () => Promise<unknown>,
@@ -149,7 +149,7 @@ async function find(
   return views()?.find(id) ?? null;
 }
 
-/** Anybody can ask for files that do not exist, and costs the cluster one question at a time. Whoever asks during one waits for the next. */
+/** Coalesces calls so that `ask` runs once at a time, because anybody can request nonexistent files. Calls during a run share the next run. */
 function oneForAll(ask: () => Promise<unknown>): () => Promise<unknown> {
   let running: Promise<unknown> = Promise.resolve();
   let next: Promise<unknown> | null = null;
@@ -161,7 +161,7 @@ function oneForAll(ask: () => Promise<unknown>): () => Promise<unknown> {
     }));
 }
 
-/** What the conditions of a request say of a file with this tag (RFC 9110, section 13.2.2). */
+/** Evaluates `If-Match` and `If-None-Match` against the ETag (RFC 9110, section 13.2.2). */
 function statusByTag(headers: IncomingHttpHeaders, etag: string): 200 | 304 | 412 {
   const names = (header = '*'): boolean => header.split(',').some((tag) => ['*', etag].includes(tag.trim()));
   if (!names(headers['if-match'])) return 412;
@@ -178,7 +178,7 @@ async function sendBytes(
 ): Promise<FastifyReply> {
   const { raw } = request;
   const { range, 'if-range': ifRange = etag } = raw.headers;
-  // The tag is the same on all nodes. The plug-in would make one of when the file was written here, so it is left no condition to judge by.
+  // Our ETag is the same on all nodes. The plug-in would derive its own from the local modification time, so remove the conditional headers.
   raw.headers = ifRange === etag && range !== undefined ? { range } : {};
   const { statusCode, headers, stream } = await fastifySend(raw, `/${id}`, {
     root: store.path,
@@ -243,7 +243,7 @@ async function receive(
   }
 }
 
-/** Events of the HTTP server: a connection is busy for long and must not be closed to make room, or it has finished. */
+/** Events on the HTTP server. `BUSY` exempts a connection from eviction during a long transfer, and `FREE` ends the exemption. */
 export const BUSY = 'conclave.busy';
 export const FREE = 'conclave.free';
 
@@ -254,7 +254,7 @@ function refuse(reply: FastifyReply, status: number, code: string, message: stri
   return reply.code(status).send({ code, message });
 }
 
-/** A page goes on when the node that served it dies, so pages of all nodes may upload here. */
+/** Sets CORS headers for the pages of all nodes, because a page fails over to another node when its own goes down. */
 function letPagesUpload(request: FastifyRequest, reply: FastifyReply, source: FileRouteSource): void {
   const { origin } = request.headers;
   if (origin === undefined || !source.isFromUs(request)) return;
@@ -267,26 +267,26 @@ function letPagesUpload(request: FastifyRequest, reply: FastifyReply, source: Fi
   });
 }
 
-/** A file as it arrives within a form. */
+/** A file in a multipart form. */
 interface FormFile {
   readonly name: string;
   readonly body: AsyncIterable<Uint8Array>;
 }
 
-/** A form has one file, and perhaps some fields that nobody asked for. */
+/** Only one file is read from a form. Other fields are ignored. */
 const LIMITS = { files: 1, fields: 0, parts: 20, headerPairs: 20, headerSize: 8_192 };
 
 const isForm = ({ headers }: Pick<IncomingMessage, 'headers'>): boolean =>
   /^multipart\/form-data/i.test(headers['content-type'] ?? '');
 
-/** The file in a form, as `curl -F file=@photo.jpg` sends it; null if there is none. Its body throws if the form breaks off or is damaged. */
+/** Returns the file in a form, as `curl -F file=@photo.jpg` sends it; null if there is none. Its body throws if the form is truncated or malformed. */
 export function fileInForm(request: IncomingMessage): Promise<FormFile | null> {
   return new Promise((resolve) => {
     let parser: BusboyInstance;
     try {
       parser = new Busboy({ headers: request.headers as BusboyHeaders, limits: LIMITS });
     } catch {
-      // It does not say what separates its parts.
+      // The content type has no boundary.
       return resolve(null);
     }
     const broken = new Promise<never>((_, reject) => {
@@ -312,7 +312,7 @@ export function fileInForm(request: IncomingMessage): Promise<FormFile | null> {
   });
 }
 
-/** A file counts only if the form around it is whole: its end may be that of a form that was cut off. */
+/** Yields the file's bytes, and finishes only when the whole form has been parsed. Otherwise a truncated file would look complete. */
 async function* bodyOf(
   file: AsyncIterable<Uint8Array>,
   whole: Promise<void>,

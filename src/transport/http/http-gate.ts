@@ -8,18 +8,15 @@ import type { MemberStatus } from './node-status.ts';
 import { Networks } from '../../config/limits-schema.ts';
 import { isLoopback, isThroughProxy } from './admin-guard.ts';
 
-/**
- * Decides which requests from browsers a node accepts. `Host` tells the name under which it was asked: a web page whose name was rebound to this machine
- * sends its own. `Origin` tells which page asks.
- */
+/** Decides which browser requests a node accepts. It checks `Host` against DNS rebinding, and `Origin` against pages of other sites. */
 export class HttpGate {
   readonly #own: readonly string[];
   readonly #nodes: () => readonly SiteNode[];
   readonly #origins: () => readonly string[];
 
   /**
-   * @param own the host that the node is configured to listen on, if that is one.
-   * @param origins further ones of the nodes' own pages.
+   * @param own the host that the node is configured to listen on, unless it is a wildcard.
+   * @param origins additional origins of the nodes' own pages.
    */
   constructor(
     own: readonly string[],
@@ -31,14 +28,14 @@ export class HttpGate {
     this.#origins = origins;
   }
 
-  /** Whether the request is for a name of this node: loopback's, its configured host, a public one, or the very address that was connected to. */
+  /** Whether `Host` names this node: a loopback name, its configured host, a public name, or the socket's local address. */
   isForUs({ headers, socket }: IncomingMessage): boolean {
     const { localAddress } = socket;
     const known = localAddress === undefined ? this.#own : [...this.#own, localAddress];
     return isAllowedHost(headers.host, known) || isAllowedHost(headers.host, this.#publicHosts());
   }
 
-  /** Whether the request comes from no web page, or from one that a node of this cluster served. */
+  /** Whether the request comes from a page that a node of this cluster served, or not from a web page at all. */
   isFromUs({ headers }: IncomingMessage): boolean {
     const { origin, host } = headers;
     if (origin === undefined) return true;
@@ -46,7 +43,7 @@ export class HttpGate {
     return isOriginOf([...this.#nodes(), ...this.#origins().map((url) => ({ id: '', url }))], origin);
   }
 
-  /** The status and the reason with which a WebSocket is refused; null: it is accepted. */
+  /** Returns the status and message for refusing a WebSocket; null if it is accepted. */
   whyNoSocket(request: IncomingMessage): readonly [number, string] | null {
     if (!this.isForUs(request)) return [421, 'This server does not answer under that host name.'];
     return this.isFromUs(request) ? null : [403, 'Only pages of the nodes of this cluster may connect.'];
@@ -54,16 +51,13 @@ export class HttpGate {
 
   #publicHosts(): readonly string[] {
     const sites = this.#nodes().flatMap(({ url, isPublic }) => (isPublic === true ? [url] : []));
-    // The nodes' own HTTPS names count next to a publicUrl, too.
+    // The nodes' own HTTPS names stay valid when a publicUrl is set.
     const secure = this.#origins().filter((url) => url.startsWith('https:') && URL.canParse(url));
     return [...sites, ...secure].map((url) => new URL(url).hostname);
   }
 }
 
-/**
- * Whether a request with this Host header may be answered. A web page whose name was rebound to this machine's address sends its own name. Only the names of
- * loopback, the configured host, and the address that was connected to are allowed. The port does not matter.
- */
+/** Whether the Host header is a loopback name or one of `own`, ignoring the port. This blocks DNS rebinding, where a page sends its own host name. */
 export function isAllowedHost(header: string | undefined, own: readonly string[]): boolean {
   if (header === undefined) return false;
   const host = hostOf(header);
@@ -90,11 +84,11 @@ export interface SiteNode {
   readonly id: string;
   /** `http://127.0.0.1:8001` or `https://chat.example.com`, without a path. */
   readonly url: string;
-  /** It is the node's `publicUrl`. */
+  /** Set if `url` is the node's public URL. */
   readonly isPublic?: true;
 }
 
-/** The members that a browser can reach. @param publicUrls by the names of the nodes that have one. */
+/** The members that a browser can reach. @param publicUrls the public URLs by node ID. */
 export const siteNodes = (
   members: readonly Pick<MemberStatus, 'id' | 'http'>[],
   publicUrls: ReadonlyMap<string, string>,
@@ -105,7 +99,7 @@ export const siteNodes = (
     return http === '' ? [] : [{ id, url: `http://${http}` }];
   });
 
-/** The configured public addresses of nodes, by the nodes' names. Shared settings also cover `members` that the file lacks. */
+/** The configured public URLs by node ID. Shared settings also cover `members` that the configuration file lacks. */
 export const publicUrls = (
   { nodes, shared = {} }: Pick<ClusterConfig, 'nodes' | 'shared'>,
   members: readonly { readonly id: string }[] = [],
@@ -118,7 +112,7 @@ export const publicUrls = (
     }),
   );
 
-/** Whether a web page of this origin is one that a node serves. `localhost` and `127.0.0.1` are the same place under two names. */
+/** Whether an origin belongs to a node. `localhost` and `127.0.0.1` count as the same host. */
 export function isOriginOf(nodes: readonly SiteNode[], origin: string): boolean {
   const wanted = plainOrigin(origin);
   return wanted !== null && nodes.some(({ url }) => plainOrigin(url) === wanted);
@@ -131,15 +125,15 @@ function plainOrigin(url: string): string | null {
   return `${protocol}//${host}:${port}`;
 }
 
-/** They may change at any time. */
+/** The proxy settings. They can change at run time, so don't cache them. */
 export interface ProxyRules {
-  /** Addresses and networks of the operator's own HTTP proxies. One on the node's own machine needs no mention. */
+  /** Addresses and networks of the operator's HTTP proxies. A proxy on the node's own machine is always trusted. */
   readonly httpProxies?: readonly string[] | undefined;
   /** Where browsers reach nodes through a proxy, such as `https://chat.example.com`. */
   readonly publicUrls?: readonly string[] | undefined;
-  /** Whether the log has these settings, and not the file. */
+  /** Whether these settings come from the log instead of the configuration file. */
   readonly isShared?: () => boolean;
-  /** All clients of this proxy count as one address. `why`: the end of a sentence that begins with the proxy. */
+  /** Called when all clients of a proxy count as one address. `why` completes a sentence whose subject is the proxy. */
   readonly onTrouble?: (proxy: string, why: string) => void;
 }
 
@@ -152,18 +146,18 @@ type Asking = Pick<IncomingMessage, 'headers' | 'httpVersion'> & {
 
 const NONE: readonly string[] = [];
 
-/** What a request tells of whom it comes from. */
+/** The parts of a request that identify its client. */
 export interface Sender {
   /** The other end of the connection, which may be a proxy. */
   readonly direct: string;
   readonly isOwnMachine: boolean;
   readonly isThroughProxy: boolean;
   readonly forwarded: string;
-  /** The names under which the node was asked. */
+  /** The host names in the `Host` and `Origin` headers. */
   readonly names: readonly string[];
 }
 
-/** As long as a WebSocket is open, what its request said of proxies is kept: the last ones are those that may be trusted. */
+/** `X-Forwarded-For` stays in memory while a WebSocket is open. Only its end is kept, because only the last entries can be trusted. */
 const MAX_FORWARDED = 1_000;
 /** A copy, because a slice of the text would keep all of it in memory. */
 const lastOf = (text: string): string =>
@@ -182,7 +176,7 @@ export function senderOf(request: Asking): Sender {
   };
 }
 
-/** The address of clients behind a proxy on this machine that does not name them. They get the limits of strangers. */
+/** The address used for clients behind a local proxy that does not forward their addresses. They get the limits of remote clients. */
 const UNKNOWN = 'unknown';
 
 /** Finds the client's address, for limits. Only the operator's own proxies are trusted to name it in `X-Forwarded-For`. */
@@ -234,7 +228,7 @@ export class ClientAddresses {
 
 const nameInUrl = (url: string): string => (URL.canParse(url) ? new URL(url).hostname : '');
 
-/** An address as proxies write it, some with a port, in brackets or in quotes; any other text unchanged. */
+/** Strips the port, brackets and quotes that some proxies add to an address. Text that is no address is only trimmed and unquoted. */
 function plainAddress(text: string): string {
   const bare = text.trim().replace(/^"(.*)"$/, '$1');
   const [, inBrackets = '', withPort = ''] = /^(?:\[([^\]]+)\](?::\d+)?|([\d.]+):\d+)$/.exec(bare) ?? [];

@@ -4,15 +4,15 @@ import { Readable } from 'node:stream';
 import type { FastifyInstance } from 'fastify';
 import { TokenBucket, type Pace } from '../pipe/rate-limits.ts';
 
-/** How long somebody who was answered early may take to read it, and how much of what is still sent is read. */
+/** After an early response, how long the client has to read it, and how much more of its body is read. */
 const GRACE_MS = 2_000;
 const GRACE_BYTES = 64 * 1_024;
 
-/** Routes that take large bodies read them, and bound them, by themselves. */
+/** Requests whose route reads and limits the body itself. */
 const readOn = new WeakSet<IncomingMessage>();
 export const readsOn = (request: IncomingMessage): void => void readOn.add(request);
 
-/** Bounds how long, and how far, the bodies of requests are read. @param withinMs except uploads, to `/files`. */
+/** Limits the time and bytes spent on reading request bodies. @param withinMs the timeout for a body, except for uploads to `/files`. */
 export function boundBodies(app: FastifyInstance, withinMs: number): void {
   app.addHook('onRequest', async ({ raw, routeOptions }) => {
     if (!hasBody(raw) || routeOptions.url === '/files') return;
@@ -20,7 +20,7 @@ export function boundBodies(app: FastifyInstance, withinMs: number): void {
     const over = (): void => clearTimeout(patience);
     raw.once('end', over).once('close', over);
   });
-  // Without this, Node reads on to the end of whatever a refused caller sends.
+  // Otherwise Node reads the whole body of a refused request.
   app.addHook('onSend', ({ raw }, reply, payload, done) => {
     const isRead = !hasBody(raw) || raw.complete || raw.readableEnded || readOn.has(raw);
     if (!isRead) reply.header('connection', 'close');
@@ -30,10 +30,10 @@ export function boundBodies(app: FastifyInstance, withinMs: number): void {
   });
 }
 
-/** What handlers may take of a turn of the event loop. */
+/** The time budget of handlers per turn of the event loop. */
 const TURN_MS = 5;
 
-/** Makes requests wait for a later turn once handlers have used up this one. Otherwise a node would handle all that arrive together without a break. */
+/** Defers requests to a later turn once handlers have used up the budget. Otherwise a burst of requests would block the event loop. */
 export function takeTurns(app: FastifyInstance): void {
   let untilMs: number | null = null;
   const admit = (handle: () => void): void => {
@@ -50,7 +50,7 @@ export function takeTurns(app: FastifyInstance): void {
 const hasBody = ({ headers }: IncomingMessage): boolean =>
   (headers['content-length'] ?? '0') !== '0' || headers['transfer-encoding'] !== undefined;
 
-/** If the connection were closed at once, many clients would report that instead of the answer. */
+/** Sends the payload, then keeps the connection open briefly. After an immediate close, many clients would report an error instead of the response. */
 async function* thenWait(payload: string | Buffer, raw: IncomingMessage): AsyncGenerator<string | Buffer> {
   yield payload;
   await new Promise<void>((resolve) => {
@@ -69,8 +69,8 @@ async function* thenWait(payload: string | Buffer, raw: IncomingMessage): AsyncG
 }
 
 /**
- * A limited number of places. While there are enough, each owner gets as many as it asks for. Then owners with the most places give some up, so one address
- * cannot keep out the others.
+ * A fixed number of slots, shared fairly. An owner can take any number while some are free. When all are taken, the owner with the most loses one, so
+ * one address cannot lock out the others.
  */
 export class FairPlaces<Holder> {
   readonly #most: number;
@@ -85,7 +85,7 @@ export class FairPlaces<Holder> {
     return this.#size >= this.#most;
   }
 
-  /** How many places this owner has. */
+  /** The number of slots that this owner holds. */
   countOf(owner: string): number {
     return this.#byOwner.get(owner)?.size ?? 0;
   }
@@ -96,7 +96,7 @@ export class FairPlaces<Holder> {
     this.#size += 1;
   }
 
-  /** Call this once for each place that was taken. */
+  /** Frees a slot. Call it once for each `take`. */
   leave(owner: string, holder: Holder): void {
     const own = this.#byOwner.get(owner);
     if (own?.delete(holder) !== true) return;
@@ -104,7 +104,7 @@ export class FairPlaces<Holder> {
     if (own.size === 0) this.#byOwner.delete(owner);
   }
 
-  /** The oldest place of the owner with the most places, and how many it has; undefined if all places are free. */
+  /** The slot to evict, which is the oldest of the owner with the most slots; undefined if none is taken. */
   nextToGo(): { readonly holder: Holder; readonly owner: string; readonly count: number } | undefined {
     let owner = '';
     let most: ReadonlySet<Holder> = new Set();
@@ -116,10 +116,10 @@ export class FairPlaces<Holder> {
 
 const MAX_KNOWN = 10_000;
 
-/** Slows somebody down by a name, such as an address: so much at once, and then so much a second. Keeps a bounded number of names. */
+/** A rate limiter with one token bucket per key, such as an address. It keeps a bounded number of keys. */
 export class Paces {
   readonly #pace: Pace;
-  /** The most recent one is last. */
+  /** The most recently used key is last. */
   readonly #known = new RecentMap<string, TokenBucket>(MAX_KNOWN);
 
   constructor(atOnce: number, aSecond: number) {
@@ -136,7 +136,7 @@ export class Paces {
     this.#known.set(name, bucket);
   }
 
-  /** What was noted does not count. */
+  /** Refunds the token that `note` took. */
   forgive(name: string): void {
     this.#known.get(name)?.take(-1);
   }

@@ -36,51 +36,51 @@ import { placeOf } from '../pipe/rate-limits.ts';
 import { addWebRoutes, siteOfProgram } from './web-routes.ts';
 
 export interface HttpServerOptions {
-  /** Where to listen; port 0 takes any free one. Its host is one under which requests are answered. */
+  /** Where to listen. Port 0 picks a free port. The host is also accepted in the `Host` header. */
   readonly address: Address;
-  /** The IP addresses to listen on, if that is not what the system makes of the host: the first that its name has. */
+  /** The IP addresses to listen on. The default is the first address that the host resolves to. */
   readonly listenHosts?: readonly string[];
-  /** Further IP addresses whose connections are passed to `accept`. */
+  /** Additional IP addresses whose connections are passed to `accept`. */
   readonly alsoOn?: readonly string[];
   readonly source: StatusSource;
   readonly admin: AdminSource;
   /** For Prometheus. */
   readonly metrics?: MetricsSource;
-  /** What happens on this node, for web pages. */
+  /** This node's events, for web pages. */
   readonly events?: EventStream;
   /** Where browsers reach the nodes, this one included. */
   readonly nodes?: () => readonly SiteNode[];
-  /** Where they also serve pages: `http://192.0.2.11:8001` beside a public name. Somebody may have opened one there before there was that name. */
+  /** Other origins of the nodes' pages, such as `http://192.0.2.11:8001` beside a public URL. A page may have been opened there before that URL was set. */
   readonly origins?: () => readonly string[];
   /** The operators' keys. */
   readonly findOperator?: FindOperator | undefined;
-  /** What those keys are derived from: the cluster's secret, unless given. */
+  /** What the operator keys are derived from. The default is the cluster's secret. */
   readonly operatorsBy?: OperatorRules['by'];
-  /** The operator's own proxies before this server. */
+  /** The operator's proxies in front of this server. */
   readonly proxies?: ProxyRules;
-  /** People come through a proxy, though the cluster has no secret. May be called for each request. */
+  /** Called when a request comes through a proxy although the cluster has no secret. May be called for each request. */
   readonly onProxied?: () => void;
-  /** When there are more, the oldest is closed, so that idle connections cannot keep out new requests. */
+  /** Beyond this limit, the oldest connection of the address with the most is closed, so that idle connections cannot block new requests. */
   readonly maxConnections: number;
-  /** Programs outside that post into rooms. */
+  /** Incoming webhooks. */
   readonly hooks?: HookSource;
-  /** Logins at a company. */
+  /** Single sign-on. */
   readonly logins?: CompanyLogins;
-  /** Links in mail that end it. */
+  /** The confirmation and unsubscribe links in emails. */
   readonly mail?: MailSource;
-  /** Files that people send. */
+  /** Uploads and downloads. */
   readonly files?: Omit<FileRouteSource, 'isFromUs'> | undefined;
-  /** The chat, for web pages. */
+  /** The pipe protocol over WebSocket, for web pages. */
   readonly pipe?: PipeServer;
-  /** The same for IRC clients in browsers. */
+  /** IRC over WebSocket, for IRC clients in browsers. */
   readonly irc?: IrcServer;
 }
 
 /** A listening HTTP server. */
 export interface HttpServer {
-  /** With the port that it really got. */
+  /** The bound address, with the actual port. */
   readonly address: Address;
-  /** Serves a connection that came in elsewhere. */
+  /** Serves a connection that another listener accepted. */
   accept(socket: Socket): void;
   close(): Promise<void>;
 }
@@ -88,13 +88,13 @@ export interface HttpServer {
 const REQUEST_TIMEOUT_MS = 10_000;
 const MAX_HEADER_BYTES = 16 * 1_024;
 const MAX_BODY_BYTES = 16 * 1_024;
-/** The most requests of one connection. Then the client is told to open a new one. */
+/** The most requests per connection. The last response has `Connection: close`. */
 const MAX_REQUESTS = 100;
-/** These routes tell web pages nothing, and old monitoring programs use them. */
+/** These routes reveal nothing to web pages, and old monitoring programs use them. */
 const HEALTH_PATHS = new Set(['/healthz', '/readyz']);
 
 /**
- * Serves the web pages, `/status`, `/metrics`, `/healthz` and `/readyz`, and to this machine the commands that change the cluster.
+ * Serves the web pages, `/status`, `/metrics`, `/healthz`, `/readyz` and the admin routes.
  * @throws {ListenError} if the address cannot be listened on.
  */
 export async function startHttpServer(options: HttpServerOptions): Promise<HttpServer> {
@@ -135,7 +135,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   }
 }
 
-/** Another address at which the same server is reached. */
+/** Listens on an additional address, and passes its connections to `server`. */
 function openListener(server: Server, host: string, port: number): Promise<Server> {
   const listener = createServer({ allowHalfOpen: true, noDelay: true }, (socket) =>
     server.emit('connection', socket),
@@ -177,11 +177,11 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
     // For a URL that cannot be parsed.
     frameworkErrors: (error, _request, reply: FastifyReply) => {
       setSafetyHeaders(reply);
-      // No hook sees this request, so nothing else bounds its body.
+      // No hook runs for this request, so nothing else limits its body.
       reply.header('connection', 'close');
       void reply.code(400).send({ code: 'bad-request', message: error.message });
     },
-    // Names of files in other scripts take up to nine characters for each of theirs.
+    // Percent-encoding turns one character of a non-Latin file name into up to nine.
     routerOptions: { maxParamLength: 1_000 },
     maxRequestsPerSocket: MAX_REQUESTS,
     http: { maxHeaderSize: MAX_HEADER_BYTES, headersTimeout: REQUEST_TIMEOUT_MS, requireHostHeader: false },
@@ -205,10 +205,10 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
     setSafetyHeaders(reply);
     const count = (requests.get(request.socket) ?? 0) + 1;
     requests.set(request.socket, count);
-    // Node only announces the end of the connection, and keeps it.
+    // Node's own limit only sets the header, and leaves the connection open.
     if (count === MAX_REQUESTS) reply.header('connection', 'close');
     const { origin } = request.headers;
-    // A page that one node served may read what the others say.
+    // A page served by one node may read the responses of the others.
     if (origin !== undefined && request.method === 'GET' && gate.isFromUs(request.raw))
       reply.headers({ 'access-control-allow-origin': origin, vary: 'origin' });
     if (operatorsBy === 'folder' && !isOldMonitor(request) && isThroughProxy(request.raw)) onProxied?.();
@@ -223,7 +223,7 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
         code: 'not-allowed',
         message: 'Pages of other sites may link to this one, and show no part of it.',
       });
-    // There is nothing to protect at an unknown address.
+    // An unknown path needs no authorization.
     if (!request.is404 && !guard.lets(request, reply, request.routeOptions.config.admits ?? 'operators'))
       return reply;
     request.operator = guard.nameOf(request);
@@ -285,7 +285,7 @@ function gateOf({
   return new HttpGate(isWildcardHost(address.host) ? [] : [address.host], nodes, origins);
 }
 
-/** An address with many connections only displaces its own. */
+/** Limits the number of connections. An address with many connections evicts only its own. */
 function boundConnections(server: Server, most: number): void {
   const places = new FairPlaces<Socket>(most);
   const owners = new WeakMap<Socket, string>();
@@ -301,7 +301,7 @@ function boundConnections(server: Server, most: number): void {
     enter(socket);
     socket.once('close', () => leave(socket));
   });
-  // Those are limited by themselves.
+  // Uploads have their own limit.
   server.on(BUSY, leave);
   server.on(FREE, (socket: Socket) => {
     if (!socket.destroyed) enter(socket);
@@ -310,15 +310,15 @@ function boundConnections(server: Server, most: number): void {
   server.on('upgrade', (_request: IncomingMessage, socket: Socket) => leave(socket));
 }
 
-/** No browser sends a request without a Host header, or one of HTTP/1.0: so it is no page whose name was rebound. */
+/** Whether this is a health check without a Host header, or in HTTP/1.0. No browser sends those, so it cannot be DNS rebinding. */
 function isOldMonitor({ headers, raw, routeOptions }: FastifyRequest): boolean {
   const isOfNoBrowser = (headers.host ?? '') === '' || raw.httpVersion === '1.0';
   return isOfNoBrowser && HEALTH_PATHS.has(routeOptions.url ?? '');
 }
 
 /**
- * An image or script that a page of another site loads from here. That page cannot read it, but would use up connections and cause work. Our own pages do not
- * ask like this.
+ * Whether another site's page is loading this URL as an image or script. It could not read the response, but would use up connections and cause work.
+ * Our own pages never send such requests.
  */
 const isPartOfOtherPage = ({ headers }: FastifyRequest): boolean =>
   headers['sec-fetch-mode'] === 'no-cors' &&
@@ -337,17 +337,17 @@ function statusOf(error: unknown): number {
   return typeof status === 'number' && status >= 400 && status < 500 ? status : 500;
 }
 
-/** What a node tells Prometheus. */
+/** The node's Prometheus metrics. */
 export interface MetricsSource {
-  /** Everything as it is now, in Prometheus' text format. */
+  /** Returns the current values in Prometheus' text format. */
   scrape(): Promise<{ readonly type: string; readonly text: string }>;
-  /** A request was answered with this status. */
+  /** Counts a response with this status. */
   answered(status: number): void;
 }
 
 /**
- * `GET /metrics/targets`: where Prometheus finds all nodes, in the form of `http_sd_configs`. A node that may not know who is a member now answers 503: Prometheus
- * then keeps the list that it has.
+ * `GET /metrics/targets` lists all nodes for Prometheus' `http_sd_configs`. A node whose member list may be stale responds with 503, so that
+ * Prometheus keeps its previous list.
  */
 function addTargetsRoute(app: FastifyInstance, source: StatusSource): void {
   app.get('/metrics/targets', admits('anyone'), async (_request, reply) => {
@@ -359,7 +359,7 @@ function addTargetsRoute(app: FastifyInstance, source: StatusSource): void {
   });
 }
 
-/** `GET /metrics`: for a monitor anywhere, as `/status` is. */
+/** `GET /metrics` is open to anyone, like `/status`. */
 function addMetricsRoute(app: FastifyInstance, metrics: MetricsSource): void {
   app.addHook('onResponse', async (_request, reply) => metrics.answered(reply.statusCode));
   // Requests that arrive during a scrape share it. Otherwise they would all be computed in one turn.

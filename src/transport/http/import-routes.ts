@@ -28,24 +28,24 @@ type ImportCommand = Extract<
   { readonly kind: 'bring' | 'bring-people' | 'unbring' | 'revoke-imported' }
 >;
 
-/** What the routes of an import need of a node. */
+/** What the import routes need from the node. */
 export interface ImportSource {
   whole(): WholeViews;
-  /** Whether this node is known, within so long, to have everything that any node was told before the call. */
+  /** Whether this node applies, within the timeout, everything acknowledged anywhere before the call. */
   isCurrentWithin(ms: number): Promise<boolean>;
   /** Submits a part of an import. Calls back once. */
   bring(command: ImportCommand, done: TaskDone): void;
-  /** Permission to upload a file under this ID; null while the cluster has no key for that, which is made then. */
+  /** Returns an upload ticket for this file ID. If the cluster has no upload key yet, it requests one and returns null. */
   ticket(id: string, account: number): string | null;
-  /** Where people find the chat page; null if no browser reaches it. */
+  /** The URL of the chat page; null if browsers cannot reach it. */
   page(): string | null;
 }
 
-/** What `POST /import` answers beside its sentence. */
+/** The response to `POST /import`. */
 export type BringAnswer =
   /** `lastMs`: the time of the conversation's last line. */
   | { readonly code: 'done'; readonly message: string; readonly lastMs: number }
-  /** `taken`: a name, or the conversation of the two. */
+  /** `taken`: the name is in use, or the two users already have a conversation. */
   | { readonly code: 'refused'; readonly message: string; readonly why: 'taken' | 'full' | 'other' };
 
 const MAX_BODY_BYTES = 2 ** 20;
@@ -60,7 +60,7 @@ const accounts = (max: number) =>
   );
 const short = z.string().max(1_000);
 const fileId = z.string().regex(/^[0-9a-f]{32}$/);
-/** Nobody can take a name that ends like this. */
+/** An author's name may end in `~`, which no account name can. */
 const AUTHOR = /^[A-Za-z0-9_.-]{1,31}~?$/;
 const roomName = z.string().refine((name) => name.startsWith('#') && nameFault(name.slice(1)) === null);
 
@@ -162,14 +162,14 @@ const NOT_YET = {
     'This cluster does not support imports yet. Once all nodes run this version, run npx --no conclave upgrade.',
 } as const;
 
-/** `GET /import`: what an import must know of the cluster before it begins. `POST` to it and below it brings lines, people and files. */
+/** `GET /import` returns what an import needs before it begins. The `POST` routes at and below that path import lines, users and files. */
 export function addImportRoutes(
   app: FastifyInstance,
   source: ImportSource,
   { note }: Pick<AdminSource, 'note'>,
 ): void {
   app.get('/import', admits('operators'), async (_, reply) => {
-    // Another node may have brought people a moment ago.
+    // Another node may have imported users a moment ago.
     if (!(await source.isCurrentWithin(CURRENT_WITHIN_MS))) return send(reply, BEHIND);
     return reply
       .type('application/json; charset=utf-8')
@@ -183,7 +183,7 @@ export function addImportRoutes(
   });
   const options = { ...admits('operators'), bodyLimit: MAX_BODY_BYTES };
 
-  /** Answers, or gives what the body says. */
+  /** Returns the parsed body, or sends an error response and returns null. */
   const read = <Body>(request: FastifyRequest, reply: FastifyReply, schema: z.ZodType<Body>): Body | null => {
     const body = schema.safeParse(request.body);
     if (!source.whole().takesImports) send(reply, NOT_YET);
@@ -191,7 +191,7 @@ export function addImportRoutes(
     else return body.data;
     return null;
   };
-  /** The result, or null if it was answered that there is none. */
+  /** Submits a command and returns its result, or sends an error response and returns null. */
   const submit = async (reply: FastifyReply, command: ImportCommand): Promise<ChatResult | null> => {
     const [outcome, result] = await answerWithin<Parameters<TaskDone>>(
       ANSWER_WITHIN_MS,
@@ -199,7 +199,7 @@ export function addImportRoutes(
       (answered) => source.bring(command, (...answer) => answered(answer)),
     );
     if (outcome === 'done' && result !== undefined) return result;
-    // Either may be sent again: what was done is not done twice.
+    // Both cases are safe to retry, because import commands are idempotent.
     send(reply, outcome === 'refused' ? { ...CUT_OFF, code: 'no-leader' } : UNKNOWN);
     return null;
   };
@@ -254,9 +254,9 @@ export function addImportRoutes(
   });
 }
 
-/** People and rooms of a large chat are many: others have their turn in between. */
+/** The users or rooms per chunk. A large chat has many, so the response yields to the event loop between chunks. */
 const PIECE = 250;
-/** Rooms with many members fill a piece sooner. */
+/** The size limit of a chunk, which rooms with many members reach first. */
 const PIECE_CHARACTERS = 65_536;
 
 async function* factsInPieces(chat: WholeViews, page: string | null): AsyncGenerator<string> {

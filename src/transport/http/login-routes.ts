@@ -11,18 +11,18 @@ import type { OutsideCommand, TaskDone } from '../pipe/submissions.ts';
 import { answerWithin } from './admin-answers.ts';
 
 const COOKIE = 'conclave-login';
-/** What a page keeps is hashed so. */
+/** The format of the hash of the page's code. */
 const HASH = /^[A-Za-z0-9_-]{43}$/;
-/** The provider is called for each, in the name of the chat. */
+/** The rate limit for attempts per address, because each one calls the provider with the chat's credentials. */
 const AT_ONCE = 20;
 const A_SECOND = 0.2;
 
-/** What people read who cannot log in through their company just now. */
+/** Shown when single sign-on is unavailable. */
 const OTHER_WAYS = 'People who are signed in stay signed in. To sign in now, ask an operator for a password.';
 
 /**
- * `GET /login?for=HASH` sends a browser to the company's provider, and `GET /login/done`, to which it returns, sends it back to the page with a ticket. Any node does
- * the second, whichever did the first. With `ask=who`, the provider asks who signs in.
+ * Adds the single sign-on routes. `GET /login?for=HASH` redirects to the provider, and with `ask=who` the provider asks who signs in.
+ * `GET /login/done` is the callback, which redirects to the page with a ticket. Any node can handle the callback.
  */
 export function addLoginRoutes(
   app: FastifyInstance,
@@ -47,7 +47,7 @@ export function addLoginRoutes(
     tries.note(place, nowMs);
     try {
       const url = await go();
-      // A whole company may come from one address: only those count that lead nowhere.
+      // A whole company may share one address, so only failed attempts count.
       tries.forgive(place);
       return await reply.header('referrer-policy', 'no-referrer').redirect(url, 302);
     } catch (error) {
@@ -84,7 +84,7 @@ export function addLoginRoutes(
   );
 }
 
-/** Sets the cookie of a login, and returns the provider's address. */
+/** Sets the sign-in cookie, and returns the provider's URL. */
 function toProvider(reply: FastifyReply, begun: Begun): string {
   setCookie(reply, begun);
   return begun.url;
@@ -99,7 +99,7 @@ function setCookie(reply: FastifyReply, { cookie, ageMs, by }: Omit<Begun, 'url'
   reply.header('set-cookie', `${COOKIE}=${cookie}; ${attributes}${by === 'https' ? '; Secure' : ''}`);
 }
 
-/** What a link in a mail is about, and what to do when somebody says yes. */
+/** The confirmation page of a link in an email, and the command to submit when the user confirms. */
 interface Linked {
   readonly question: string;
   readonly button: string;
@@ -108,29 +108,29 @@ interface Linked {
 }
 
 export interface MailSource {
-  /** Null: the ticket is none, or too old. */
+  /** Null if the ticket is invalid or expired. */
   readonly linked: (what: 'confirm' | 'end', ticket: string, words: MailWords) => Linked | null;
   readonly tell: (body: OutsideCommand, done: TaskDone) => void;
 }
 
 const MAIL_WITHIN_MS = 5_000;
-/** Each time somebody says yes to a link, all nodes store it. */
+/** The rate limit per link, because each confirmation is written to the log on all nodes. */
 const YES_AT_ONCE = 10;
 const YES_A_SECOND = 1 / 60;
 
-/** A path that carries a ticket. */
+/** A route with a ticket in its query. */
 interface Ticketed {
   readonly Querystring: { readonly ticket?: string };
 }
 
 /**
- * `/mail/confirm?ticket=…` and `/mail/end?ticket=…`, to which links in mails lead. A person is asked first, as scanners open links, too; a mail program posts to
- * the second by itself (RFC 8058).
+ * Adds `/mail/confirm?ticket=…` and `/mail/end?ticket=…`, the targets of links in emails. `GET` only asks for confirmation, because scanners open
+ * links too. Mail programs post directly to `/mail/end` to unsubscribe (RFC 8058).
  */
 export function addMailRoutes(app: FastifyInstance, source: MailSource): void {
   const answers = new Paces(YES_AT_ONCE, YES_A_SECOND);
   void app.register((routes, _options, registered) => {
-    // What a mail program sends says nothing more than that it does.
+    // The body is ignored, because a mail program's one-click request carries no information.
     routes.removeAllContentTypeParsers();
     routes.addContentTypeParser('*', { parseAs: 'string' }, (_request, _body, done) => done(null, ''));
     for (const what of ['confirm', 'end'] as const) {
@@ -163,7 +163,7 @@ export function addMailRoutes(app: FastifyInstance, source: MailSource): void {
   });
 }
 
-/** Pages in the language of whoever opens a link. */
+/** Returns helpers that respond with pages in the request's language. */
 function sayingIn({ headers }: FastifyRequest) {
   const language = languageFor(headers['accept-language']);
   const words: MailWords = MAIL_WORDS[language];
@@ -186,11 +186,11 @@ const escaped = (text: string): string =>
   text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;');
 
 interface Asks {
-  /** Posts to the same address. */
+  /** The label of a button that posts to the current URL. */
   readonly button?: string;
 }
 
-/** Answers with a page of one sentence, and a way to the chat. */
+/** Responds with a page that has one sentence and a link to the chat. */
 const sayInPage = (
   reply: FastifyReply,
   status: number,

@@ -6,67 +6,67 @@ export interface NodeStatus {
   readonly node: string;
   /** Version of the program. */
   readonly version: string;
-  /** Version of Node.js. Only operators are told, and not by earlier releases. */
+  /** The Node.js version. Only operators receive it, and earlier releases omit it. */
   readonly nodeJs?: string;
   readonly pid: number;
   /** The systemd unit that runs it, if there is one: `conclave@n1.service`. */
   readonly unit?: string;
-  /** When the process began, ISO 8601. */
+  /** When the process started, ISO 8601. */
   readonly startedAt: string;
-  /** The time that it gives messages, ISO 8601: the median of the cluster's clocks. */
+  /** The time that this node stamps on messages, ISO 8601. It is the median of the cluster's clocks. */
   readonly time: string;
-  /** Nodes whose clocks are far from that, by how many milliseconds: ahead if it is more than 0. */
+  /** Nodes whose clocks are far from `time`. `aheadMs` is negative for a clock that is behind. */
   readonly wrongClocks: readonly { readonly node: string; readonly aheadMs: number }[];
   /** 32 hex digits; null while there is no cluster yet. */
   readonly clusterId: string | null;
-  /** What it is in its term; `starting` before it takes part. */
+  /** The Raft role in the current term; `starting` before the node takes part. */
   readonly role: 'starting' | 'follower' | 'pre-candidate' | 'candidate' | 'leader';
   /**
-   * Whether its disk is complete. A `recovering` node neither votes nor counts until the others have readmitted it. Nor does a `starting` node, whose folder
-   * belongs to no cluster yet, because there is none or because the folder was emptied.
+   * Whether the node's data is complete. A `recovering` node neither votes nor counts toward a majority until the others readmit it. That also holds
+   * for a `starting` node, whose folder belongs to no cluster yet, because none exists or the folder was emptied.
    */
   readonly standing: 'voting' | 'recovering' | 'starting';
-  /** Why it recovers, or what its disk may have lost; null: nothing. */
+  /** Why the node is recovering, or what its disk may have lost; otherwise null. */
   readonly doubt: string | null;
   readonly term: number;
   readonly votedFor: string | null;
-  /** The leader, which may be this node; null while it knows none. */
+  /** The leader, which may be this node; null if unknown. */
   readonly leader: string | null;
   readonly commitIndex: number;
   readonly appliedIndex: number;
   readonly lastIndex: number;
-  /** Everything up to here is on its own disk. */
+  /** The last index that is stored on this node's disk. */
   readonly durableIndex: number;
-  /** The first entry that its log still holds; what was before is in the snapshot. */
+  /** The first entry still in the log. Earlier ones are in the snapshot. */
   readonly firstIndex: number;
   /** The newest snapshot on its disk; null if there is none. */
   readonly snapshot: SnapshotStatus | null;
-  /** The cluster's versions of storage format and rules, and the highest that this program knows. */
+  /** The cluster's storage format and rules versions, and the highest that this release supports. */
   readonly versions: VersionStatus;
-  /** Hash of the chat state at `appliedIndex`: equal on all nodes that have applied as much. Empty for those who are no operators. */
+  /** The hash of the chat state at `appliedIndex`, equal on all nodes at that index. Empty unless the caller is an operator. */
   readonly stateHash: string;
-  /** The node's incarnation, which the log counts; null while it has none. */
+  /** The node's incarnation number from the log; null while it has none. */
   readonly incarnation: number | null;
-  /** The members of the cluster, by this node's log; empty while it knows no cluster. */
+  /** The cluster's members according to this node's log; empty while it has no cluster. */
   readonly members: readonly MemberStatus[];
-  /** Whether the newest change of the members is committed. */
+  /** Whether the latest membership change is committed. */
   readonly membershipCommitted: boolean;
-  /** What this node's configuration file says otherwise than the cluster's log; null if they agree. */
+  /** How this node's configuration file differs from the cluster's log; null if they agree. */
   readonly disagreement: string | null;
-  /** Other nodes that it tries to connect to for some seconds already; `why`: where, and what came of it, as a sentence. */
+  /** Peers that this node has failed to connect to for several seconds. `why` is a sentence with the address and the error. */
   readonly unreached: readonly { readonly node: string; readonly why: string }[];
   readonly peers: readonly PeerStatus[];
   /** Open pipe connections. */
   readonly connections: number;
-  /** How many of them are of IRC clients. Absent on older nodes. */
+  /** How many of the connections are IRC clients. Absent on older nodes. */
   readonly ircConnections?: number;
   readonly accounts: number;
   readonly messages: number;
   /** The memory that the chat uses, and its limit, as the cluster calculates them: the same on all nodes. */
   readonly room: { readonly usedBytes: number; readonly limitBytes: number };
-  /** Its disk is full: it takes nothing new, and counts for nothing that is new. */
+  /** The disk is full, so the node stores no new entries and does not count toward their majority. */
   readonly diskFull: boolean;
-  /** Its data folder is not where it should be: what it stores may be gone when it ends. An alarm says what to do. */
+  /** The data folder is no longer at its path, so stored data may be lost when the node stops. A warning in `alarms` explains the fix. */
   readonly folderGone: boolean;
   /** The longest time in the last minute for which the event loop was blocked, in milliseconds. */
   readonly longestPauseMs: number;
@@ -74,34 +74,34 @@ export interface NodeStatus {
   readonly waitingFor: string | null;
   /** Files in its data folder that were set aside during a repair, and may be removed by hand. */
   readonly setAside: { readonly files: number; readonly bytes: number };
-  /** The secret that the cluster uses; null if it has none. Earlier releases do not say. */
+  /** The state of the cluster's secret; null if it has none. Earlier releases omit it. */
   readonly keys?: KeysStatus | null;
-  /** The room on its disk. Null if it is not known. Earlier releases do not say this, nor any of the following. */
+  /** Disk space; null if unknown. Earlier releases omit this and all following optional fields. */
   readonly disk?: DiskStatus | null;
-  /** How long its disk takes to store new entries: 99 % of the last minutes' batches took at most so many milliseconds. Null while there were few. */
+  /** The 99th percentile of the time to store a batch of entries, over the last minutes. Null if there were too few batches. */
   readonly slowSyncMs?: number | null;
-  /** When the certificate for clients ends, ISO 8601. Null if the node has none. */
+  /** When the certificate for clients expires, ISO 8601. Null if the node has none. */
   readonly certificateEndsAt?: string | null;
-  /** Why clients may refuse that certificate, as a sentence, if it depends on which authorities they know. */
+  /** Why clients may reject that certificate, depending on the authorities that they trust. */
   readonly certificateDoubt?: string | null;
-  /** How many files it may have open (null: no limit, or unknown), and how many connections of clients it takes because of that. */
+  /** The open-file limit (null if unlimited or unknown), and the number of client connections that it allows. */
   readonly openFiles?: { readonly limit: number | null; readonly clients: number };
   /** No operator has turned push notifications on or off yet. */
   readonly pushUndecided?: true;
-  /** When this node last sent a whole backup, ISO 8601. Null if it does not know of any. */
+  /** When this node last sent a complete backup, ISO 8601. Null if it has no record of one. */
   readonly backupAt?: string | null;
-  /** Since when it would know, ISO 8601. Earlier releases know it since their start. */
+  /** When the record of backups begins, ISO 8601. In earlier releases it begins when the process starts. */
   readonly backupsKnownSince?: string;
   readonly files?: FilesStatus;
   /** Null before the cluster has conversations. */
   readonly history?: HistoryStatus | null;
-  /** What its configuration file says, and what it takes up when it is restarted. Earlier releases do not say. */
+  /** Settings in the configuration file that take effect at the next restart. Earlier releases omit this. */
   readonly waitingSettings?: readonly WaitingSetting[];
-  /** What an operator should look at, a sentence each. */
+  /** Warnings for the operator, one sentence each. */
   readonly alarms: readonly string[];
 }
 
-/** A setting, by its key, whose value in the file is not yet in force. As in JSON; null: not set. */
+/** A setting whose value in the file is not in effect yet. The values are JSON, or null if not set. */
 export interface WaitingSetting {
   readonly key: string;
   readonly inForce: string | null;
@@ -110,41 +110,41 @@ export interface WaitingSetting {
 
 /** The history of the chat, and this node's history file. In a large chat the figures may be a minute old. */
 export interface HistoryStatus extends HistoryFigures {
-  /** The size of the file, which has no name: `df` counts it, and `du` does not. */
+  /** The size of the file. It is unlinked, so `df` counts it and `du` does not. */
   readonly fileBytes: number;
-  /** Bytes that stay in memory because the disk has not taken them yet. */
+  /** Bytes that stay in memory because they are not written to disk yet. */
   readonly unwrittenBytes: number;
-  /** Bytes of messages that searches still read one by one, as after a start. */
+  /** Bytes of messages that searches must still scan one by one, for example after a start. */
   readonly unpreparedBytes: number;
-  /** Reads of the file since the start, and those among them during which the node did nothing else. */
+  /** Reads of the file since the start. `blockingReads` counts those that blocked the event loop. */
   readonly reads: number;
   readonly blockingReads: number;
 }
 
-/** The room on a disk, and how it has changed. */
+/** The space on a disk, and its trend. */
 export interface DiskStatus {
-  /** What this process may still write. */
+  /** The space available to this process. */
   readonly freeBytes: number;
   readonly sizeBytes: number;
-  /** By how much the free space has shrunk in that time, a day at most; less than 0 if it has grown. */
+  /** How much the free space has shrunk over `inMs`, which is at most a day. Negative if it has grown. */
   readonly shrunk: { readonly bytes: number; readonly inMs: number };
 }
 
-/** Nothing of it is secret. */
+/** Describes the cluster's secret without revealing it. */
 export interface KeysStatus {
-  /** The same on all nodes whose files are the same, 8 hex digits. */
+  /** A fingerprint of the secret file, 8 hex digits. It is equal on nodes with the same file. */
   readonly file: string;
-  /** How many secrets are taken: more than one while the cluster changes to another. */
+  /** The number of accepted secrets, more than one during a rotation. */
   readonly secrets: number;
   /** Whether other nodes may still connect without a secret. */
   readonly plainPeers: 'taken' | 'refused';
 }
 
 interface SnapshotStatus {
-  /** It stands for all entries up to here. */
+  /** The last entry that the snapshot covers. */
   readonly index: number;
   readonly bytes: number;
-  /** When this process took or received it, ISO 8601; null if it was there before. */
+  /** When this process took or received it, ISO 8601; null if it predates the process. */
   readonly at: string | null;
 }
 
@@ -154,11 +154,11 @@ interface VersionStatus {
   readonly highestReadable: number;
 }
 
-/** A member of the cluster, by the log. Addresses are `host:port`, or empty if unknown. */
+/** A member of the cluster according to the log. Addresses are `host:port`, or empty if unknown. */
 export interface MemberStatus {
   readonly id: string;
   readonly role: 'voter' | 'learner';
-  /** The data folder by which it is known; empty until a node that was added has come for the first time. */
+  /** The ID of its data folder; empty until a newly added node first connects. */
   readonly folderId: string;
   readonly peer: string;
   readonly client: string;
@@ -172,15 +172,15 @@ export interface MemberStatus {
 interface PeerStatus {
   readonly id: string;
   readonly connected: boolean;
-  /** Of a leader: what it knows this peer to hold. null elsewhere. */
+  /** On the leader, the last index known to be replicated on this peer. Null on other nodes. */
   readonly matchIndex: number | null;
-  /** Milliseconds since anything was heard from it; null if never. */
+  /** Milliseconds since its last message; null if there was none. */
   readonly lastContactMs: number | null;
 }
 
 /** Provides the HTTP server with the node's status. Called for each request. */
 export interface StatusSource {
   status(): NodeStatus;
-  /** Whether the node knows a leader and has caught up; `why` says what is missing, or that nothing is. */
+  /** Whether the node has a leader and has caught up. `why` describes the state in either case. */
   ready(): { readonly ready: boolean; readonly why: string };
 }

@@ -25,13 +25,13 @@ import { parseAddress } from '../../config/address.ts';
 import { giveProof, type Way } from '../../keys/cluster-keys.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 
-/** The ID of the cluster, which nodes check. Web pages cannot send this header, as browsers ask for permission first. */
+/** Carries the cluster ID, which the receiver checks. Web pages cannot send this header, because it requires a CORS preflight. */
 const CLUSTER_HEADER = 'conclave-cluster';
-/** The record of a file, in a header, or in a trailer if it is only known at the end. */
+/** Carries a file's metadata, as a trailer if that is only known at the end. */
 const UPLOAD_HEADER = 'conclave-upload';
 /** The checksum of the requested file, as two uploads may have the same ID. */
 const CHECKSUM_HEADER = 'conclave-checksum';
-/** Asks for the size to which the heap of a node can grow. */
+/** Returns the node's heap limit. */
 const HEAP_PATH = '/heap';
 const HEAP_HEADER = 'conclave-heap';
 const HEAP_WITHIN_MS = 3_000;
@@ -43,14 +43,14 @@ const PEER_SILENCE_MS = 60_000;
 const PATH = /^\/([0-9a-f]{32})$/;
 
 /**
- * Serves files to the other nodes: HTTP on the port for nodes, secured like all connections there. `PUT /ID` stores a file, `GET /ID` fetches it, `HEAD /ID`
- * asks whether there is an upload that no message has yet. `GET /heap` tells how much memory this node has.
+ * Serves files to the other nodes over HTTP on the peer port, secured like all connections there. `PUT /ID` stores a file, and `GET /ID` fetches it.
+ * `HEAD /ID` checks for an upload that no message refers to yet. `GET /heap` returns this node's heap limit.
  */
 export class PeerFilesServer {
   readonly #store: FileStore;
   readonly #clusterId: () => string | null;
   readonly #server: Server;
-  /** What takes other texts of the nodes, by their paths. It must not throw. */
+  /** Handlers of one-way messages from peers, by path. They must not throw. */
   readonly takers = new Map<string, (body: string) => void>();
   /** Handlers of requests that must be encrypted, by their paths. Each resolves with the body of the response. */
   readonly confidential = new Map<string, (body: string) => Promise<string>>();
@@ -118,7 +118,7 @@ export class PeerFilesServer {
 
 const MAX_TEXT_BYTES = 1_024 * 1_024;
 
-/** Null if it is too long. */
+/** Reads a body as text; null if it is too long. */
 async function bodyOf(request: IncomingMessage): Promise<string | null> {
   const pieces: Buffer[] = [];
   let bytes = 0;
@@ -130,7 +130,7 @@ async function bodyOf(request: IncomingMessage): Promise<string | null> {
   return Buffer.concat(pieces).toString();
 }
 
-/** Reads the record of a file from a header or a trailer. */
+/** Parses a file's metadata from a header or trailer. */
 function uploadIn(header: string | readonly string[] | undefined) {
   try {
     return readUpload(decodeURIComponent(String(header ?? '')));
@@ -154,16 +154,16 @@ function fail(response: ServerResponse, error: unknown): void {
 }
 
 interface HttpPeersOptions {
-  /** `host:port` of the other node's port for nodes; null if it is unknown. */
+  /** The `host:port` of a node's peer port; null if unknown. */
   readonly addressOf: (node: NodeId) => string | null;
-  /** How connections are secured: tried in this order. */
+  /** The credentials for connections, tried in this order. */
   readonly ways: () => readonly Way[];
   readonly clusterId: () => string | null;
 }
 
 const CONNECT_WITHIN_MS = 3_000;
 
-/** Copies files to the other nodes and fetches them there, each on a connection of its own, so that the log never waits behind them. */
+/** Copies files to and from the other nodes. Each transfer has its own connection, so it never delays log replication. */
 export class HttpPeers implements FilePeers {
   readonly #options: HttpPeersOptions;
   readonly #sockets = new Set<Socket>();
@@ -202,7 +202,7 @@ export class HttpPeers implements FilePeers {
       request.destroy();
       throw error;
     } finally {
-      // It may still wait for bytes.
+      // The source may still be waiting for bytes.
       source.return(undefined as never).catch(() => undefined);
     }
   }
@@ -228,7 +228,7 @@ export class HttpPeers implements FilePeers {
     throw new Error(`answered ${answer.statusCode}`);
   }
 
-  /** To how many bytes the heap of that node can grow. Rejects if it does not say so within seconds. */
+  /** Returns a node's heap limit in bytes. Rejects if the node does not report it within a few seconds. */
   async heapOf(node: NodeId): Promise<number> {
     const request = await this.#ask(node, 'GET', HEAP_PATH.slice(1));
     request.setTimeout(HEAP_WITHIN_MS).end();
@@ -237,7 +237,7 @@ export class HttpPeers implements FilePeers {
     return bytes;
   }
 
-  /** Brings a text to what takes it there. Rejects if nothing does. */
+  /** Sends a one-way message to a peer's handler in `takers`. Rejects if the path has no handler. */
   async tell(to: NodeId, path: string, text: string): Promise<void> {
     const request = await this.#ask(to, 'PUT', path.slice(1));
     request.end(text);
@@ -245,7 +245,7 @@ export class HttpPeers implements FilePeers {
     if (statusCode !== 204) throw new Error(`answered ${statusCode}`);
   }
 
-  /** Resolves with the response of the `confidential` handler there. Never uses a plain connection, and rejects if there is no other. */
+  /** Calls a peer's `confidential` handler, and resolves with its response. Rejects instead of using an unencrypted connection. */
   async askConfidentially(to: NodeId, path: string, text: string): Promise<string> {
     const ways = this.#options.ways().filter(({ kind }) => kind !== 'plain');
     if (ways.length === 0) throw new Error('the cluster has no secret');

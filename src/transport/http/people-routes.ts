@@ -34,7 +34,7 @@ import { hashed } from '../pipe/password-hasher.ts';
 
 export { backupDeed } from './audit-notes.ts';
 
-/** Accounts that one page looks at: a list with few matches is read in several. */
+/** The most accounts scanned for one page. A search with few matches takes several pages. */
 const MAX_LOOKS = 20_000;
 
 /** A path that names an account. */
@@ -42,7 +42,7 @@ interface Named {
   readonly Params: { readonly name: string };
 }
 
-/** The operators' routes about people: `/people`, registration and invitations. */
+/** Adds the operators' routes for users: `/people`, registration and invitations. */
 export function addPeopleRoutes(
   app: FastifyInstance,
   source: PeopleSource,
@@ -95,7 +95,7 @@ export function addPeopleRoutes(
     }),
   );
 
-  // In pages. Reading the first one is noted in the journal.
+  // An export is paged. Reading the first page is recorded in the journal.
   const pages = new ExportPages();
   app.post<Named>('/people/:name/export', admits('operators'), async (request, reply) => {
     const { name } = request.params;
@@ -128,10 +128,10 @@ export function addPeopleRoutes(
   }
 }
 
-/** Adds the routes of all orders, as these declare them. */
+/** Adds a route for each order, from its declaration. */
 function addOrderRoutes(app: FastifyInstance, requests: PeopleRequests, source: PeopleSource): void {
   for (const order of Object.values(ORDERS) as readonly OrderKind[])
-    // An export answers in pages, and has a route of its own.
+    // An export is paged, and has its own route.
     if (order.kind !== 'export' && order.words !== '' && order.since <= NEWEST)
       addOrderRoute(app, requests, order, source);
 }
@@ -177,7 +177,7 @@ function addOrderRoute(
 const toRevoke = (key: string): string =>
   `\nThe operator key ${key} still works. If it is this user's, run on a machine of the cluster: npx --no conclave keys revoke ${key}`;
 
-/** What the cluster keeps of a secret. */
+/** Returns the hash of a secret, which is all that the cluster stores. */
 async function storedOf(secret: string, as: OrderKind['secret']): Promise<string> {
   switch (as) {
     case 'password':
@@ -237,11 +237,11 @@ function valueOf({ type, most = 0, usual, words = [] }: Given<unknown>): z.ZodTy
   }
 }
 
-/** What was done, as a sentence, and details for programs. */
+/** A success response, with a message for people and details for programs. */
 interface PeopleDone {
   readonly code: 'done';
   readonly message: string;
-  /** A new password or code, which is shown this once. */
+  /** A new password or code, which is shown only once. */
   readonly secret?: string;
   readonly count?: number;
 }
@@ -270,7 +270,7 @@ export class PeopleRequests {
     this.#admin = admin;
   }
 
-  /** Answers with what `read` returns, which may itself be a complete answer such as a refusal. */
+  /** Responds with the result of `read`, which may also send its own response, such as a refusal. */
   look(reply: FastifyReply, read: (views: PeopleViews) => unknown): unknown {
     const views = this.#views(reply);
     return views === null ? reply : read(views);
@@ -309,12 +309,12 @@ export class PeopleRequests {
     return reply;
   }
 
-  /** The webhooks that an account has made: its owner knows their codes. */
+  /** The webhooks that an account created, whose codes its owner therefore knows. */
   webhooksOf(name: string): readonly WebhookSummary[] {
     return this.#source.views()?.webhooksBy(name) ?? [];
   }
 
-  /** Mails an invitation to whom it is for. @returns the end of what the operator is told. */
+  /** Emails an invitation to the addresses in `to`. @returns text to append to the operator's message. */
   mailed({ to = '' }: { readonly to?: string }, invitation: string): string {
     const addresses = addressesIn(to);
     if (addresses.length === 0) return '';
@@ -326,7 +326,7 @@ export class PeopleRequests {
       : `\nIt is on its way to ${addresses.join(', ')}. If it does not arrive, send it yourself.`;
   }
 
-  /** The outcome of an order: carried out, or why not. */
+  /** Submits an order, and returns its result or an error reply. */
   async order(by: string, order: Order): Promise<Ordered | AdminReply> {
     const { withinMs = ANSWER_WITHIN_MS }: OrderKind = ORDERS[order.kind];
     const [outcome, result] = await answerWithin<Parameters<TaskDone>>(withinMs, ['in-doubt'], (answered) =>
@@ -337,7 +337,7 @@ export class PeopleRequests {
     return result.kind === 'ordered' ? result : refusalOf(result);
   }
 
-  /** Null before version 3 of the rules. The request has been answered then. */
+  /** Returns the views. Before version 3 of the rules, it sends a refusal and returns null. */
   #views(reply: FastifyReply): PeopleViews | null {
     const views = this.#source.views();
     if (views === null) send(reply, OLD_RULES);
@@ -348,12 +348,12 @@ export class PeopleRequests {
 const invitationTo = (address: string, { days }: { readonly days: number }): string =>
   `You are invited to the chat. To create your account, open this within ${days === 1 ? 'a day' : `${days} days`}:\n\n${address}`;
 
-/** A page of a person's export: the messages after this one. */
+/** Selects a page of a user's export. `after` is the last message of the previous page. */
 const ExportBody = z.strictObject({
   after: z.number({ error: 'must be the number of a message' }).int().min(0).default(0),
 });
 
-/** A page of the list: accounts behind this creation index whose names contain this text. */
+/** Selects a page of accounts with a creation index above `after`, and a name that contains `name`. */
 const ListQuery = z.strictObject({
   after: z.coerce.number().int().min(0).default(0),
   max: z.coerce.number().int().min(1).max(1_000).default(100),
@@ -371,5 +371,5 @@ export const oneTimeSecret = (): string =>
     Array.from({ length: GROUP_LETTERS }, () => LETTERS[randomInt(LETTERS.length)]).join(''),
   ).join('-');
 
-/** The code of a webhook. It need not be readable. */
+/** Generates a webhook's code, which need not be easy to read. */
 const hookCode = (): string => randomBytes(18).toString('base64url');

@@ -5,10 +5,10 @@ import { RecentMap } from '../../base/memory.ts';
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';
 import type { PersonSummary, WebhookSummary } from '../../chat/views/people-views.ts';
 
-/** With more operators reading at the same time, an export may be noted more than once. */
+/** The number of exports tracked. If more run at once, one may be recorded in the journal more than once. */
 const MOST = 100;
 
-/** Remembers how far each operator has read an export. Only the next page of the same export is read without another note in the journal. */
+/** Tracks how far each operator has read an export. Only the next page of the same export can be read without a new journal entry. */
 export class ExportPages {
   readonly #next = new RecentMap<string, number>(MOST);
 
@@ -17,7 +17,7 @@ export class ExportPages {
     return after > 0 && this.#next.get(keyOf(operator, name)) === after;
   }
 
-  /** @param next where the next page begins; null if that was the last one. */
+  /** Records that a page was sent. @param next where the next page begins; null after the last page. */
   gave(operator: string, name: string, next: number | null): void {
     const key = keyOf(operator, name);
     if (next === null) this.#next.delete(key);
@@ -27,7 +27,7 @@ export class ExportPages {
 
 const keyOf = (operator: string, name: string): string => `${operator} ${name}`;
 
-/** Messages of one page: more would block the node for others. */
+/** Messages per page. More would block the event loop for too long. */
 const LINES_OF_PAGE = 200;
 const ROOMS_A_TURN = 200;
 
@@ -101,7 +101,7 @@ function* aboutPerson(
 
 const timeOf = (ms: number): string | null => (ms === 0 ? null : new Date(ms).toISOString());
 
-/** A person, in the form that operators and their programs get. */
+/** A user in the format of the admin API. */
 export const shown = (person: PersonSummary) => ({
   name: person.name,
   id: `${person.name}123`,

@@ -61,7 +61,7 @@ export function addReplayRoutes(app: FastifyInstance, source: AdminSource, nowMs
       request.raw.socket.setTimeout?.(0);
       try {
         const page = await (running ??= source.replayPage().finally(() => (running = null)));
-        // The page carries the rest of its policy itself.
+        // The rest of the policy is in the page itself.
         return await reply
           .header('content-security-policy', "frame-ancestors 'none'")
           .type('text/html; charset=utf-8')

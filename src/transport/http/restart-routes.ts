@@ -13,8 +13,8 @@ interface Permit {
 }
 
 /**
- * `POST /members/:id/restart` takes the leader's only restart permit, and `DELETE` returns it. Machines that are upgraded at the same moment all see a
- * cluster that can lose a node, so they need it to take turns. It protects availability, not data, and ends with the leader's term.
+ * `POST /members/:id/restart` takes the leader's single restart permit, and `DELETE` returns it. Without it, machines upgraded at the same time would
+ * each see a healthy cluster and restart together. The permit protects availability, not data, and expires with the leader's term.
  */
 export function addRestartRoutes(
   app: FastifyInstance,

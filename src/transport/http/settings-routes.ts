@@ -23,8 +23,8 @@ const NOT_YET: AdminReply = {
 };
 
 /**
- * `POST /settings` changes shared settings, all or none. A value of null resets one. No shared setting restricts a request with an operator's key, so whoever
- * makes a change can also undo it.
+ * `POST /settings` changes shared settings atomically. A value of null resets one. No shared setting restricts requests with an operator key, so an
+ * operator can always undo a change.
  */
 export function addSettingsRoute(app: FastifyInstance, source: AdminSource): void {
   app.post('/settings', admits('operators'), async (request, reply) => {

@@ -2,17 +2,17 @@
  * Reads the text, blocks and attachments of a Slack message as lines of text. Webhooks and imports share it.
  */
 
-/** An object of JSON. */
+/** A JSON object. */
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Slack takes some hundred. What is behind them in a large body is not read, however little it says. */
+/** The most parts read from one body, even if they contain no text. Slack allows a few hundred. */
 const MAX_PARTS = 2_000;
-/** More fields than any block of Slack has. */
+/** More fields than any Slack block has. */
 const MAX_KEYS = 50;
-/** Deeper than any block of Slack. */
+/** Deeper than any Slack block. */
 const MAX_LEVELS = 12;
 
-/** What people read of a block, whatever its type. */
+/** The fields that hold visible text, in any type of block. */
 const WORDS = new Set([
   'text',
   'title',
@@ -29,9 +29,9 @@ const WORDS = new Set([
   'value',
 ]);
 const ADDRESSES = new Set(['url', 'title_url', 'image_url', 'external_url']);
-/** What is there for those who click. */
+/** Fields of interactive controls, which are skipped. */
 const NO_WORDS = new Set(['confirm', 'placeholder', 'options', 'option_groups', 'initial_option']);
-/** How Slack shows a message, and to whom. */
+/** The standard fields of a Slack message, which `#others` does not treat as unknown. */
 const SETTINGS =
   /^(?:text|blocks|attachments|channel|username|icon_\w+|as_user|parse|link_names|mrkdwn\w*|unfurl_\w+|thread_ts|reply_broadcast|response_type|replace_original|delete_original|type|ts|color)$/;
 
@@ -40,7 +40,7 @@ const PLACEHOLDER = /^This (?:content|message) (?:can.t be displayed|contains in
 /** Markup and repetition make the input longer than the result, but rarely by more than this factor. */
 const INPUT_FACTOR = 5;
 
-/** What an import knows beyond the message itself. A webhook knows none of it. */
+/** Context that only an import has. Webhooks have none. */
 export interface SlackContext {
   /** Converts a text with Slack's markup, mentions and emoji names. */
   convert(text: string): string;
@@ -97,7 +97,7 @@ class SlackReader {
     const { attachments, username } = message;
     const before = this.#body(message);
     yield* before;
-    // Many programs begin the first attachment with what they have just said.
+    // Many senders repeat the message's text at the start of the first attachment.
     const repeated = new Set(before);
     for (const attachment of this.#objects(attachments))
       for (const line of this.#attachment(attachment, said(username))) {
@@ -107,7 +107,7 @@ class SlackReader {
       }
   }
 
-  /** With blocks, Slack shows `text` only in notifications. It is kept if it says something else. */
+  /** With blocks, Slack shows `text` only in notifications. It is kept if it adds to the blocks. */
   #body({ text, blocks, bot_id: bot }: Fields): readonly string[] {
     const words = this.upTo(this.#words(text));
     // An export stores a plain message twice: as `text`, and as `rich_text` blocks.
@@ -126,7 +126,7 @@ class SlackReader {
     return addsNothing ? laidOut : [...words, ...laidOut];
   }
 
-  /** What is left to say when there is nothing where Slack looks. A lost alert is worse than an odd one, so what was written for other programs is posted, too. */
+  /** The fallback for a message without text in the usual fields. It can include unknown fields, because an odd-looking alert is better than a lost one. */
   *#others(message: Fields, withUnknownFields: boolean): Lines {
     yield* this.#controls(message['blocks'], 0);
     for (const attachment of this.#objects(message['attachments'])) {
@@ -162,7 +162,7 @@ class SlackReader {
     if (!links.has(said(link)) && !isBeginning(said(link), links)) yield* addressIn(link);
     yield* this.#blocks(attachment['actions'], 0);
     yield* addressIn(attachment['image_url']);
-    // Programs sign with their name and version. The bot has a name of its own.
+    // Senders put their name and version in the footer. Skip it, because the bot already has a name.
     if (username === '' || !said(footer).startsWith(username)) yield* this.#words(footer);
   }
 
@@ -171,7 +171,7 @@ class SlackReader {
     if (level <= MAX_LEVELS) for (const part of this.#objects(parts)) yield* this.#block(part, level);
   }
 
-  /** Types that are not known here are read by the names of their fields. */
+  /** Reads one block. Unknown types are read by their field names. */
   *#block(block: Fields, level: number): Lines {
     switch (block['type']) {
       case 'rich_text':
@@ -193,7 +193,7 @@ class SlackReader {
         return;
       }
       case 'button':
-        // Nobody can press it here, but its address can be opened.
+        // A button cannot be pressed here, but its URL can be opened.
         if (said(block['url']) !== '') yield `${this.#label(block['text'])} ${said(block['url'])}`.trim();
         return;
       default:
@@ -209,7 +209,7 @@ class SlackReader {
         for (const field of this.#objects(value)) yield lineOf(this.#blocks([field], level + 1));
       else if (ADDRESSES.has(name)) yield* addressIn(value);
       else if (WORDS.has(name) && !isObject(value)) yield* this.#words(value);
-      // A picture beside a text adorns it.
+      // An image beside a text is only decoration.
       else if (isObject(value) && !(name === 'accessory' && value['type'] === 'image'))
         yield* this.#blocks(Array.isArray(value) ? value : [value], level + 1);
     }
@@ -258,7 +258,7 @@ class SlackReader {
     return lineOf(this.#words(isObject(text) ? text['text'] : text));
   }
 
-  /** The lines of a text with Slack's markup. @param links collects the addresses that they show. */
+  /** The lines of a text with Slack's markup. @param links collects the URLs shown in them. */
   *#words(value: unknown, links?: Set<string>): Lines {
     const text = this.#read(value);
     if (this.#context !== undefined) yield* linesIn(this.#context.convert(text));
@@ -273,7 +273,7 @@ class SlackReader {
     return type === 'emoji' ? this.#context.convert(words) : words;
   }
 
-  /** A string or number, as far as the budget allows. */
+  /** Reads a string or number, truncated to the remaining budget. */
   #read(value: unknown): string {
     const text = (typeof value === 'string' ? value : said(value)).slice(0, this.#charactersLeft);
     this.#charactersLeft -= text.length;
@@ -317,9 +317,7 @@ const countIn = (value: unknown): number => Math.max(0, Math.floor(Number(value)
 
 export const isObject = (it: unknown): it is Fields => typeof it === 'object' && it !== null;
 
-/*
- * The marks within the texts of Slack: `<https://…|words>`, `<!channel>`, `&lt;`.
- */
+/* Slack's inline markup: `<https://…|words>`, `<!channel>`, `&lt;`. */
 
 type Lines = Generator<string, void>;
 
@@ -327,7 +325,7 @@ type Lines = Generator<string, void>;
 const MAX_CHARACTERS = 40_000;
 /** Further links of one line are left out. */
 const MAX_LINKS = 20;
-/** What begins with `<` is a link, a name or a mention only if it looks like one: many programs do not escape what they write. */
+/** `<` starts a link or mention only if the rest looks like one, because many senders do not escape their text. */
 const SIGNS =
   /<((?:[@#](?=\w)|!(?=(?:here|channel|everyone|group|subteam|date)\b)|[a-z][a-z0-9+.-]{0,20}:\/\/|mailto:|tel:)[^<>\n]*)>|&(?:lt|gt|amp);/gi;
 const ENTITIES: Readonly<Record<string, string>> = { '&lt;': '<', '&gt;': '>', '&amp;': '&' };
@@ -341,7 +339,7 @@ const BOLD_OR_VERBATIM = new RegExp(`${VERBATIM.source}|${BOLD.source}`, 'g');
 const withBold = (text: string): string =>
   text.replace(BOLD_OR_VERBATIM, (all, bold?: string) => (bold === undefined ? all : `**${bold}**`));
 
-/** A line without Slack's marks, followed by the addresses of its links. @param all collects some of these addresses. */
+/** Strips Slack's markup from a line, and appends the URLs of its links. @param all collects some of these URLs. */
 function plainLine(line: string, all: Set<string> | undefined): string {
   if (!/[<&]/.test(line)) return line;
   const links = new Set<string>();
@@ -354,11 +352,11 @@ function plainLine(line: string, all: Set<string> | undefined): string {
   return [words, ...shown].join(' ');
 }
 
-/** Programs also link to the project of what they link to. */
+/** Whether a link is a prefix of another. Senders often link to both an item and its project. */
 const isBeginning = (link: string, links: ReadonlySet<string>): boolean =>
   [...links].some((other) => other !== link && other.startsWith(link));
 
-/** `https://…|words` gives the words, and `!channel` mentions everyone. */
+/** Converts a reference to text. `https://…|words` becomes the words, and `!channel` mentions everyone. */
 function partOf(inside: string, links: Set<string>): string {
   const { kind, target, words } = referenceIn(inside);
   if (kind === 'person') return `@${words}`;
@@ -366,7 +364,7 @@ function partOf(inside: string, links: Set<string>): string {
   return words;
 }
 
-/** What stands between `<` and `>`. `target` is an ID or an address, and `words` is what Slack shows. */
+/** The parsed text between `<` and `>`. `target` is an ID or URL, and `words` is what Slack shows. */
 interface Reference {
   readonly kind: 'person' | 'room' | 'link' | 'text';
   readonly target: string;
@@ -391,7 +389,7 @@ export function referenceIn(inside: string): Reference {
   return isBare ? { kind: 'text', target, words: target } : { kind: 'link', target, words };
 }
 
-/** A piece of formatted text. */
+/** The text of one rich text element. */
 function richWords(element: Fields): string {
   const { type, text, url } = element;
   switch (type) {
@@ -416,7 +414,7 @@ function richWords(element: Fields): string {
   }
 }
 
-/** `1f44b-1f3fd`, as Slack writes it; undefined: that is none. */
+/** Decodes Slack's code point notation, such as `1f44b-1f3fd`; undefined if it is invalid. */
 function emojiOf(unicode: string): string | undefined {
   const codes = unicode.split('-', 20).map((code) => Number.parseInt(code, 16));
   return codes.every((code) => code > 0 && code <= 0x10ffff) ? String.fromCodePoint(...codes) : undefined;

@@ -1,8 +1,8 @@
 /**
- * What `GET /events` sends, one JSON object a server-sent event. Everything in it is what this node believes. It holds no text of a message, no name of an
- * account and no secret: it is as public as `/status`.
+ * A message of `GET /events`, sent as one JSON object per server-sent event. It shows this node's view. It contains no message text, account name or
+ * secret, so it is as public as `/status`.
  *
- * Times (`atMs`) are milliseconds since 1970 by the node's own monotonic clock, with fractions.
+ * Times (`atMs`) are fractional milliseconds since 1970, by the node's monotonic clock.
  */
 export type StreamMessage = About | Happened | Sample;
 
@@ -13,7 +13,7 @@ export interface About {
   /** The version of the program, such as `0.5.0`. */
   readonly version: string;
   readonly pid: number;
-  /** When its process began: with `pid`, it tells two lives of a node apart. */
+  /** When the process started. With `pid`, it distinguishes two runs of a node. */
   readonly startedAtMs: number;
   readonly atMs: number;
   readonly members: readonly StreamMember[];
@@ -26,11 +26,11 @@ export interface StreamMember {
   readonly http: string;
 }
 
-/** Something that happens seldom, told at once. A new stream begins with the latest of them. */
+/** An infrequent event, sent immediately. A new stream begins with the most recent ones. */
 export interface Happened {
   readonly kind: 'happened';
   readonly node: string;
-  /** Counts up from 1 in each life of a node. */
+  /** Counts up from 1 in each run of a node. */
   readonly seq: number;
   readonly atMs: number;
   readonly what: Happening;
@@ -44,12 +44,12 @@ export type Happening =
       readonly term: number;
       readonly leader: string | null;
       readonly reason: string;
-      /** When this node last heard its previous leader; null if the stream had no readers then, or there was no leader. */
+      /** When this node last received a message from its previous leader; null if the stream had no readers then, or there was no leader. */
       readonly leaderHeardAtMs: number | null;
       /** When its commit index last grew; null if the stream had no readers then. */
       readonly committedAtMs: number | null;
     }
-  /** A message of an election was sent (§5.2, dissertation §9.6). */
+  /** An election message was sent (§5.2, dissertation §9.6). */
   | { readonly kind: 'vote'; readonly to: string; readonly term: number; readonly what: VoteMessage }
   /** A new leader has committed the first entry of its term, and with it everything before (§5.4.2, §8). */
   | { readonly kind: 'first-commit'; readonly term: number; readonly index: number }
@@ -62,7 +62,7 @@ export type Happening =
       readonly tookMs: number;
     }
   | { readonly kind: 'member'; readonly member: string; readonly what: 'added' | 'removed' | 'promoted' }
-  /** This node has been readmitted, or must recover: a `recovering` one neither votes nor counts. */
+  /** This node was readmitted, or must recover. A `recovering` node neither votes nor counts toward a majority. */
   | { readonly kind: 'standing'; readonly standing: 'voting' | 'recovering' };
 
 export type RaftRole = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
@@ -76,34 +76,34 @@ export type VoteMessage =
   | 'refused'
   | 'timeout-now';
 
-/** How the node stands, several times a second. A reader that is too slow misses some of them. */
+/** The node's state, sent several times a second. A slow reader misses some samples. */
 export interface Sample {
   readonly kind: 'sample';
   readonly node: string;
   readonly atMs: number;
   readonly role: RaftRole | 'starting';
-  /** A `recovering` node neither votes nor counts. */
+  /** A `recovering` node neither votes nor counts toward a majority. */
   readonly standing: 'voting' | 'recovering';
   readonly term: number;
   readonly votedFor: string | null;
   readonly leader: string | null;
-  /** Until its election timeout; of a leader, until its next heartbeat. null before it belongs to a cluster. */
+  /** The election timer, or on a leader the heartbeat timer. Null before the node belongs to a cluster. */
   readonly timer: { readonly elapsedMs: number; readonly timeoutMs: number } | null;
   readonly commitIndex: number;
   readonly appliedIndex: number;
   readonly lastIndex: number;
   readonly firstIndex: number;
-  /** The newest snapshot on its disk reaches up to here; null if there is none. */
+  /** The last index of the newest snapshot on disk; null if there is none. */
   readonly snapshotIndex: number | null;
   /** The last entries of its log, the newest last. */
   readonly logEnd: readonly StreamEntry[];
   readonly peers: readonly StreamPeer[];
-  /** Connections of clients. */
+  /** The number of client connections. */
   readonly connections: number;
-  /** What it sent to the others since the sample before, apart from elections. */
+  /** Messages sent to peers since the previous sample, except election messages. */
   readonly sent: readonly StreamTraffic[];
   readonly meters: StreamMeters;
-  /** The files that messages brought. Release 0.4.0 does not say this. */
+  /** Attached files. Release 0.4.0 omits this. */
   readonly files?: FilesStatus;
 }
 
@@ -115,9 +115,9 @@ export interface StreamEntry {
 
 export interface StreamPeer {
   readonly id: string;
-  /** How long ago anything was heard from it; null if nothing was since the stream has readers. */
+  /** The time since its last message; null if none has arrived while the stream had readers. */
   readonly heardMs: number | null;
-  /** Of a leader: what it knows this peer to hold, and what it sends next. null elsewhere. */
+  /** On the leader, the peer's last replicated index and the next index to send. Null on other nodes. */
   readonly matchIndex: number | null;
   readonly nextIndex: number | null;
 }
@@ -130,40 +130,40 @@ export interface StreamTraffic {
   readonly entries: number;
 }
 
-/** Measured since the sample before. */
+/** Measured since the previous sample. */
 export interface StreamMeters {
   readonly overMs: number;
-  /** Commands of clients in the entries that were appended here. */
+  /** Client commands in the entries that were appended on this node. */
   readonly commands: number;
   /** By how much the commit index grew. */
   readonly committed: number;
-  /** Of a leader: from appending an entry until it was committed. null if none was. */
+  /** On the leader, the time from appending an entry to committing it. Null if none was committed. */
   readonly commitMs: Spread | null;
-  /** What a write to its disk took, `fdatasync` included. null if there was none. */
+  /** The duration of disk writes, including `fdatasync`. Null if there were none. */
   readonly syncMs: Spread | null;
 }
 
-/** How long something took, in milliseconds. */
+/** The median and maximum of a duration, in milliseconds. */
 export interface Spread {
   readonly median: number;
   readonly most: number;
 }
 
-/** The files that messages brought, as one node has them. A part of `/status`, and of the samples in `/events`. */
+/** The state of attached files on one node. It is part of `/status`, and of the samples in `/events`. */
 export interface FilesStatus {
   readonly count: number;
   readonly bytes: number;
   /** Files that are not on the disk of this node. */
   readonly missing: number;
-  /** How many bytes all files may take. */
+  /** The limit for all files together. */
   readonly mostBytes?: number;
-  /** Files of `missing` that were sent more than a minute ago, and that another node may have. Release 0.4.0 does not say this, nor the following. */
+  /** Missing files that were sent over a minute ago, and that another node may have. Release 0.4.0 omits this and the following fields. */
   readonly overdue?: number;
-  /** Files of `missing` that no other node has, either: each has said so. */
+  /** Missing files that every other node has also reported as missing. */
   readonly lost?: number;
-  /** Files of `count` that were sent within the last minute. */
+  /** The files in `count` that were sent within the last minute. */
   readonly recent?: number;
-  /** The node has not yet heard of all files that were sent before it was started. */
+  /** The node has not yet applied all files that were sent before it started. */
   readonly isCatchingUp?: boolean;
 }
 
@@ -171,24 +171,25 @@ export interface FilesStatus {
 interface FileHolder {
   readonly node: string;
   readonly appliedIndex: number;
-  /** Null: it does not say. */
+  /** Null if the node does not report it. */
   readonly files: FilesStatus | null;
 }
 
-/** What the nodes say together of the copies of files. */
+/** How well files are replicated, according to all nodes. */
 export interface Copies {
-  /** How many nodes can certainly be lost before a file is. Null: there are no files, as far as is known. */
+  /** How many nodes can certainly fail without losing a file. Null if there are no known files. */
   readonly spare: number | null;
-  /** Nodes that do not have every file, and how many they lack; 0: a node that catches up cannot tell yet. */
+  /** Nodes that lack files, and how many. The count is 0 for a node that is still catching up. */
   readonly lacking: readonly { readonly node: string; readonly files: number }[];
   /** Files that no node has. */
   readonly lost: number;
 }
 
 /**
- * Counts the nodes that have every file: no more can be said for certain, as a node tells how many files it lacks, and not which. Files that no node has do
- * not count. Nor do those of the last minute: a majority had them when they were sent, and they are on their way to the others. But as soon as a node lacks
- * older files, it may have been one of that majority, and have lost its disk since. Pure.
+ * Counts the nodes that have every file. Nothing more is certain, because a node reports how many files it lacks, not which.
+ *
+ * Files that no node has are ignored. So are those of the last minute, which a majority had when they were sent and which are still being copied. But
+ * once a node lacks older files, recent ones count too, because it may have been in that majority and lost its disk since. This function is pure.
  */
 export function judgeCopies(holders: readonly FileHolder[]): Copies {
   const known = holders.flatMap(({ node, appliedIndex, files }) =>
@@ -198,7 +199,7 @@ export function judgeCopies(holders: readonly FileHolder[]): Copies {
   if (first === undefined || known.every(({ count }) => count === 0))
     return { spare: null, lacking: [], lost: 0 };
   const newest = known.reduce((one, other) => (other.appliedIndex > one.appliedIndex ? other : one), first);
-  // A node that is far behind has not even heard of some files.
+  // A node that is far behind has no record of some files yet.
   const unheardBy = ({ count }: FilesStatus): number =>
     Math.max(0, newest.count - (newest.recent ?? 0) - count);
   // A file that one node has is not lost, even if the others do not know of that copy yet.
@@ -237,8 +238,8 @@ export const filesText = (count: number): string =>
   count === 1 ? '1 file' : `${count.toLocaleString('en')} files`;
 
 /**
- * What `conclave up` adds to the streams of the nodes that it passes on to its own page: what can be done to each node there, and which streams are broken.
- * Nodes themselves never send these.
+ * Messages that `conclave up` adds when it relays the nodes' streams to its own page. They report each node's process state and broken streams. Nodes
+ * never send them.
  */
 export type ControlsMessage = Controls | Link;
 
@@ -267,5 +268,5 @@ export interface Link {
 /** The buttons. `bring-back` undoes whatever was done to a node. */
 export type ControlAction = 'kill' | 'pause' | 'cut-off' | 'bring-back';
 
-/** The same at run time. */
+/** The values of `ControlAction`. */
 export const CONTROL_ACTIONS: readonly ControlAction[] = ['kill', 'pause', 'cut-off', 'bring-back'];

@@ -17,13 +17,13 @@ const TYPES: Readonly<Record<string, string>> = {
   '.png': 'image/png',
   '.webmanifest': 'application/manifest+json',
 };
-/** Connects pages to nodes that were added after they were loaded, so it gets a present policy. */
+/** This script connects pages to nodes that were added after they loaded, so it is served with the current Content Security Policy. */
 const CONNECTIONS = '/connections.js';
 /** Fetches pages and files on behalf of the browser. */
 const SERVICE_WORKER = '/service-worker.js';
 const FOREVER = 'public, max-age=31536000, immutable';
 
-/** Serves the web pages: exactly the files of the site. */
+/** Serves the web pages, and no file outside the `Site`. */
 export function addWebRoutes(
   app: FastifyInstance,
   findSite: () => Promise<Site>,
@@ -80,20 +80,20 @@ export function addWebRoutes(
   });
 }
 
-/** Data that is part of a page. */
+/** Data that is embedded in a page. */
 interface PageFacts {
-  /** All nodes: the one that served the page may be the next to die. */
+  /** All nodes, so that the page can fail over if its own goes down. */
   readonly nodes: readonly SiteNode[];
   /** Who may create an account. */
   readonly registration: Registration;
   readonly mayUsersInvite?: boolean;
-  /** What people call the company at which they can log in; null: there is none. */
+  /** The display name of the single sign-on provider; null if there is none. */
   readonly company?: string | null;
-  /** Whether people can get mail. */
+  /** Whether the cluster sends email. */
   readonly mail?: 'sent' | 'none';
 }
 
-/** A page as it is sent. */
+/** Inserts the facts into a page as meta tags. */
 function pageHtml(html: string, known: PageFacts): string {
   const { nodes, registration, mayUsersInvite = false, company = null, mail = 'none' } = known;
   const meta = (name: string, content: string): string =>
@@ -109,8 +109,8 @@ function pageHtml(html: string, known: PageFacts): string {
 }
 
 /**
- * What a page may do: run our own scripts and styles, and talk to the nodes. Nothing inline, nothing from elsewhere, no frame around it; and no
- * script can turn a string into HTML.
+ * The Content Security Policy of pages. It allows our own scripts and styles, and connections to the nodes. It forbids inline and third-party
+ * content, framing, and turning strings into HTML.
  */
 function pagePolicy(nodes: readonly SiteNode[]): string {
   const sites = nodes.map(({ url }) => sourceOf(url));
@@ -132,7 +132,7 @@ function pagePolicy(nodes: readonly SiteNode[]): string {
   ].join('; ');
 }
 
-/** A policy cannot name an IPv6 address, and browsers ignore it there. So it allows the port at any address. */
+/** Replaces an IPv6 host with a wildcard and keeps the port, because browsers ignore IPv6 addresses in a policy. */
 const sourceOf = (url: string): string => url.replace(/^(https?:\/\/)\[[^\]]*\]/, '$1*');
 
 const escapeAttribute = (text: string): string =>
@@ -140,9 +140,9 @@ const escapeAttribute = (text: string): string =>
 
 /** The web pages of this program, in memory. Nothing else can be fetched. */
 export interface Site {
-  /** The HTML of each page, by its address: `/`, `/cluster`. */
+  /** The HTML of each page, by path: `/`, `/cluster`. */
   readonly pages: ReadonlyMap<string, string>;
-  /** Scripts, styles and icons by their addresses. Those below `/assets/` have names made of their contents. */
+  /** Scripts, styles and icons, by path. Those below `/assets/` have content hashes in their names. */
   readonly files: ReadonlyMap<string, Buffer>;
 }
 
@@ -152,13 +152,13 @@ interface Bundler {
 }
 
 /**
- * A built program has the pages in `dist/web`. They are read at once: a later release may be installed there while this one runs. A program that runs from its
- * sources bundles them anew for each page, so that a reload shows what was changed.
+ * Returns the loader of the web pages. A build reads `dist/web` at startup, because a later release may be installed there while this one runs. When
+ * run from source, it bundles again for each page load, so that a reload shows changes.
  */
 export function siteOfProgram(): () => Promise<Site> {
   if (import.meta.url.endsWith('.ts')) return bundledNow();
   const site = new Promise<Site>((resolve) => resolve(builtSite()));
-  // Whoever asks for a page is told.
+  // The error is reported when a page is requested.
   site.catch(() => undefined);
   return () => site;
 }
@@ -186,7 +186,10 @@ function bundledNow(): () => Promise<Site> {
     }));
 }
 
-/** Above this, the best compression takes a second or more: on a busy machine, longer than a browser waits. Only a clone has such files. */
+/**
+ * Above this size, the best compression takes a second or more, and on a busy machine longer than a browser waits. Such files occur only when running
+ * from source.
+ */
 const LARGE_BYTES = 150_000;
 const QUICK = { params: { [constants.BROTLI_PARAM_QUALITY]: 5 } };
 

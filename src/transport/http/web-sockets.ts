@@ -13,7 +13,7 @@ const MAX_MESSAGE_BYTES = 64 * 1_024;
 /** How often a ping is sent. Proxies close connections that are silent for long. */
 const PING_EVERY_MS = 20_000;
 
-/** How long somebody may take to read why. */
+/** How long a refused client has to read the response. */
 const REFUSED_FOR_MS = 2_000;
 
 /** Handles the WebSockets of one path. */
@@ -21,7 +21,7 @@ export type SocketHandler = (socket: WebSocket, tcp: Socket, request: IncomingMe
 
 export type Refusal = readonly [status: number, message: string];
 
-/** Opens WebSockets on an HTTP server. @param whyRefused null: the request is welcome. @param handlers by their paths. */
+/** Accepts WebSockets on an HTTP server. @param whyRefused returns null to accept a request. @param handlers by path. */
 export function openWebSockets(
   server: Server,
   whyRefused: (request: IncomingMessage) => Refusal | null,
@@ -68,11 +68,11 @@ function refuse(tcp: Duplex, [status, message]: Refusal): void {
       message,
     ].join('\r\n'),
   );
-  // Nothing is read on, and not everybody hangs up.
+  // Nothing more is read, and some clients never close the connection.
   setTimeout(() => tcp.destroy(), REFUSED_FOR_MS).unref();
 }
 
-/** A browser that reads more slowly than this is useless. */
+/** A browser that reads more slowly than this is treated as disconnected. */
 const SLOWEST_BYTES_A_SECOND = 1_000;
 
 /** A socket's counters, since it was opened. */
@@ -82,8 +82,8 @@ interface Counters {
 }
 
 /**
- * Distinguishes a browser that has gone from one that reads slowly. The answer to a ping comes only after everything that was sent before it has arrived, so
- * a browser gets more time if more data is on its way.
+ * Distinguishes a dead connection from a slow one. A ping arrives only after the data sent before it, so a browser gets more time if more data is in
+ * flight.
  */
 export class SignsOfLife {
   readonly #turnMs: number;
@@ -92,17 +92,17 @@ export class SignsOfLife {
   #bytesRead = 0;
   #silentTurns = 0;
 
-  /** @param turnMs between two checks. */
+  /** @param turnMs the interval between checks. */
   constructor(turnMs: number) {
     this.#turnMs = turnMs;
   }
 
-  /** A ping that carries `bytesWritten` has been answered. */
+  /** Records the pong for a ping that carried `bytesWritten`. */
   answered(bytesWritten: number): void {
     this.#arrived = Math.max(this.#arrived, bytesWritten);
   }
 
-  /** Once a turn, before the next ping is sent. */
+  /** Checks the connection. Call it once per interval, before the next ping. */
   look({ bytesRead, bytesWritten }: Counters): 'there' | 'gone' {
     this.#silentTurns = bytesRead === this.#bytesRead ? this.#silentTurns + 1 : 0;
     this.#bytesRead = bytesRead;
@@ -118,7 +118,7 @@ interface Callers {
   readonly addresses: ClientAddresses;
 }
 
-/** Where a WebSocket comes from, by the settings of each moment: it may stay open for days. */
+/** Describes a WebSocket's client. The values follow the current settings, because the socket may stay open for days. */
 function wayIn({ reach, addresses }: Callers, request: IncomingMessage) {
   const sender = senderOf(request);
   return {
@@ -137,7 +137,7 @@ interface PipeSocketParts extends Callers {
 export const pipeSocketHandler =
   ({ pipe, ...callers }: PipeSocketParts): SocketHandler =>
   (socket, tcp, request) => {
-    // Not all that it says, which would be kept as long as it is connected.
+    // Keep only the chosen language, because the whole header would stay in memory while the socket is open.
     const languages = languageFor(request.headers['accept-language']);
     const listener = Object.assign(wayIn(callers, request), { framing: 'lines', languages } as const);
     pipe.accept({ stream: new WebSocketStream(socket), tcp, listener, remoteAddress: listener.from() });
@@ -146,8 +146,8 @@ export const pipeSocketHandler =
 const NEWLINE = Buffer.from('\n');
 
 /**
- * A WebSocket as the pipe service knows connections: a stream of bytes. A message that comes in is one line or several, and its last newline may be
- * missing. What goes out are text messages, which together are the stream: a very long line may be spread over several.
+ * Adapts a WebSocket to the byte stream that the pipe server expects. An incoming message holds one or more lines, and its final newline is optional.
+ * Output is sent as text messages, and a very long line may span several.
  */
 class WebSocketStream extends Duplex {
   readonly #socket: WebSocket;
@@ -221,7 +221,7 @@ class IrcWebSocket extends Duplex {
     this.#socket.resume();
   }
 
-  /** The server writes whole lines, each by itself. */
+  /** The IRC server writes exactly one line per call. */
   override _write(line: Buffer, _encoding: BufferEncoding, done: (error?: Error | null) => void): void {
     const end = line.lastIndexOf(LINE_END);
     const message = end === -1 ? line : line.subarray(0, end);

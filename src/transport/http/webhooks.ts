@@ -17,7 +17,7 @@ import { isObject, said, slackText, slackTexts } from './slack-text.ts';
 
 /** Alerts of many machines may come in one body. */
 const MAX_BODY_BYTES = 256 * 1_024;
-/** Alertmanager waits longer. Gitea waits for 5 s and repeats nothing, but what it has sent is posted all the same. */
+/** Shorter than Alertmanager's timeout. Gitea gives up after 5 s and never retries, but its message is still posted. */
 const ANSWER_WITHIN_MS = 6_000;
 /** Larger bodies are parsed one per turn of the event loop. */
 const SMALL_BODY_CHARACTERS = 2_000;
@@ -32,16 +32,16 @@ interface Coded {
 export const isHookRequest = ({ routeOptions }: FastifyRequest): boolean => routeOptions.url === URL;
 
 /**
- * `POST /hooks/CODE` posts into the room of a webhook. Alertmanager and Grafana treat every answer but `ok` as `text/html` as an error. Alertmanager repeats what was
- * answered with a status of 500 or above, so temporary failures use one of these.
+ * `POST /hooks/CODE` posts to a webhook's room. Alertmanager and Grafana treat any response other than `ok` with type `text/html` as an error.
+ * Alertmanager retries after a 5xx status, so temporary failures use one.
  */
 export function addHookRoute(app: FastifyInstance, source: HookSource, addresses: ClientAddresses): void {
   const wrongCodes = new Paces(20, 1);
-  // Twice what the chat takes: it refuses the others itself, but reading them takes time.
+  // Twice the chat's own limit. The chat refuses excess posts itself, but parsing them takes time.
   const posts = new Paces(2 * MAX_AT_ONCE, 2);
   let lastTurn = Promise.resolve();
 
-  /** Before the body is read. */
+  /** Checks the code and the rate limits before the body is read. */
   async function judge(
     request: FastifyRequest<Coded>,
     reply: FastifyReply,
@@ -52,7 +52,7 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
       return later(reply, 'Too many wrong codes have come from this address.');
     const key = hookKeyOf(request.params.code);
     const isKnown = (): boolean => source.views()?.hasHook(key) === true;
-    // It may have been made on another node a moment ago.
+    // The webhook may have been created on another node a moment ago.
     if (!isKnown() && !(await source.isCurrentWithin(CURRENT_WITHIN_MS)))
       return later(reply, 'Nothing was posted: the node could not reach the others.');
     if (!isKnown()) {
@@ -65,7 +65,7 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
   }
 
   void app.register((hooks, _options, registered) => {
-    // What a body is shows in it. Scripts write JSON that no parser takes, and call it what they like.
+    // Detect the format from the body, because scripts send malformed JSON and wrong content types.
     hooks.removeAllContentTypeParsers();
     hooks.addContentTypeParser('*', { parseAs: 'string' }, (_request, body, done) => done(null, body));
     const options = { ...admits('anyone'), bodyLimit: MAX_BODY_BYTES, onRequest: judge };
@@ -94,7 +94,7 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
 
 function refused(reply: FastifyReply, result: ChatResult): FastifyReply {
   const { text } = result.kind === 'collected' ? { text: '' } : replyTo({ kind: 'help' }, result);
-  // Whoever repeats it loses nothing once an operator has decided.
+  // Ask for a retry, so that the message is not lost if an operator turns webhooks back on.
   if (result.kind === 'refused' && result.why === 'banned' && result.subject === RESTORED)
     return later(
       reply,
@@ -119,9 +119,9 @@ const say = (reply: FastifyReply, status: number, text: string): FastifyReply =>
 
 /** What the route needs of the node. */
 export interface HookSource {
-  /** Null as long as the rules in force know no webhooks. */
+  /** Null while the cluster's rules version has no webhooks. */
   readonly views: () => Pick<OutsideViews, 'hasHook'> | null;
-  /** Whether this node is known, within so long, to have applied all that was answered before the call. */
+  /** Whether this node applies, within the timeout, everything acknowledged before the call. */
   readonly isCurrentWithin: (ms: number) => Promise<boolean>;
   readonly nodeCommands: Pick<NodeCommands, 'submit'>;
 }
@@ -129,7 +129,7 @@ export interface HookSource {
 /** The longest text, in bytes of UTF-8. */
 const MAX_BYTES = 8_000;
 const CUT = '…';
-/** Larger forms are posted as they came: to unpack many parts would keep the node busy. */
+/** Larger forms are posted unparsed, because parsing many parts would block the node. */
 const MAX_FORM_CHARACTERS = 32_000;
 const MAX_FORM_PARTS = 100;
 
@@ -236,7 +236,7 @@ function cut(text: string): string {
   const bytes = Buffer.from(text);
   if (bytes.length <= MAX_BYTES) return text;
   let end = MAX_BYTES - Buffer.byteLength(CUT);
-  // Not within a character.
+  // Don't cut inside a UTF-8 character.
   while (((bytes[end] ?? 0) & 0xc0) === 0x80) end -= 1;
   return `${bytes.toString('utf8', 0, end)}${CUT}`;
 }
