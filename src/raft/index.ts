@@ -73,7 +73,7 @@ export type {
   SubmitAnswer,
 } from '../base/ordered-log.ts';
 
-/* Types that appear in the signatures of what stands above, here so that a program can name them. */
+/* Types that appear in the signatures above, exported so that users can name them. */
 export type { ChangeRefusal, ProposalRefusal, ReadFailure } from './core/effect.ts';
 export type { SealEntry } from './core/entry.ts';
 export type { LogView } from './core/log-view.ts';

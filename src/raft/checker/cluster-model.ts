@@ -2,16 +2,16 @@ import type { NodeModel } from './node-model.ts';
 import type { TermLog } from './term-log.ts';
 import { reject, type TraceEntry, type TraceLine, type TraceMessage } from './trace-file.ts';
 
-/** What all nodes have done so far, and the properties of Figure 3 of the Raft paper. */
+/** Tracks the history of all nodes, and checks the safety properties in Figure 3 of the Raft paper. */
 export class ClusterModel {
   readonly #leaders = new Map<number, string>();
   /** By term: the log with which its leader was elected. */
   readonly #elected = new Map<number, TermLog>();
   /** By term: its first entry, and the term of the entry before. */
   readonly #starts = new Map<number, string>();
-  /** By the term of entries: those that are known to be committed. */
+  /** The index range known to be committed, by the entries' term. */
   readonly #committed = new Map<number, { from: number; upTo: number }>();
-  /** By the term of a node: the last entry that it committed then. */
+  /** The last entry committed during each term, by the committing node's term. */
   readonly #committedIn = new Map<number, TraceEntry>();
   /** Every message that was sent, with the terms of its entries. The network may lose, delay and repeat messages, and nothing else. */
   readonly #sent = new Map<string, string[]>();
@@ -35,7 +35,7 @@ export class ClusterModel {
     for (const [inTerm, entry] of this.#committedIn) if (inTerm < term) assertHas(line, term, log, entry);
   }
 
-  /** Log Matching. One leader appends all entries of a term, so it is enough that each term begins alike in all logs. */
+  /** Log Matching. One leader appends all entries of a term, so it is enough to check that each term starts at the same place in all logs. */
   hasLog({ log }: NodeModel, line: TraceLine): void {
     for (const [place, [term]] of log.runs.entries()) {
       const before = log.runs[place - 1];
@@ -76,7 +76,7 @@ export class ClusterModel {
     if (!known.includes(terms)) this.#sent.set(key, [...known, terms]);
   }
 
-  /** A receiver whose disk is full may take only the first entries. */
+  /** Also matches a prefix of the sent entries, because a receiver with a full disk may accept only the first ones. */
   wasSent(message: TraceMessage): boolean {
     const [key, terms] = keyOf(message);
     return this.#sent.get(key)?.some((sent) => sent.startsWith(terms)) === true;

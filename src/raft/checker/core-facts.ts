@@ -7,7 +7,7 @@ import type { Resumed } from './trace-file.ts';
 import type { Raft } from '../core/raft.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 
-/** What can be known of a core between two steps. */
+/** The observable state of a core between two steps. */
 export interface CoreFacts {
   readonly term: number;
   readonly vote: NodeId | null;
@@ -17,15 +17,15 @@ export interface CoreFacts {
   /** Length of the log, and of the part of it that is on this node's disk. */
   readonly log: number;
   readonly durable: number;
-  /** The last index before the log's first entry, and its term: a snapshot stands for all up to there. */
+  /** The index and term just before the log's first entry. A snapshot covers everything up to there. */
   readonly base: number;
   readonly baseTerm: number;
-  /** Who votes, by the membership in force here; and whether this node vouches for its disk. */
+  /** The voters of the current membership. `standing` is `voting` if this node is one of them. */
   readonly voters: readonly NodeId[];
   readonly standing: Standing;
 }
 
-/** One atomic transition: an input, what it made the core ask for, and what the core is after it. */
+/** One atomic transition: an input, its effects, and the resulting state. */
 export interface CoreStep {
   readonly input: Input;
   readonly effects: readonly Effect[];
@@ -39,12 +39,12 @@ export function factsOf(core: Raft): CoreFacts {
   return { term, vote, commit, role, leader, log, durable, base, baseTerm, voters, standing };
 }
 
-/** A core where its trace begins. */
+/** A core's state at the start of its trace. */
 export interface CoreStart {
   readonly facts: CoreFacts;
-  /** With its data folder. */
+  /** The server ID, which identifies both the node and its data folder. */
   readonly server: NodeId;
-  /** Of the entries after the log's base. */
+  /** The terms of the entries after the log's base. */
   readonly terms: readonly number[];
   /** The last index that its snapshot covers. */
   readonly snapshot: number;
@@ -52,7 +52,7 @@ export interface CoreStart {
   readonly resumes?: Resumed;
 }
 
-/** `running`: it has taken steps before. */
+/** Captures a core's state for the start of a trace. `age` is `running` if the core has already taken steps. */
 export function startOf(core: Raft, age: 'new' | 'running'): CoreStart {
   const { settings, log, membership, role, durability, gate } = JSON.parse(core.copy(), revived) as StateCopy;
   const terms: number[] = [];

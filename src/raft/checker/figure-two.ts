@@ -6,8 +6,8 @@ import { TermLog } from './term-log.ts';
 import { reject, type TraceLine, type TraceStep } from './trace-file.ts';
 
 /**
- * Checks a trace step by step: by Figures 2, 3 and 13 of the Raft paper, and by the dissertation for membership, reads, pre-votes and transfers.
- * It shares no code with the core. It checks no timers, flow control or progress.
+ * Checks a trace step by step against Figures 2, 3 and 13 of the Raft paper, and against the dissertation for membership, reads, pre-votes and
+ * transfers. It shares no code with the core. It does not check timers, flow control or progress.
  */
 export class TraceChecker {
   readonly #nodes = new Map<string, NodeModel>();
@@ -54,7 +54,7 @@ export class TraceChecker {
     }
   }
 
-  /** A process starts from its disk; or the trace begins while it runs, and its state is taken as given. */
+  /** Handles `InitState`. Either a process starts from its disk, or the trace begins while it runs and its state is taken as given. */
   #starts(line: TraceLine): void {
     const node = new NodeModel(line);
     const before = this.#nodes.get(line.nid);

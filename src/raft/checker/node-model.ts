@@ -9,14 +9,14 @@ interface OnDisk {
   readonly vote: string | null;
 }
 
-/** An unconfirmed write. `disk`: the disk after it; null if that was asked for before the trace began. */
+/** An unconfirmed write. `disk` is the disk's content after it, or null if the write was requested before the trace began. */
 interface Write {
   readonly ticket: number;
   upTo: number;
   readonly disk: OnDisk | null;
 }
 
-/** One process of a server, as far as a trace shows it. */
+/** The model of one process of a server, built from the trace. */
 export class NodeModel {
   readonly nid: string;
   readonly server: string | undefined;
@@ -30,17 +30,17 @@ export class NodeModel {
   base: number;
   /** Every entry up to here is on its disk, and has not been truncated since. */
   durable: number;
-  /** The memberships in its snapshot and log; the last one is in force (dissertation §4.1). */
+  /** The memberships in its snapshot and log. The last one is current (dissertation §4.1). */
   confs: readonly TraceConf[];
-  /** Who has granted it a vote in `term`. */
+  /** The nodes that granted it a vote in `term`. */
   readonly votes: Set<string>;
-  /** Who has granted it a pre-vote, as `voter@term`. */
+  /** The nodes that granted it a pre-vote, as `voter@term`. */
   readonly preVotes: Set<string>;
   reads: ReadModel;
   readonly match: Map<string, number>;
-  /** How far its log is known to be that of the leader of `term`. */
+  /** The index up to which its log is known to match that of the leader of `term`. */
   verified: number;
-  /** Requests for a vote, as `type/candidate@term`, whose log was at least as up-to-date as its own. */
+  /** Vote requests, as `type/candidate@term`, from candidates whose log was at least as up-to-date as its own. */
   readonly upToDate: Set<string>;
   #disk: OnDisk | null;
   #writes: Write[];
@@ -48,7 +48,7 @@ export class NodeModel {
   /** The first write of the current term: 0 once it is confirmed, null before it is requested. */
   #termTicket: number | null = 0;
 
-  /** From an `InitState`. */
+  /** `line` is an `InitState` line. */
   constructor(line: TraceLine) {
     const { nid, server, state, role, base, baseTerm = 0, terms = [], durable, confs = [], resumes } = line;
     this.server = server;
@@ -89,7 +89,7 @@ export class NodeModel {
     return this.#termTicket === 0;
   }
 
-  /** What it may find after a crash: all confirmed writes, and any prefix of the others. Null stands for an unknown state. */
+  /** The possible disk contents after a crash: all confirmed writes plus any prefix of the others. Null stands for an unknown state. */
   get possibleDisks(): readonly (OnDisk | null)[] {
     return [this.#disk, ...this.#writes.map(({ disk }) => disk)];
   }
@@ -108,7 +108,7 @@ export class NodeModel {
     for (const write of this.#writes) write.upTo = Math.min(write.upTo, keep);
   }
 
-  /** Its state after this step goes to the disk. */
+  /** Records an unconfirmed write of the node's state after this step. */
   writes({ ticket = 0, hardState }: TraceLine, changesLog: boolean): void {
     const upTo = changesLog ? this.log.lastIndex : (this.#writes.at(-1)?.upTo ?? this.durable);
     this.#writes.push({ ticket, upTo, disk: this.#now });

@@ -1,7 +1,7 @@
 import type { TermLog } from './term-log.ts';
 import { reject, type TraceLine } from './trace-file.ts';
 
-/** What these rules need to know of a node. */
+/** The part of a node's state that the read checks need. */
 interface Reader {
   readonly nid: string;
   readonly role: string;
@@ -30,7 +30,7 @@ export class ReadModel {
     for (const key of waiting) this.#asked.set(key, { commit: 0, round: -1 });
   }
 
-  /** Notes the cause of a step. */
+  /** Records the read request or heartbeat response that caused a step. */
   takes(node: Reader, { name, msg, readId }: TraceLine): void {
     if (node.role !== 'leader') return;
     if (name === 'ReadRequest') this.#ask(`${node.nid}/${readId}`, node);

@@ -3,8 +3,8 @@ import { TermLog } from './term-log.ts';
 import { reject, type TraceLine, type TraceMessage } from './trace-file.ts';
 
 /**
- * Notes what a node receives, once it is in the term of the step and before its log changes. Returns the log that it must have
- * afterwards; null if the cause of the step is not for a follower's log.
+ * Records what a node receives. Called after its term is updated and before its log changes. Returns the log that the node must have after the step,
+ * or null if this input must not change a follower's log.
  */
 export function receives(node: NodeModel, line: TraceLine): TermLog | null {
   const { name, msg } = line;
@@ -14,7 +14,7 @@ export function receives(node: NodeModel, line: TraceLine): TermLog | null {
   const { log } = node;
   const isCurrent = msg.term === node.term;
   const { index = 0, logTerm = 0 } = msg;
-  // A node that hears a leader ignores requests for votes (dissertation §4.2.3).
+  // A node with a live leader ignores vote requests (dissertation §4.2.3).
   if (msg.term > node.term && !name.endsWith('VoteRequest'))
     reject(line, `it ignores the later term ${msg.term} (§5.1)`);
   switch (name) {

@@ -32,7 +32,7 @@ export function sends(node: NodeModel, line: TraceLine, msg: TraceMessage, leads
       if (!leads) reject(line, 'it does not lead');
       if (commit > node.commit) reject(line, `it announces commit index ${commit}, and has ${node.commit}`);
       for (const [place, entry] of [{ index, term: logTerm }, ...(msg.entries ?? [])].entries()) {
-        // It may ask whether a snapshot has arrived whose last entry it has dropped meanwhile.
+        // A leader may probe for a sent snapshot whose last entry it has compacted away since.
         if (place === 0 && index < node.base && msg.entries?.length === 0) continue;
         if (entry.index !== index + place || log.termAt(entry.index) !== entry.term)
           reject(line, `its log has no entry ${entry.index} of term ${entry.term}`);
@@ -40,7 +40,7 @@ export function sends(node: NodeModel, line: TraceLine, msg: TraceMessage, leads
       return;
     case 'SendAppendEntriesResponse':
       if (msg.reject === true) return;
-      // What its log no longer has is in a durable snapshot.
+      // Entries up to the log's base are in a durable snapshot.
       if (index > Math.max(node.durable, node.base))
         reject(line, `only ${node.durable} entries are on its disk`);
       if (index > Math.max(node.verified, node.commit))
@@ -53,7 +53,7 @@ export function sends(node: NodeModel, line: TraceLine, msg: TraceMessage, leads
       return;
     case 'SendTimeoutNow':
       if (!leads) reject(line, 'it does not lead');
-      // A leader that steps down after its removal takes the best successor that there is.
+      // Only a removed leader that is stepping down may pick a successor that lacks entries.
       if (node.role === 'leader' && (node.match.get(msg.to) ?? 0) < log.lastIndex)
         reject(line, `it transfers leadership to ${msg.to}, which lacks entries (dissertation §3.10)`);
       return;

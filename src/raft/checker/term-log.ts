@@ -1,4 +1,4 @@
-/** Consecutive entries of one term, by the index of the last. */
+/** Consecutive entries of one term, with the index of the last one. */
 type Run = readonly [term: number, upTo: number];
 
 /** A log as the terms of its entries, from `base` on. Immutable; its size grows with the number of terms only. */
@@ -40,7 +40,7 @@ export class TermLog {
     return new TermLog(this.base, runs);
   }
 
-  /** Whether both end alike, and agree wherever both are known. */
+  /** Whether both logs end at the same index, and have the same terms wherever both are known. */
   isSameAs(other: TermLog): boolean {
     const from = Math.max(this.base, other.base);
     const known = ({ runs }: TermLog): string => runs.filter(([, upTo]) => upTo >= from).join(' ');

@@ -1,9 +1,9 @@
-/* The trace format, as test/simulation/trace/README.md documents it. The checker knows nothing else of the core. */
+/* The trace format, documented in test/simulation/trace/README.md. It is the checker's only interface to the core. */
 
 export interface TraceEntry {
   readonly term: number;
   readonly index: number;
-  /** Of an entry that changes the membership. */
+  /** Set only if the entry changes the membership. */
   readonly voters?: readonly string[];
 }
 
@@ -60,20 +60,20 @@ export interface TraceLine {
   readonly conf: readonly [readonly string[], readonly string[]];
   readonly msg?: TraceMessage;
   readonly readId?: number;
-  /* Of `InitState`. */
+  /* Only in `InitState` lines. */
   readonly server?: string;
   readonly terms?: readonly number[];
   readonly baseTerm?: number;
   readonly snapshot?: number;
   readonly confs?: readonly TraceConf[];
   readonly resumes?: Resumed;
-  /* Of snapshots. */
+  /* Only in snapshot lines. */
   readonly index?: number;
   readonly logTerm?: number;
   readonly voters?: readonly string[];
   readonly from?: string | number;
   readonly ofTerm?: number;
-  /* Of changes of the log, and writes. */
+  /* Only in lines for log changes and writes. */
   readonly keep?: number;
   readonly entries?: readonly TraceEntry[];
   readonly ticket?: number;
@@ -90,7 +90,7 @@ export interface TraceStep {
 /** A trace contains a step that Raft does not allow. */
 export class TraceRejected extends Error {
   override readonly name = 'TraceRejected';
-  /** The broken rule, without the place. */
+  /** The broken rule, without the step and node. */
   readonly why: string;
 
   constructor({ nid, name, step }: TraceLine, why: string) {

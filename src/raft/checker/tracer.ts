@@ -20,7 +20,7 @@ export class Tracer {
   readonly #last = new Map<string, CoreFacts>();
   #steps = 0;
 
-  /** `nameOf`: for cores that show names of nodes, but store servers. */
+  /** `nameOf` maps a server ID to its node's name, for cores that report names but store server IDs. */
   constructor(readMembership: ReadMembership, nameOf = (server: NodeId): NodeId => server) {
     this.#readMembership = readMembership;
     this.#nameOf = nameOf;
@@ -39,7 +39,7 @@ export class Tracer {
     return step;
   }
 
-  /** The cause first, then what changed, then what is sent. Null for a tick or request that led to nothing. */
+  /** Traces a step in this order: cause, state changes, sent messages. Returns null for a tick or request that had no effect. */
   step(nid: string, { input, effects, after }: CoreStep): TraceStep | null {
     const before = this.#last.get(nid) ?? after;
     const events: TraceEvent[] = [];

@@ -2,7 +2,7 @@ import type { Entry } from './entry.ts';
 import { broken } from './errors.ts';
 import type { LogPosition } from './snapshot-meta.ts';
 
-/** A snapshot and a log that fit together. */
+/** A log that is consistent with its snapshot. */
 export interface AlignedLog {
   readonly base: LogPosition;
   readonly log: readonly Entry[];
@@ -11,9 +11,9 @@ export interface AlignedLog {
 }
 
 /**
- * Makes the log that was found on a disk go with the newest snapshot beside it. A power cut between the two may have
- * left a snapshot that is durable and a log that was not reset yet: one that ends before it, or holds another entry at its
- * place, goes (Figure 13, steps 6 and 7). Throws `RaftInvariantError` if entries are missing between the two.
+ * Reconciles the log found on disk with the newest snapshot. A power failure may have left a durable snapshot and a log that was not reset yet. The
+ * log is discarded if it ends before the snapshot, or has a different term at the snapshot's index (Figure 13, steps 6 and 7). Throws
+ * `RaftInvariantError` if entries are missing between the two.
  */
 export function alignFound(
   snapshot: LogPosition | null,

@@ -2,7 +2,7 @@ import { broken } from './errors.ts';
 import type { Input } from './input.ts';
 import type { RaftState } from './state.ts';
 
-/** A snapshot of this node's own is durable: what it covers may be dropped from the log (§7). */
+/** Handles a local snapshot that has become durable. The entries that it covers may be dropped from the log (§7). */
 export function onSnapshotTaken(
   state: RaftState,
   { meta, dropUpTo }: Extract<Input, { kind: 'snapshot-taken' }>,

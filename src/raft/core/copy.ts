@@ -1,4 +1,4 @@
-/* A core's state as JSON. It holds no content of entries and no sizes: of the log, only the terms. */
+/* Serializes a core's state as JSON. Of the log it includes only the terms, not the entries' contents or sizes. */
 
 import type { LogIndex, Term } from './ids.ts';
 import { ReadRounds } from './read-rounds.ts';

@@ -6,15 +6,15 @@ import type { LogPosition } from './snapshot-meta.ts';
 
 type Persist = Extract<Effect, { kind: 'persist' }>;
 
-/** Asked of the disk and not yet answered. */
+/** A write that was requested and is not yet confirmed. */
 interface OpenWrite {
   readonly ticket: Ticket;
   readonly issuedAtTick: number;
-  /** Everything up to here is durable once this is, as long as nothing later cut it away. */
+  /** The index up to which this write makes the log durable. A later truncation lowers it. */
   upTo: LogIndex;
 }
 
-/** What one step wants written. */
+/** The writes collected during one step. */
 interface Staged {
   readonly write: OpenWrite;
   hardState: HardState | null;
@@ -26,8 +26,8 @@ interface Staged {
 const NO_TICKET = ticket(0);
 
 /**
- * What the disk has been asked for and what it has confirmed. Matched by ticket alone, never by index or term:
- * an old completion cannot vouch for what was written over it later.
+ * Tracks which writes were requested and which the disk has confirmed. Confirmations are matched by ticket, never by index or term, so that an old
+ * confirmation cannot count for entries that were overwritten later.
  */
 export class Durability {
   #issued = NO_TICKET;
@@ -45,7 +45,7 @@ export class Durability {
     this.#durableIndex = lastIndex;
   }
 
-  /** All of it: nothing is staged between two steps. */
+  /** Omits `#staged`, which is always null between steps. */
   toJSON() {
     return {
       issued: this.#issued,
@@ -59,6 +59,7 @@ export class Durability {
     };
   }
 
+  /** Restores the state that `toJSON` returned. */
   recall(copy: ReturnType<Durability['toJSON']>): void {
     this.#issued = copy.issued;
     this.#confirmed = copy.confirmed;
@@ -75,17 +76,17 @@ export class Durability {
     return this.#durableIndex;
   }
 
-  /** Under this ticket the current term becomes durable. */
+  /** The ticket of the write that makes the current term durable. */
   get termTicket(): Ticket {
     return this.#termTicket;
   }
 
-  /** Under this ticket the current term and vote become durable, and with them all that was asked before. */
+  /** The ticket of the write that makes the current term and vote durable, along with all earlier writes. */
   get voteTicket(): Ticket {
     return this.#voteTicket;
   }
 
-  /** For how many ticks the oldest request has waited for the disk; 0 if none waits. */
+  /** The age in ticks of the oldest unconfirmed write, or 0 if there is none. */
   get oldestWaitTicks(): number {
     const [oldest] = this.#open;
     return oldest === undefined ? 0 : this.#ticks - oldest.issuedAtTick;
@@ -99,7 +100,7 @@ export class Durability {
     return ticket <= this.#confirmed;
   }
 
-  /** Under this ticket the entry at an index becomes durable. */
+  /** Returns the ticket of the write that makes this entry durable. */
   ticketFor(index: LogIndex): Ticket {
     if (index <= this.#durableIndex) return NO_TICKET;
     const write = this.#open.find((write) => write.upTo >= index);
@@ -122,7 +123,7 @@ export class Durability {
     this.#lower(logIndex(from - 1));
   }
 
-  /** No entry counts as durable from this moment; once this is, the log is durable up to its new base (Figure 13, step 7). */
+  /** No entry counts as durable until this write is confirmed. Then the log is durable up to its new base (Figure 13, step 7). */
   stageReset(base: LogPosition): void {
     const staged = this.#stage();
     if (staged.entries.length > 0 || staged.truncateFrom !== null)
@@ -140,7 +141,7 @@ export class Durability {
     staged.write.upTo = last.index;
   }
 
-  /** What this step wants written, as one request; null if nothing. */
+  /** Returns this step's writes as one `persist` effect, or null if there are none. */
   takeStaged(): Persist | null {
     const staged = this.#staged;
     if (staged === null) return null;

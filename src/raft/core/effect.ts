@@ -5,17 +5,17 @@ import type { Membership, Standing } from './membership.ts';
 import type { Message } from './messages.ts';
 import type { LogPosition, SnapshotMeta } from './snapshot-meta.ts';
 
-/** Term and vote are one record (§5.1, §5.2): written together, durable before any answer depends on them. */
+/** Term and vote (§5.1, §5.2). They are written together, and are durable before any response that depends on them is sent. */
 export interface HardState {
   readonly term: Term;
   readonly votedFor: NodeId | null;
-  /** Always `voting`: a server whose disk has forgotten something comes back as another server. */
+  /** Always `voting`, because a server whose disk has lost data rejoins as a different server. */
   readonly standing: Standing;
 }
 
 export type RoleName = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
-/** Why a role, term or leader changed; for people who read logs. */
+/** Why a role, term or leader changed. Used for logging. */
 export type RoleChangeReason =
   | 'started'
   | 'election-timeout'
@@ -32,29 +32,32 @@ export type RoleChangeReason =
   | 'removed';
 
 export type ProposalRefusal = 'not-leader' | 'transferring' | 'too-much-uncommitted';
-/** Why a change of the membership was not appended. It never will be. */
+/** Why a membership change was not appended. The refusal is final. */
 export type ChangeRefusal =
   | 'not-leader'
   | 'transferring'
-  /** The entry of an earlier change is not committed yet: one change at a time (dissertation §4.1). */
+  /** An earlier change is not committed yet, and only one is allowed at a time (dissertation §4.1). */
   | 'another-change-under-way'
   /** No entry of this leader's term is committed yet (the bug of 2015 in single-server changes). */
   | 'leader-too-new'
-  /** More than one voter would come or go (dissertation §4.1). */
+  /** More than one voter would be added or removed (dissertation §4.1). */
   | 'too-many-at-once'
   /** No voter would be left. */
   | 'nobody-left'
-  /** Of the voters that would be left, too few are heard: the change could not be committed, nor anything after it. */
+  /** Too few of the resulting voters are reachable to commit the change, or anything after it. */
   | 'too-few-would-count';
 export type ReadFailure = 'no-leader' | 'leadership-lost' | 'refused-by-leader' | 'timed-out' | 'too-many';
 
-/** Everything that the core asks of the world. Carried out in the order given. */
+/** An action that the core asks the driver to perform. Effects must be performed in order. */
 export type Effect =
   | { readonly kind: 'send'; readonly to: NodeId; readonly message: Message }
   /**
-   * Make this durable, all of it or none, then answer `persisted` with the ticket. First the reset (drop every entry; the
-   * log goes on after this position, which a snapshot covers), then the truncation (drop every entry from
-   * `truncateFrom` on), then the entries; `hardState` is null if it did not change.
+   * Write this atomically and durably, then send the input `persisted` with the ticket. The order is:
+   * 1. `reset`: drop every entry. The log continues after this position, which a snapshot covers.
+   * 2. `truncateFrom`: drop every entry from this index on.
+   * 3. `entries`: append them.
+   *
+   * `hardState` is null if it did not change.
    */
   | {
       readonly kind: 'persist';
@@ -73,11 +76,11 @@ export type Effect =
   | { readonly kind: 'proposal-refused'; readonly reason: ProposalRefusal; readonly leader: NodeId | null }
   /** The membership entry of this `change-members` was not appended. */
   | { readonly kind: 'change-refused'; readonly reason: ChangeRefusal }
-  /** Another membership is in force, appended or rolled back, or is committed now. */
+  /** The current membership changed by an append or a rollback, or it is now committed. */
   | { readonly kind: 'membership-changed'; readonly membership: Membership; readonly committed: boolean }
-  /** This follower needs entries that were dropped: send it the newest snapshot, in this leader's name (§7). */
+  /** Send the newest snapshot to this follower, as the leader of `term`. The follower needs entries that were dropped (§7). */
   | { readonly kind: 'send-snapshot'; readonly to: NodeId; readonly term: Term; readonly meta: SnapshotMeta }
-  /** The state machine is to be replaced by this snapshot, which is durable: the log it stands for never came here (Figure 13, step 8). */
+  /** Replace the state machine's state with this durable snapshot. This node never had the entries that it covers (Figure 13, step 8). */
   | { readonly kind: 'install-snapshot'; readonly meta: SnapshotMeta }
   | {
       readonly kind: 'role-changed';

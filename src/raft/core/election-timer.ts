@@ -6,18 +6,18 @@ export interface ElectionTimer {
   readonly timeoutTicks: number;
 }
 
-/** A timer from zero, its timeout drawn anew from [electionTicks, 2 * electionTicks) so that votes seldom split (§5.2). */
+/** Returns a new timer with a random timeout in [electionTicks, 2 * electionTicks), so that split votes are rare (§5.2). */
 export function drawElectionTimer({ electionTicks, random }: RaftOptions): ElectionTimer {
   return { elapsedTicks: 0, timeoutTicks: electionTicks + random.below(electionTicks) };
 }
 
-/** Between the first rounds of pre-votes while the leader's process seems to be gone. */
+/** The interval between the first pre-vote rounds while the leader is suspected to be down. */
 const RETRY_TICKS = 2;
 const QUICK_ROUNDS = 4;
 
 /**
- * A round of pre-votes that was begun on a hint may fail because others have not had it yet: soon again. If that does not help, there is no majority to be
- * found: each further round waits twice as long, up to an election timeout.
+ * Returns the timer for retrying a pre-vote while the leader is suspected. The first retries are quick, because other nodes may not suspect the
+ * leader yet. After that there is probably no majority, so the wait doubles with each round, up to an election timeout.
  */
 export function drawRetryTimer(options: RaftOptions, roundsBefore: number): ElectionTimer {
   const ticks = RETRY_TICKS * 2 ** Math.max(0, roundsBefore - QUICK_ROUNDS);
@@ -26,8 +26,8 @@ export function drawRetryTimer(options: RaftOptions, roundsBefore: number): Elec
 }
 
 /**
- * An election that was begun on a hint: two that ask at once may split the votes. Each one that came to nothing doubles the time of the
- * next, up to an election timeout: the voters may be far away, or their disks slow, and then no short one is ever won.
+ * Returns a candidate's timer while the leader is suspected. It starts short, because two simultaneous candidates may split the votes. Each failed
+ * election doubles it, up to an election timeout, because with distant voters or slow disks a short election is never won.
  */
 export function drawHintedTimer(options: RaftOptions, electionsBefore: number): ElectionTimer {
   const { heartbeatTicks, electionTicks, random } = options;

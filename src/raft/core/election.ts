@@ -8,9 +8,9 @@ import type { RaftState } from './state.ts';
 import { holdsOnToLeader } from './stickiness.ts';
 import { isElectedBy, mayCampaign } from './voters.ts';
 
-/** The real election (§5.2, §5.4.1). */
+/** Elections (§5.2, §5.4.1). The pre-vote phase is in `pre-vote.ts`. */
 
-/** Enters the next term with a vote for itself. The requests leave, and the own vote counts, once it is durable. */
+/** Enters the next term and votes for itself. Only once that vote is durable is it counted and are the requests sent. */
 export function campaign(state: RaftState, reason: RequestVote['reason']): void {
   state.enterTerm(term(state.term + 1), state.id);
   const role: Candidate = {
@@ -30,21 +30,20 @@ export function campaign(state: RaftState, reason: RequestVote['reason']): void 
   }
 }
 
-/** The leader hands over (dissertation §3.10): campaign at once, without asking first whether it could be won. */
+/** Handles a leadership transfer (dissertation §3.10) by campaigning immediately, without a pre-vote. */
 export function onTimeoutNow(state: RaftState, role: Follower, from: NodeId): void {
   if (role.leader !== null && role.leader !== from) return;
   if (mayCampaign(state)) campaign(state, 'transfer');
 }
 
-/** A node that still hears its leader does not listen, and does not even take over the term. */
+/** A node with a live leader refuses a vote request without adopting its term, unless the request comes from a leadership transfer. */
 export function refusesToListen(state: RaftState, from: NodeId, { reason }: RequestVote): boolean {
   return reason === 'timeout' && holdsOnToLeader(state, from);
 }
 
 /**
- * One vote a term, to the first whose log is at least as up-to-date (§5.2, §5.4.1). A grant waits until it is
- * durable. Asked again in the same term by the same candidate, the answer is the same. A learner votes like any other: it
- * may be a voter already, and not know it yet.
+ * Grants one vote per term, to the first candidate whose log is at least as up-to-date (§5.2, §5.4.1). The grant is sent once it is durable. A
+ * repeated request from that candidate is granted again. A learner votes too, because it may have been promoted without knowing it yet.
  */
 export function onRequestVote(state: RaftState, from: NodeId, message: RequestVote): void {
   const free = state.votedFor === null && state.leader === null;
@@ -68,20 +67,20 @@ export function onRequestVoteResponse(
   if (granted) countVote(state, role, from);
 }
 
-/** Its own vote counts like any other: once it is durable. */
+/** Counts the candidate's own vote once it is durable. */
 export function countOwnVote(state: RaftState, role: Candidate): void {
   if (role.votes.has(state.id) || !state.durability.isConfirmed(state.durability.voteTicket)) return;
-  // Only now do the requests leave: the time that its own disk took is not taken from the voters'.
+  // The requests are sent only now. Restart the timer, so that the local write does not use up the voters' time.
   role.timer = drawCampaignTimer(state);
   countVote(state, role, state.id);
 }
 
-/** A snapshot that an earlier leader sent may commit this node's removal while it campaigns: it could not lead any more. */
+/** Stops campaigning if this node's removal is committed. A snapshot from an earlier leader can cause that during a campaign. */
 export function giveUpIfRemoved(state: RaftState, role: Follower | PreCandidate | Candidate): void {
   if (role.kind !== 'follower' && !mayCampaign(state)) becomeFollower(state, state.term, null, 'removed');
 }
 
-/** How long a candidate waits for its votes: less at first, as long as the leader's process seems to be gone. */
+/** Returns a candidate's timer, which starts shorter while the leader is suspected to be down. */
 function drawCampaignTimer({ suspectedLeader, term, options }: RaftState): ElectionTimer {
   if (suspectedLeader === null) return drawElectionTimer(options);
   return drawHintedTimer(options, term - suspectedLeader.term - 1);
@@ -96,6 +95,6 @@ function grant(state: RaftState, candidate: NodeId): void {
   state.voteFor(candidate);
   const { role } = state;
   const voter = role.kind === 'follower' ? role : becomeFollower(state, state.term, null, 'election-lost');
-  // To grant a vote is to give the candidate time to win (§5.2).
+  // Granting a vote resets the election timer, so that the candidate has time to win (§5.2).
   voter.timer = drawElectionTimer(state.options);
 }

@@ -1,28 +1,28 @@
 import { sizeOf, stored, type Entry } from './entry.ts';
 import { broken } from './errors.ts';
 
-/** Entries in one chunk: what a call may have to clear one by one when the front is dropped. */
+/** Entries per chunk. Dropping the front of the log clears at most this many entries one by one. */
 const CHUNK = 1024;
 
-/** Entries whose places (index - 1) are `number * CHUNK` and following. */
+/** The entries whose positions (index - 1) start at `number * CHUNK`. */
 interface Chunk {
   readonly number: number;
-  /** Null where an entry was dropped: its bytes must not be kept alive by its neighbours. */
+  /** Null where an entry was dropped, so that the chunk does not keep its bytes alive. */
   readonly entries: (Entry | null)[];
-  /** The bytes of all entries up to and with each of these, counted from the first that was ever appended. */
+  /** The cumulative size up to and including each entry, counted from the first entry ever appended. */
   readonly bytesUpTo: number[];
 }
 
 /**
- * Entries without a gap, by index, that grow and shrink at the end and are dropped at the front. Dropping takes
- * time by the chunks dropped, not by the entries kept, and lets go of their memory.
+ * Stores consecutive entries by index. Entries are appended and truncated at the end, and dropped at the front. Dropping frees their memory, and
+ * takes time proportional to the chunks dropped, not the entries kept.
  */
 export class EntryChunks {
   readonly #chunks: Chunk[] = [];
   #base: number;
   #last: number;
   #bytesUpToBase = 0;
-  /** Commands up to here have left memory. */
+  /** The bytes of command entries up to this index were released from memory. */
   #released: number;
 
   /** Empty: the first entry will follow `base`. */
@@ -52,7 +52,7 @@ export class EntryChunks {
     const place = entry.index - 1;
     let chunk = this.#chunks.at(-1);
     if (chunk === undefined || chunk.number !== Math.floor(place / CHUNK)) {
-      // The places before the very first entry stay empty: chunks begin at multiples.
+      // Chunks start at multiples of `CHUNK`, so pad the slots before the very first entry.
       chunk = { number: Math.floor(place / CHUNK), entries: [], bytesUpTo: [] };
       for (let empty = 0; empty < place % CHUNK; empty += 1) {
         chunk.entries.push(null);
@@ -65,19 +65,17 @@ export class EntryChunks {
     this.#last = entry.index;
   }
 
-  /** Bytes of the entries after `after`, up to and with `upTo`; 0 if there are none. Dropped entries count for nothing. */
+  /** Returns the total size of the entries in (after, upTo]. Dropped entries count as 0. */
   bytesBetween(after: number, upTo: number): number {
     return Math.max(0, this.#bytesUpTo(upTo) - this.#bytesUpTo(after));
   }
 
-  /** Up to here commands have left memory. */
+  /** The bytes of command entries up to this index were released from memory. */
   get released(): number {
     return this.#released;
   }
 
-  /**
-   * Lets go of the bytes of commands up to and with this index. Entries of other kinds are few and small, and some are read again.
-   */
+  /** Releases the bytes of command entries up to and including `index`. Other entries are kept, because they are few and small, and some are read again. */
   release(index: number): void {
     for (let next = this.#released + 1; next <= index; next += 1) {
       const { entries } = this.#chunkOf(next);
@@ -88,7 +86,7 @@ export class EntryChunks {
     this.#released = Math.max(this.#released, index);
   }
 
-  /** The first commands that are in memory, or null. */
+  /** Returns the oldest command entry that is still in memory, or null. */
   oldestCommands(): Entry | null {
     for (let index = this.#released + 1; index <= this.#last; index += 1) {
       const entry = this.at(index);
@@ -116,7 +114,7 @@ export class EntryChunks {
     }
   }
 
-  /** Drops every entry up to and with this index, which becomes the base. */
+  /** Drops every entry up to and including `index`, which becomes the base. */
   dropUpTo(index: number): void {
     if (index <= this.#base) return;
     if (index > this.#last)

@@ -10,30 +10,27 @@ import type { LogIndex, Term } from './ids.ts';
  */
 export type EntryKind = 'noop' | 'commands' | 'incarnation' | 'members' | 'version';
 
-/**
- * One entry of the log. Immutable. In the log of a running node, `payload` and `bytes` of old commands are empty: they have left memory, and are on the disk
- * (`isStored`).
- */
+/** An immutable log entry. In a running node, old command entries have an empty `payload` and `bytes`, because their content is only on disk (`isStored`). */
 export interface Entry {
-  /** The term of the leader that took it. */
+  /** The term of the leader that appended it. */
   readonly term: Term;
   /** Its position in the log. */
   readonly index: LogIndex;
   /** What it is for. */
   readonly kind: EntryKind;
-  /** Cluster time at which the leader took it, in milliseconds. Never falls from one entry to the next. */
+  /** Cluster time at which the leader appended it, in milliseconds. It never decreases along the log. */
   readonly clusterTimeMs: number;
   /** A view into `bytes`. */
   readonly payload: Uint8Array;
-  /** The one encoding: what is written to every disk and sent to every peer, checksum included. */
+  /** The encoded entry, including its checksum. The same bytes are written to every disk and sent to every peer. */
   readonly bytes: Uint8Array;
-  /** How many bytes these were, if they have left memory. */
+  /** The length of `bytes` before they were released from memory. */
   readonly storedBytes?: number;
 }
 
 const NO_BYTES = new Uint8Array(0);
 
-/** The entry without what takes up memory. */
+/** Returns a copy of the entry without its content. */
 export const stored = (entry: Entry): Entry => ({
   term: entry.term,
   index: entry.index,
@@ -44,22 +41,22 @@ export const stored = (entry: Entry): Entry => ({
   storedBytes: sizeOf(entry),
 });
 
-/** The bytes of an entry, in memory or not. */
+/** Returns the entry's encoded size, whether or not it is in memory. */
 export const sizeOf = ({ bytes, storedBytes = 0 }: Entry): number =>
   bytes.byteLength === 0 ? storedBytes : bytes.byteLength;
 
-/** Whether the entry's bytes have left memory. */
+/** Whether the entry's bytes were released from memory, and are only on disk. */
 export const isStored = ({ bytes }: Entry): boolean => bytes.byteLength === 0;
 
 /** What becomes an entry when a leader appends it. */
 export interface Proposal {
   /** What the entry is for. */
   readonly kind: EntryKind;
-  /** Must not fall from one proposal to the next. */
+  /** Must not decrease from one proposal to the next. */
   readonly clusterTimeMs: number;
-  /** Means nothing to the core, unless the kind is `members`. */
+  /** Opaque to the core, unless the kind is `members`. */
   readonly payload: Uint8Array;
 }
 
-/** Makes an entry of a proposal: encodes it, once. Pure; given to the core so that it needs no codec. */
+/** Encodes a proposal as an entry. Must be pure. It is injected so that the core needs no codec. */
 export type SealEntry = (term: Term, index: LogIndex, proposal: Proposal) => Entry;

@@ -2,7 +2,7 @@ import type { Durability } from './durability.ts';
 import type { NodeId, Ticket } from './ids.ts';
 import type { Message } from './messages.ts';
 
-/** Above this many, requests and answers about reads are dropped, as a network might drop them. The sender asks again. */
+/** Above this many withheld messages, read requests and responses are dropped, as a network might drop them. The reader retries. */
 const MAX_WITHHELD_WITH_READS = 10_000;
 
 /** A message that waits for the disk. */
@@ -13,8 +13,8 @@ interface Withheld {
 }
 
 /**
- * The messages that may leave only once the disk has answered (dissertation §3.8). They stay in here, so that no
- * driver can send one too early. All of them speak for the current term: a new term empties the gate.
+ * Withholds outgoing messages until the write that they depend on is durable (dissertation §3.8). This is inside the core, so that no driver can send
+ * one too early. All of them belong to the current term, and a new term clears the gate.
  */
 export class Gate {
   #withheld: Withheld[] = [];
@@ -26,12 +26,12 @@ export class Gate {
       : this.#withheld.findIndex(
           (held) => held.ticket === ticket && held.to === to && held.message.kind === message.kind,
         );
-    // One answer of a kind is enough for one ticket: a hanging disk must not gather an answer for every heartbeat.
+    // Keep one message per kind, peer and ticket, so that a stalled disk does not accumulate a response for every heartbeat.
     if (rival === -1) this.#withheld.push({ ticket, to, message });
     else this.#withheld[rival] = { ticket, to, message: theLater(this.#withheld[rival]?.message, message) };
   }
 
-  /** No entries are among them: a leader's term is durable, so its messages never wait. */
+  /** The messages contain no entries, because a leader's term is durable and its messages never wait. */
   toJSON(): readonly Withheld[] {
     return this.#withheld;
   }
@@ -44,7 +44,7 @@ export class Gate {
     this.#withheld = [];
   }
 
-  /** What may leave now. Of several acceptances only the furthest: it says all that the others say. */
+  /** Removes and returns the messages whose write is confirmed. Of several acceptances it returns only the highest, which implies the others. */
   release(durability: Durability): readonly Withheld[] {
     if (this.#withheld.length === 0) return this.#withheld;
     const released = this.#withheld.filter((held) => durability.isConfirmed(held.ticket));
@@ -56,8 +56,8 @@ export class Gate {
 }
 
 /**
- * Nothing leaves that speaks of a term which is not yet on disk. Beyond that, a vote (also the candidate's own,
- * which its RequestVotes tell of) waits for the vote, and an acceptance for the entries it accepts.
+ * Returns the ticket that must be confirmed before this message is sent. Every message waits until its term is durable. A granted vote or a
+ * candidate's RequestVote also waits for the vote, and an acceptance waits for the accepted entries.
  */
 export function ticketBefore(message: Message, durability: Durability): Ticket {
   switch (message.kind) {
@@ -84,7 +84,7 @@ export function ticketBefore(message: Message, durability: Durability): Ticket {
   }
 }
 
-/** Read requests and their answers are told apart by number; of everything else the newest is enough. */
+/** Read requests and responses have IDs, so each one matters. For other kinds, the newest message is enough. */
 const isAboutRead = ({ kind }: Message): boolean =>
   kind === 'read-index-request' || kind === 'read-index-response';
 
@@ -93,7 +93,7 @@ function theLater(held: Message | undefined, message: Message): Message {
   return held.matchIndex > message.matchIndex ? held : message;
 }
 
-/** Of two acceptances the one that tells more; the later, if they tell the same. */
+/** Returns the acceptance with the higher `matchIndex`, or the later one if they are equal. */
 function furthest(best: Withheld | null, held: Withheld): Withheld | null {
   if (held.message.kind !== 'append-entries-accepted') return best;
   return best === null || theLater(best.message, held.message) === held.message ? held : best;

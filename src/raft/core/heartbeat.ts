@@ -3,7 +3,7 @@ import type { Peer } from './progress.ts';
 import type { Leader } from './role.ts';
 import type { RaftState } from './state.ts';
 
-/** Sends one heartbeat (§5.2): also the newest read round, and the commit index as far as this follower's log is verified. */
+/** Sends one heartbeat (§5.2). It carries the newest read round, and the commit index capped at this follower's `matchIndex`. */
 export function sendHeartbeat(state: RaftState, role: Leader, peer: Peer): void {
   const commitIndex = tellable(state, peer);
   state.send(peer.id, {
@@ -19,7 +19,7 @@ export function broadcastHeartbeats(state: RaftState, role: Leader): void {
   for (const peer of role.peers.values()) sendHeartbeat(state, role, peer);
 }
 
-/** Tells the new commit index to the followers that have not learned it from an AppendEntries: their clients wait for it. */
+/** Sends the new commit index to followers that did not get it with an AppendEntries, because their clients are waiting for it. */
 export function passCommitOn(state: RaftState, role: Leader): void {
   for (const peer of role.peers.values()) {
     if (tellable(state, peer) > peer.commitTold) sendHeartbeat(state, role, peer);

@@ -6,11 +6,11 @@ declare const termBrand: unique symbol;
 declare const logIndexBrand: unique symbol;
 declare const ticketBrand: unique symbol;
 
-/** A term of office (§5.1). 0 before the first election; at most 2^53 - 1, in 8 bytes on the wire and on disk. */
+/** A Raft term (§5.1). 0 before the first election; at most 2^53 - 1, in 8 bytes on the wire and on disk. */
 export type Term = number & { readonly [termBrand]: true };
 /** A position in the log. The first entry has index 1; 0 stands for "before the first". */
 export type LogIndex = number & { readonly [logIndexBrand]: true };
-/** Numbers the core's requests to the disk. Strictly increasing; a completion confirms all up to its ticket. */
+/** The strictly increasing number of a write that the core requests. Confirming a ticket also confirms all earlier ones. */
 export type Ticket = number & { readonly [ticketBrand]: true };
 
 const whole = (what: string, n: number): number => {
@@ -19,7 +19,7 @@ const whole = (what: string, n: number): number => {
   return n;
 };
 
-/** Throws `RaftInvariantError` if it is no whole number from 0 on; so do the two below. */
+/** `term`, `logIndex` and `ticket` throw `RaftInvariantError` unless `n` is a non-negative safe integer. */
 export const term = (n: number): Term => whole('a term', n) as Term;
 export const logIndex = (n: number): LogIndex => whole('a log index', n) as LogIndex;
 export const ticket = (n: number): Ticket => whole('a ticket', n) as Ticket;

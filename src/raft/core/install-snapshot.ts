@@ -5,9 +5,10 @@ import type { SnapshotMeta } from './snapshot-meta.ts';
 import type { RaftState } from './state.ts';
 
 /**
- * A snapshot has come whole from a leader and is durable (InstallSnapshot RPC, Figure 13). Steps 1 to 5, the chunks, are the
- * driver's. Step 1 here: one that an earlier leader sent is not answered; but it is installed, for what it stands for was
- * committed, and the leader of this term has it too (§5.4.3).
+ * Handles a complete, durable snapshot from a leader (InstallSnapshot RPC, Figure 13). The driver handles the chunks (steps 1 to 5).
+ *
+ * A snapshot from an earlier term's leader gets no response (step 1), but is still installed. Its entries were committed, so the current leader has
+ * them too (§5.4.3).
  */
 export function onSnapshotReceived(
   state: RaftState,
@@ -21,7 +22,7 @@ export function onSnapshotReceived(
 }
 
 function install(state: RaftState, meta: SnapshotMeta): void {
-  // Late, or sent twice: everything in it is here, and nothing may go back.
+  // A late or duplicate snapshot has nothing new, and must not roll the state back.
   if (meta.index <= state.commitIndex) return;
   if (state.log.termAt(meta.index) === meta.term) {
     // 6. "If existing log entry has same index and term as snapshot's last included entry, retain log entries

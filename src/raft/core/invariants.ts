@@ -24,7 +24,7 @@ export function observe(state: RaftState): Observation {
   };
 }
 
-/** Checks after every step what no step may do. Throws `RaftInvariantError`. */
+/** Checks the invariants after every step. Throws `RaftInvariantError`. */
 export function assertStep(before: Observation, state: RaftState): void {
   if (state.term < before.term) broken(`the term fell from ${before.term} to ${state.term}`);
   if (state.term === before.term && before.votedFor !== null && state.votedFor !== before.votedFor) {
@@ -47,7 +47,7 @@ export function assertStep(before: Observation, state: RaftState): void {
   if (role.kind === 'leader') assertLeader(before, state, role);
 }
 
-/** The log begins where a snapshot can stand in for what is gone, and nothing is in a snapshot that is not committed (§7). */
+/** Checks that a snapshot covers all dropped entries, and covers only committed ones (§7). */
 function assertSnapshot(before: Observation, state: RaftState): void {
   const { baseIndex, baseTerm } = state.log;
   const covered = state.snapshot?.index ?? NO_INDEX;

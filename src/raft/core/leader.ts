@@ -20,7 +20,7 @@ import type { RaftState } from './state.ts';
 import { continueTransfer, tickTransfer } from './transfer.ts';
 import { countHeard } from './voters.ts';
 
-/** Elected by these votes: appends the noop of its term (§8) and sends it to all, which also says who leads. */
+/** Becomes leader, appends the term's noop (§8) and sends it to all peers, which also announces the new leader. */
 export function becomeLeader(state: RaftState, votes: ReadonlySet<NodeId>): void {
   const next = logIndex(state.log.lastIndex + 1);
   const peerOf = (id: NodeId): Peer => (votes.has(id) ? newVoter(id, next) : newPeer(id, next));
@@ -57,7 +57,7 @@ export function tickLeader(state: RaftState, role: Leader): void {
   if (role.ticksSinceHeartbeat >= state.options.heartbeatTicks) beat(state, role);
 }
 
-/** Whatever a follower says in this term shows that it still follows. */
+/** Records that a follower is alive. Any message in the current term counts. */
 export function heardFrom(role: Leader, from: NodeId): Peer | undefined {
   const peer = role.peers.get(from);
   if (peer !== undefined) {
@@ -67,7 +67,7 @@ export function heardFrom(role: Leader, from: NodeId): Peer | undefined {
   return peer;
 }
 
-/** Counts for the read rounds, and shows that messages get through: what may have been lost is asked for again. */
+/** Counts the response for the read rounds. It also shows that the link works, so replication resumes in case messages were lost. */
 export function onHeartbeatResponse(
   state: RaftState,
   role: Leader,
@@ -100,15 +100,15 @@ function beat(state: RaftState, role: Leader): void {
   }
 }
 
-/** Check-quorum (dissertation §6.2): whether a majority was heard within an election timeout. */
+/** Check-quorum (dissertation §6.2): whether a majority has responded within an election timeout. */
 function hasQuorum(state: RaftState, role: Leader): boolean {
   const { voters } = state.membership.inForce;
   return countHeard(state, role, voters) >= majorityOf(voters.length);
 }
 
 /**
- * A leader whose disk does not answer for the longest election timeout makes way: its heartbeats would keep a
- * healthy node from leading. A single node stays leader: there is no other.
+ * Whether a write has been pending for the longest election timeout. The leader then steps down, because its heartbeats would keep a healthy node
+ * from leading. A sole voter stays leader.
  */
 function diskStalls(state: RaftState): boolean {
   return (

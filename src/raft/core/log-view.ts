@@ -1,7 +1,7 @@
 import type { Entry } from './entry.ts';
 import type { LogIndex, Term } from './ids.ts';
 
-/** A window on a log for reading. What a driver may see of the core's log. */
+/** The read-only view of the core's log that a driver gets. */
 export interface LogView {
   /** The last index before the first entry: 0, or the last one that was dropped. */
   readonly baseIndex: LogIndex;
@@ -13,12 +13,12 @@ export interface LogView {
   readonly lastTerm: Term;
   /** Cluster time of the last entry in milliseconds, 0 before the first. */
   readonly lastClusterTimeMs: number;
-  /** The term of the entry at an index; of the base too; undefined where nothing is known. */
+  /** Returns the term of the entry or base at this index, or undefined if it is unknown. */
   termAt(index: LogIndex): Term | undefined;
-  /** Throws if there is no such entry, or if it was dropped. Of old commands the bytes are on the disk only: see `isStored`. */
+  /** Throws if the entry does not exist or was dropped. The bytes of old commands are only on disk, see `isStored`. */
   entryAt(index: LogIndex): Entry;
-  /** Bytes of the entries after `after`, up to and with `upTo`, in memory or not; 0 if there are none. Those dropped count for nothing. */
+  /** Returns the total size of the entries in (after, upTo], whether or not they are in memory. Dropped entries count as 0. */
   bytesBetween(after: LogIndex, upTo: LogIndex): number;
-  /** Entries from `from` to `to`, both included, cut once their bytes pass `maxBytes` (at least one entry). */
+  /** Returns the entries from `from` to `to` inclusive, as many as fit in `maxBytes`, but at least one. */
   slice(from: LogIndex, to: LogIndex, maxBytes: number): readonly Entry[];
 }

@@ -6,12 +6,12 @@ import { logIndex, NO_INDEX, NO_TERM, term, type LogIndex, type Term } from './i
 import type { LogView } from './log-view.ts';
 import type { LogPosition } from './snapshot-meta.ts';
 
-/** The base of a log that is whole. */
+/** The base of a log that was never compacted. */
 export const ORIGIN: LogPosition = { index: NO_INDEX, term: NO_TERM };
 
 /**
- * The log in memory (§5.3). Indexes have no gaps; terms never fall. It begins after its base: index 0 in term 0, or the
- * last entry that was dropped because a snapshot covers it (§7); of that one, index and term are still known.
+ * The in-memory log (§5.3). Indexes have no gaps, and terms never decrease. It starts after its base, which is index 0 in term 0, or the last entry
+ * that was dropped because a snapshot covers it (§7). The base's index and term are kept.
  */
 export class Log implements LogView {
   #base: LogPosition;
@@ -101,9 +101,9 @@ export class Log implements LogView {
   }
 
   /**
-   * Commands up to and with `upTo` leave memory, except for the last of them, which take at least `keepBytes`. The log still knows their indexes, terms and
-   * sizes.
-   * @returns the oldest commands that are left in memory.
+   * Releases the bytes of command entries up to and including `upTo`, but keeps at least the last `keepBytes` of that range. Their indexes, terms and
+   * sizes stay known.
+   * @returns the oldest command entry that is still in memory.
    */
   release(upTo: LogIndex, keepBytes: number): Entry | null {
     let low = this.#entries.released;
@@ -133,7 +133,7 @@ export class Log implements LogView {
     this.#entries.dropAbove(from - 1);
   }
 
-  /** Drops every entry up to and with `index`, which a snapshot covers (§7). */
+  /** Drops every entry up to and including `index`, which a snapshot covers (§7). */
   dropUpTo(index: LogIndex): void {
     if (index <= this.#base.index) return;
     const { term, clusterTimeMs } = this.entryAt(index);
@@ -142,7 +142,7 @@ export class Log implements LogView {
     this.#baseTimeMs = clusterTimeMs;
   }
 
-  /** Drops everything: the log goes on after this position, which a snapshot covers (Figure 13, step 7). */
+  /** Drops all entries. The log continues after `base`, which a snapshot covers (Figure 13, step 7). */
   reset(base: LogPosition, baseTimeMs: number): void {
     this.#base = base;
     this.#baseTimeMs = baseTimeMs;
@@ -150,8 +150,8 @@ export class Log implements LogView {
   }
 
   /**
-   * The first of these entries that this log lacks, or has in another term; null if it has them all. Those that a
-   * snapshot covers it has: they are committed, so every leader has the same.
+   * Returns the index of the first given entry that this log lacks or has with a different term, or null if it has them all. Entries covered by a
+   * snapshot count as matching, because they are committed.
    */
   findConflict(entries: readonly Entry[]): LogIndex | null {
     const differs = ({ index, term }: Entry): boolean =>
@@ -159,7 +159,7 @@ export class Log implements LogView {
     return entries.find(differs)?.index ?? null;
   }
 
-  /** Whether a log that ends so is at least as up-to-date as this one (§5.4.1). */
+  /** Whether a log with this last term and index is at least as up-to-date as this one (§5.4.1). */
   isOutdatedOrEqualTo(lastTerm: Term, lastIndex: LogIndex): boolean {
     return lastTerm === this.lastTerm ? lastIndex >= this.lastIndex : lastTerm > this.lastTerm;
   }
@@ -176,7 +176,7 @@ export class Log implements LogView {
     return logIndex(low);
   }
 
-  /** The last index of this very term, the base included; null if nothing known has it. */
+  /** Returns the last index, including the base, whose term is exactly `wanted`, or null. */
   lastIndexOfTerm(wanted: Term): LogIndex | null {
     const index = logIndex(this.firstIndexFromTerm(term(wanted + 1)) - 1);
     return index !== NO_INDEX && this.termAt(index) === wanted ? index : null;

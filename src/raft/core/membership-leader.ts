@@ -15,7 +15,7 @@ import { countHeard } from './voters.ts';
 
 /** How a leader changes the membership: one voter at a time (dissertation §4.1). */
 
-/** The driver proposes another membership. It is in force as soon as it is appended, here and on each node that gets the entry. */
+/** Appends a new membership. It takes effect on each node as soon as that node appends the entry. */
 export function changeMembers(
   state: RaftState,
   { payload, clusterTimeMs }: Extract<Input, { kind: 'change-members' }>,
@@ -29,13 +29,13 @@ export function changeMembers(
   appendToOwnLog(state, role, [{ kind: 'members', clusterTimeMs, payload }]);
   followMembership(state, role);
   replicateToAll(state, role);
-  // The round under way may wait only for the voter that was just removed.
+  // The current read round may be waiting only for the voter that was just removed.
   confirmReads(state, role);
 }
 
 /**
- * A node that is to become a member can be sent the log beforehand, so that no vote is given to a node that has nothing yet. Like a learner, a guest counts in no
- * majority. Unlike a learner, it does not change the membership.
+ * Sets the guests: future members that receive the log in advance, so that a node with an empty log never becomes a voter. Like a learner, a guest
+ * counts in no majority. Unlike a learner, it is not in the membership.
  */
 export function receiveGuests(state: RaftState, ids: readonly NodeId[]): void {
   const { role } = state;
@@ -51,8 +51,8 @@ export function receiveGuests(state: RaftState, ids: readonly NodeId[]): void {
 }
 
 /**
- * Stops sending to a removed node once it could know of its removal, or can no longer learn of it from the log, because it is sent no snapshot. Call this last
- * in a step.
+ * Stops replicating to a removed node once it was sent the commit of its removal, is unreachable, or would need a snapshot. Removed nodes get no
+ * snapshots. Call this last in a step.
  */
 export function dropRemovedPeers(state: RaftState, role: Leader): void {
   for (const peer of role.peers.values()) {
@@ -65,8 +65,8 @@ export function dropRemovedPeers(state: RaftState, role: Leader): void {
 }
 
 /**
- * A leader that was removed leads on until that is committed, without counting itself, and then makes way (dissertation
- * §4.2.2): for the one that can take over at once, if there is one.
+ * A removed leader keeps leading, without counting itself, until its removal is committed (dissertation §4.2.2). Then it steps down, and asks the
+ * most up-to-date voter, if any, to take over.
  */
 export function stepDownIfRemoved(state: RaftState, role: Leader): void {
   if (!state.membershipCommitted || state.membership.isVoter(state.id)) return;
@@ -79,8 +79,8 @@ export function stepDownIfRemoved(state: RaftState, role: Leader): void {
 function refusalOf(state: RaftState, role: Leader, payload: Uint8Array): ChangeRefusal | null {
   if (role.transfer !== null) return 'transferring';
   if (!state.membershipCommitted) return 'another-change-under-way';
-  // Without an entry of this term an earlier leader's change, which no node here has, could still be committed: two
-  // memberships that differ in two voters, and majorities that do not meet (the bug of 2015).
+  // Until an entry of this term is committed, an earlier leader's change that is missing here could still be committed. The two memberships could
+  // then differ by two voters, and have disjoint majorities (the bug of 2015).
   if (state.commitIndex < role.noopIndex) return 'leader-too-new';
   const before = state.membership.inForce.voters;
   const after = votersOf(state.options.readMembership(payload));
@@ -97,9 +97,9 @@ function refusalOf(state: RaftState, role: Leader, payload: Uint8Array): ChangeR
   return areThere.length < needed ? 'leader-too-new' : null;
 }
 
-/** Sends to all current members, and to removed nodes until they know that they were removed. */
+/** Updates the peers after a membership change. Removed nodes stay peers until they have learned of their removal. */
 function followMembership(state: RaftState, role: Leader): void {
-  // Another majority is needed now.
+  // The previous majority no longer applies.
   role.quickest = [];
   const { others, inForce } = state.membership;
   for (const id of others) {

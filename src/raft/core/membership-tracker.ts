@@ -4,7 +4,7 @@ import type { Log } from './log.ts';
 import { votersOf, type Membership, type ReadMembership } from './membership.ts';
 import type { SnapshotMeta } from './snapshot-meta.ts';
 
-/** A membership, and the index of its entry; of a snapshot's, the snapshot's own. */
+/** A membership and the index of its entry. A membership from a snapshot has the snapshot's index. */
 export interface Configuration extends Membership {
   readonly index: LogIndex;
   readonly voters: readonly NodeId[];
@@ -13,8 +13,8 @@ export interface Configuration extends Membership {
 const NO_MEMBERS: Configuration = { index: NO_INDEX, members: [], voters: [] };
 
 /**
- * Which membership is in force: always the latest one in the log, committed or not (dissertation §4.1). A function of
- * snapshot and log and of nothing else, so it falls back when the log is cut, and a restart finds the same.
+ * Tracks the current membership, which is the latest one in the log, committed or not (dissertation §4.1). It depends only on the snapshot and the
+ * log. So it rolls back when the log is truncated, and is the same after a restart.
  */
 export class MembershipTracker {
   readonly #self: NodeId;
@@ -41,17 +41,17 @@ export class MembershipTracker {
     this.#keep([...configurations]);
   }
 
-  /** The latest in the log; without members until an entry names some. */
+  /** The current membership. It is empty until the log or snapshot has one. */
   get inForce(): Configuration {
     return this.#configurations.at(-1) ?? NO_MEMBERS;
   }
 
-  /** The one that was in force before, if it may be again: the latest is not known to be committed. */
+  /** The previous membership, while the current one is uncommitted and could still be rolled back. Otherwise null. */
   get fallback(): Configuration | null {
     return this.#configurations.at(-2) ?? null;
   }
 
-  /** Every member but this node: to whom a leader sends. */
+  /** Every member except this node. A leader replicates to these. */
   get others(): readonly NodeId[] {
     return this.#others;
   }
@@ -65,14 +65,14 @@ export class MembershipTracker {
     return this.inForce.voters.includes(id);
   }
 
-  /** In force from the moment it is appended. */
+  /** A membership takes effect as soon as its entry is appended. */
   appended(entries: readonly Entry[]): void {
     for (const { kind, index, payload } of entries) {
       if (kind === 'members') this.#add(index, this.#read(payload));
     }
   }
 
-  /** The log was cut from here on: whatever was in force before is again. */
+  /** Rolls back the memberships whose entries were truncated. */
   truncated(from: LogIndex): void {
     this.#keep(this.#configurations.filter(({ index }) => index < from));
   }
@@ -83,7 +83,7 @@ export class MembershipTracker {
     if (snapshot !== null) this.#add(snapshot.index, this.#read(snapshot.members));
   }
 
-  /** What is committed cannot be cut: nothing before the last committed one will be needed again. */
+  /** Drops the memberships before the last committed one, which can never be rolled back. */
   forgetBefore(commitIndex: LogIndex): void {
     if (this.#configurations.length < 2) return;
     const last = this.#configurations.findLastIndex(({ index }) => index <= commitIndex);

@@ -4,13 +4,13 @@ import type { NodeId } from './ids.ts';
 export interface Member {
   /** Its name. */
   readonly id: NodeId;
-  /** Random identity of its data folder. Means nothing to the core. */
+  /** The random ID of its data folder. Opaque to the core. */
   readonly folderId: string;
   /** Whether it counts in majorities. */
   readonly role: 'voter' | 'learner';
 }
 
-/** Who belongs to the cluster (dissertation §4). In force from the moment its entry is in the log, committed or not. */
+/** The cluster's members (dissertation §4). A membership takes effect once its entry is in the log, committed or not. */
 export interface Membership {
   readonly members: readonly Member[];
 }
@@ -18,11 +18,11 @@ export interface Membership {
 export const votersOf = ({ members }: Membership): readonly NodeId[] =>
   members.filter(({ role }) => role === 'voter').map(({ id }) => id);
 
-/** Reads the payload of a `members` entry. Pure; given to the core so that it needs no codec. */
+/** Decodes the payload of a `members` entry. Must be pure. It is injected so that the core needs no codec. */
 export type ReadMembership = (payload: Uint8Array) => Membership;
 
 /**
- * Whether a node belongs to the cluster under the identity of its data folder: `recovering` is one that has a new or emptied folder, and has not
- * been taken in again. The core knows only servers, which never forget, and says `voting` wherever programs of earlier releases expect a standing.
+ * Whether a node is a member with its current data folder. A `recovering` node has a new or emptied folder, and has not been readmitted yet. The core
+ * deals only with servers, which never lose data. It reports `voting` wherever earlier releases expect a standing.
  */
 export type Standing = 'voting' | 'recovering';

@@ -8,7 +8,7 @@ export interface RequestVote {
   readonly term: Term;
   readonly lastLogIndex: LogIndex;
   readonly lastLogTerm: Term;
-  /** Why it campaigns. A voter that still hears its leader listens only to a `transfer` (dissertation §4.2.3, §3.10). */
+  /** Why the sender campaigns. A voter with a live leader considers only a `transfer` (dissertation §4.2.3, §3.10). */
   readonly reason: 'timeout' | 'transfer';
 }
 
@@ -16,7 +16,7 @@ export interface RequestVoteResponse {
   readonly kind: 'request-vote-response';
   readonly term: Term;
   readonly granted: boolean;
-  /** Not set any more, nor read. */
+  /** Obsolete. Neither set nor read. */
   readonly standing?: Standing;
 }
 
@@ -33,15 +33,15 @@ export interface PreVote {
 
 export interface PreVoteResponse {
   readonly kind: 'pre-vote-response';
-  /** The answerer's current term: a refusal for a stale term tells the higher one, never silence. */
+  /** The responder's current term. A request with a stale term is refused, not ignored, so that its sender learns this term. */
   readonly term: Term;
   /**
-   * Echo of the question's `nextTerm`: an answer for another term counts for nothing. One that comes late, to an earlier round for the same
-   * term, does: at worst it leads to an election that those who hear a leader refuse.
+   * Echoes the request's `nextTerm`, so that responses for other terms are ignored. A late response to an earlier round for the same term does count.
+   * At worst it starts an election that nodes with a live leader refuse.
    */
   readonly nextTerm: Term;
   readonly granted: boolean;
-  /** Not set any more, nor read. */
+  /** Obsolete. Neither set nor read. */
   readonly standing?: Standing;
 }
 
@@ -60,11 +60,11 @@ export interface AppendEntriesAccepted {
   readonly kind: 'append-entries-accepted';
   readonly term: Term;
   /**
-   * prevLogIndex + the number of entries of the request that it answers: what was verified, not the follower's last index.
-   * Where a snapshot covers those, or in answer to a snapshot, what is known to be committed.
+   * The request's prevLogIndex plus its number of entries. That is the verified prefix, not the follower's last index. If a snapshot covers those
+   * entries, or in response to a snapshot, it is the follower's commit index.
    */
   readonly matchIndex: LogIndex;
-  /** Not set any more, nor read. */
+  /** Obsolete. Neither set nor read. */
   readonly standing?: Standing;
 }
 
@@ -72,7 +72,7 @@ export interface AppendEntriesAccepted {
 export interface AppendEntriesRejected {
   readonly kind: 'append-entries-rejected';
   readonly term: Term;
-  /** The request's prevLogIndex: a late duplicate is recognised by it. */
+  /** The request's prevLogIndex, by which the leader detects late duplicates. */
   readonly prevLogIndex: LogIndex;
   /** The follower's term at prevLogIndex, or 0 if its log is shorter than that. */
   readonly conflictTerm: Term;
@@ -107,17 +107,17 @@ export interface ReadIndexResponse {
   readonly kind: 'read-index-response';
   readonly term: Term;
   readonly id: number;
-  /** The index that the asker must have applied, or null: no leader here, ask again. */
+  /** The index that the follower must apply before it reads. Null if the request was refused and should be retried. */
   readonly readIndex: LogIndex | null;
 }
 
-/** Tells a caught-up follower to campaign at once (dissertation §3.10). */
+/** Makes a caught-up follower campaign immediately (dissertation §3.10). */
 export interface TimeoutNow {
   readonly kind: 'timeout-now';
   readonly term: Term;
 }
 
-/** What one core says to another. The sender's name travels beside it. */
+/** A message between cores. The sender's ID is passed separately. */
 export type Message =
   | RequestVote
   | RequestVoteResponse

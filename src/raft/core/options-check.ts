@@ -2,7 +2,7 @@ import { broken } from './errors.ts';
 import { NO_INDEX } from './ids.ts';
 import type { RaftOptions } from './options.ts';
 
-/** Throws `RaftInvariantError` for options that no driver can mean. What a user can get wrong is checked long before. */
+/** Throws `RaftInvariantError` for options that indicate a bug in the driver. User input is validated much earlier. */
 export function assertOptions(options: RaftOptions): void {
   const { electionTicks, heartbeatTicks, hardState, log } = options;
   if (!Number.isSafeInteger(heartbeatTicks) || heartbeatTicks < 1) {
@@ -20,7 +20,7 @@ export function assertOptions(options: RaftOptions): void {
   assertSnapshotFits(options);
 }
 
-/** The log goes on where the snapshot ends, or overlaps with it; `alignFound` sees to that. */
+/** The log must continue from the snapshot or overlap it. `alignFound` ensures that. */
 function assertSnapshotFits({ snapshot, base, log }: RaftOptions): void {
   const covered = snapshot?.index ?? NO_INDEX;
   if (base.index > covered) broken(`the log begins after ${base.index}, beyond the snapshot at ${covered}`);

@@ -7,43 +7,43 @@ import type { LogPosition, SnapshotMeta } from './snapshot-meta.ts';
 import type { Input } from './input.ts';
 import type { StateCopy } from './state.ts';
 
-/** What a core is made of. Times are in ticks. */
+/** The settings and initial state of a core. Times are in ticks. */
 export interface RaftOptions {
   /**
-   * The name of this server. It stands for what is on its disk: one whose disk has lost anything that was confirmed must come back under
-   * another name, and be made a member like any new server.
+   * The ID of this server, which is tied to the contents of its disk. A server that has lost any confirmed data must return under a new ID, and be
+   * added like any new server.
    */
   readonly id: NodeId;
   /** An election timeout is drawn from [electionTicks, 2 * electionTicks) (§5.2). At least 3 * heartbeatTicks. */
   readonly electionTicks: number;
-  /** A leader speaks to every follower at least so often (§5.2). */
+  /** The longest interval between a leader's heartbeats (§5.2). */
   readonly heartbeatTicks: number;
-  /** The core's only source of chance: `seededRandom`. */
+  /** The core's only source of randomness, usually `seededRandom`. */
   readonly random: Random;
   /** `sealEntry`, unless entries are encoded by a program of your own. */
   readonly seal: SealEntry;
   /** Reads the `members` entries that were proposed. */
   readonly readMembership: ReadMembership;
-  /** What was found on disk. Who the members are is said by the log and the snapshot, and by nothing else. */
+  /** The term and vote found on disk. The membership comes only from the log and the snapshot. */
   readonly hardState: HardState;
   /** The newest snapshot, if there is one; the state machine is loaded from it before the core is made. */
   readonly snapshot: SnapshotMeta | null;
-  /** The place before the first entry of `log`: index 0 in term 0, unless a snapshot covers it. Entries above it have no gap. */
+  /** The position before the first entry of `log`. It is index 0 in term 0, unless a snapshot covers it. The entries follow without a gap. */
   readonly base: LogPosition;
   /** The entries after `base`, as found on disk. */
   readonly log: readonly Entry[];
-  /** Goes on from this state, as `Raft.copy` gave it. `log`, `base`, `snapshot` and `hardState` are to be its own. */
+  /** Resumes from this result of `Raft.copy`. `log`, `base`, `snapshot` and `hardState` must match it. */
   readonly copy?: StateCopy;
-  /** Told of each input before it is taken. */
+  /** Called with each input before the core processes it. */
   readonly hears?: (input: Input) => void;
-  /** Given every number that depends on the sizes of entries; the core uses what it returns. A recording keeps these, and a replay supplies them. */
+  /** Called with every number that depends on entry sizes. The core uses the returned value. A recording stores these values, and a replay supplies them. */
   readonly measured?: (value: number) => number;
   /** Uncommitted bytes above which a leader refuses proposals. */
   readonly maxUncommittedBytes: number;
-  /** Entries' bytes in one AppendEntries; at least one entry is sent however large. */
+  /** The limit for entry bytes in one AppendEntries. At least one entry is sent, however large. */
   readonly maxAppendBytes: number;
-  /** Entries' bytes sent to one follower and not yet acknowledged. */
+  /** The limit for entry bytes sent to one follower and not yet acknowledged. */
   readonly maxInflightBytes: number;
-  /** Entries' bytes that a follower may lack until the next tick, as long as a majority does not need it. 0 unless given: every follower is sent everything at once. */
+  /** Entry bytes that may be deferred until the next tick for a follower that the majority does not need. The default, 0, defers nothing. */
   readonly putOffBytes?: number;
 }

@@ -9,7 +9,7 @@ import type { RaftState } from './state.ts';
 import { holdsOnToLeader } from './stickiness.ts';
 import { isElectedBy, mayCampaign } from './voters.ts';
 
-/** Before an election: could it be won (dissertation §9.6)? Nothing here touches a term, a vote or another node's timer. */
+/** Pre-vote checks whether an election could be won (dissertation §9.6). It changes no term, no vote and no other node's timer. */
 
 /** Counts down the election timer of a node that does not lead; when it runs out, a round of pre-votes begins. */
 export function tickElectionTimer(state: RaftState, role: Follower | PreCandidate | Candidate): void {
@@ -21,9 +21,9 @@ export function tickElectionTimer(state: RaftState, role: Follower | PreCandidat
 }
 
 /**
- * The leader's process seems to be gone: its connection was reset, and a new one refused. From here on it no longer
- * counts as heard, until a leader speaks: this node asks at once whether it could win, soon again if it could not, and does not
- * refuse others that ask. A hint only: it changes no vote, no term and no rule about logs.
+ * Handles the hint that the leader's process is down (its connection was reset, and a new one refused). Until a leader's next message, this node
+ * starts pre-votes immediately, retries them quickly, and does not refuse others' pre-votes for that leader's sake. The hint changes no vote, no term
+ * and no rule about logs.
  */
 export function onLeaderSuspected(state: RaftState, leader: NodeId): void {
   const { role } = state;
@@ -34,8 +34,8 @@ export function onLeaderSuspected(state: RaftState, leader: NodeId): void {
 }
 
 /**
- * Answers whether this node would vote for the sender in `nextTerm`. A refusal tells the current term: a sender that
- * is behind takes it over and asks again in the one after it.
+ * Responds whether this node would vote for the sender in `nextTerm`. The response carries the current term, so that a sender that is behind adopts
+ * it and retries with the following term.
  */
 export function onPreVote(state: RaftState, from: NodeId, message: PreVote): void {
   const granted =
@@ -54,14 +54,14 @@ export function onPreVote(state: RaftState, from: NodeId, message: PreVote): voi
   else if (goesFirst(state, from, message)) becomeFollower(state, state.term, null, 'election-lost');
 }
 
-/** A node that asks for votes itself has given up on its leader. It may have refused before, and may agree now. */
+/** Repeats the pre-vote request to a voter that has started its own pre-vote. That voter has given up on its leader, so it may now agree. */
 function askAgain(state: RaftState, role: PreCandidate, voter: NodeId): void {
   if (!role.votes.has(voter)) ask(state, role, voter);
 }
 
 /**
- * Two ask at the same moment, and each would be promised the other's vote: both would campaign and split the votes. The longer log
- * goes first, and of equal ones the lesser name; the other one waits until its timer runs out.
+ * Breaks the tie between two simultaneous pre-candidates, which would otherwise both campaign and split the votes. The more up-to-date log goes
+ * first, or the lower ID if the logs are equal. The other node waits for its timer.
  */
 function goesFirst(state: RaftState, from: NodeId, { lastLogTerm, lastLogIndex }: PreVote): boolean {
   const { lastTerm, lastIndex } = state.log;
@@ -110,7 +110,7 @@ function countPreVote(state: RaftState, role: PreCandidate, voter: NodeId): void
   if (isElectedBy(state, role.votes)) campaign(state, 'timeout');
 }
 
-/** No leader is heard, and it is not for this node to become one: it no longer names the old one, and waits. */
+/** The timer expired on a node that may not campaign. It forgets its leader, and restarts the timer. */
 function stopWaiting(state: RaftState, role: Follower | PreCandidate | Candidate): void {
   const idle = role.kind === 'follower' && role.leader === null;
   const follower = idle ? role : becomeFollower(state, state.term, null, 'leader-lost');
@@ -119,7 +119,7 @@ function stopWaiting(state: RaftState, role: Follower | PreCandidate | Candidate
 
 const isOver = (timer: ElectionTimer): boolean => timer.elapsedTicks >= timer.timeoutTicks;
 
-/** A node whose disk does not answer could not lead: it waits rather than raise one term after another. */
+/** A node with a stalled disk could not lead, so it waits instead of raising the term again and again. */
 function diskKeepsUp(state: RaftState): boolean {
   const { durability } = state;
   const voteIsDurable = durability.isConfirmed(durability.voteTicket);

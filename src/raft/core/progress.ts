@@ -4,12 +4,12 @@ import type { AppendEntriesRejected } from './messages.ts';
 import type { LogPosition } from './snapshot-meta.ts';
 
 /**
- * How a leader sends to one follower.
- * - `probe`: it does not know where the logs part; one AppendEntries at a time.
- * - `optimistic`: nor does it here, but the follower has just voted for it, so its log most likely goes on after `from`. Entries are
- *   sent ahead as in `replicate`; a refusal leads to `probe` (dissertation §10.2.2).
- * - `replicate`: it does; entries are sent ahead of their acknowledgement, up to a number of bytes.
- * - `snapshot`: it needs entries that were dropped; the driver sends it a snapshot, and nothing else is sent (§7).
+ * How a leader replicates to one follower.
+ * - `probe`: the point where the logs diverge is unknown. One AppendEntries is sent at a time.
+ * - `optimistic`: that point is unknown, but the follower has just voted for this leader, so its log probably matches up to `from`. Entries are
+ * pipelined as in `replicate`, and a rejection leads to `probe` (dissertation §10.2.2).
+ * - `replicate`: the logs match. Entries are pipelined, up to a limit in bytes.
+ * - `snapshot`: the follower needs dropped entries. The driver sends it a snapshot, and no entries are sent (§7).
  */
 export type Progress =
   | { readonly kind: 'probe'; awaitsAnswer: boolean }
@@ -20,31 +20,31 @@ export type Progress =
 /** What a leader knows of one follower (Figure 2, volatile state on leaders). */
 export interface Peer {
   readonly id: NodeId;
-  /** Known to be durable there. Never falls. */
+  /** The highest index known to be durable on the follower. Never decreases. */
   matchIndex: LogIndex;
   /** The next entry to send. Always above matchIndex. */
   nextIndex: LogIndex;
   progress: Progress;
-  /** Index of the entry that removed it from the membership, or null: it is sent the log until it knows. */
+  /** The index of the entry that removed the follower, or null. It keeps receiving the log until it has learned of its removal. */
   leavingAt: LogIndex | null;
-  /** It is no member, and was none: it is sent the log beforehand. */
+  /** It is not a member yet, and receives the log in advance. */
   isGuest: boolean;
-  /** The highest commit index that was told to it. */
+  /** The highest commit index sent to it. */
   commitTold: LogIndex;
   /** The newest read round that it has confirmed. */
   readSeq: number;
-  /** Ticks since it was heard, or since this leader began to count on it. */
+  /** Ticks since its last message, or since this leader began to track it. */
   ticksSinceHeard: number;
-  /** It was heard, and not only expected. */
+  /** Whether it has sent this leader a vote or any other message. */
   hasAnswered: boolean;
-  /** So often in a row it took nothing of what was sent ahead. */
+  /** The number of consecutive times that it rejected pipelined entries without making progress. */
   vainRounds: number;
 }
 
-/** Once may be a lost connection. If it happens again, the disk there may be full: it could take days. */
+/** One failed round may be a lost connection. Two suggest that the follower's disk is full, which may last for days. */
 const MAX_VAIN_ROUNDS = 2;
 
-/** Whether it takes nothing for now: it is sent one entry at a time, until it takes one. */
+/** Whether the follower keeps accepting nothing. It is then sent one entry at a time, until it accepts one. */
 export const takesNothing = ({ vainRounds }: Peer): boolean => vainRounds >= MAX_VAIN_ROUNDS;
 
 export function newPeer(
@@ -67,18 +67,18 @@ export function newPeer(
   };
 }
 
-/** One that voted for this leader just now. */
+/** Creates the peer for a follower that has just voted for this leader. */
 export function newVoter(id: NodeId, nextIndex: LogIndex): Peer {
   const peer = newPeer(id, nextIndex, { kind: 'optimistic', from: logIndex(nextIndex - 1) });
   peer.hasAnswered = true;
   return peer;
 }
 
-/** Where its log parts from the leader's was asked, and not answered yet. */
+/** Whether the leader is waiting for the response that shows where the logs diverge. */
 export const awaitsFirstAnswer = ({ progress }: Peer): boolean =>
   progress.kind === 'optimistic' || (progress.kind === 'probe' && progress.awaitsAnswer);
 
-/** What was sent to it and not yet acknowledged comes after this entry. */
+/** The index after which the unacknowledged entries start. */
 const inflightAfter = ({ progress, matchIndex }: Peer): LogIndex =>
   progress.kind === 'optimistic' ? progress.from : matchIndex;
 
@@ -96,8 +96,8 @@ export function tickPeer(peer: Peer): void {
 }
 
 /**
- * The follower has everything up to `matchIndex`. A late acknowledgement of less changes nothing. A snapshot on its way has
- * come, or is not needed any more, once the log can go on from there: it may be the one that was sent, or a newer one.
+ * Records that the follower has everything up to `matchIndex`. A late, lower acknowledgement changes nothing. The `snapshot` state ends once the
+ * follower has reached the snapshot that was sent, or the base of the leader's log.
  */
 export function acknowledge(peer: Peer, matchIndex: LogIndex, base: LogIndex): void {
   const { progress } = peer;
@@ -119,8 +119,8 @@ export function acknowledge(peer: Peer, matchIndex: LogIndex, base: LogIndex): v
 }
 
 /**
- * Goes back to where the logs may agree, a whole term at once (end of §5.3). False, and nothing done, for a
- * rejection that is late or a duplicate: of what is already matched, or of a question no longer asked.
+ * Moves `nextIndex` back to where the logs may agree, skipping a whole term at once (end of §5.3). Returns false, and changes nothing, for a late or
+ * duplicate rejection: one of an index that is already matched, or of an outdated probe.
  */
 export function backtrack(peer: Peer, rejection: AppendEntriesRejected, log: Log): boolean {
   const { prevLogIndex } = rejection;

@@ -3,7 +3,7 @@ import { broken } from './errors.ts';
 /** How many of `members` make a majority. */
 export const majorityOf = (members: number): number => Math.floor(members / 2) + 1;
 
-/** The highest value that a majority of the members has reached, one value a member. */
+/** Returns the highest value that a majority has reached, given one value per member. */
 export function reachedByMajority<T extends number>(values: readonly T[]): T {
   const descending = values.toSorted((a, b) => b - a);
   return (

@@ -25,41 +25,41 @@ import { RaftState } from './state.ts';
 import { ticksUntilDue, timerOf, type TimerView } from './timer-view.ts';
 import { startTransfer } from './transfer.ts';
 
-/** What a leader tells of one of its followers. */
+/** A leader's view of one follower. */
 export interface PeerProgress {
   readonly id: NodeId;
   /** Entries up to here are on its disk. */
   readonly matchIndex: LogIndex;
   readonly nextIndex: LogIndex;
   readonly progress: Progress['kind'];
-  /** Where the snapshot ends that is on its way there; null unless `progress` is `snapshot`. */
+  /** The last index of the snapshot being sent. Null unless `progress` is `snapshot`. */
   readonly snapshotIndex: LogIndex | null;
-  /** Removed from the membership, and not told yet. */
+  /** Removed from the membership, but not yet notified. */
   readonly leaving: boolean;
   readonly ticksSinceHeard: number;
 }
 
 /**
- * One server of a Raft group (Figure 2), without I/O, clock or chance of its own: one input in, its effects out, and
- * the same again for the same inputs. Making one does nothing but remember.
+ * One server of a Raft group (Figure 2), with no I/O, clock or randomness of its own. Each step takes one input and returns its effects. The same
+ * inputs always give the same effects. The constructor has no side effects.
  */
 export class Raft {
   readonly #state: RaftState;
 
-  /** Throws `RaftInvariantError` if the options, or what was found on disk, cannot be. */
+  /** Throws `RaftInvariantError` if the options or the state found on disk are inconsistent. */
   constructor(options: RaftOptions) {
     assertOptions(options);
     this.#state = new RaftState(options);
   }
 
-  /** All that its next steps depend on, as JSON, except the content and sizes of entries. Equal cores give equal texts. */
+  /** Returns all state that later steps depend on as JSON, except the contents and sizes of entries. Equal cores give equal strings. */
   copy(): string {
     return JSON.stringify(this.#state, plain);
   }
 
   /**
-   * Takes one input. The effects are to be carried out in their order; at most one of them is a `persist`.
-   * Throws `RaftInvariantError` if Raft's promises are broken; the node must then stop.
+   * Processes one input. Perform the returned effects in order. At most one of them is a `persist`. Throws `RaftInvariantError` if an invariant is
+   * violated, and the node must then stop.
    */
   step(input: Input): readonly Effect[] {
     const state = this.#state;
@@ -75,10 +75,12 @@ export class Raft {
   }
 
   /**
-   * Lets old commands leave memory: those up to `upTo`, except for the last `keepBytes` bytes. Only what is committed and on this node's disk
-   * leaves. A driver that lets go of what it has not applied has to read that from the disk itself. From then on an AppendEntries may hold entries without their bytes (`isStored`), which the driver reads from the disk before it sends them.
-   * A driver that never calls this gets no such entries.
-   * @returns the oldest commands that are left in memory.
+   * Releases the bytes of old commands from memory, up to `upTo` except for the last `keepBytes`. Only committed, locally durable entries are
+   * released. A driver that releases unapplied entries must read them from disk itself.
+   *
+   * Afterwards an AppendEntries may contain entries without bytes (`isStored`), which the driver must read from disk before sending. A driver that
+   * never calls this gets no such entries.
+   * @returns the oldest command entry that is still in memory.
    */
   release(upTo: LogIndex, keepBytes: number): Entry | null {
     const { log, commitIndex, durability } = this.#state;
@@ -95,7 +97,7 @@ export class Raft {
     return this.#state.id;
   }
 
-  /** The current term; it may not be durable yet, but then no other node has been told. */
+  /** The current term. It may not be durable yet, but then it has not been sent to any other node. */
   get term(): Term {
     return this.#state.term;
   }
@@ -105,7 +107,7 @@ export class Raft {
     return this.#state.votedFor;
   }
 
-  /** Its part in this term (§5.1). */
+  /** Its role in this term (§5.1). */
   get role(): RoleName {
     return this.#state.role.kind;
   }
@@ -115,7 +117,7 @@ export class Raft {
     return timerOf(this.#state);
   }
 
-  /** In how many ticks it may have something to do: see `timer-view.ts`. */
+  /** Ticks until the core may have work to do. See `timer-view.ts`. */
   get ticksUntilDue(): number {
     return ticksUntilDue(this.#state);
   }
@@ -125,7 +127,7 @@ export class Raft {
     return this.#state.leader;
   }
 
-  /** Up to here it knows the log to be committed (Figure 2). */
+  /** The highest index known to be committed (Figure 2). */
   get commitIndex(): LogIndex {
     return this.#state.commitIndex;
   }
@@ -150,12 +152,12 @@ export class Raft {
     return { members: this.#state.membership.inForce.members };
   }
 
-  /** Whether that one is known to be committed. */
+  /** Whether `membership` is known to be committed. */
   get membershipCommitted(): boolean {
     return this.#state.membershipCommitted;
   }
 
-  /** Index of its entry; of a snapshot's membership, the snapshot's. */
+  /** The index of the entry, or of the snapshot, that `membership` comes from. */
   get membershipIndex(): LogIndex {
     return this.#state.membership.inForce.index;
   }
@@ -164,17 +166,17 @@ export class Raft {
     return this.#state.membership.isVoter(this.#state.id);
   }
 
-  /** `recovering` as long as this server does not vote by the latest membership. */
+  /** `recovering` while this server is not a voter in the latest membership. */
   get standing(): Standing {
     return this.isVoter ? 'voting' : 'recovering';
   }
 
-  /** The newest that the core knows to be durable here. */
+  /** The newest snapshot known to be durable on this node. */
   get snapshot(): SnapshotMeta | null {
     return this.#state.snapshot;
   }
 
-  /** The place before the first entry of the log. */
+  /** The position before the log's first entry. */
   get base(): LogPosition {
     return this.#state.log.base;
   }
@@ -184,12 +186,12 @@ export class Raft {
     return this.#followers.filter(({ isGuest }) => !isGuest).map(progressOf);
   }
 
-  /** Those that are sent the log though they are no members. */
+  /** The non-members that receive the log. */
   get guests(): readonly PeerProgress[] {
     return this.#followers.filter(({ isGuest }) => isGuest).map(progressOf);
   }
 
-  /** It leads, and has not committed all that it has put off for some followers. */
+  /** Whether this node leads, has uncommitted entries, and has deferred entries for some follower. */
   get hasPutOff(): boolean {
     const { role, log, commitIndex } = this.#state;
     if (role.kind !== 'leader' || commitIndex === log.lastIndex) return false;
@@ -197,7 +199,7 @@ export class Raft {
     return false;
   }
 
-  /** To whom this leader is handing over, or null. */
+  /** The target of the leadership transfer in progress, or null. */
   get transferTarget(): NodeId | null {
     const { role } = this.#state;
     return role.kind === 'leader' ? (role.transfer?.target ?? null) : null;
@@ -232,7 +234,7 @@ export class Raft {
         read(this.#state, input.id);
         return;
       case 'transfer':
-        // Whoever is to lead needs all of the log.
+        // The next leader needs the whole log, so send the deferred entries.
         if (this.#state.role.kind === 'leader') sendPutOff(this.#state, this.#state.role);
         startTransfer(this.#state, input.to);
         return;
@@ -259,7 +261,7 @@ export class Raft {
     }
   }
 
-  /** The commit index has grown: with it perhaps a membership is settled. */
+  /** Called when the commit index has advanced, which may also commit a membership change. */
   #committed(): void {
     const state = this.#state;
     state.emit({ kind: 'commit', index: state.commitIndex });

@@ -1,4 +1,4 @@
-/** A source of chance that is handed in: seeded, so a run can be repeated. */
+/** An injected source of randomness. It is seeded, so that a run can be repeated. */
 export interface Random {
   /** A whole number, at least 0 and below `bound`, which is 1 to 2^31. */
   below(bound: number): number;

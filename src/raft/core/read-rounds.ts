@@ -2,7 +2,7 @@ import type { ReadId } from '../../base/ordered-log.ts';
 import { broken } from './errors.ts';
 import type { LogIndex, NodeId } from './ids.ts';
 
-/** Who asked a leader for a ReadIndex: its own driver, or a follower under that follower's number. */
+/** Who requested a ReadIndex from the leader: its own driver, or a follower with that follower's request ID. */
 export type Reader =
   | { readonly kind: 'local'; readonly id: ReadId }
   | { readonly kind: 'remote'; readonly peer: NodeId; readonly id: number };
@@ -18,9 +18,9 @@ export interface PendingRead {
 const MAX_PENDING_READS = 10_000;
 
 /**
- * The read rounds of one leader's term (dissertation §6.4). The leader numbers its rounds itself and uses a number
- * once, so an answer to an earlier round confirms nothing that was asked after it. At most one round is under
- * way; reads that arrive meanwhile share the next.
+ * The read rounds of one leader's term (dissertation §6.4). A round is a numbered heartbeat broadcast that confirms leadership. Numbers are never
+ * reused, so a response to an earlier round cannot confirm a later read. At most one round is in progress, and reads that arrive meanwhile share the
+ * next.
  */
 export class ReadRounds {
   #newestSeq = 0;
@@ -40,7 +40,7 @@ export class ReadRounds {
     return { newestSeq: this.#newestSeq, confirmedSeq: this.#confirmedSeq, pending: this.#pending };
   }
 
-  /** The newest round: what every heartbeat carries. 0 before the first. */
+  /** The number of the newest round, which every heartbeat carries. 0 before the first. */
   get newestSeq(): number {
     return this.#newestSeq;
   }
@@ -54,7 +54,7 @@ export class ReadRounds {
     return this.#newestSeq > this.#confirmedSeq;
   }
 
-  /** Reads wait for a round that has not begun: the one under way, if any, began before they came. */
+  /** Whether reads are waiting for a new round, because they arrived after the newest one began. */
   get wantsNext(): boolean {
     return (this.#pending.at(-1)?.seq ?? 0) > this.#newestSeq;
   }
@@ -67,7 +67,7 @@ export class ReadRounds {
     this.#newestSeq += 1;
   }
 
-  /** A majority has confirmed this round: the reads that may now be served. */
+  /** Records that a majority confirmed this round. Removes and returns the reads that may now be served. */
   confirm(seq: number): readonly PendingRead[] {
     if (seq > this.#newestSeq)
       broken(`read round ${seq} was confirmed, but the newest is ${this.#newestSeq}`);
@@ -77,7 +77,7 @@ export class ReadRounds {
     return this.#pending.splice(0, waiting === -1 ? this.#pending.length : waiting);
   }
 
-  /** Everything that waits, on the leader's way out. */
+  /** Removes and returns all pending reads. Called when the leader steps down. */
   abandon(): readonly PendingRead[] {
     return this.#pending.splice(0);
   }

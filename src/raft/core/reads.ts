@@ -9,7 +9,7 @@ import type { PendingRead, Reader } from './read-rounds.ts';
 import type { Follower, Leader, Role } from './role.ts';
 import type { RaftState } from './state.ts';
 
-/** ReadIndex (dissertation §6.4), on the leader and, passed on to it, on any follower. */
+/** ReadIndex (dissertation §6.4). The leader serves reads, and followers forward theirs to it. */
 
 const MAX_FORWARDED_READS = 10_000;
 
@@ -37,17 +37,17 @@ export function onReadIndexRequest(state: RaftState, from: NodeId, request: Read
   if (state.role.kind !== 'leader') refuseReadIndexRequest(state, from, request);
   else {
     startRead(state, state.role, { kind: 'remote', peer: from, id: request.id });
-    // It can serve the read only once it has applied as much.
+    // The follower can serve the read only after applying up to the read index, so catch it up now.
     hurry(state, from);
   }
 }
 
-/** Not from here: the asker need not wait for its own timeout to learn it. */
+/** Refuses explicitly, so that the follower does not have to wait for its timeout. */
 export function refuseReadIndexRequest(state: RaftState, to: NodeId, { id }: ReadIndexRequest): void {
   answer(state, { kind: 'remote', peer: to, id }, null);
 }
 
-/** The leader's answer to a read that was passed on. An answer that comes after its read was given up is ignored. */
+/** Handles the leader's response to a forwarded read. A response to a read that has already failed is ignored. */
 export function onReadIndexResponse(state: RaftState, from: NodeId, answer: ReadIndexResponse): void {
   const { role } = state;
   if (role.kind !== 'follower' || role.leader !== from) return;
@@ -76,12 +76,12 @@ function confirmedByMajority(state: RaftState, role: Leader): number {
   return reachedByMajority(seqs);
 }
 
-/** With the regular heartbeats the next round begins even if the one under way was never confirmed. */
+/** Starts the next round with the regular heartbeat, even if the current round was never confirmed. */
 export function beginWaitingRound(role: Leader): void {
   if (role.reads.wantsNext) role.reads.begin();
 }
 
-/** Gives up what has waited for an answer for an election timeout: request or answer may be lost. */
+/** Fails forwarded reads after an election timeout, because the request or response may have been lost. */
 export function tickForwardedReads(state: RaftState, role: Follower): void {
   for (const [number, waiting] of role.reads) {
     waiting.waitedTicks += 1;
@@ -91,7 +91,7 @@ export function tickForwardedReads(state: RaftState, role: Follower): void {
   }
 }
 
-/** No read outlives the role that it was asked in: its promise was made by a leader that may be one no longer. */
+/** Fails all pending reads when the role changes, because the leader that they depend on may no longer lead. */
 export function abandonReads(state: RaftState, role: Role): void {
   if (role.kind === 'follower') {
     for (const { id } of role.reads.values()) fail(state, id, 'leadership-lost');
@@ -113,7 +113,7 @@ function startRead(state: RaftState, role: Leader, reader: Reader): void {
   confirmReads(state, role);
 }
 
-/** A new leader knows what is committed only once an entry of its own term is (§8): until then its noop stands in. */
+/** A new leader knows the commit index only once an entry of its own term is committed (§8). Until then, reads wait for its noop. */
 const readIndexOf = (state: RaftState, role: Leader): LogIndex =>
   state.commitIndex > role.noopIndex ? state.commitIndex : role.noopIndex;
 

@@ -18,8 +18,8 @@ import { answerStale } from './stale-term.ts';
 import type { RaftState } from './state.ts';
 
 /**
- * The rules for all servers (Figure 2): a later term is entered at once, an earlier one is answered with ours. Messages
- * from nodes outside the membership count too: this node may lag, and the sender may be the leader (dissertation §4.1).
+ * Applies the rules for all servers (Figure 2). A higher term is adopted immediately, and a lower one is answered with the current term. Messages
+ * from non-members are processed too, because this node may lag and the sender may be the leader (dissertation §4.1).
  */
 export function receive(state: RaftState, from: NodeId, message: Message): void {
   if (from === state.id) return;
@@ -40,8 +40,8 @@ export function receive(state: RaftState, from: NodeId, message: Message): void 
 }
 
 /**
- * Bytes that arrive are a sign of life at both ends. A follower whose heartbeat is overdue answers as if it had come, so that the leader's
- * check-quorum hears it. That response confirms no read round.
+ * Treats a partly received message as a sign of life, on both leaders and followers. A follower whose heartbeat is overdue responds as if it had
+ * arrived, so that the leader's check-quorum passes. That response confirms no read round.
  */
 export function onArriving(state: RaftState, from: NodeId): void {
   const { role, term, options } = state;
@@ -54,8 +54,8 @@ export function onArriving(state: RaftState, from: NodeId): void {
 }
 
 /**
- * Only the leader of a term is told that its entries were taken, and that term was durable here before it led: a node that does not know it must not vote in
- * it. (A vote that comes for a forgotten term does no harm: its candidate is gone.)
+ * Acceptances go only to a term's leader, and the term was durable before it led. So an acceptance with a higher term proves that this disk lost that
+ * term, and this node must not vote in it. A vote for a lost term is harmless, because its candidate is gone.
  */
 function assertTermNotForgotten(state: RaftState, from: NodeId, message: Message): void {
   if (message.kind !== 'append-entries-accepted') return;

@@ -7,12 +7,12 @@ import { becomeFollower } from './role-change.ts';
 import type { Follower } from './role.ts';
 import type { RaftState } from './state.ts';
 
-/** How a follower takes what its leader sends (§5.3, AppendEntries RPC in Figure 2). Of the current term, all of it. */
+/** The follower's side of replication (§5.3, AppendEntries RPC in Figure 2). All messages here are of the current term. */
 
 export function onAppendEntries(state: RaftState, from: NodeId, message: AppendEntries): void {
   const follower = followLeader(state, from);
   const { prevLogIndex, prevLogTerm, entries, leaderCommit } = message;
-  // What a snapshot covers is committed, so every leader has the same: it matches by definition, though its term is forgotten.
+  // Entries covered by a snapshot are committed, so they match every leader's, even though their terms are no longer known.
   const isCovered = prevLogIndex < state.log.baseIndex;
   if (!isCovered && state.log.termAt(prevLogIndex) !== prevLogTerm) {
     assertNotForgotten(follower, prevLogIndex);
@@ -29,18 +29,18 @@ export function onAppendEntries(state: RaftState, from: NodeId, message: AppendE
   const verified = logIndex(prevLogIndex + entries.length);
   if (verified > follower.comparedIndex) follower.comparedIndex = verified;
   state.commitTo(leaderCommit < verified ? leaderCommit : verified);
-  // A leader that asks about what is covered need not come up through it: all that is committed here matches.
+  // If the leader probed inside the snapshot, let it skip ahead, because all committed entries match.
   accept(state, from, isCovered && verified < state.commitIndex ? state.commitIndex : verified);
 }
 
-/** Leaves once everything up to `matchIndex` is durable here. */
+/** Sends an acceptance. The gate withholds it until everything up to `matchIndex` is durable. */
 export function accept(state: RaftState, leader: NodeId, matchIndex: LogIndex): void {
   state.send(leader, { kind: 'append-entries-accepted', term: state.term, matchIndex });
 }
 
 /**
- * A heartbeat names no entry, so it commits only what is the leader's beyond doubt: what was compared since this node has followed it, or an entry of its
- * own term. A disk that went back in time may hold another entry there, one that was cut away since.
+ * A heartbeat has no consistency check, so it commits an entry only if that is certainly the leader's. The entry must have been compared with this
+ * leader's log, or be of the current term. A disk that was rolled back may hold an entry that has since been truncated.
  */
 export function onHeartbeat(state: RaftState, from: NodeId, { commitIndex, readSeq }: Heartbeat): void {
   const follower = followLeader(state, from);
@@ -55,7 +55,7 @@ export function onHeartbeat(state: RaftState, from: NodeId, { commitIndex, readS
   state.send(from, { kind: 'heartbeat-response', term: state.term, readSeq });
 }
 
-/** The sender leads the current term (§5.2): follow it, and begin to wait for its next word anew. */
+/** Follows the sender as the leader of the current term, and resets the election timer (§5.2). */
 export function followLeader(state: RaftState, from: NodeId): Follower {
   state.suspectedLeader = null;
   const follower = followerOf(state, from);
@@ -80,7 +80,7 @@ function takeFrom(state: RaftState, conflict: LogIndex, entries: readonly Entry[
   state.append(entries.filter((entry) => entry.index >= conflict));
 }
 
-/** Where this log is not the leader's, the leader cannot have found its own on this disk: or the disk has gone back in time since. */
+/** Throws if the log differs at an index that this leader has already seen confirmed, which means that the disk was rolled back. */
 function assertNotForgotten({ leader, knownIndex }: Follower, differsAt: LogIndex): void {
   if (differsAt > knownIndex) return;
   forgotten(
@@ -103,8 +103,8 @@ function rejectionOf(state: RaftState, { prevLogIndex }: AppendEntries): AppendE
 }
 
 /**
- * No leader can lack a committed entry (§5.4), unless disks have lost it: an only voter leads on without what its disk has lost. A learner that still has the
- * entry starts again from scratch, because no majority counts on it. A voter stops for good.
+ * A leader cannot lack a committed entry (§5.4) unless disks have lost it, as when a sole voter keeps leading after data loss. A learner that still
+ * has the entry restarts from scratch, because no majority depends on it. A voter stops permanently.
  */
 function lacksCommitted({ term, log, membership, id }: RaftState, index: LogIndex): never {
   const what = `the leader of term ${term} lacks the committed entry ${index} of term ${log.termAt(index)}`;

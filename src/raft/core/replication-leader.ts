@@ -10,23 +10,23 @@ import type { RaftState } from './state.ts';
 import { continueTransfer } from './transfer.ts';
 
 /*
- * How a leader replicates (§5.3).
+ * The leader's side of replication (§5.3).
  *
- * Each message wakes a follower, its disk and the leader, and a commit needs only a majority. So under load, new entries go at once
- * to the voters that formed the last majority, and are put off for the other followers until the next tick:
+ * Each message wakes a follower, its disk and the leader, but a commit needs only a majority. So under load, new entries go immediately to the voters
+ * that formed the last majority. For the other followers they are deferred ("put off") until the next tick:
  *
- * 1. After each tick, the next entries go to all. A single command is never put off, and a slow disk delays by one tick at most.
+ * 1. After each tick, the next entries go to all. So a lone command is never deferred, and a slow disk costs at most one tick.
  * 2. If the leader's disk was not in that majority, or the leader is being removed, one more follower is needed.
- * 3. Without a majority after a millisecond, all are sent what was put off (`CoreRunner.hedge`).
- * 4. Only commands that no other node waits for are put off.
- * 5. A follower is sent its entries at once when its clients have news (`hurry`), when it asks for a read, before a leadership
- *    transfer, when the membership changes, and when more than `putOffBytes` have gathered.
+ * 3. If there is no majority after a millisecond, the deferred entries are sent to all (`CoreRunner.hedge`).
+ * 4. Only commands that no other node waits for are deferred.
+ * 5. A follower gets its entries immediately when there is output for its clients (`hurry`), when it requests a read, before a leadership transfer,
+ * when the membership changes, and when more than `putOffBytes` have accumulated.
  *
- * An entry that is put off is like one that travels slowly. The cost: if two nodes are lost at once, the last follower may lack the
- * newest tick of the log.
+ * A deferred entry is equivalent to a slow message. The cost is that if two nodes are lost at once, the remaining follower may lack the newest tick
+ * of the log.
  */
 
-/** Takes proposals from the driver: all of them become entries, or none. */
+/** Appends the driver's proposals, either all of them or none. */
 export function propose(
   state: RaftState,
   proposals: readonly Proposal[],
@@ -51,9 +51,8 @@ export function propose(
 }
 
 /**
- * Whether this follower may wait for the newest entries until the next tick, and get them together: each message on its own would wake it, its disk and this node. It may
- * if the voters whose disks answered first the last time make a majority without it. After each tick all are sent the next entries at once, so nobody waits longer than that
- * for a disk that has become slow.
+ * Whether this follower's new entries may be deferred until the next tick, and sent as one batch. They may if the voters that were fastest last time
+ * form a majority without it. See the comment at the top of this file.
  */
 function mayBePutOff({ log, options }: RaftState, role: Leader, peer: Peer): boolean {
   const { putOffBytes = 0 } = options;
@@ -62,13 +61,13 @@ function mayBePutOff({ log, options }: RaftState, role: Leader, peer: Peer): boo
   return log.bytesBetween(logIndex(peer.nextIndex - 1), log.lastIndex) <= putOffBytes;
 }
 
-/** With each tick: what has waited for it. */
+/** Sends all deferred entries. Called on every tick. */
 export function sendPutOff(state: RaftState, role: Leader): void {
   role.asksAll = true;
   for (const peer of role.peers.values()) if (isPutOff(state, peer)) replicateTo(state, role, peer);
 }
 
-/** Something waits for the next tick to be sent to this follower. */
+/** Whether this follower has deferred entries. */
 export function isPutOff(state: RaftState, peer: Peer): boolean {
   const { log, options } = state;
   const { putOffBytes = 0 } = options;
@@ -76,7 +75,7 @@ export function isPutOff(state: RaftState, peer: Peer): boolean {
   return lacksDropped(state, peer) || !isWindowFull(state, peer);
 }
 
-/** So much is on its way to this follower that an answer must come before the next entry. */
+/** Whether so much is in flight to this follower that the next entry must wait for an acknowledgement. */
 function isWindowFull({ log, options }: RaftState, peer: Peer): boolean {
   if (!hasInflight(peer)) return false;
   const next = log.bytesBetween(logIndex(peer.nextIndex - 1), peer.nextIndex);
@@ -84,8 +83,8 @@ function isWindowFull({ log, options }: RaftState, peer: Peer): boolean {
 }
 
 /**
- * People at this follower wait for what is committed: it is told at once, and does not have to store the entries first. It may apply what a majority has, whether its own
- * disk has answered or not (§5.3). `null` stands for all followers: they are sent what was put off.
+ * Sends the missing entries and the commit index immediately to a follower whose clients are waiting. It may apply committed entries before its own
+ * write finishes (§5.3). With `null`, sends the deferred entries to all followers.
  */
 export function hurry(state: RaftState, to: NodeId | null): void {
   const { role } = state;
@@ -100,7 +99,7 @@ export function hurry(state: RaftState, to: NodeId | null): void {
     sendAppend(state, role, peer, beforeNext(state, peer), []);
 }
 
-/** Appends to the leader's own log, stamped with the term it was elected in. Cluster time never falls. */
+/** Appends to the leader's own log, in the term that it was elected in. Cluster time never decreases. */
 export function appendToOwnLog(state: RaftState, role: Leader, proposals: readonly Proposal[]): void {
   if (role.term !== state.term) broken(`a leader of term ${role.term} cannot append in term ${state.term}`);
   let index = state.log.lastIndex;
@@ -141,8 +140,8 @@ export function replicateTo(state: RaftState, role: Leader, peer: Peer): void {
 }
 
 /**
- * Asks the follower whether its log reaches up to what was sent last, with no entries. If something was lost it
- * says where its log ends; if its disk is only slow it says nothing yet, and nothing is sent twice.
+ * Sends an empty AppendEntries to check that the follower has everything sent so far. If a message was lost, the rejection shows where its log ends.
+ * If its disk is just slow, the response is delayed and nothing is sent twice.
  */
 export function probeAgain(state: RaftState, role: Leader, peer: Peer): void {
   if (lacksDropped(state, peer)) sendSnapshot(state, role, peer);
@@ -175,19 +174,19 @@ export function onAppendEntriesRejected(
   if (backtrack(peer, rejection, state.log)) replicateTo(state, role, peer);
 }
 
-/** Its word that a snapshot came may be lost: asks whether its log goes on from there. A refusal is no news. */
+/** Probes whether the follower has installed the snapshot, because its acknowledgement may have been lost. A rejection is ignored. */
 export function askAfterSnapshot(state: RaftState, role: Leader, peer: Peer): void {
   const { progress } = peer;
   if (progress.kind === 'snapshot') sendAppend(state, role, peer, progress.sent, []);
 }
 
-/** The driver gave up sending a snapshot: asked for again when the follower is heard, not at once. */
+/** The driver gave up sending a snapshot. It is sent again after the follower's next heartbeat response, not immediately. */
 export function onSnapshotNotSent(state: RaftState, to: NodeId): void {
   const peer = state.role.kind === 'leader' ? state.role.peers.get(to) : undefined;
   if (peer?.progress.kind === 'snapshot') peer.progress = { kind: 'probe', awaitsAnswer: true };
 }
 
-/** The entry before the next one to send was dropped: the consistency check cannot be made any more (§7). */
+/** Whether the entry before the next one to send was dropped, so that the consistency check is no longer possible (§7). */
 export const lacksDropped = (state: RaftState, peer: Peer): boolean => peer.nextIndex <= state.log.baseIndex;
 
 function sendSnapshot(state: RaftState, role: Leader, peer: Peer): void {
@@ -199,12 +198,12 @@ function sendSnapshot(state: RaftState, role: Leader, peer: Peer): void {
   state.emit({ kind: 'send-snapshot', to: peer.id, term: role.term, meta });
 }
 
-/** At least one. */
+/** Returns the next entries to send, at least one if any is unsent. */
 function nextEntries({ log }: RaftState, peer: Peer, maxBytes: number): readonly Entry[] {
   return log.slice(peer.nextIndex, log.lastIndex, takesNothing(peer) ? 0 : maxBytes);
 }
 
-/** Where the entries to send next are to follow. */
+/** Returns prevLogIndex and prevLogTerm for the next AppendEntries. */
 function beforeNext({ log }: RaftState, { nextIndex }: Peer): LogPosition {
   const index = logIndex(nextIndex - 1);
   return { index, term: log.termAt(index) ?? broken(`no entry ${index} to append after`) };

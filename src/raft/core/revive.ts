@@ -9,7 +9,7 @@ import type { StateCopy } from './state.ts';
 const MAX_ENTRIES = 20_000_000;
 const NO_BYTES = new Uint8Array();
 
-/** A core that continues from the result of `Raft.copy`. `outside`: what the core calls during a step. */
+/** Creates a core that resumes from the result of `Raft.copy`. `outside` holds the functions that the core calls during a step. */
 export function revive(
   copy: string,
   outside: Pick<RaftOptions, 'random' | 'seal' | 'readMembership' | 'measured'>,

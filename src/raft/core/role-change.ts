@@ -6,7 +6,7 @@ import { abandonReads } from './reads.ts';
 import { newFollower, type Follower, type Role } from './role.ts';
 import type { RaftState } from './state.ts';
 
-/** Leaves the current role, and with it all that belonged to it. */
+/** Switches roles, fails the old role's pending reads, and emits `role-changed`. */
 export function changeRole(state: RaftState, role: Role, reason: RoleChangeReason): void {
   const left = state.role;
   state.role = role;
@@ -15,8 +15,8 @@ export function changeRole(state: RaftState, role: Role, reason: RoleChangeReaso
 }
 
 /**
- * Follows, in this term or a later one (§5.1). The vote is cleared only if the term is new. The election timer runs
- * on: to hear of a term is not to hear a leader, and a chatty candidate must not keep a better one waiting (§5.2).
+ * Becomes a follower in the current or a later term (§5.1). The vote is cleared only if the term is new. The election timer keeps running, so that a
+ * candidate that keeps raising the term cannot hold off a better one (§5.2).
  */
 export function becomeFollower(
   state: RaftState,

@@ -4,19 +4,19 @@ import { NO_INDEX, type LogIndex, type NodeId, type Term } from './ids.ts';
 import type { Peer } from './progress.ts';
 import type { ReadRounds } from './read-rounds.ts';
 
-/** A role owns what belongs to it alone, so that nothing of it outlives the role. */
+/** Each role holds its own state, so that this state is discarded when the role changes. */
 export type Role = Follower | PreCandidate | Candidate | Leader;
 
 export interface Follower {
   readonly kind: 'follower';
-  /** Who leads this term, once it has been heard. */
+  /** The leader of this term, once a message from it has arrived. */
   readonly leader: NodeId | null;
   timer: ElectionTimer;
-  /** Reads that were passed on to the leader, by the number of the request. */
+  /** Reads that were forwarded to the leader, by request ID. */
   readonly reads: Map<number, ForwardedRead>;
-  /** Up to here this node's log was compared with its leader's, and is the same. */
+  /** The index up to which this log was verified to match the leader's. */
   comparedIndex: LogIndex;
-  /** Up to here its leader knows that this node's disk has the leader's log. */
+  /** The highest commit index from this leader's heartbeats. The leader knows that this node's disk matches its log up to there. */
   knownIndex: LogIndex;
 }
 
@@ -29,44 +29,44 @@ export interface ForwardedRead {
   waitedTicks: number;
 }
 
-/** Asks whether it could win, and changes nothing until it could (dissertation §9.6). */
+/** Runs a pre-vote, and changes no term or vote until it wins that (dissertation §9.6). */
 export interface PreCandidate {
   readonly kind: 'pre-candidate';
   timer: ElectionTimer;
-  /** The term in which it would campaign: the name of this round. */
+  /** The term in which it would campaign. It identifies this round. */
   readonly nextTerm: Term;
-  /** A set: an answer that arrives twice is one vote. */
+  /** A set, so that a duplicate response counts once. */
   readonly votes: Set<NodeId>;
 }
 
 export interface Candidate {
   readonly kind: 'candidate';
   timer: ElectionTimer;
-  /** Its own vote joins once it is durable. */
+  /** Its own vote is added once it is durable. */
   readonly votes: Set<NodeId>;
 }
 
 export interface Leader {
   readonly kind: 'leader';
-  /** The term it was elected in: what its entries are stamped with, whatever else happens. */
+  /** The term that it was elected in. All its entries get this term. */
   readonly term: Term;
-  /** The first entry of its term (§8): what is committed cannot be known before this is. */
+  /** The first entry of its term (§8). The leader does not know the commit index until this entry is committed. */
   readonly noopIndex: LogIndex;
-  /** All other members; and those that were removed, until they have been told so. */
+  /** All other members, plus guests, and removed nodes until they are notified. */
   readonly peers: Map<NodeId, Peer>;
   readonly reads: ReadRounds;
-  /** The voters whose disks were the first to make a majority the last time: see `mayBePutOff`. Empty as long as there was none. */
+  /** The voters that formed the last commit's majority. See `mayBePutOff`. Empty before the first commit. */
   quickest: readonly NodeId[];
-  /** A tick has passed: the next entries go to all followers at once, which shows whose disks are quickest now. */
+  /** Set on each tick. The next entries then go to all followers, which shows whose disks are fastest now. */
   asksAll: boolean;
   ticksSinceHeartbeat: number;
-  /** Under way while not null: no proposals are taken. */
+  /** The transfer in progress, or null. Proposals are refused during a transfer. */
   transfer: Transfer | null;
 }
 
-/** Leadership on its way to another (dissertation §3.10). */
+/** A leadership transfer in progress (dissertation §3.10). */
 export interface Transfer {
-  /** The node that was asked for; null means the first that has the whole log. */
+  /** The requested target. Null means the first voter that has the whole log. */
   readonly wished: NodeId | null;
   target: NodeId;
   elapsedTicks: number;

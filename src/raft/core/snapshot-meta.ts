@@ -1,12 +1,12 @@
 import type { LogIndex, Term } from './ids.ts';
 
-/** A place in the log. */
+/** A position in the log. */
 export interface LogPosition {
   readonly index: LogIndex;
   readonly term: Term;
 }
 
-/** What Raft must know of a snapshot (§7, Figure 12): it stands for all entries up to `index`. */
+/** The metadata of a snapshot (§7, Figure 12). The snapshot replaces all entries up to `index`. */
 export interface SnapshotMeta {
   /** lastIncludedIndex */
   readonly index: LogIndex;

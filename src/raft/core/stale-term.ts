@@ -6,9 +6,9 @@ import { refuseReadIndexRequest } from './reads.ts';
 import type { RaftState } from './state.ts';
 
 /**
- * A message of an earlier term (§5.1). A request is answered with the current term, never with silence: its
- * sender might wait for ever otherwise. Answers from an earlier term, and its leader's request to campaign, are ignored. A pre-vote
- * counts for the term that it names, even if the node that gives it is still in an earlier one.
+ * Handles a message from an earlier term (§5.1). A request always gets a response with the current term, because its sender might otherwise wait
+ * forever. Stale responses and TimeoutNow are ignored. The exception is a pre-vote response, which counts for its `nextTerm` even if its sender is
+ * still in an earlier term.
  */
 export function answerStale(
   state: RaftState,
@@ -30,7 +30,7 @@ export function answerStale(
       });
       return;
     case 'heartbeat':
-      // Rounds are numbered anew by each leader: if the sender leads our term by the time this arrives, it must confirm none.
+      // Do not echo the round. Each term numbers its rounds anew, and the sender may lead our term by the time this arrives.
       state.send(from, { kind: 'heartbeat-response', term, readSeq: 0 });
       return;
     case 'read-index-request':

@@ -18,11 +18,11 @@ const NO_EFFECTS: readonly Effect[] = [];
 interface SuspectedLeader {
   readonly id: NodeId;
   readonly term: Term;
-  /** How many rounds of pre-votes were begun since. */
+  /** The number of pre-vote rounds started since the leader became suspected. */
   rounds: number;
 }
 
-/** A state as it is read from its text. */
+/** The state as parsed from the JSON of `Raft.copy`. */
 export type StateCopy = Omit<ReturnType<RaftState['toJSON']>, 'membership' | 'durability' | 'gate'> & {
   readonly membership: ReturnType<MembershipTracker['toJSON']>;
   readonly durability: ReturnType<Durability['toJSON']>;
@@ -39,9 +39,9 @@ export class RaftState {
   readonly gate = new Gate();
   role: Role;
   commitIndex: LogIndex;
-  /** The newest that is durable here. It covers at least what is no longer in the log. */
+  /** The newest locally durable snapshot. It covers at least the entries dropped from the log. */
   snapshot: SnapshotMeta | null;
-  /** A leader whose process seems to be gone, and its term: it no longer counts as heard, until a leader speaks. */
+  /** The leader whose process seems to be down, and its term. Cleared by the next message from any leader. */
   suspectedLeader: SuspectedLeader | null = null;
 
   #term: Term;
@@ -65,7 +65,7 @@ export class RaftState {
     this.role = newFollower(null, drawElectionTimer(options));
     this.#announced = { role: this.role.kind, term: this.#term, leader: null };
     this.#told = { inForce: this.membership.inForce, committed: this.membershipCommitted };
-    // A restarted node must not use its numbers again: a late answer to an earlier life would vouch for a new read.
+    // Start at a random ID, so that a late response to a request from before a restart cannot confirm a new read.
     this.#nextReadRequest = options.random.below(2 ** 31) * 2 ** 21;
     // A leader's snapshot may have become durable before the term in which it came.
     if (snapshot !== null && snapshot.term > this.#term) this.enterTerm(snapshot.term, null);
@@ -113,7 +113,7 @@ export class RaftState {
     return this.membership.inForce.index <= this.commitIndex;
   }
 
-  /** Enters a later term (§5.1); what was said for the earlier one and still waits for the disk is never said. */
+  /** Enters a later term (§5.1), and discards the earlier term's messages that still wait for the disk. */
   enterTerm(term: Term, votedFor: NodeId | null): void {
     if (term <= this.#term) broken(`cannot enter term ${term} from term ${this.#term}`);
     this.#term = term;
@@ -122,7 +122,7 @@ export class RaftState {
     this.#stageHardState();
   }
 
-  /** Gives the one vote of this term (§5.2). Giving it again to the same candidate is nothing new. */
+  /** Casts this term's only vote (§5.2). Voting again for the same candidate does nothing. */
   voteFor(candidate: NodeId): void {
     if (this.#votedFor === candidate) return;
     if (this.#votedFor !== null) {
@@ -144,7 +144,7 @@ export class RaftState {
     this.durability.stageTruncation(index);
   }
 
-  /** The log goes, and what it told of the members: this snapshot stands for all of it (Figure 13, steps 7 and 8). */
+  /** Replaces the whole log, including its memberships, with this snapshot (Figure 13, steps 7 and 8). */
   resetTo(snapshot: SnapshotMeta): void {
     const { index, term, clusterTimeMs } = snapshot;
     if (index <= this.commitIndex)
@@ -173,7 +173,7 @@ export class RaftState {
     else this.gate.withhold(ticket, to, message);
   }
 
-  /** Lets out what no longer waits for the disk. */
+  /** Sends the withheld messages whose writes are now confirmed. */
   sendReleased(): void {
     for (const { to, message } of this.gate.release(this.durability)) {
       const stillTrue = this.#asOfNow(to, message);
@@ -181,7 +181,7 @@ export class RaftState {
     }
   }
 
-  /** Tells the driver of a change of role, term or leader, if there is one. */
+  /** Emits `role-changed` if the role, term or leader has changed. */
   announce(reason: RoleChangeReason): void {
     const role = this.role.kind;
     const { term, leader } = this;
@@ -191,7 +191,7 @@ export class RaftState {
     this.emit({ kind: 'role-changed', role, term, leader, reason });
   }
 
-  /** Tells the driver of a change of the membership in force, if there is one. */
+  /** Emits `membership-changed` if the current membership or its commit status has changed. */
   announceMembership(): void {
     const { membershipCommitted: committed } = this;
     const { inForce } = this.membership;
@@ -200,13 +200,13 @@ export class RaftState {
     this.emit({ kind: 'membership-changed', membership: { members: inForce.members }, committed });
   }
 
-  /** A number for a ReadIndexRequest: used once. */
+  /** Returns a new, unique ID for a ReadIndexRequest. */
   takeReadRequestNumber(): number {
     this.#nextReadRequest += 1;
     return this.#nextReadRequest;
   }
 
-  /** What this step asks of the world. The disk first: it takes longest, and nothing else here waits for it. */
+  /** Returns and clears this step's effects. `persist` comes first, because it takes longest and no other effect waits for it. */
   takeEffects(): readonly Effect[] {
     const persist = this.durability.takeStaged();
     const effects = this.#effects;
@@ -216,11 +216,11 @@ export class RaftState {
     return effects;
   }
 
-  /** What is to be said instead of a message that waited for the disk; null: nothing. */
+  /** Updates a message that waited for the disk to the current state. Returns null if it should be dropped. */
   #asOfNow(to: NodeId, message: Message): Message | null {
     if (message.kind === 'request-vote') return this.role.kind === 'candidate' ? message : null;
     if (message.kind !== 'pre-vote-response' || !holdsOnToLeader(this, to)) return message;
-    // It was promised before the leader was heard: said now, it would help to unseat it (dissertation §4.2.3).
+    // A leader has appeared since the pre-vote was granted. Sending the grant now would help to unseat it (dissertation §4.2.3).
     return { ...message, granted: false };
   }
 

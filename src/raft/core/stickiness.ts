@@ -2,9 +2,9 @@ import type { NodeId } from './ids.ts';
 import type { RaftState } from './state.ts';
 
 /**
- * Whether this node holds on to a living leader and so refuses to unseat it (dissertation §4.2.3): it heard one
- * within the shortest election timeout, or leads itself and so has heard a majority. Not against that leader itself:
- * if it campaigns, it has given up its office; and not for one whose process seems to be gone.
+ * Leader stickiness (dissertation §4.2.3): whether this node refuses to unseat a live leader. That is so if it leads itself, or had a message from
+ * its leader within the shortest election timeout. It does not apply if the leader itself campaigns, and so has stepped down, or is suspected to be
+ * down.
  */
 export function holdsOnToLeader(state: RaftState, campaigner: NodeId): boolean {
   const { role } = state;

@@ -7,7 +7,7 @@ export interface TimerView {
   readonly timeoutTicks: number;
 }
 
-/** For those who watch. Pure. */
+/** Returns the current timer, for monitoring. Pure. */
 export function timerOf({ role, options }: Pick<RaftState, 'role' | 'options'>): TimerView {
   if (role.kind === 'leader')
     return { elapsedTicks: role.ticksSinceHeartbeat, timeoutTicks: options.heartbeatTicks };
@@ -16,14 +16,14 @@ export function timerOf({ role, options }: Pick<RaftState, 'role' | 'options'>):
 }
 
 /**
- * In how many ticks this server may have something to do; at least 1. With all ticks before that one it only counts, so a driver may sleep meanwhile, and hand them in
- * late and together. Every input may change the answer.
+ * Returns the number of ticks, at least 1, until this server may have work to do. Earlier ticks only advance counters, so a driver may sleep and then
+ * deliver them together. Every input may change the result.
  */
 export function ticksUntilDue(state: RaftState): number {
   const { role, options, durability } = state;
   const { electionTicks, heartbeatTicks } = options;
   if (role.kind !== 'leader') {
-    // In the order in which they were asked.
+    // The map is in request order, so the first read is the oldest.
     const [oldest] = role.kind === 'follower' ? role.reads.values() : [];
     const readTicks = oldest === undefined ? Infinity : electionTicks - oldest.waitedTicks;
     return Math.max(1, Math.min(role.timer.timeoutTicks - role.timer.elapsedTicks, readTicks));

@@ -3,9 +3,9 @@ import type { Peer } from './progress.ts';
 import type { Leader } from './role.ts';
 import type { RaftState } from './state.ts';
 
-/** Hands leadership over (dissertation §3.10): no more proposals, bring the target up to date, tell it to campaign. */
+/** Leadership transfer (dissertation §3.10): refuse proposals, bring the target up to date, then send it TimeoutNow. */
 
-/** The driver asks for it. Nothing happens if this node does not lead, or if the named node is not another voter. */
+/** Starts a transfer. Does nothing if this node does not lead, or if `to` is not another voter. */
 export function startTransfer(state: RaftState, to: NodeId | null): void {
   const { role } = state;
   if (role.kind !== 'leader' || isUnderWay(role, to)) return;
@@ -15,7 +15,7 @@ export function startTransfer(state: RaftState, to: NodeId | null): void {
   continueTransfer(state, role);
 }
 
-/** Tells the target to campaign once it has the whole log. If no node was named, the target is the first that has it. There is never a second one. */
+/** Sends TimeoutNow once the target has the whole log. If no node was named, the target is the first that has it, and does not change after that. */
 export function continueTransfer(state: RaftState, role: Leader): void {
   const { transfer } = role;
   if (transfer === null) return;
@@ -26,21 +26,21 @@ export function continueTransfer(state: RaftState, role: Leader): void {
   state.send(transfer.target, { kind: 'timeout-now', term: role.term });
 }
 
-/** Gives up after an election timeout: the target or the message may be lost, and proposals must be taken again. */
+/** Aborts the transfer after an election timeout, so that proposals are accepted again. The target may be down, or the message lost. */
 export function tickTransfer(state: RaftState, role: Leader): void {
   if (role.transfer === null) return;
   role.transfer.elapsedTicks += 1;
   if (role.transfer.elapsedTicks >= state.options.electionTicks) role.transfer = null;
 }
 
-/** A request that names no node is met by any transfer under way. */
+/** Any transfer in progress satisfies a request that names no node. */
 function isUnderWay({ transfer }: Leader, to: NodeId | null): boolean {
   return transfer !== null && (to === null || to === transfer.wished);
 }
 
 const couldLead = ({ membership }: RaftState, id: NodeId): boolean => membership.otherVoters.includes(id);
 
-/** Of those that could lead and are still heard, the one with the longest log; of several such, the one heard last. */
+/** Returns the reachable voter with the highest `matchIndex`. The most recent response breaks ties. */
 export function furthestAhead(state: RaftState, role: Leader): Peer | undefined {
   const heard = [...role.peers.values()].filter(
     (peer) => peer.ticksSinceHeard < state.options.electionTicks && couldLead(state, peer.id),

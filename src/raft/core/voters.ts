@@ -9,8 +9,8 @@ export function isElectedBy({ membership: { inForce } }: RaftState, votes: Reado
 }
 
 /**
- * Whether this node campaigns: a voter. One that the latest membership leaves out may still be needed until that is
- * committed, because no other node has the entry yet (dissertation §4.2.2, Figure 4.6).
+ * Whether this node may campaign. Voters may. So may a voter whose removal is not committed yet, because it may be the only node that has that entry
+ * (dissertation §4.2.2, Figure 4.6).
  */
 export function mayCampaign({ membership, membershipCommitted, id }: RaftState): boolean {
   return (
@@ -18,7 +18,7 @@ export function mayCampaign({ membership, membershipCommitted, id }: RaftState):
   );
 }
 
-/** How many of these voters were heard within an election timeout. The leader hears itself. */
+/** Counts the voters that have responded within an election timeout. The leader itself always counts. */
 export function countHeard(state: RaftState, role: Leader, voters: readonly NodeId[]): number {
   const isHeard = (voter: NodeId): boolean => {
     const silentTicks = voter === state.id ? 0 : role.peers.get(voter)?.ticksSinceHeard;

@@ -39,7 +39,7 @@ export class Monitor {
     snapshotsInstalled: 0,
     snapshotsFailed: 0,
   };
-  /** The last warning of each code, which is not repeated. */
+  /** The last warning of each code, to suppress repeats. */
   readonly #warned = new Map<ReplicaWarning['code'], string>();
   #leader: string | null = null;
   #ledTerm = 0;
@@ -53,7 +53,7 @@ export class Monitor {
     return { ...this.#counters };
   }
 
-  /** The replica has stopped. A snapshot that this interrupts is no reason for a warning. */
+  /** Suppresses warnings after the replica has stopped, such as for a snapshot that the stop interrupts. */
   end(): void {
     this.#hasEnded = true;
   }
