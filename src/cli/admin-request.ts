@@ -7,7 +7,7 @@ import type { AdminReply } from '../transport/http/admin-answers.ts';
 import { type ClusterOptions, askCluster } from './ask-cluster.ts';
 import { operatorWays } from './credentials.ts';
 
-/** Something that only a node can do, as HTTP puts it. */
+/** An HTTP request to a node's admin API. */
 export interface AdminRequest {
   readonly method: 'POST' | 'DELETE';
   /** `/members` */
@@ -15,26 +15,26 @@ export interface AdminRequest {
   readonly body?: Readonly<Record<string, unknown>>;
 }
 
-/** The leader may change while it is looked for; a circle ends here. */
+/** Limits redirects, which can loop while the leader changes. */
 const MAX_HOPS = 4;
-/** Longer than a node takes to say that it does not know. */
+/** Longer than a node takes to report an unknown outcome. */
 const TIMEOUT_MS = 10_000;
 
-/** Where to begin: the leader if it is known, else any node that answers. `host:port`, or null if none does. */
+/** Returns the `host:port` of the leader, or else of any node that responded; null if none did. */
 export function whomToAsk(answers: readonly NodeAnswer[], members: readonly MemberStatus[]): string | null {
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
   const node = up.find(({ role }) => role === 'leader') ?? up[0];
   return members.find(({ id }) => id === node?.node)?.http ?? null;
 }
 
-/** Longer than an election, if enough nodes are there for one. */
+/** Longer than an election takes when a majority is up. */
 const ELECTION_WITHIN_MS = 3_000;
 const RETRY_AFTER_MS = 100;
 
 /**
- * Brings a wish to the node at this address, and from there to the leader. Waits for the end of an election.
- * @param ways how to connect: see `operatorWays`.
- * @throws {CliError} if a node cannot be reached; whether anything was done is said in its sentence.
+ * Sends an admin request to the node at this address, and follows redirects to the leader. Retries during an election.
+ * @param ways the credentials to connect with; see `operatorWays`.
+ * @throws {CliError} if a node cannot be reached. The message states whether the request may have taken effect.
  */
 export async function administer(
   http: string,
@@ -62,14 +62,14 @@ async function askLeader(
       reply = await send(reply.http, request, ways);
     } catch (error) {
       if (isLast || !(error instanceof CliError && isUnsent(error.cause))) throw error;
-      // The leader has just died, and the others do not know yet.
+      // The leader has just died, and the other nodes have not noticed yet.
       return { code: 'no-leader', message: error.message };
     }
   }
   return reply;
 }
 
-/** Only a request that never left is certainly not carried out. */
+/** Only a request that was never sent is certain to have had no effect. */
 const isUnsent = (error: unknown): boolean => error instanceof RequestError && !error.wasSent;
 
 async function send(
@@ -85,12 +85,12 @@ async function send(
     throw new CliError(`${at} ${reasonOf(error)}; ${done}.`, { cause: error });
   }
   try {
-    // An export has what people wrote, to the letter; what is printed is the message.
+    // Only the printed message is sanitized. Exported data must keep users' text exactly.
     const { code, message } = reply.json() as AdminReply;
     if (typeof code === 'string' && typeof message === 'string')
       return { ...(reply.exactJson() as AdminReply), message };
   } catch {
-    // Said below: it is no answer of ours.
+    // Not a Conclave response. It is reported below.
   }
   throw new CliError(
     `unexpected response from ${at} (status ${reply.status}). Check that it is a Conclave node of this version.`,
@@ -98,9 +98,9 @@ async function send(
 }
 
 /**
- * Finds the cluster, asks it for something, and prints what came of it.
- * @param advice what to type after a refusal, a line each.
- * @returns the exit code: 0 if it was done, else 1.
+ * Finds the cluster, sends it an admin request, and prints the result.
+ * @param advice returns lines that suggest what to do after a refusal.
+ * @returns the exit code: 0 on success, else 1.
  */
 export async function runRequest(
   options: ClusterOptions,
@@ -120,7 +120,7 @@ export async function runRequest(
   return EXIT.failed;
 }
 
-/** Why there is no node to ask, as a part of a sentence. */
+/** Returns a clause that explains why no node can take a request. */
 export function whyNone(answers: readonly NodeAnswer[]): string {
   const why = answers.flatMap((answer) => (answer.kind === 'down' ? [`${answer.node}: ${answer.why}`] : []));
   return why.length === answers.length

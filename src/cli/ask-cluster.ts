@@ -13,31 +13,31 @@ import { namedKey, readerWays } from './credentials.ts';
 export interface ClusterOptions {
   readonly config?: string;
   readonly ask?: string;
-  /** Where the nodes of this machine store data, if the configuration does not say it. */
+  /** The data folder of the local nodes, if it differs from the configuration. */
   readonly data?: string;
-  /** Takes an error in the configuration file, instead of a warning being printed. */
+  /** Called with an error in the configuration file. By default, a warning is printed. */
   readonly onFault?: (fault: ConfigError) => void;
 }
 
-/** What all nodes said: those of the configuration, and those that the cluster itself names. */
+/** The status of all nodes, both the configured ones and those that the cluster lists. */
 export interface ClusterAnswers {
   readonly answers: readonly NodeAnswer[];
-  /** Who belongs to the cluster; empty if no node that answered knows. */
+  /** The cluster's members; empty if no responding node lists any. */
   readonly members: readonly MemberStatus[];
-  /** How they were asked: for whatever else is to be read from them. */
+  /** The credentials that were used, for further requests. */
   readonly ways: readonly Way[];
 }
 
-/** Where a node is asked. */
+/** A node and its HTTP address. */
 export interface Place {
   readonly id: NodeId;
   readonly http: Address;
 }
 
 /**
- * Asks every node. The configuration is only where the asking begins: who else belongs to the cluster is learned from it. Nodes of the
- * configuration that do not belong to it any more are left out, unless they still run.
- * @throws {CliError} if `ask` is not an address, or no node answers there.
+ * Fetches the status of every node. It starts from the configuration, and discovers other members from the responses. Configured nodes that are no
+ * longer members are left out, unless they still run.
+ * @throws {CliError} if `ask` is not an address, or no node responds there.
  */
 export async function askCluster(
   options: ClusterOptions,
@@ -46,7 +46,7 @@ export async function askCluster(
   if (options.ask === undefined) return askFrom(await known(options, ways), ways);
   const found = await placeAt(options.ask, ways);
   const { answers, members } = await askFrom([found.place], found.ways);
-  // The order of the log: that of the asking says nothing.
+  // Use the order of the members in the log, because the order of discovery is arbitrary.
   return {
     answers: answers.toSorted((a, b) => placeOf(a, members) - placeOf(b, members)),
     members,
@@ -55,8 +55,8 @@ export async function askCluster(
 }
 
 /**
- * The same, beginning with these nodes. Nodes that an answer names are asked too. A node that does not answer at its configured address is asked at the address
- * that the cluster knows. Never fails.
+ * Fetches the status of these nodes, and of every member that their responses list. A node that does not respond at its configured address is retried
+ * at the address that the cluster has for it. Never fails.
  */
 export async function askFrom(
   begin: readonly Place[],
@@ -87,7 +87,7 @@ const isAmong = (id: string, answers: readonly NodeAnswer[]): boolean =>
 const isUp = (id: string, answers: readonly NodeAnswer[]): boolean =>
   answers.some(({ node, kind }) => node === id && kind === 'up');
 
-/** A later answer of a node takes the place of its earlier one. */
+/** Merges two lists of responses. A node's later response replaces its earlier one. */
 function withAnswers(earlier: readonly NodeAnswer[], later: readonly NodeAnswer[]): readonly NodeAnswer[] {
   const answers = new Map([...earlier, ...later].map((answer) => [answer.node, answer]));
   return [...answers.values()];
@@ -109,7 +109,7 @@ function belongs(answer: NodeAnswer, members: readonly MemberStatus[]): boolean 
   return answer.kind === 'up' || members.length === 0 || members.some(({ id }) => id === answer.node);
 }
 
-/** An operator with a key needs no configuration: the key says where the nodes are. */
+/** Returns the nodes to start from. An operator key lists node addresses, so no configuration is needed with one. */
 async function known(
   { config, onFault = warnOf }: ClusterOptions,
   ways: readonly Way[],
@@ -129,7 +129,7 @@ async function known(
   );
 }
 
-/** A cluster that does not take the key may be another one than the configuration's. It is asked without the key, and the operator is warned. */
+/** Resolves `--ask`. A node that rejects the key may belong to another cluster, so it is queried without the key, with a warning. */
 async function placeAt(
   text: string,
   ways: readonly Way[],
@@ -142,7 +142,7 @@ async function placeAt(
   return { place, ways: PLAIN };
 }
 
-/** The node at this address, or why there is none. */
+/** Identifies the node at this address, or returns why that failed. */
 async function placeOrWhy(text: string, ways: readonly Way[]): Promise<Place | NoAnswer> {
   const http = parseAddress(text);
   if (http === undefined) return { why: addressRule(text, 'such as 127.0.0.1:8001') };

@@ -7,16 +7,16 @@ import type { MemberStatus, NodeStatus } from '../transport/http/node-status.ts'
 import { PLAIN, giveProof, nameOfWay, waysTo, type SharedKey, type Way } from '../keys/cluster-keys.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 
-/** What became of asking a node for its status. */
+/** The result of a status request to a node. */
 export type NodeAnswer =
   | { readonly kind: 'up'; readonly node: NodeId; readonly status: NodeStatus }
   | ({ readonly kind: 'down'; readonly node: NodeId } & NoAnswer);
 
-/** Why nothing came back. */
+/** Why a request got no response. */
 export interface NoAnswer {
   /** The end of a sentence that begins with the node's name. */
   readonly why: string;
-  /** Something listens there that has not proved that it belongs to the cluster, so nothing was asked. */
+  /** The server failed to prove that it belongs to the cluster, so the request was not sent. */
   readonly isUnproved?: true;
 }
 
@@ -24,12 +24,12 @@ const TIMEOUT_MS = 1_000;
 const SILENT = 'does not answer';
 const OK = 200;
 
-/** What version 0.1.0 does not say of itself, as it is: a cluster is upgraded node by node, and looked at meanwhile. */
+/** Defaults for the status fields that version 0.1.0 lacks. Such nodes are still queried during a rolling upgrade. */
 const SAID_LATER: Partial<NodeStatus> = { time: '', wrongClocks: [], unreached: [], folderGone: false };
 
 /**
- * Asks one node. Never fails: a node that does not answer is an answer too.
- * @param ways how to connect: see `readerWays`.
+ * Fetches one node's status. Never fails, and reports a node that does not respond as down.
+ * @param ways the credentials to connect with; see `readerWays`.
  */
 export async function askNode(
   node: NodeId,
@@ -44,15 +44,15 @@ export async function askNode(
   return { kind: 'up', node, status: answer.status };
 }
 
-/** Whether a node ran out of time. Unlike one whose port is closed, it may be running. */
+/** Whether the request timed out. Unlike a node whose port is closed, such a node may be running. */
 export const isSilent = (answer: NodeAnswer): boolean =>
   answer.kind === 'down' && answer.why.endsWith(SILENT);
 
-/** What became of asking an address; `status` is null if it is no node that listens there. */
+/** The result of a status request to an address. `status` is null if the server is not a Conclave node. */
 type AddressAnswer =
   { readonly kind: 'answered'; readonly status: NodeStatus | null } | ({ readonly kind: 'down' } & NoAnswer);
 
-/** Asks the server at this address. Never fails. */
+/** Fetches the status from this address. Never fails. */
 export async function askAddress(http: Address, ways: readonly Way[] = PLAIN): Promise<AddressAnswer> {
   const at = atOf(http);
   try {
@@ -69,7 +69,7 @@ export async function askAddress(http: Address, ways: readonly Way[] = PLAIN): P
   }
 }
 
-/** Whether the node at this address calls itself ready. */
+/** Whether the node at this address reports that it is ready. */
 export async function askReady(http: Address): Promise<boolean> {
   try {
     const { status } = await askHttp(atOf(http), '/readyz', { timeoutMs: TIMEOUT_MS });
@@ -83,12 +83,12 @@ function atOf(http: Address): string {
   return formatAddress(dialAddress(http));
 }
 
-/** Why a request came to nothing, as the end of a sentence that begins with the address. */
+/** Returns why a request failed, as the end of a sentence that begins with the address. */
 export function reasonOf(error: unknown): string {
   return error instanceof RequestError ? error.message : 'cannot be queried';
 }
 
-/** Who belongs to the cluster, from the node that knows best: the leader, else the one that is furthest. Empty if no node knows. Pure. */
+/** Returns the members as listed by the most up-to-date node: the leader, or else the one that is furthest ahead. Empty if no node lists any. Pure. */
 export function membersOf(answers: readonly NodeAnswer[]): readonly MemberStatus[] {
   const best = answers
     .flatMap((answer) => (answer.kind === 'up' && answer.status.members.length > 0 ? [answer.status] : []))
@@ -109,22 +109,22 @@ interface HttpRequest {
   readonly method?: 'GET' | 'POST' | 'DELETE';
   readonly body?: Readonly<Record<string, unknown>>;
   readonly timeoutMs: number;
-  /** An answer that is longer is broken off. */
+  /** A longer response is aborted. */
   readonly mostBytes?: number;
   /**
    * Opens the stream that receives the body of a reply with status 200. Only a silence of `timeoutMs` ends that transfer.
    * It is called when the reply arrives, because `pipeline` throws from Node 24 on if its destination has already failed.
    */
   readonly into?: () => Writable;
-  /** How to connect, in the order in which it is tried; plainly unless given. The next is tried only if the node has not proved itself by this one. */
+  /** The credentials to try, in order; none by default. The next is tried only if the node fails to authenticate with the current one. */
   readonly ways?: readonly Way[];
-  /** Keeps its connections for further requests; each has one of its own unless given. */
+  /** A pool for reusing connections. By default, each request opens its own. */
   readonly keep?: KeptConnections;
 }
 
-/** Connections for many requests: each costs both ends some milliseconds until the node has proved itself. */
+/** A pool of keep-alive connections. It saves the authentication handshake, which costs both ends some milliseconds. */
 export class KeptConnections {
-  /** By how they are made. */
+  /** One agent per credential. */
   readonly #agents = new Map<string, Agent>();
 
   agentFor(way: Way, timeoutMs: number): Agent {
@@ -143,25 +143,25 @@ export class KeptConnections {
 
 export interface HttpReply {
   readonly status: number;
-  /** With nothing in its texts that a terminal would obey. @throws {RequestError} if it is no JSON. */
+  /** Parses the body, and makes terminal control characters in its strings harmless. @throws {RequestError} if it is not JSON. */
   json(): unknown;
-  /** The same with its texts as they are, to be stored. */
+  /** Parses the body with its strings unchanged, for data that is stored and not printed. */
   exactJson(): unknown;
 }
 
-/** The key by which each address has proved itself last: it is tried first. */
+/** The key that last worked for each address. It is tried first. */
 const proved = new Map<string, string>();
 
-/** Of an answer that is kept in memory. The longest is the list of all files. */
+/** The size limit for a response that is buffered in memory. The largest one is the list of all files. */
 const MAX_BYTES = 64 * 2 ** 20;
 
-/** How often it is looked whether an answer has come, until it is given up. */
+/** The number of timer ticks that make up a request's timeout. */
 const LOOKS = 10;
 
-/** A request that came to nothing. */
+/** A failed HTTP request to a node. */
 export class RequestError extends Error {
   readonly code = 'REQUEST';
-  /** Who was asked: `host:port`. */
+  /** The node's `host:port`. */
   at = '';
   /** Whether the server may have read it. */
   readonly wasSent: boolean;
@@ -174,12 +174,12 @@ export class RequestError extends Error {
   }
 }
 
-/** The node has not proved that it holds the key, so it was told nothing. */
+/** The node failed to prove that it holds the key, so the request was not sent. */
 class UnprovedError extends RequestError {}
 
 /**
- * Asks the node at `host:port`. Not by `fetch`, which refuses the ports that web browsers refuse (6669 is one), and does not say
- * whether a request that failed had been sent.
+ * Sends an HTTP request to the node at `host:port`. It avoids `fetch`, which refuses the ports that browsers block (such as 6669), and does not
+ * report whether a failed request was sent.
  * @throws {RequestError}
  */
 export async function askHttp(at: string, path: string, asked: HttpRequest): Promise<HttpReply> {
@@ -208,7 +208,7 @@ function ask(at: string, path: string, asked: HttpRequest, way: Way): Promise<Ht
         : way.kind === 'plain'
           ? { agent: false }
           : { createConnection: provingBy(way.key, timeoutMs) };
-    // The path is passed on its own: in a URL `..` would mean the folder above, but here it is an account's name.
+    // The path is passed separately, because a URL would resolve `..`, which can be an account's name here.
     const sent = request(`http://${at}`, { path, method, ...connecting }, (reply) => {
       if (asked.into !== undefined && reply.statusCode === 200) {
         clearInterval(timer);
@@ -230,21 +230,21 @@ function ask(at: string, path: string, asked: HttpRequest, way: Way): Promise<Ht
           resolve(replyOf(reply.statusCode ?? 0, Buffer.concat(parts).toString()));
         });
     });
-    // In looks, not by one timer: if this process itself stood still, that is no silence of the other.
+    // Count ticks instead of using one timer, so that a pause of this process does not count against the node.
     const timer = setInterval(() => {
       looks += 1;
       if (looks === LOOKS) sent.destroy(new Error('timed out'));
     }, timeoutMs / LOOKS);
-    // The node is at work, and says so.
+    // A 1xx response means that the node is still working.
     sent.on('information', () => (looks = 0));
     sent.on('error', fail).on('socket', (socket) => {
-      // One that is proved was connected before.
+      // An authenticated socket is already connected.
       if (socket.connecting) socket.once('connect', () => (wasSent = true));
       else wasSent = true;
     });
     const text = body === undefined ? '' : JSON.stringify(body);
     if (body !== undefined) sent.setHeader('content-type', 'application/json');
-    // Said for DELETE, too, of which Node supposes that it has no body.
+    // Set the length explicitly, because Node.js assumes that a DELETE has no body.
     sent.setHeader('content-length', Buffer.byteLength(text)).end(text);
 
     function fail(error: Error): void {
@@ -256,7 +256,7 @@ function ask(at: string, path: string, asked: HttpRequest, way: Way): Promise<Ht
   });
 }
 
-/** Connects, and has the node prove that it holds the key before it is told anything. */
+/** Returns a connection factory that makes the node prove that it holds the key before any request is sent. */
 function provingBy(key: SharedKey, timeoutMs: number): NonNullable<RequestOptions['createConnection']> {
   return ({ host, port }, done) => {
     const socket = connect({ host: host ?? '', port: Number(port) });
@@ -303,14 +303,14 @@ function replyOf(status: number, text: string): HttpReply {
     try {
       return harmless(value);
     } catch (error) {
-      // Nobody nests as deep as that but to do harm.
+      // Only malicious JSON is nested deeply enough to overflow the stack.
       throw new RequestError('sent JSON that is not a Conclave response', true, { cause: error });
     }
   };
   return { status, exactJson, json };
 }
 
-/** Whoever listens there may not be a node at all. Newlines stay: some answers have several lines. */
+/** Makes control characters in all strings visible, because the server may not be a node at all. Newlines are kept for multi-line messages. */
 function harmless(value: unknown): unknown {
   if (typeof value === 'string') return value.split('\n').map(visibleText).join('\n');
   if (Array.isArray(value)) return value.map(harmless);

@@ -21,11 +21,11 @@ export interface BackupOptions extends ClusterOptions {
   readonly verify?: boolean;
 }
 
-/** For the first byte, and then for each silence: a node of a large chat writes its snapshot first. */
+/** The timeout for the first byte and for each later pause. It is long, because the node first writes a snapshot. */
 const TIMEOUT_MS = 120_000;
 
 /**
- * `conclave backup FILE`: saves the whole chat as it is now. The file takes its name when it is complete and has been verified.
+ * `conclave backup FILE`: saves the whole chat. The file gets its final name only once it is complete and verified.
  * @throws {CliError} if nothing was saved.
  */
 export async function backupCommand(file: string, options: BackupOptions): Promise<number> {
@@ -57,14 +57,14 @@ export async function backupCommand(file: string, options: BackupOptions): Promi
 }
 
 /**
- * What was saved from the node at this address, or why nothing was, as a sentence.
- * @throws {CliError} if no other node could help: the file itself cannot be written.
+ * Downloads a backup from the node at this address. Returns the saved snapshot, or an error message.
+ * @throws {CliError} if the local file cannot be written, because another node would not help.
  */
 async function saveFrom(at: string, file: string, ways: readonly Way[]): Promise<StoredSnapshot | string> {
   const part = `${file}.part`;
   const problems: NodeJS.ErrnoException[] = [];
   try {
-    // Only its owner may read it: it holds everything that people wrote.
+    // Only the owner may read the file, because it holds everything that people wrote.
     const into = (): Writable =>
       createWriteStream(part, { mode: 0o600 }).on('error', (error) => problems.push(error));
     const reply = await askHttp(at, '/backup', { timeoutMs: TIMEOUT_MS, ways, into });
@@ -88,7 +88,7 @@ function discard(part: string): void {
   try {
     rmSync(part, { force: true });
   } catch {
-    // What could not be written here is something else, and stays.
+    // The path is not a file that this command wrote, so leave it.
   }
 }
 
@@ -104,7 +104,7 @@ async function verify(file: string): Promise<number> {
   return EXIT.ok;
 }
 
-/** An earlier backup makes way for a newer one, and nothing else does. */
+/** Refuses to overwrite any file except an earlier backup. */
 async function refuseOtherFile(file: string): Promise<void> {
   if (!existsSync(dirname(resolve(file))))
     throw new CliError(`the folder ${dirname(resolve(file))} does not exist. Create it first.`);
@@ -112,7 +112,7 @@ async function refuseOtherFile(file: string): Promise<void> {
   throw new CliError(`${file} already exists and is not a backup. Choose another file name.`);
 }
 
-/** All nodes that may have the whole chat, the best first. */
+/** Returns the addresses of the nodes that can provide a backup, best first. */
 async function whereToAsk(options: ClusterOptions, ways: readonly Way[]): Promise<readonly string[]> {
   const { answers, members } = await askCluster(options, ways);
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
@@ -129,7 +129,7 @@ async function whereToAsk(options: ClusterOptions, ways: readonly Way[]): Promis
   );
 }
 
-/** A node writes a snapshot first, so it needs a disk with room. The leader has enough to do. */
+/** Ranks a node as a backup source; lower is better. It needs disk space for the snapshot, and the leader is already busy. */
 function hindranceOf({ diskFull, folderGone, role }: NodeStatus): number {
   return (diskFull || folderGone ? 2 : 0) + (role === 'leader' ? 1 : 0);
 }
@@ -141,12 +141,12 @@ function messageIn(answer: unknown): string {
 
 const FILE_TIMEOUT_MS = 60_000;
 
-/** The files of a backup lie in a folder beside it, each under its ID. */
+/** Returns the folder next to a backup that holds its uploaded files, named by ID. */
 export const backupFilesFolder = (backup: string): string => `${backup}.files`;
 
 /**
- * Saves the files of the chat beside its backup. What an earlier backup in the same place has is not fetched again, and takes no room twice. Files that are gone from the chat
- * are removed from the folder.
+ * Saves the chat's uploaded files next to its backup. Files that an earlier backup in the same folder has are reused, and not downloaded or stored
+ * twice. Files that are no longer in the chat are removed from the folder.
  */
 export async function backupFiles(
   at: string,
@@ -175,13 +175,16 @@ export async function backupFiles(
   return { brought: files.length - missing.length, missing, problem: null, bytes };
 }
 
-/** @throws {CliError} Nothing was removed then: an earlier backup keeps its files. */
+/**
+ * Fetches the list of uploaded files.
+ * @throws {CliError} on failure, before anything is removed, so an earlier backup keeps its files.
+ */
 async function listFrom(at: string, ways: readonly Way[]): Promise<readonly NamedFile[]> {
   let why: string;
   try {
     const reply = await askHttp(at, '/files', { timeoutMs: FILE_TIMEOUT_MS, ways });
     if (reply.status === 200) return reply.exactJson() as readonly NamedFile[];
-    // An earlier release knows no files.
+    // Older versions have no file uploads.
     if (reply.status === 404) return [];
     why = `answered ${reply.status}`;
   } catch (error) {
@@ -191,7 +194,7 @@ async function listFrom(at: string, ways: readonly Way[]): Promise<readonly Name
   throw new CliError(`the messages were saved, but their files were not: ${at} ${why}. Try again.`);
 }
 
-/** The folders of other backups in the same place. */
+/** Returns the files folders of other backups in the same folder. */
 async function siblings(folder: string): Promise<readonly string[]> {
   const place = dirname(folder);
   const names = await readdir(place);
@@ -230,11 +233,11 @@ async function checksumOf(file: string): Promise<string> {
   return hash.digest('hex');
 }
 
-/** What to tell of them, a line each; none if there are no files. */
+/** Returns lines that report the included and missing files; none if there are no files. */
 export function filesInWords({ brought, missing, problem }: BroughtFiles): readonly string[] {
   const found = brought === 0 ? [] : [`It includes ${brought} ${brought === 1 ? 'file' : 'files'}.`];
   if (missing.length === 0) return found;
-  // People have named them.
+  // File names are user input.
   const names = missing.slice(0, 5).map(visibleText).join(', ');
   const others = missing.length > 5 ? ` and ${missing.length - 5} more` : '';
   return [

@@ -20,12 +20,12 @@ export interface BenchOptions {
 
 const TEXT_LENGTH = 100;
 const WARM_MS = 1_000;
-/** Messages that are kept for one account of the load, when no recipient is online: well below what a cluster allows unless told otherwise. */
+/** The number of offline recipients. It spreads the messages, so that each mailbox stays well below the default limit. */
 const MAILBOXES = 256;
 
 /**
- * `conclave bench`: puts a load on a running cluster, and prints how much was acknowledged and how long it took. Leaves
- * the accounts of the load, and the messages that were kept for them, behind.
+ * `conclave bench`: puts load on a running cluster, and prints throughput and latency. The benchmark's accounts and their stored messages stay in the
+ * cluster.
  * @returns the exit code: 0 if everything was acknowledged, else 1.
  */
 export async function benchCommand(options: BenchOptions): Promise<number> {
@@ -82,17 +82,17 @@ interface LoadPlan {
   /** Messages that are outstanding at any time, over all connections. */
   readonly inFlight: number;
   readonly connections: number;
-  /** Not measured. */
+  /** The warm-up time, which is not measured. */
   readonly warmMs: number;
   readonly runMs: number;
-  /** How long what is open at the end may take; 10 s unless given. */
+  /** How long to wait at the end for outstanding messages; 10 s by default. */
   readonly settleMs?: number;
-  /** Opens the connection of this place, from 0. */
+  /** Opens the connection with this index, counted from 0. */
   readonly open: (place: number) => Promise<Talk>;
-  /** The measured time begins, and ends. */
+  /** Called when the measurement begins. `onEnd` is called when it ends. */
   readonly onBegin?: () => void;
   readonly onEnd?: () => void;
-  /** Waits for the warm-up, then for the measured time; by the clock unless given. */
+  /** Waits for the warm-up, and then for the measurement. The default is a real sleep. */
   readonly wait?: (ms: number) => Promise<void>;
 }
 
@@ -108,16 +108,16 @@ export interface LoadResult {
   readonly inFlight: number;
   readonly connections: number;
   readonly seconds: number;
-  /** Acknowledged in the measured time, a second. */
+  /** Messages acknowledged per second during the measurement. */
   readonly rate: number;
-  /** From sending to the acknowledgement, in milliseconds, of what was acknowledged in the measured time. */
+  /** The latency from send to acknowledgement during the measurement, in milliseconds. */
   readonly acknowledged: Quantiles;
-  /** From sending to the arrival at the recipient's connection; null if no recipient is online. */
+  /** The latency from send to arrival at the recipient's connection; null if no recipient is online. */
   readonly pushed: Quantiles | null;
   readonly refused: number;
-  /** In all, before and after the measured time included: what the cluster must hold. */
+  /** All acknowledged messages, including those outside the measurement. The cluster must hold all of them. */
   readonly acknowledgedInAll: number;
-  /** Sent, and never answered: they may be stored or not. */
+  /** Messages that got no reply. They may or may not be stored. */
   readonly unanswered: number;
 }
 
@@ -161,7 +161,7 @@ export async function runClosedLoop(plan: LoadPlan): Promise<LoadResult> {
   }
 }
 
-/** What happened in the measured time. */
+/** Collects the counts and latencies of a run. */
 class ClosedLoop {
   readonly acknowledged = new Latencies();
   readonly pushed = new Latencies();
@@ -211,7 +211,7 @@ function quantilesOf(latencies: Latencies): Quantiles {
 
 const FIRST_CAPACITY = 65_536;
 
-/** Times of operations in milliseconds, all of them kept: quantiles are exact. */
+/** Latencies in milliseconds. Every sample is kept, so quantiles are exact. */
 export class Latencies {
   #ms = new Float32Array(FIRST_CAPACITY);
   #count = 0;

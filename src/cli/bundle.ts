@@ -1,4 +1,4 @@
-/* `conclave doctor --bundle`. It reads only sources that hold no messages, and `redacted` removes what may have strayed into them. */
+/* `conclave doctor --bundle`. It reads only sources that hold no messages, and `redacted` removes secrets and personal data that slipped in. */
 
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
@@ -21,7 +21,7 @@ import { judgeCluster, renderStatus } from './status.ts';
 
 const JOURNAL_TIMEOUT_MS = 10_000;
 
-/** @returns the exit code: 0 once the file is written, however the cluster is doing. */
+/** @returns the exit code: 0 once the file is written, even if the cluster is unhealthy. */
 export async function bundleCommand(file: string, options: DoctorOptions): Promise<number> {
   const versions = `Conclave ${THIS_RELEASE.version}, Node.js ${process.version}, ${process.platform} ${release()} ${process.arch}, ${Math.round(totalmem() / 2 ** 20)} MB of memory`;
   const { sections, attachment } = await collect({ ...options, onFault: () => undefined }).catch(
@@ -94,7 +94,7 @@ async function sectionsOf(answer: NodeAnswer, diagnosis: Diagnosis): Promise<Con
   ];
 }
 
-/** For a node that is down, is of an earlier release, or does not accept this command's key. */
+/** Reads a node's log on this machine. Used if the node is down, runs an older version, or rejects this command's key. */
 function localLog(
   { node }: NodeAnswer,
   { config, cluster }: Diagnosis,
@@ -108,7 +108,7 @@ function localLog(
     : { from: 'nowhere', lines: [`Not available here. Also create a bundle on the machine of ${node}.`] };
 }
 
-/** Besides log lines: why a node did not start, why V8 gave up, and what systemd saw. */
+/** Matches the journal's other useful lines: startup errors, fatal V8 errors, and systemd's own messages. */
 const OF_EXITS = /^(?:conclave: |FATAL ERROR: |\S+\.service: )/;
 
 function journalOf(unit: string): readonly string[] {
@@ -128,7 +128,7 @@ function orNone<T>(read: () => readonly T[]): readonly T[] {
   }
 }
 
-/** With its date in UTC. Of an error only the call stack is added, because its message may quote the input that caused it. */
+/** Formats a log line with its date in UTC. An error contributes only its stack, because its message may quote user input. */
 function logLine(line: string): string {
   try {
     const { time, err, ...rest } = JSON.parse(line) as {
@@ -137,7 +137,7 @@ function logLine(line: string): string {
       level: number;
     };
     const stack = (err?.stack ?? '').split('\n');
-    // Errors with a code are Conclave's own, or the system's.
+    // The message is kept for errors with a code, which come from Conclave or the system.
     const shown = stack.filter(
       (it, at) => (at === 0 && err?.code !== undefined) || /^ {4}at .*:\d+\)?$/.test(it),
     );
@@ -151,7 +151,7 @@ function logLine(line: string): string {
   }
 }
 
-/** Those of running nodes, and for the others the newest that an invariant error left in a data folder on this machine. */
+/** Fetches the recordings of running nodes. For other nodes, reads the newest one that an invariant error left in a local data folder. */
 async function recordingsOf(options: DoctorOptions, { config, cluster }: Diagnosis): Promise<Recordings> {
   const { recordings, missing } = await fetchRecordings(options).catch((error: unknown): Recordings => ({
     recordings: [],
@@ -192,6 +192,6 @@ const REDACTIONS: readonly (readonly [RegExp, string])[] = [
   [/(?<![\w.+-])[\w.+-]{1,64}@(?![\w-]+\.service\b)[\w-]{1,63}\.[\w.-]+/g, '[email]'],
 ];
 
-/** Pure. */
+/** Removes secrets and personal data from a text. Pure. */
 export const redacted = (text: string): string =>
   REDACTIONS.reduce((rest, [pattern, mark]) => rest.replace(pattern, mark), text);

@@ -16,12 +16,12 @@ type Controls = Pick<NodeControls, 'nodes' | 'onChange' | 'act'>;
 interface ButtonsServerOptions {
   readonly controls: Controls;
   readonly tokens: LinkTokens;
-  /** Where the stream of each node can be read: `host:port`. */
+  /** Returns each node's HTTP address (`host:port`), for reading its event stream. */
   readonly streams: () => readonly { readonly id: string; readonly http: string }[];
   /** The page of `conclave replay`. Rejects with a message for the operator. */
   readonly replay: () => Promise<string>;
   readonly findSite: () => Promise<Site>;
-  /** A link has been opened, and is good no more. */
+  /** Called when a one-time link has been used. */
   readonly opened: () => void;
 }
 
@@ -31,7 +31,7 @@ export interface ButtonsServer {
 }
 
 const MAX_BODY_BYTES = 1_024;
-/** When a browser that lost the stream comes back. */
+/** The delay before a lost stream is reopened. */
 const RETRY_MS = 300;
 const TokenBody = z.strictObject({ token: z.string().max(100) });
 const Action = z.enum(CONTROL_ACTIONS);
@@ -43,7 +43,7 @@ export async function startButtonsServer(options: ButtonsServerOptions): Promise
   return { port: Number(new URL(url).port), close: () => app.close() };
 }
 
-/** The application without its socket, for `inject`. */
+/** Builds the app without listening, so that tests can use `inject`. */
 export function buildButtonsApp({
   controls,
   tokens,
@@ -58,7 +58,7 @@ export function buildButtonsApp({
     const why = whyRefused(request);
     if (why !== null) await reply.code(403).send({ code: 'not-allowed', message: why });
   });
-  // Recordings are for operators. A link can carry no header, and must not show the session, so it has a secret of its own.
+  // Only operators may see recordings. A link cannot carry a header and must not expose the session, so the path has its own secret.
   const replayPath = `/replay/${randomUUID()}`;
   app.get('/', (_request, reply) => reply.redirect('/cluster'));
   const relay = (output: RelayOutput): (() => void) => relayStreams({ controls, streams }, output);
@@ -102,7 +102,7 @@ export function buildButtonsApp({
   return app;
 }
 
-/** For browsers that open no WebSocket. */
+/** Serves the merged stream as server-sent events, for browsers that cannot open a WebSocket. */
 function serveEvents(reply: FastifyReply, relay: (output: RelayOutput) => () => void): void {
   reply.header('content-type', 'text/event-stream').hijack();
   const { raw } = reply;
@@ -116,7 +116,7 @@ function serveEvents(reply: FastifyReply, relay: (output: RelayOutput) => () => 
   raw.once('close', end);
 }
 
-/** The same in a WebSocket, of which a browser opens more than six. */
+/** Serves the merged stream over WebSockets, which do not count against a browser's limit of six connections. */
 function openSockets(app: FastifyInstance, relay: (output: RelayOutput) => () => void): void {
   const sockets = new Set<WebSocket>();
   const handler: SocketHandler = (socket, tcp) => {
@@ -145,7 +145,7 @@ function refusalOf({ headers, method = '' }: IncomingMessage): Refusal | null {
   return why === null ? null : [403, why];
 }
 
-/** Passes the streams of all nodes on as one, with what can be done to each. @returns what ends it. */
+/** Relays the streams of all nodes as one, together with the state of their buttons. @returns a function that stops it. */
 function relayStreams(
   { controls, streams }: Pick<ButtonsServerOptions, 'controls' | 'streams'>,
   output: RelayOutput,
@@ -162,8 +162,8 @@ function relayStreams(
 }
 
 /**
- * Why a request is not answered, or null. Only a browser on this machine knows this server by a name of the machine itself: a page whose name was
- * rebound sends its own. And only this server's own page sends this server's origin.
+ * Returns why a request is rejected, or null. The Host header must name this machine, which prevents DNS rebinding. The Origin header must be this
+ * server's own, which keeps out other pages.
  */
 export function whyRefused({ headers, method }: Pick<FastifyRequest, 'headers' | 'method'>): string | null {
   if (!isAllowedHost(headers.host, [])) return 'This server accepts requests only for localhost.';
@@ -175,20 +175,20 @@ export function whyRefused({ headers, method }: Pick<FastifyRequest, 'headers' |
 }
 
 interface RelayOutput {
-  /** Takes one message, whole. Returns false when it would rather wait. */
+  /** Writes one whole message. Returns false to signal backpressure. */
   write(json: string): boolean;
-  /** Calls back once when it takes more. */
+  /** Calls back once, when the output can accept more. */
   onceReady(callback: () => void): void;
 }
 
 /**
- * Reads the streams of all nodes and passes them on as one: browsers open only six connections to one address. A reader that is slow makes the nodes
- * wait, and they know what to do.
+ * Merges the streams of all nodes into one, because browsers open only six connections per address. For a slow reader it pauses the nodes' streams,
+ * and the nodes handle the backpressure.
  */
 class StreamRelay {
   readonly #output: RelayOutput;
   readonly #sources = new Map<string, Source>();
-  /** Those that wait for the reader. */
+  /** The sources that are paused until the reader catches up. */
   readonly #waiting = new Set<Source>();
   #state: 'open' | 'closed' = 'open';
 
@@ -196,7 +196,7 @@ class StreamRelay {
     this.#output = output;
   }
 
-  /** Reads the stream of this node from now on, and of all that it names. `http`: `host:port`. */
+  /** Starts reading this node's stream, and those of all members that it lists. `http` is `host:port`. */
   follow(node: string, http: string): void {
     const address = parseAddress(http);
     if (address === undefined || this.#sources.has(node) || this.#state === 'closed') return;
@@ -209,7 +209,7 @@ class StreamRelay {
     source.open();
   }
 
-  /** Adds something of its own. */
+  /** Writes a message that comes from this server and not from a node. */
   say(message: ControlsMessage): void {
     this.#output.write(JSON.stringify(message));
   }
@@ -241,7 +241,7 @@ interface SourceEvents {
   link(state: 'open' | 'closed'): void;
 }
 
-/** The stream of one node, opened again as long as a page listens. */
+/** The event stream of one node. It reconnects until it is closed. */
 class Source {
   readonly #host: string;
   readonly #port: number;
@@ -299,14 +299,14 @@ class Source {
   }
 }
 
-/** Bytes of one event that a node may send, at most: far more than any has. */
+/** The size limit for one event, far above any real one. */
 const MAX_EVENT_LENGTH = 1 << 20;
 
-/** Cuts a stream of server-sent events into whole ones. */
+/** Splits a stream of server-sent events into complete events. */
 export class EventSplitter {
   #rest = '';
 
-  /** The events that are complete now, without the blank line behind them. */
+  /** Adds a chunk, and returns the events that it completes, without their trailing blank lines. */
   push(text: string): readonly string[] {
     const events = `${this.#rest}${text}`.split('\n\n');
     this.#rest = events.pop() ?? '';

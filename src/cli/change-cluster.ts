@@ -29,14 +29,14 @@ import { checkedNodeId, howToStop, stillRunning } from './preflight.ts';
 import type { MemberStatus } from '../transport/http/node-status.ts';
 import { askHttp, type NodeAnswer } from './ask-node.ts';
 
-/** Where a new node will listen: `host:port` each. What is left out is taken from the configuration, if that names the node. */
+/** The addresses of a new node, each as `host:port`. Omitted ones come from the configuration, if it lists the node. */
 interface NewNodeOptions extends ClusterOptions {
   readonly peer?: string;
   readonly client?: string;
   readonly http?: string;
 }
 
-/** `conclave members`: who belongs to the cluster. @returns the exit code: 0 if a node that knows the members answered. */
+/** `conclave members`: lists the members. @returns the exit code: 0 if a node could list them. */
 export async function listMembers(options: ClusterOptions & { readonly json?: boolean }): Promise<number> {
   const { answers, members } = await askCluster(options);
   if (members.length === 0) {
@@ -53,7 +53,7 @@ export async function listMembers(options: ClusterOptions & { readonly json?: bo
   return EXIT.ok;
 }
 
-/** `conclave members add ID`: takes a node in, which may be started before or after. */
+/** `conclave members add ID`: adds a node, which may be started before or afterwards. */
 export function addMember(id: string, options: NewNodeOptions): Promise<number> {
   return runRequest(options, { method: 'POST', path: '/members', body: bodyOf(checkedNodeId(id), options) });
 }
@@ -63,7 +63,7 @@ export function removeMember(id: string, options: ClusterOptions): Promise<numbe
   return runRequest(options, { method: 'DELETE', path: `/members/${checkedNodeId(id)}` });
 }
 
-/** `conclave members replace OLD NEW`: the old one goes once the new one votes. */
+/** `conclave members replace OLD NEW`: adds the new node, and removes the old one once the new one is a voter. */
 export function replaceMember(old: string, id: string, options: NewNodeOptions): Promise<number> {
   const path = `/members/${checkedNodeId(old)}/replace`;
   return runRequest(options, { method: 'POST', path, body: bodyOf(checkedNodeId(id), options) });
@@ -92,7 +92,7 @@ const HEADINGS = ['ID', 'ROLE', 'STANDING', 'MATCH', 'FOLDER', 'PEER', 'CLIENT',
 const NUMBERS = new Set(['MATCH']);
 const FOLDER_LETTERS = 8;
 
-/** Who belongs to the cluster, as the log says, with what each says of itself. Pure. */
+/** Renders a table of the members in the log, with the status that each one reports. Pure. */
 export function renderMembers(
   members: readonly MemberStatus[],
   answers: readonly NodeAnswer[],
@@ -124,7 +124,7 @@ function cellsOf(member: MemberStatus, answers: readonly NodeAnswer[]): readonly
   ];
 }
 
-/** How far the leader knows this member to be; its own end of the log for the leader itself. */
+/** Returns a member's match index according to the leader. For the leader itself, returns its durable index. */
 function matchOf(id: string, answers: readonly NodeAnswer[]): string {
   const leader = leaderOf(answers);
   if (leader === undefined) return '-';
@@ -153,12 +153,12 @@ function upOf(id: string | undefined, answers: readonly NodeAnswer[]) {
   return answers.flatMap((answer) => (answer.kind === 'up' && answer.node === id ? [answer.status] : []))[0];
 }
 
-/** `conclave transfer [ID]`: hands leadership to that node, or to the first that has everything. */
+/** `conclave transfer [ID]`: transfers leadership to that node, or to the first one that is up to date. */
 export function transferCommand(id: string | undefined, options: ClusterOptions): Promise<number> {
   return runRequest(options, { method: 'POST', path: '/transfer', body: { to: id ?? null } });
 }
 
-/** `conclave upgrade`: the cluster writes, from now on, the newest version that all of its nodes read. There is no way back. */
+/** `conclave upgrade`: switches the cluster to the newest version that all its nodes can read. This cannot be undone. */
 export async function upgradeCommand(options: ClusterOptions): Promise<number> {
   if (VERSION_WITH_SHARED_SETTINGS <= NEWEST) await refuseDifferentFiles(options);
   const exitCode = await runRequest(options, { method: 'POST', path: '/upgrade' }, beforeUpgrade);
@@ -168,7 +168,7 @@ export async function upgradeCommand(options: ClusterOptions): Promise<number> {
   return exitCode;
 }
 
-/** The upgrade moves the shared settings of the leader's file into the log, which must not change what another node does. */
+/** Throws if the nodes' shared settings differ. The upgrade copies the leader's values into the log, which must not change another node's behaviour. */
 async function refuseDifferentFiles(options: ClusterOptions): Promise<void> {
   const different = differentSettings(await settingsOfNodes(await askCluster(options), null), [], isShared);
   if (different.length > 0)
@@ -177,7 +177,7 @@ async function refuseDifferentFiles(options: ClusterOptions): Promise<void> {
     );
 }
 
-/** What to do first, a line for each way: nodes that are down have to answer or to go, and older programs to be replaced. Pure. */
+/** Returns the steps needed before an upgrade: start or remove nodes that are down, and update nodes with older versions. Pure. */
 export function beforeUpgrade(answers: readonly NodeAnswer[]): readonly string[] {
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
   const readable = Math.max(...up.map(({ versions }) => versions.highestReadable));
@@ -189,7 +189,7 @@ export function beforeUpgrade(answers: readonly NodeAnswer[]): readonly string[]
             `Install the new version on the machine of ${node}, then restart the node: ${commandToRestart(node, up)}`,
           ]
         : [];
-    // It runs, and its own words say what is wrong.
+    // The node is running, and `why` explains the authentication failure.
     if (answer.isUnproved === true) return [`${node}: ${answer.why}`];
     return [
       `To keep ${node}, start it on its machine: ${commandToStart(node, up)}`,
@@ -199,8 +199,8 @@ export function beforeUpgrade(answers: readonly NodeAnswer[]): readonly string[]
 }
 
 /**
- * `conclave snapshot [ID…]`: has these nodes write a snapshot, one after the other, or all that answer.
- * @returns the exit code: 0 if each did.
+ * `conclave snapshot [ID…]`: takes a snapshot on each of these nodes in turn, by default on all that respond.
+ * @returns the exit code: 0 if all succeeded.
  */
 export async function snapshotCommand(ids: readonly string[], options: ClusterOptions): Promise<number> {
   const ways = operatorWays(options);
@@ -223,7 +223,7 @@ const CHANGE = /^([A-Za-z]+)=(-?[0-9]{1,9})$/;
 const KEEP = 'history=keep';
 const TIMEOUT_MS = 10_000;
 
-/** `conclave limits`: prints how conversations are limited; with changes, makes them on the whole cluster. */
+/** `conclave limits`: prints the limits, or changes them for the whole cluster. */
 export async function limitsCommand(changes: readonly string[], options: ClusterOptions): Promise<number> {
   if (changes.length === 0) return showLimits(options);
   const given = Object.fromEntries(changes.filter((text) => text !== KEEP).map(parseChange));
@@ -256,8 +256,8 @@ async function limitsInForce(options: ClusterOptions): Promise<Readonly<Record<s
 }
 
 /**
- * `conclave stop`, which people try: nodes are stopped where they were started.
- * @throws {CliError} always: it says how.
+ * `conclave stop` exists because people try it. Nodes must be stopped where they were started.
+ * @throws {CliError} always, with instructions.
  */
 export async function stopCommand(options: { readonly config?: string }): Promise<never> {
   const { nodes } = loadConfig(configFilePath(options.config, process.cwd()));

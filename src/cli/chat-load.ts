@@ -6,33 +6,33 @@ import { CliError } from './output.ts';
 import { GREETING } from '../chat/pipe/replies.ts';
 
 interface ChatLoadOptions {
-  /** Where the talkers connect, one after the other, round and round, also from one run to the next. */
+  /** The nodes that senders connect to, round-robin. The rotation continues across runs. */
   readonly nodes: readonly Address[];
-  /** `offline`: all that is sent is kept. `online`: each talker has a recipient of its own that is logged in, at the next node. */
+  /** `offline`: all messages go to mailboxes. `online`: each sender has its own recipient, logged in at the next node. */
   readonly recipients: 'offline' | 'online';
-  /** Accounts to which messages go while their owners are offline, each in its turn. */
+  /** The number of offline recipients, which get messages round-robin. */
   readonly mailboxes: number;
-  /** Characters of a message. At least 40. */
+  /** The length of a message in characters; at least 40. */
   readonly textLength: number;
 }
 
-/** What a node answers to `3`; whatever else it says is a refusal. */
+/** Classifies the replies to command `3`. Anything but an acknowledgement is a refusal. */
 const judgeReply = judgeByBeginning([
   ['message from ', 'acknowledged'],
   ['Sender ', 'acknowledged'],
   ['', 'refused'],
 ]);
 
-/** Connections that make mailboxes at the same time. */
+/** The number of connections that create offline recipients in parallel. */
 const MAKERS = 16;
 
 const FILLING =
   'the quick brown fox jumps over the lazy dog and then types one more line of chat to the other user ';
 
-/** The chat as a load sees it: accounts of its own, under names that are new each time. */
+/** Creates the accounts and connections of a benchmark. Account names have a random prefix, so runs do not collide. */
 export class ChatLoad {
   readonly #options: ChatLoadOptions;
-  /** How the names of all its accounts begin. */
+  /** The prefix of all its account names. */
   readonly prefix = `b${randomBytes(4).toString('hex')}`;
   readonly #judgePush = judgeByBeginning([[this.prefix, 'acknowledged']]);
   #lastTalker = 0;
@@ -41,12 +41,12 @@ export class ChatLoad {
     this.#options = options;
   }
 
-  /** Makes the mailboxes. To be called once, before the first talker; not needed if the recipients are online. */
+  /** Creates the offline recipients. Call it once before `open`, unless the recipients are online. */
   async prepare(): Promise<void> {
     await Promise.all(Array.from({ length: MAKERS }, (_, maker) => this.#makeMailboxes(maker)));
   }
 
-  /** Of every `MAKERS` mailboxes one: a connection makes them one after the other. */
+  /** Creates one worker's share of the offline recipients, in sequence on one connection. */
   async #makeMailboxes(maker: number): Promise<void> {
     const { mailboxes } = this.#options;
     if (maker >= mailboxes) return;
@@ -55,7 +55,7 @@ export class ChatLoad {
     chat.close();
   }
 
-  /** A talker that is logged in as an account of its own. */
+  /** Opens a sender's connection, logged in to a new account. */
   async open(): Promise<Talk> {
     this.#lastTalker += 1;
     const talker = this.#lastTalker;
@@ -85,7 +85,7 @@ export class ChatLoad {
     return this.#nameOf(place, 'm');
   }
 
-  /** Ends with a letter: `x1123` is the ID of the account `x1`, and cannot be a name beside it. */
+  /** Returns an account name. It ends with a letter, because a name like `x1123` would collide with the ID of the account `x1`. */
   #nameOf(place: number, what: 't' | 'l' | 'm'): string {
     return `${this.prefix}n${place}${what}`;
   }
@@ -111,30 +111,30 @@ function paddingOf(length: number): string {
   return padding;
 }
 
-/** A connection that is ready to take messages, one line each, and answers each with one line, in their order. */
+/** A sender's connection. Each message is one line, and gets one reply line, in order. */
 export interface Talk {
   readonly socket: Socket;
   readonly judge: JudgeLine;
   /** The next message, with its newline. No two are equal. */
   readonly nextLine: () => string;
-  /** The connection to which all messages of this talk are pushed, in their order; null if their recipients are offline. */
+  /** The recipient's connection, which receives the messages in order; null if the recipients are offline. */
   readonly listener: { readonly socket: Socket; readonly judge: JudgeLine } | null;
 }
 
-/** What is told of each operation. Times in milliseconds of `performance.now`. */
+/** Callbacks for each reply and each delivery. Times are from `performance.now`. */
 interface TalkerEvents {
   answered(meaning: 'acknowledged' | 'refused', sentAtMs: number, atMs: number): void;
   heard(sentAtMs: number, atMs: number): void;
 }
 
-/** A message that was refused is followed by the next one after so long: a busy server is not to be made busier. */
+/** The delay before the next message after a refusal, so that a busy node is not made busier. */
 const AFTER_REFUSAL_MS = 5;
 
-/** One connection of a closed loop: keeps a number of messages outstanding. What one chunk answers is sent anew with one write. */
+/** One sender of a closed-loop benchmark. It keeps a fixed number of messages in flight, and replaces those answered in one chunk with one write. */
 export class Talker {
   readonly #talk: Talk;
   readonly #events: TalkerEvents;
-  /** When each message was sent: those answered, and those pushed, are taken from the front, each by a count of its own. */
+  /** A ring buffer of send times. Replies and deliveries each read it with their own counter. */
   readonly #sentAtMs: Float64Array;
   #sent = 0;
   #answered = 0;
@@ -142,11 +142,11 @@ export class Talker {
   #running = true;
   #isOver = false;
 
-  /** `outstanding`: at most so many at a time. */
+  /** `outstanding` is the maximum number of messages in flight. */
   constructor(talk: Talk, outstanding: number, events: TalkerEvents) {
     this.#talk = talk;
     this.#events = events;
-    // A listener may be behind: room for that, and no copying.
+    // Oversized, so that the recipient can lag without the buffer having to grow.
     this.#sentAtMs = new Float64Array(2 ** Math.ceil(Math.log2(Math.max(4_096, outstanding * 64))));
     const replies = new ReplyLines(talk.judge);
     talk.socket.on('data', (chunk: Buffer) => this.#read(replies, chunk));
@@ -156,13 +156,13 @@ export class Talker {
     if (pushes !== null) talk.listener?.socket.on('data', (chunk: Buffer) => this.#hear(pushes, chunk));
   }
 
-  /** Messages that were sent and not answered, or not pushed although the recipient is online. */
+  /** The number of messages that still await a reply, or delivery to an online recipient. */
   get open(): number {
     const isListenedTo = this.#talk.listener !== null;
     return this.#sent - (isListenedTo ? Math.min(this.#answered, this.#pushed) : this.#answered);
   }
 
-  /** The connection was closed: what was open on it was never answered. */
+  /** Whether the connection is closed. Its outstanding messages will get no reply. */
   get isOver(): boolean {
     return this.#isOver;
   }
@@ -179,7 +179,7 @@ export class Talker {
     this.#talk.socket.write(text, 'latin1');
   }
 
-  /** No more messages. What is open is still waited for. */
+  /** Stops sending. Outstanding replies are still read. */
   stop(): void {
     this.#running = false;
   }
@@ -217,10 +217,10 @@ export class Talker {
   }
 }
 
-/** What a line says about a message that was sent: it is stored, it is not, or the line is no answer at all. */
+/** The class of a received line: the message was stored, it was refused, or the line is not a reply. */
 export type LineMeaning = 'acknowledged' | 'refused' | 'other';
 
-/** Looks at the bytes of a line, from `start` up to `end`, its newline not included. */
+/** Classifies the line from `start` to `end`, without its newline. */
 type JudgeLine = (bytes: Uint8Array, start: number, end: number) => LineMeaning;
 
 /** A node sends no longer line, so a longer one comes from another program. */
@@ -242,7 +242,7 @@ export class ReplyLines {
   }
 }
 
-/** Judges by how a line begins, from the first pair that fits; a line that fits none is `other`. */
+/** Returns a classifier that uses the first matching prefix. A line that matches none is `other`. */
 export function judgeByBeginning(meanings: readonly (readonly [string, LineMeaning])[]): JudgeLine {
   const known = meanings.map(([text, meaning]) => ({ text: Buffer.from(text, 'latin1'), meaning }));
   return (bytes, start, end) => {
@@ -257,7 +257,7 @@ function beginsWith(bytes: Uint8Array, start: number, end: number, text: Uint8Ar
   return true;
 }
 
-/** A connection while it is being prepared: one line is answered by one line. */
+/** A simple request-and-reply connection, used during setup. */
 export class LineConnection {
   readonly #socket: Socket;
   readonly #waiting: { readonly resolve: (line: string) => void; readonly reject: (error: Error) => void }[] =
@@ -294,13 +294,13 @@ export class LineConnection {
     return answer;
   }
 
-  /** Makes an account and logs in as it. */
+  /** Creates an account and logs in to it. */
   async create(name: string): Promise<void> {
     const answer = await this.ask(`1|${name}`);
     if (!answer.startsWith('Success ')) throw new CliError(`cannot create a test account: ${answer}`);
   }
 
-  /** Gives the socket away; nothing is read from it here any more. */
+  /** Stops reading, and hands the socket over to the caller. */
   release(): Socket {
     this.#socket.off('data', this.#onData);
     return this.#socket;

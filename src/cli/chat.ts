@@ -7,14 +7,14 @@ import { configToRun } from './preflight.ts';
 
 interface ChatOptions {
   readonly config?: string;
-  /** `host:port` of the nodes, each or several with commas; then no configuration is read. */
+  /** Node addresses as `host:port`, separate or comma-separated. If given, no configuration is read. */
   readonly nodes?: readonly string[];
-  /** Where to keep what is unanswered, so that a later run goes on with it. */
+  /** The file that stores unanswered commands, so that a later run can resume them. */
   readonly state?: string;
 }
 
 /**
- * `conclave chat`: a conversation at a terminal, or for a script that writes lines into it.
+ * `conclave chat`: runs the chat in a terminal, or for a script that pipes lines into it.
  * @returns the exit code: 0 if everything was answered, else 1.
  */
 export async function chatCommand(options: ChatOptions): Promise<number> {
@@ -41,7 +41,7 @@ export async function chatCommand(options: ChatOptions): Promise<number> {
 function nodesOf(options: ChatOptions): readonly ClientNode[] {
   if (options.nodes === undefined || options.nodes.length === 0) {
     const { nodes } = configToRun(options, process.cwd());
-    // What is typed goes over the network: encrypted, if all nodes can.
+    // Use TLS if all nodes offer it.
     const secured = nodes.flatMap(({ id, clientTls }): ClientNode[] =>
       clientTls === undefined ? [] : [{ id, ...dialAddress(clientTls), secure: 'tls' }],
     );

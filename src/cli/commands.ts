@@ -20,7 +20,7 @@ import type { StartOptions } from './preflight.ts';
 import type { RecoverOptions } from './restore.ts';
 import type { StatusOptions } from './status.ts';
 
-/** Takes the exit code of the command that was called. */
+/** Awaits the command that was run, and records its exit code. */
 type Ends = (command: Promise<number>) => Promise<void>;
 
 const CONFIG_OPTION = [
@@ -39,7 +39,7 @@ const ASK_OPTION = [
   '--ask <address>',
   'HTTP address of any node, to use instead of a configuration',
 ] as const;
-/** All commands with their options. Each loads its code only when it is called. */
+/** Declares all commands and their options. Each command loads its code only when it is run. */
 export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?: Release): Command {
   const program = new Command('conclave')
     .description(
@@ -48,9 +48,9 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
     .version(ownVersion())
     .exitOverride()
     .configureHelp({ sortSubcommands: false })
-    // npx takes a --help that directly follows the name of the program for itself.
+    // Suggest `help`, because npx consumes a --help that directly follows the program's name.
     .showHelpAfterError(asTypedHere('(for usage, run npx --no conclave help)'));
-  // Subcommands take over exitOverride from the program at the moment they are made.
+  // Subcommands inherit exitOverride when they are created, so it must be set first.
   program
     .command('up')
     .description('start all configured nodes on this machine; Ctrl-C stops them')
@@ -218,12 +218,12 @@ function addMembers(program: Command, ends: Ends): void {
     .option(...CONFIG_OPTION)
     .option(...ASK_OPTION)
     .option('--json', 'print the list as JSON');
-  // Repeated for each command, which takes them too: its help shows only its own options.
+  // Each subcommand repeats these options, because its help lists only its own.
   const withCluster = (command: Command): Command => command.option(...CONFIG_OPTION).option(...ASK_OPTION);
   members
     .command('list', { isDefault: true })
     .description('list the nodes (default)')
-    // What is no command of members comes here, too.
+    // Unknown subcommands also end up in this default command.
     .allowExcessArguments()
     .action(async (_options: unknown, command: Command) => {
       const [unknown] = command.args;
@@ -263,7 +263,7 @@ function addMembers(program: Command, ends: Ends): void {
   );
 }
 
-/** Adds what saves a whole chat, and what begins a cluster with one. */
+/** Adds `backup`, `restore` and `recover`. */
 function addBackupCommands(program: Command, ends: Ends): void {
   program
     .command('backup')
@@ -304,7 +304,7 @@ function addBackupCommands(program: Command, ends: Ends): void {
     );
 }
 
-/** Adds what brings a chat here from elsewhere, and what takes it there. */
+/** Adds `import` and `export`. */
 function addMoving(program: Command, ends: Ends): void {
   const importing = program
     .command('import')
@@ -408,8 +408,8 @@ function addKeysCommands(program: Command, ends: Ends): void {
 const show = () => import('./people.ts');
 
 /**
- * Adds `conclave people` and what belongs to it. `orders`: what operators may order; they are loaded only for this group. `withCluster` adds the options by
- * which each finds its cluster.
+ * Adds `conclave people` and its subcommands. `orders` are the operator commands, which are loaded only for this group. `withCluster` adds the
+ * options for finding the cluster.
  */
 function addPeople(
   program: Command,
@@ -451,7 +451,7 @@ function addPeople(
     .action(async (options) => ends((await show()).showJournal(options)));
 }
 
-/** Adds an order: arguments in its words, such as `<name>` or `[reason]`, and options for what else may be given. */
+/** Adds the subcommand for an order. Placeholders such as `<name>` or `[reason]` become arguments, and its other fields become options. */
 function addOrder(order: OrderKind, add: (name: string, description: string) => Command, ends: Ends): void {
   const [name = '', ...places] = order.words.split(' ');
   const { given = {} } = order;
@@ -466,7 +466,7 @@ function addOrder(order: OrderKind, add: (name: string, description: string) => 
     const typed = type === 'secret' ? '-file <file>' : type === 'number' ? ' <n>' : ' <text>';
     if (!names.includes(option)) command.option(`--${option}${typed}`, about);
   }
-  // A reason is typed as it is said: ban spammer too loud.
+  // A trailing reason needs no quotes, as in `ban spammer too loud`.
   const isSaid = places.at(-1)?.startsWith('[') === true && given[names.at(-1) ?? '']?.type === 'note';
   command.allowExcessArguments(isSaid).action(async (...all: readonly unknown[]) => {
     const options = all.at(-2) as ClusterOptions & Typed;

@@ -9,20 +9,20 @@ import type { ClusterAnswers } from './ask-cluster.ts';
 import { askHttp, type NodeAnswer } from './ask-node.ts';
 
 export interface SettingsOf {
-  /** A node, or the file of a configuration. */
+  /** A node's ID, or the path of a configuration file. */
   readonly of: string;
   readonly settings: unknown;
 }
 
-/** How much each node logs is its own business. The other two are about the settings in the log. */
+/** Keys that are not compared. Logging may differ between nodes, and the other two describe the settings stored in the log. */
 const OWN = new Set(['log', 'shared', 'ignored']);
-/** Their defaults differ between releases, and they have no effect once the cluster is founded. */
+/** Limits that are not compared. Their defaults differ between versions, and they have no effect once the cluster exists. */
 const CHANGED_DEFAULTS = new Set(Object.keys(KEEP_HISTORY).map((name) => `limits.${name}`));
 const NOT_SET = 'not set';
 
 /**
- * Names each setting that differs between nodes, with each node's value. Settings that a node does not know are left out: it runs another version. So are those that wait for a
- * restart: that is told already. Pure.
+ * Lists each setting that differs between nodes, with each node's value. A node is skipped for settings that its version lacks. Settings that wait
+ * for a restart are skipped too, because they are reported elsewhere. Pure.
  */
 export function differentSettings(
   all: readonly SettingsOf[],
@@ -45,7 +45,7 @@ export function differentSettings(
   });
 }
 
-/** The shared settings that files still have: `toDo` if the value is not the one in force, else `known`. Pure. */
+/** Lists shared settings that are still in configuration files: under `toDo` if the value differs from the one in force, else under `known`. Pure. */
 export function ignoredSettings(
   all: readonly SettingsOf[],
 ): Readonly<Record<'toDo' | 'known', readonly string[]>> {
@@ -76,7 +76,7 @@ export function ignoredSettings(
 
 const TIMEOUT_MS = 5_000;
 
-/** What each node that is up answers at `/settings`. */
+/** Fetches `/settings` from each node that is up. */
 export async function settingsOfNodes(
   cluster: ClusterAnswers,
   config: ClusterConfig | null,
@@ -88,7 +88,7 @@ export async function settingsOfNodes(
   return (await Promise.all(asked)).filter(({ settings }) => settings !== undefined);
 }
 
-/** What a node responds to a GET request; undefined if it is down or refuses. */
+/** Sends a GET request to a node, and returns the JSON; undefined if the node is down or refuses. */
 export async function askPath(
   { kind, node }: NodeAnswer,
   path: string,
@@ -102,14 +102,14 @@ export async function askPath(
     const reply = await askHttp(formatAddress(dialAddress(http)), path, { timeoutMs: TIMEOUT_MS, ways });
     return reply.status === 200 ? reply.json() : undefined;
   } catch {
-    // It answered a moment ago: what is wrong with it is told by the others.
+    // The node responded a moment ago. Other checks report what is wrong with it.
     return undefined;
   }
 }
 
 const isAdvertised = (group: string): boolean => (ADVERTISED as readonly string[]).includes(group);
 
-/** Whether a node's release would report the setting if its file had it. `httpProxies` is as old as the report of `publicUrl`. */
+/** Whether a node's version would report the setting if it were set. `httpProxies` has been reported for as long as `publicUrl`. */
 function knows(values: ReadonlyMap<string, string>, path: string): boolean {
   const [group = ''] = path === 'strangers.httpProxies' ? ['publicUrl'] : path.split('.');
   return isAdvertised(group) && [...values.keys()].some((it) => it.startsWith(`${group}.`));

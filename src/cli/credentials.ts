@@ -19,7 +19,7 @@ import { ConfigError } from '../config/config-error.ts';
 import { looseRights, readSecretFile } from '../keys/secret-file.ts';
 import { configToRun, type StartOptions } from './preflight.ts';
 
-/** What `conclave keys add` writes for an operator. */
+/** The operator key file that `conclave keys add` writes. */
 const KeyFile = z.object({
   about: z.string().optional(),
   identity: z.string().min(1).max(120),
@@ -29,11 +29,11 @@ const KeyFile = z.object({
 });
 
 interface NamedKey extends z.output<typeof KeyFile> {
-  /** As it was named. */
+  /** The path as given in `CONCLAVE_KEY`. */
   readonly file: string;
 }
 
-/** The operator's key of this user; null if `CONCLAVE_KEY` names none. */
+/** Reads the operator key file that `CONCLAVE_KEY` points to; null if the variable is not set. */
 export function namedKey(): NamedKey | null {
   const file = process.env['CONCLAVE_KEY'] ?? '';
   if (file === '') return null;
@@ -57,9 +57,9 @@ export function namedKey(): NamedKey | null {
 }
 
 /**
- * How to connect to a node that is to change the cluster: with the key that `CONCLAVE_KEY` names, or else by the cluster's own secret, if the configuration
- * knows where that is. While the cluster has none, by what its nodes keep in their data folders on this machine.
- * @throws {CliError} or {ConfigError} if a file that is named cannot be used.
+ * Returns the credentials for requests that change the cluster. It uses the key in `CONCLAVE_KEY`, or else the secret file named in the
+ * configuration. A cluster without a secret uses the keys in the local nodes' data folders.
+ * @throws {CliError} or {ConfigError} if a named file cannot be used.
  */
 export function operatorWays(options: StartOptions): readonly Way[] {
   const named = namedKey();
@@ -67,16 +67,16 @@ export function operatorWays(options: StartOptions): readonly Way[] {
 }
 
 /**
- * How to connect to a node only to ask for its status: as operators do, so that its answers can be trusted. A user who cannot read the cluster's secret gets an
- * answer too, with a warning.
- * @param ask the address at which the cluster is found, if not by the configuration.
+ * Returns the credentials for status requests. They are an operator's if possible, so that responses are authenticated. A user who cannot read the
+ * secret gets unauthenticated responses and a warning.
+ * @param ask a node's address, if the cluster is not found through the configuration.
  * @throws {CliError} if `CONCLAVE_KEY` names a file that cannot be used.
  */
 export function readerWays({ ask, ...options }: StartOptions & { readonly ask?: string }): readonly Way[] {
   const { config } = options;
   const named = namedKey();
   try {
-    // A configuration that is named beside a key may be that of another cluster, without a secret.
+    // A configuration given together with a key may belong to another cluster that has no secret.
     if (named !== null)
       return waysByKey(named, config !== undefined && secretFileOf(config) === null ? 'taken' : 'refused');
     return waysBySecret(secretFileOf(config), options);
@@ -103,11 +103,11 @@ function waysBySecret(secretFile: string | null, options: StartOptions): readonl
   const { secrets, plainPeers } = readSecretFile(secretFile);
   warnOfRights(secretFile);
   const keys = secrets.map((secret) => holderKey(secret, userName(), hostname()));
-  // A node that has not taken up the secret yet is asked as before.
+  // Nodes that have not loaded the secret yet still need their folder keys.
   return waysBy(plainPeers === 'taken' ? [...keys, ...folderKeys(options)] : keys, plainPeers);
 }
 
-/** Of what the nodes of this machine keep in their data folders while the cluster has no secret: of those whose folders this user may read. */
+/** Returns the keys that local nodes store in their data folders while the cluster has no secret. Skips folders that this user cannot read. */
 function folderKeys(options: StartOptions): readonly SharedKey[] {
   try {
     const { dataDir } = configToRun(options, process.cwd());
@@ -116,7 +116,7 @@ function folderKeys(options: StartOptions): readonly SharedKey[] {
       return secret === null ? [] : [holderKey(secret, node, FOLDER_HOST)];
     });
   } catch {
-    // There is no such folder here, or it is not for this user: then nothing can be proved.
+    // The data folder is missing or unreadable, so there are no keys.
     return [];
   }
 }
@@ -130,7 +130,7 @@ function userName(): string {
   try {
     return userInfo().username;
   } catch {
-    // A user whom the system does not know, as containers have them.
+    // The user has no passwd entry, which is common in containers.
     return String(process.getuid?.() ?? 'user');
   }
 }

@@ -14,13 +14,13 @@ import { loadConfig } from '../config/load-config.ts';
 import { findFreePorts } from './preflight.ts';
 
 const LONGEST_MS = 180_000;
-/** What the nodes said, the newest last: printed if the demo fails. */
+/** How many recent log lines of the nodes are kept, to be printed if the demo fails. */
 const KEPT_LINES = 40;
 
 /**
- * `conclave demo`: kills the leader of a cluster under load, and proves that nothing acknowledged was lost or doubled.
- * Leaves nothing behind.
- * @returns the exit code: 0 if nothing was, else 1.
+ * `conclave demo`: kills the leader of a cluster under load, and checks that no acknowledged message was lost or duplicated. It removes the cluster
+ * afterwards.
+ * @returns the exit code: 0 if the check passed, else 1.
  */
 export async function demoCommand(): Promise<number> {
   const paint = coloursFor(process.stdout);
@@ -101,8 +101,8 @@ interface DemoStage {
 }
 
 /**
- * Plays the demo on a cluster that was not started yet: chat, death of the leader, chat, return, reckoning.
- * @returns whether no acknowledged message was lost or doubled.
+ * Starts the cluster, sends messages, kills the leader, sends more, restarts the node, and verifies the messages.
+ * @returns whether no acknowledged message was lost or duplicated.
  */
 async function runDemo({ config, cluster, say, signal }: DemoStage): Promise<boolean> {
   cluster.startAll();
@@ -144,7 +144,7 @@ async function runDemo({ config, cluster, say, signal }: DemoStage): Promise<boo
   return tell(account, speakers, say);
 }
 
-/** Makes the accounts: the reader's, who then leaves, and one speaker for each node. */
+/** Creates the recipient, who then goes offline, and one sender for each node. */
 async function gather(config: ClusterConfig): Promise<readonly Speaker[]> {
   const reader = new Reader(READER, addressesFrom(config));
   await reader.join();
@@ -203,7 +203,7 @@ function nodeNamed(config: ClusterConfig, id: string): NodeConfig {
   return node;
 }
 
-/** All client addresses, those of one node first. */
+/** Returns all client addresses, rotated to start at the given node. */
 function addressesFrom(config: ClusterConfig, first?: string): readonly ClientNode[] {
   const place = Math.max(
     0,
@@ -215,7 +215,7 @@ function addressesFrom(config: ClusterConfig, first?: string): readonly ClientNo
   }));
 }
 
-/** Waits, but not for a cluster of which a node has ended meanwhile. */
+/** Awaits a promise, but rejects if a node exits first. */
 async function failIfAnyEnds<T>(cluster: LocalCluster, wait: Promise<T>): Promise<T> {
   const living = cluster.processes.filter((process) => !process.isOver);
   const ended = living.map(async (process) => {
@@ -228,7 +228,7 @@ async function failIfAnyEnds<T>(cluster: LocalCluster, wait: Promise<T>): Promis
 const NODES = ['n1', 'n2', 'n3'];
 const PORTS_PER_NODE = 3;
 
-/** A folder of its own for a cluster of three on free ports. */
+/** A temporary folder with the configuration of three nodes on free ports. */
 interface DemoFolder {
   readonly path: string;
   readonly config: ClusterConfig;
@@ -257,12 +257,12 @@ async function makeDemoFolder(): Promise<DemoFolder> {
 
 /** A message as the reader received it. */
 interface ReceivedMessage {
-  /** The cluster's number for it: the same message may be pushed again under the same one. */
+  /** The message's ID. A repeated push of one message has the same ID. */
   readonly id: number;
   readonly text: string;
 }
 
-/** What became of the messages of the demo, each of which has its own text. */
+/** The result of verifying the demo's messages. Each message has a unique text. */
 export interface Account {
   /** Acknowledged, and never received: must be empty. */
   readonly lost: readonly string[];
@@ -270,11 +270,11 @@ export interface Account {
   readonly doubled: readonly string[];
   /** Received, though it was never sent: must be empty. */
   readonly invented: readonly string[];
-  /** Different texts that were received. */
+  /** The number of distinct texts received. */
   readonly received: number;
 }
 
-/** Compares what was acknowledged with what is there. Pure. `sent` holds the acknowledged texts and those in doubt. */
+/** Compares the acknowledged messages with the received ones. `sent` holds the acknowledged texts and those in doubt. Pure. */
 export function settle(
   sent: ReadonlySet<string>,
   acknowledged: ReadonlySet<string>,
@@ -290,15 +290,12 @@ export function settle(
   };
 }
 
-/** Whether nothing was lost, doubled or invented. */
+/** Whether no message was lost, duplicated, or received without being sent. */
 export function isClean(account: Account): boolean {
   return account.lost.length + account.doubled.length + account.invented.length === 0;
 }
 
-/**
- * The longest time without an acknowledgement from a moment on, in the unit of the times: from the moment itself to the first,
- * and between any two that follow. Infinity if there was none.
- */
+/** Returns the longest time without an acknowledgement since `from`, including the wait for the first one. Infinity if there was none. */
 export function longestGap(acknowledgedAt: readonly number[], from: number): number {
   const later = acknowledgedAt.filter((time) => time >= from).sort((a, b) => a - b);
   if (later.length === 0) return Infinity;
@@ -314,7 +311,7 @@ export class Speaker {
   readonly acknowledged = new Set<string>();
   /** When each acknowledgement came, in milliseconds of the monotonic clock. */
   readonly acknowledgedAt: number[] = [];
-  /** Answers that were neither an acknowledgement nor a delay: must be empty. */
+  /** Replies that were not acknowledgements. Must be empty. */
   readonly surprises: string[] = [];
   readonly #client: CommandClient;
   readonly #recipient: string;
@@ -327,7 +324,7 @@ export class Speaker {
     this.#client = createCommandClient({ nodes, begin: 'with-the-first' });
   }
 
-  /** Makes the account. @throws if the cluster would not have it. */
+  /** Creates the account. @throws if the cluster refuses. */
   async join(): Promise<void> {
     const { code, text } = await this.#client.send(`1|${this.name}`);
     if (code !== 'ok') throw new Error(`${this.name} cannot join: ${text}`);
@@ -344,7 +341,7 @@ export class Speaker {
     this.#talking = this.#talk();
   }
 
-  /** Resolves once the message that is on its way is acknowledged too. */
+  /** Stops sending. Resolves once the message in flight is acknowledged. */
   async stopTalking(): Promise<void> {
     this.#enough = true;
     await this.#talking;
@@ -368,7 +365,7 @@ export class Speaker {
   }
 }
 
-/** A user who was away, and reads everything back. */
+/** The offline recipient, who logs in at the end and reads all messages. */
 export class Reader {
   readonly received: ReceivedMessage[] = [];
   readonly #name: string;
@@ -387,12 +384,12 @@ export class Reader {
     });
   }
 
-  /** Makes the account. @throws if the cluster would not have it. */
+  /** Creates the account. @throws if the cluster refuses. */
   async join(): Promise<void> {
     await this.#must(`1|${this.#name}`);
   }
 
-  /** Logs in, and resolves when a message with this text has been received: the last one that was sent. */
+  /** Logs in, and resolves once the last sent message, which has this text, is received. */
   async readUntil(lastText: string): Promise<void> {
     await this.#must(`0|${this.#name}123`);
     await new Promise<void>((resolve) => {

@@ -1,26 +1,27 @@
 import { cleanXmp } from './xmp.ts';
 
 /*
- * Cameras note where a photo was taken: in a table of Exif, whose form is that of TIFF, in IPTC, and in XMP, which is text. JPEG, PNG, WebP and HEIC each put these somewhere
- * else, so they are looked for wherever they are, and overwritten in place: nothing moves, and the picture stays as it is.
+ * Cameras store a photo's location in Exif (which uses the TIFF layout), in IPTC, and in XMP (which is text). JPEG, PNG, WebP and HEIC each embed
+ * these differently, so the whole file is searched for their signatures. Locations are overwritten in place, so no offset changes and the image stays
+ * intact.
  */
 
 const GPS_TABLE = 0x8825;
 const ENTRY_BYTES = 12;
-/** Of each type of value, by its number. */
+/** The size of each TIFF value type, indexed by type number. */
 const BYTES_OF_TYPE = [0, 1, 1, 2, 4, 8, 1, 1, 2, 4, 8, 4, 8];
 /** Tables have a few dozen entries. */
 const MAX_ENTRIES = 500;
-/** A photo has a few tables. These are the entries that are looked at in all of them. */
+/** The limit on entries examined across all tables. A real photo has only a few tables. */
 const MAX_LOOKS = 100_000;
 const LITTLE = [0x49, 0x49, 0x2a, 0];
 const BIG = [0x4d, 0x4d, 0, 0x2a];
-/** A resource of Photoshop that holds IPTC. */
+/** The signature of the Photoshop resource that holds IPTC data. */
 const IPTC = [0x38, 0x42, 0x49, 0x4d, 4, 4];
-/** City, sublocation, state, code and name of the country, and code and name of the place that is shown. */
+/** The IPTC fields for city, sublocation, state, country code and name, and content location code and name. */
 const IPTC_PLACES = new Set([90, 92, 95, 100, 101, 26, 27]);
 const PNG = [0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0x1a, 0x0a];
-/** Other programs pack Exif, IPTC and XMP into texts of a PNG. XMP says behind its name whether it is packed. */
+/** Keywords of PNG text chunks in which programs encode Exif, IPTC and XMP. The XMP keyword is followed by a compression flag. */
 const PACKED = 'Raw profile type ';
 const XMP = 'XML:com.adobe.xmp\0';
 const COMMENT = 'Comment\0';
@@ -28,14 +29,14 @@ const COMMENT = 'Comment\0';
 const startsWith = (bytes: Uint8Array, at: number, signs: readonly number[]): boolean =>
   signs.every((sign, place) => bytes[at + place] === sign);
 
-/** Where these signs are. */
+/** Yields each offset at which the byte sequence occurs. */
 function* placesOf(bytes: Uint8Array, signs: readonly number[]): Generator<number, void> {
   const [first = 0] = signs;
   for (let at = bytes.indexOf(first); at !== -1; at = bytes.indexOf(first, at + 1))
     if (startsWith(bytes, at, signs)) yield at;
 }
 
-/** Overwrites where the photo was taken. @returns whether it was noted. */
+/** Overwrites the photo's location metadata in place. @returns whether there was any. */
 export function removePlace(bytes: Uint8Array): boolean {
   const isPng = startsWith(bytes, 0, PNG);
   let found = isPng && unpackTexts(bytes);
@@ -48,7 +49,10 @@ export function removePlace(bytes: Uint8Array): boolean {
   return found;
 }
 
-/** @param tiff begins with the header from which its places are counted. */
+/**
+ * Erases the Exif GPS table.
+ * @param tiff starts at the TIFF header, which all offsets are relative to.
+ */
 function cleanTables(tiff: Uint8Array, isLittle: boolean, looks: { left: number }): boolean {
   const view = new DataView(tiff.buffer, tiff.byteOffset, tiff.byteLength);
   const short = (at: number): number => (at + 2 <= tiff.length ? view.getUint16(at, isLittle) : 0);
@@ -67,14 +71,14 @@ function cleanTables(tiff: Uint8Array, isLittle: boolean, looks: { left: number 
       // Longer values are stored elsewhere.
       if (size > 4 && size < 1_000) tiff.fill(0, long(value + 8), long(value + 8) + size);
     }
-    // What is left is an empty table.
+    // This leaves an empty table.
     tiff.fill(0, table, table + 2 + count * ENTRY_BYTES);
     return count > 0;
   }
   return false;
 }
 
-/** A name, which is padded to an even length, the length of what follows, and then fields: 0x1c, 2, which one, and its length. */
+/** Blanks the IPTC location fields. The resource has a name padded to an even length, a data length, and then fields (0x1c, 2, field number, length, value). */
 function cleanIptc(bytes: Uint8Array, name: number): boolean {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const start = name + 2 * Math.floor(((bytes[name] ?? 0) + 2) / 2);
@@ -99,7 +103,7 @@ interface Chunk {
   readonly end: number;
 }
 
-/** Each part of a PNG ends with a checksum: length, type, content, checksum. */
+/** Yields the chunks of a PNG. Each consists of a length, a type, the content and a checksum. */
 function* chunksOf(png: Uint8Array): Generator<Chunk, void> {
   const view = new DataView(png.buffer, png.byteOffset, png.byteLength);
   for (let at = PNG.length; at + 12 <= png.length;) {
@@ -111,7 +115,7 @@ function* chunksOf(png: Uint8Array): Generator<Chunk, void> {
   }
 }
 
-/** What is packed cannot be searched, so it becomes an empty comment. */
+/** Replaces encoded or compressed metadata chunks with empty comments, because they cannot be searched. */
 function unpackTexts(png: Uint8Array): boolean {
   let found = false;
   for (const { type, start, end } of chunksOf(png)) {

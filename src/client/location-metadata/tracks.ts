@@ -1,33 +1,33 @@
 /*
- * Action cameras and drones record where they are while they film, in a track of its own beside picture and sound: GoPro (`gpmd`), DJI (`djmd`, or subtitles), Sony (`rtmd`),
- * telephones (`camm`, `mebx`).
+ * Action cameras and drones record their position in a separate track beside video and audio: GoPro (`gpmd`), DJI (`djmd`, or subtitles), Sony
+ * (`rtmd`), phones (`camm`, `mebx`).
  */
 
-/** A part of the film, in bytes. */
+/** A byte range of the video file. */
 export interface Range {
   readonly start: number;
   readonly end: number;
 }
 
 interface Box extends Range {
-  /** Behind its length and its name. */
+  /** The offset of the content, after the box's length and type. */
   readonly content: number;
 }
 
 const BOX_HEADER_BYTES = 8;
-/** What people see, hear and read, and the clock of the film. All others are for programs. */
+/** The track types that are always kept: video, audio and timecode. Types that are neither these nor subtitles hold metadata. */
 const SHOWN = new Set(['vide', 'soun', 'tmcd']);
 const WRITTEN = new Set(['text', 'sbtl', 'subt', 'clcp']);
-/** How drones name a place in subtitles. */
+/** Matches the locations that drones write into subtitles. */
 const GPS = /GPS|latitude/i;
-/** Of subtitles, that much says what they are. */
+/** How much of a subtitle track is checked for locations. */
 const LOOK_BYTES = 1_000;
 
 /**
- * Makes free space of the tracks that only programs read, and of subtitles with places.
- * @param moov the box with the notes of a film.
- * @param read text of the film itself.
- * @returns where the film has what these tracks point to.
+ * Turns metadata tracks, and subtitle tracks that contain locations, into `free` boxes.
+ * @param moov the video's `moov` box, which describes its tracks.
+ * @param read reads a range of the file as text.
+ * @returns the file ranges that hold the samples of the dropped tracks.
  */
 export async function dropTracks(
   moov: Uint8Array,
@@ -53,7 +53,7 @@ export async function dropTracks(
   return dropped;
 }
 
-/** The boxes of a film: each has its length and its name before it. */
+/** Parses MP4 boxes. Each starts with its length and its type. */
 class Boxes {
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
@@ -78,7 +78,7 @@ class Boxes {
     return String.fromCharCode(...this.#bytes.subarray(at, at + 4));
   }
 
-  /** Where a track has its samples: they lie in chunks, and tables say how many are in each, and how long each one is. */
+  /** Returns the file ranges of a track's chunks. Tables give each chunk's offset and sample count, and each sample's size. */
   chunks(media: Box): readonly Range[] {
     const [information] = this.within(media, 'minf');
     const [samples] = information === undefined ? [] : this.within(information, 'stbl');
@@ -96,7 +96,7 @@ class Boxes {
     for (let chunk = 0; chunk < this.#long(starts.content + 4); chunk++) {
       const at = starts.content + 8 + chunk * width;
       if (at + width > starts.end) break;
-      // Each row holds for the chunks from its first one on.
+      // A row applies from its first chunk up to the next row's first chunk.
       while (this.#long(counts.content + 8 + (row + 1) * 12, counts.end) - 1 === chunk) row += 1;
       const count = this.#long(counts.content + 8 + row * 12 + 4, counts.end);
       const start = width === 4 ? this.#long(at) : Number(this.#view.getBigUint64(at));

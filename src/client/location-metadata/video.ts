@@ -2,24 +2,24 @@ import { cleanXmp } from './xmp.ts';
 import { type Range, dropTracks } from './tracks.ts';
 
 /*
- * Telephones note where a film was made, mostly like `+52.5200+013.4050/` (ISO 6709). It stands among the notes of MP4 and QuickTime, in the box
- * `moov`, which is small: the film itself is not read.
+ * Phones store a video's location mostly as text like `+52.5200+013.4050/` (ISO 6709). In MP4 and QuickTime files it is in the small `moov` box, so
+ * the video data itself is not read.
  */
 
 const PLACE =
   /[+-]\d{2}(?:\d{2}){0,2}(?:\.\d+)?[+-]\d{3}(?:\d{2}){0,2}(?:\.\d+)?(?:[+-]\d+(?:\.\d+)?)?(?:CRS[\w]*)?\//g;
-/** 3GPP has a box of its own for the place, in numbers. It becomes one of free space. */
+/** 3GPP stores the location in binary, in a `loci` box. That box is turned into a `free` box. */
 const LOCI = /(?<=[^]{4})loci(?=\0{4})/g;
 const FREE = new TextEncoder().encode('free');
 /** `moov` as a number. */
 const MOOV = 0x6d6f6f76;
 const HEADER_BYTES = 16;
-/** An hour of film has a few megabytes of it. */
+/** The size limit for the `moov` box. An hour of video needs a few megabytes. */
 const MAX_NOTES_BYTES = 64 * 2 ** 20;
 
 const ZEROS = new Uint8Array(64 * 1_024);
 
-/** The film without the places where it was made: the same one if none were noted, or if it is no such film. */
+/** Returns the video without its location metadata. Returns the same Blob if there is none, or if the format is not recognized. */
 export async function withoutPlace(film: Blob): Promise<Blob> {
   const place = await findNotes(film);
   if (place === null) return film;
@@ -30,7 +30,7 @@ export async function withoutPlace(film: Blob): Promise<Blob> {
   return new Blob([...without(dropped, film, place, notes)], { type: film.type });
 }
 
-/** The film with other notes, and with nothing where the dropped tracks had their places. */
+/** Yields the parts of the video, with the `moov` box replaced and the samples of dropped tracks zeroed. */
 function* without(
   dropped: readonly Range[],
   film: Blob,
@@ -41,18 +41,18 @@ function* without(
   let at = 0;
   for (const { start, end, isNotes } of changes.toSorted((one, other) => one.start - other.start)) {
     const last = Math.min(end, film.size);
-    // Tables of a damaged film may point anywhere.
+    // The tables of a damaged file may point anywhere.
     if (start < at || last <= start) continue;
     yield film.slice(at, start);
     if (isNotes) yield bytes;
-    // The same zeros again and again take no memory.
+    // Reusing one buffer of zeros takes no extra memory.
     else for (let left = last - start; left > 0; left -= ZEROS.length) yield ZEROS.subarray(0, left);
     at = last;
   }
   yield film.slice(at);
 }
 
-/** A film is a row of boxes, each with its length and its name before it. */
+/** Finds the `moov` box. The file is a sequence of boxes, each starting with its length and its type. */
 async function findNotes(film: Blob): Promise<Range | null> {
   for (let start = 0; start + 8 <= film.size;) {
     const header = new DataView(await film.slice(start, start + HEADER_BYTES).arrayBuffer());
@@ -72,7 +72,7 @@ function cleanNotes(notes: Uint8Array): boolean {
   const text = new TextDecoder('latin1').decode(notes);
   let isFound = false;
   for (const { index, 0: place } of text.matchAll(PLACE)) {
-    // As long as before, and nowhere.
+    // Spaces erase the location and keep the length.
     notes.fill(0x20, index, index + place.length);
     isFound = true;
   }

@@ -1,20 +1,20 @@
 /*
- * XMP is XML within a photo or a film. Places stand in attributes (`exif:GPSLatitude="59,54.5N"`) and in elements (`<photoshop:City>Oslo</photoshop:City>`), some of which have
- * further ones within them.
+ * XMP is XML embedded in a photo or video. Locations occur in attributes (`exif:GPSLatitude="59,54.5N"`) and in elements
+ * (`<photoshop:City>Oslo</photoshop:City>`), which may be nested.
  */
 
 const START = '<x:xmpmeta';
 const END = '</x:xmpmeta>';
-/** A tag, and the text behind it. */
+/** A tag, and the text after it. */
 const TAG = /<([^<>]*)>([^<]*)/g;
 const ATTRIBUTE = /(?:^|\s)([^\s=]+)=(?:"([^"]*)"|'([^']*)')/g;
-/** Without their prefixes, which say who has named them: Exif, IPTC, Photoshop, drones. */
+/** The names of location fields, without their namespace prefixes (Exif, IPTC, Photoshop, drone makers). */
 const PLACES =
   /^(?:gps.*|lat|long|latitude|longitude|(?:absolute|relative)altitude|city|state|country(?:name|code)?|provincestate|worldregion|(?:sub|shot)?location|location(?:created|shown|name|id)|coverage)$/i;
 
 const isPlace = (name: string): boolean => PLACES.test(name.slice(name.lastIndexOf(':') + 1));
 
-/** Overwrites all places with spaces. @returns whether there were any. */
+/** Overwrites all locations with spaces. @returns whether there were any. */
 export function cleanXmp(bytes: Uint8Array): boolean {
   let found = false;
   for (let start = indexOfText(bytes, START, 0); start !== -1;) {
@@ -34,7 +34,7 @@ function cleanText(xmp: Uint8Array): boolean {
     xmp.fill(0x20, at, at + value.length);
     found = true;
   };
-  /** How many elements are open within one that is a place, itself included. */
+  /** The nesting depth inside a location element, counting that element. */
   let depth = 0;
   for (const { index, 0: all, 1: tag = '', 2: content = '' } of text.matchAll(TAG)) {
     const [name = ''] = tag.split(/[\s/]/, 1);
@@ -43,7 +43,7 @@ function cleanText(xmp: Uint8Array): boolean {
     for (const { index: at, 0: whole, 1: attribute = '', 2: double, 3: single } of tag.matchAll(ATTRIBUTE)) {
       const value = double ?? single ?? '';
       const end = index + 1 + at + whole.length - 1;
-      // Those that belong to XML itself say how to read the others.
+      // The `xml` and `rdf` attributes are kept, because they define the structure.
       if (!/^(?:xml|rdf)/.test(attribute) && (depth > 0 || isPlace(name) || isPlace(attribute)))
         clean(end - value.length, value);
     }

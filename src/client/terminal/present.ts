@@ -73,7 +73,7 @@ const MAX_QUOTED = 40;
 
 /** How a terminal shows lines of conversations. Scripts get them plain. */
 export interface Look {
-  /** Missing where colours are off: markup then stays as it was typed. */
+  /** Missing if colours are off. Markup then stays as it was typed. */
   readonly paint?: Paint | undefined;
   readonly dim: (text: string) => string;
   /** How to show an author, by the account's name. */

@@ -2,42 +2,42 @@ import { formOf, type KnownForm } from './slash-commands.ts';
 import type { TerminalForm } from '../../chat/decide/command.ts';
 import { newSecretCode } from '../saved-state.ts';
 
-/** What a line of a person or a script means. */
+/** The parsed form of a line that a person or a script typed. */
 export type TypedLine =
   | { readonly kind: 'nothing' }
-  /** Send this command; show its reply in full, or, for a text, only what became of it. */
+  /** Send this command. Show the full reply, or only the delivery status of a message. */
   | { readonly kind: 'send'; readonly line: string; readonly show: 'reply' | 'delivery' }
-  /** A line of the protocol, exactly as it is. */
+  /** Send a protocol line verbatim. */
   | { readonly kind: 'raw'; readonly line: string }
   | { readonly kind: 'create'; readonly name: string }
   | { readonly kind: 'login'; readonly id: string; readonly password: string }
-  /** The account of this ID, for good. */
+  /** Permanently delete the account with this ID. */
   | { readonly kind: 'delete'; readonly id: string }
-  /** Talk there from now on, and begin with the text, if there is one. `first`: a command that must be done before, to join the room. */
+  /** Open this conversation, and send `text` unless it is empty. `first` is a command to run beforehand, such as joining the room. */
   | {
       readonly kind: 'partner';
       readonly name: string;
       readonly text: string;
       readonly first: string | null;
     }
-  /** Older lines of the conversation. */
+  /** Show older lines of the conversation. */
   | { readonly kind: 'history'; readonly conversation: string; readonly count: number }
-  /** Change the last message that was typed here by this line. `text`: as it reads then; null: it is deleted. */
+  /** Edit or delete the last message sent from here, using the command in `line`. `text` is the new text, or null for a deletion. */
   | { readonly kind: 'rewrite'; readonly line: string; readonly text: string | null }
-  /** Send a file to the partner. `typed`: its path, in one of the ways in which people and terminals write it. */
+  /** Send a file to the current conversation. `typed` is its path, possibly quoted or escaped. */
   | { readonly kind: 'file'; readonly typed: string }
   | { readonly kind: 'help'; readonly page: string }
   | { readonly kind: 'quit' }
-  /** The line cannot be carried out. The text says what to do instead. */
+  /** The line is invalid. The text explains what to do instead. */
   | { readonly kind: 'explain'; readonly text: string };
 
-/** What the meaning of a line depends on. Without `find`, messages are named by their numbers. */
+/** The context for parsing a line. Without `find`, messages can only be referred to by ID. */
 export interface Situation extends Omit<Place, 'find'>, Partial<Pick<Place, 'find'>> {
-  /** The line before was the same. */
+  /** Whether the line repeats the previous one. */
   readonly isRepeated?: boolean;
 }
 
-/** What to ask a person at once who has typed this: what comes next on the keyboard is a password. Null for all other lines. */
+/** Returns the password prompt that must immediately follow this line, or null if the line needs no password. */
 export function passwordQuestion(
   typed: string,
   situation: Pick<Situation, 'login' | 'isRepeated'>,
@@ -54,19 +54,19 @@ const mayMeanRoom = ({ login, isRepeated = false }: Pick<Situation, 'login' | 'i
 const PROTOCOL = /^[0-5]\|/;
 
 /**
- * Reads a typed line: `/` commands, and text for the partner. What a person types into a conversation is text, whatever it looks like. A script may send
- * lines of the protocol, too.
+ * Parses a typed line as a slash command or a message. In an open conversation, any other line from a person is a message, even if it looks like a
+ * protocol line. A script may also send protocol lines.
  */
 export function readTypedLine(typed: string, situation: Situation): TypedLine {
   const { who, partner } = situation;
   if (typed.trim() === '') return { kind: 'nothing' };
-  // `//` begins a text with a slash.
+  // `//` escapes a leading slash.
   if (typed.startsWith('//')) return readText(typed.slice(1), partner);
   if (typed.startsWith('/')) return readSlash(typed, situation);
   if (who === 'script' && PROTOCOL.test(typed)) return sends(typed);
   if (partner !== null) return readText(typed, partner);
   if (typed.trim() === 'bye') return { kind: 'quit' };
-  // The cluster checks lines that look like the protocol.
+  // Lines that look like protocol lines are left to the cluster to validate.
   if (who === 'script' && (typed === '2' || /^[^\s|]*\|/.test(typed))) return sends(typed);
   if (PROTOCOL.test(typed))
     return explains(
@@ -84,7 +84,7 @@ function readSlash(typed: string, situation: Situation): TypedLine {
   return 'explain' in meaning ? explains(meaning.explain) : readAction(form.does, meaning.parts, situation);
 }
 
-/** What this client does with the parts of a line that were typed for a command. */
+/** Maps a slash command's action and arguments to a `TypedLine`. */
 function readAction(action: KnownForm['does'], parts: readonly string[], situation: Situation): TypedLine {
   const [, first = '', second = ''] = parts;
   const line = parts.join('|');
@@ -138,41 +138,42 @@ function explains(text: string): TypedLine {
   return { kind: 'explain', text };
 }
 
-/** What the words behind a command may refer to. */
+/** The context that a command's arguments may refer to. */
 interface Place {
-  /** A person is asked for a password later, where it is not shown. A script writes it into the line. */
+  /** A person enters a password later, at a hidden prompt. A script includes it in the line. */
   readonly who: 'person' | 'script';
-  /** The room or person that one talks to. */
+  /** The current conversation's room or user. */
   readonly partner: string | null;
-  /** ID of one's own account. */
+  /** The ID of the logged-in account. */
   readonly login: string | null;
   /** The last message that was typed here, if there is one. `id`: 0 if it was not sent. */
   readonly last?: { readonly id: number } | null;
-  /** The number of a message, from what a person calls it; undefined if there is none. */
+  /** Resolves a reference to a message into its ID; undefined if none matches. */
   readonly find: FindMessage;
 }
 
 /**
- * @param word a number, or the name of the author who wrote it last. Null: the last message.
- * @param by whether one's own messages count.
+ *
+ * @param word a message ID, or a user name for that author's last message; null for the last message.
+ * @param by whether the user's own messages count.
  */
 export type FindMessage = (word: string | null, by: 'anybody' | 'others') => number | undefined;
 
 /** `parts`: what to send, to be joined by `|`. `explain`: what is missing. */
 export type Meaning = { readonly parts: readonly string[] } | { readonly explain: string };
 
-/** What must come before a command makes sense. Its form follows, unless the sentence is complete. */
+/** An error for a missing argument. The command's usage is appended to `missing`, while `explain` is complete. */
 type Missing = { readonly missing: string } | { readonly explain: string };
 
-/** Undefined: nothing was typed for it. */
+/** Reads the value for one placeholder of a command's template; undefined if nothing was typed for it. */
 type ReadSign = (
   left: Words,
   place: Place,
-  /** Signs that follow. */
+  /** The placeholders that follow this one. */
   later: readonly string[],
 ) => string | Missing | undefined;
 
-/** One word that a person has to type, by its sign, and the question if it is missing. */
+/** The placeholders that take one typed word, each with the question to show if it is missing. */
 const WORDS: Readonly<Record<string, string>> = {
   NAME: 'Who',
   TO: 'To whom',
@@ -189,13 +190,13 @@ const WORDS: Readonly<Record<string, string>> = {
   PAGE: 'Which page',
 };
 
-/** These take all that is left. `-` stands for empty `WORDS`. */
+/** The placeholders that take the rest of the line. For `WORDS`, `-` means empty. */
 const TEXTS = new Set(['TEXT', 'WORDS']);
 
-/** These need no typing. */
+/** The placeholders that need no typed argument. */
 const HERE: Readonly<Record<string, ReadSign>> = {
   WITH: (_, { partner }) => partner ?? { missing: 'No conversation is open. Type /to NAME first, then' },
-  /** Rooms begin with `mentions`, but talks do not: only these have a `~` in their names. */
+  /** The default notification level is `mentions` in rooms, and otherwise `all`. Only group conversations have a `~` in their names. */
   USUAL: (_, { partner }) => (/^#[^~]*$/.test(partner ?? '') ? 'mentions' : 'all'),
   ID: (left, { login }) =>
     left.take() ?? login ?? { missing: 'You are not logged in. Type /login NAME, or name the account:' },
@@ -207,7 +208,7 @@ const HERE: Readonly<Record<string, ReadSign>> = {
       ? { explain: 'Your last message was not sent, so there is nothing to change.' }
       : `${last.id}`;
   },
-  /** The conversation that is named, or else the one where the person is. */
+  /** The named conversation, or else the current one. */
   WHERE: (left, { partner }) =>
     (isCount(left.first) ? undefined : left.take()) ??
     partner ?? { missing: 'No conversation is open. Type /to NAME first, or name one:' },
@@ -221,7 +222,7 @@ const HERE: Readonly<Record<string, ReadSign>> = {
   IGNORED: (left) => left.takeAll(),
 };
 
-/** These are more than a word. */
+/** The placeholders that need their own parsing. */
 const SIGNS: Readonly<Record<string, ReadSign>> = {
   ...HERE,
   TEXT: (left) => left.takeAll(),
@@ -246,11 +247,11 @@ const SIGNS: Readonly<Record<string, ReadSign>> = {
   LATEST: (left, place, later) => readMessage(left, place, later, 'anybody'),
 };
 
-/** Lines of `/history`. */
+/** The default number of lines for `/history`. */
 const USUAL_COUNT = 20;
 const isCount = (word: string): boolean => /^[1-9][0-9]{0,2}$/.test(word);
 
-/** Makes a line of the protocol of what was typed behind a command: `/invite ann` in #den is `invite|#den|ann`. */
+/** Builds a protocol line from a command's template and arguments. For example, `/invite ann` in #den becomes `invite|#den|ann`. */
 function readForm(
   { typed, line }: Pick<TerminalForm, 'typed' | 'line'>,
   rest: string,
@@ -272,7 +273,7 @@ function readForm(
     const value = room !== null && sign === 'ROOM' ? room : readSign(sign, left, place, signs.slice(at + 1));
     if (typeof value === 'object')
       return 'explain' in value ? value : { explain: `${value.missing} ${typed}` };
-    // What may be left out ends the line.
+    // An omitted optional argument ends the line.
     if (value === undefined) {
       if (sign === 'PASSWORD' || sign.includes('/') || typed.includes(`[${sign}]`)) break;
       return { explain: `${WORDS[sign] ?? 'What'}? ${typed}` };
@@ -290,11 +291,11 @@ function readSign(sign: string, left: Words, place: Place, later: readonly strin
   const read = SIGNS[sign];
   if (read !== undefined) return read(left, place, later);
   if (sign.includes('/')) return readOptions(sign.split('/'), left);
-  // Others stand for themselves, such as `name` in `profile|name|WORDS`.
+  // Anything else is a literal, such as `name` in `profile|name|WORDS`.
   return sign in WORDS ? left.take() : sign;
 }
 
-/** Any of these words, in any order. */
+/** Reads any of the known options, in any order. */
 function readOptions(known: readonly string[], left: Words): string | Missing | undefined {
   if (left.count === 0) return undefined;
   const options = left.takeAll().split(/\s+/);
@@ -309,7 +310,7 @@ function readMessage(
   later: readonly string[],
   by: 'anybody' | 'others',
 ): string | Missing {
-  // What follows needs a word, too: `/reply ann` says "ann".
+  // Later arguments need their words first. `/reply ann` replies with the text "ann".
   const named = left.count > later.length ? find(left.first, by) : undefined;
   if (named !== undefined) left.take();
   else if (left.count > 0 && later.length === 0)
@@ -320,20 +321,20 @@ function readMessage(
     : `${found}`;
 }
 
-/** A name as people write it when they address somebody: @bob, or bob: */
+/** Strips the punctuation from a name written as `@bob` or `bob:`. */
 export function calledName(word = ''): string | undefined {
   let end = word.length;
   while (/[,:;]/.test(word.charAt(end - 1))) end -= 1;
   return word.slice(word.startsWith('@') ? 1 : 0, end) || undefined;
 }
 
-/** The ID of every account is its name and `123`. */
+/** An account's ID is its name followed by `123`. */
 const accountId = (word: string | undefined): string | undefined =>
   word === undefined || /.123$/.test(word) ? word : `${word}123`;
 
 const roomName = (word = ''): string => `#${word.replace(/^#/, '')}`;
 
-/** What was typed, from which words are taken. */
+/** The typed arguments that have not been consumed yet. */
 class Words {
   #rest: string;
   wasCleared = false;
@@ -383,7 +384,7 @@ class Words {
   }
 }
 
-/** What to type where the keyboard has no emoji. */
+/** Names for emoji, for keyboards that have none. */
 const NAMES: Readonly<Record<string, string>> = {
   '+1': '👍',
   '-1': '👎',
@@ -401,6 +402,6 @@ const NAMES: Readonly<Record<string, string>> = {
   no: '❌',
 };
 
-/** An emoji, also by its usual name, as in `+1` or `:tada:`. What is no name stays as it is: the cluster judges it. */
+/** Resolves an emoji name such as `+1` or `:tada:`. Other input is passed on unchanged, for the cluster to validate. */
 const typedEmoji = (typed: string | undefined): string | undefined =>
   typed === undefined ? undefined : (NAMES[typed.toLowerCase().replaceAll(':', '')] ?? typed);
