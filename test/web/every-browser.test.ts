@@ -150,6 +150,9 @@ describe.runIf(IS_DEEP)('a day in every browser', () => {
         await ann.reads(`Ben Yılmaz ${third}`, 'dialog .members');
         await ann.hands.type(fourth);
         await ann.use('Write');
+        await ann.reads(`Ben Yılmaz ${fourth}`, 'dialog .members');
+        await ann.hands.type('Hello');
+        await ann.hands.press('Enter');
         await ann.reads(`Ben Yılmaz ${third} and Ben Yılmaz ${fourth}`, '.talk header');
         const talk = await ann.hands.run(() => decodeURIComponent(location.hash.slice(1)), null);
         await friend.ask(`3|${talk}|Where is the hut?`);
