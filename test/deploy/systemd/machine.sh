@@ -40,7 +40,9 @@ unshare --mount sh -euc '
   mount --mkdir -t tmpfs none /run/systemd
   if [ "$system" = / ]; then
     # None of the services, package sources and identity of this machine.
-    (cd /mnt/root && rm -rf etc/systemd/system/* etc/rc?.d/* etc/fstab etc/apt/sources.list etc/apt/sources.list.d/* etc/conclave var/lib/conclave)
+    (cd /mnt/root && rm -rf etc/systemd/system/* etc/rc?.d/* etc/fstab etc/apt/sources.list etc/apt/sources.list.d/* etc/apt/apt.conf.d/* etc/conclave var/lib/conclave)
+    # Indexing all manual pages would take most of each installation.
+    rm -f /mnt/root/var/lib/man-db/auto-update
   fi
   rm -f /mnt/root/usr/sbin/policy-rc.d /mnt/root/etc/machine-id /mnt/root/etc/hosts /mnt/root/etc/hostname
   systemd-id128 new > /mnt/root/etc/machine-id
