@@ -27,11 +27,11 @@ import { secretHints } from './status-hints.ts';
 import { filesText, lackingText } from '../transport/http/stream-message.ts';
 import { inWords } from '../node/in-words.ts';
 
-/** The node waits for others itself. */
+/** Long, because the node itself waits for external services. */
 const OUTSIDE_TIMEOUT_MS = 30_000;
 
 /**
- * `conclave doctor`: looks at the configuration here and at all nodes, and says what is wrong and what to do.
+ * `conclave doctor`: checks the local configuration and all nodes, and prints each problem with its fix.
  * @returns the exit code: 0 if there is nothing to do, else 1.
  */
 export async function doctorCommand(options: DoctorOptions): Promise<number> {
@@ -75,16 +75,16 @@ export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-onl
   return { config, cluster, settings, findings };
 }
 
-/** Only their reader knows whether they came. */
+/** Returns a note about the test emails. Only their recipient can confirm that they arrived. */
 const lettersTo = (address = ''): readonly string[] =>
   address === '' ? [] : [`Asked each node to send a test email to ${address}. The subject names the node`];
 
 export interface DoctorOptions extends ClusterOptions {
-  /** Gets a letter from each node. */
+  /** The address to which each node sends a test email. */
   readonly mailTo?: string;
 }
 
-/** What each node finds wrong with logins at a company and with mail. Earlier releases know neither. */
+/** Has each node check its single sign-on provider and its email setup. Older versions support neither. */
 async function outsideOf({ answers, members, ways }: ClusterAnswers, mailTo: string): Promise<Checks> {
   const asked = answers.map(async ({ kind, node }) => {
     const http = members.find(({ id }) => id === node)?.http ?? '';
@@ -105,7 +105,7 @@ async function outsideOf({ answers, members, ways }: ClusterAnswers, mailTo: str
 
 type Checks = Readonly<Record<'wrong' | 'notes', readonly string[]>>;
 
-/** The file by which the cluster is found; null if it is found by an address or by an operator's key. */
+/** Loads the local configuration; null if the cluster is found through an address or an operator key. */
 function configHere(
   { ask, config }: ClusterOptions,
   onFault: (fault: ConfigError) => void,
@@ -115,7 +115,7 @@ function configHere(
   return loadToAsk(configFilePath(config, process.cwd()), onFault);
 }
 
-/** None, if the cluster is older than webhooks, or does not take this command for its operator's. */
+/** Fetches all webhooks. Empty if the cluster's version has none, or if it rejects this command's credentials. */
 async function webhooksOf(options: ClusterOptions): Promise<readonly WebhookSummary[]> {
   try {
     return (await read<{ readonly webhooks: readonly WebhookSummary[] }>(options, '/webhooks')).webhooks;
@@ -124,22 +124,22 @@ async function webhooksOf(options: ClusterOptions): Promise<readonly WebhookSumm
   }
 }
 
-/** What `conclave doctor` has found out before it judges. */
+/** The data that `conclave doctor` collects for its checks. */
 export interface Examination {
   readonly answers: readonly NodeAnswer[];
   readonly members: readonly MemberStatus[];
-  /** The configuration in this folder; null if the command was not told to use one. */
+  /** The local configuration; null if the command uses none. */
   readonly config: ClusterConfig | null;
-  /** What each node answers at `/settings`. */
+  /** Each node's response to `/settings`. */
   readonly settings: readonly SettingsOf[];
-  /** All webhooks; missing if the command may not know them. */
+  /** All webhooks; missing if the command is not allowed to list them. */
   readonly webhooks?: readonly WebhookSummary[];
-  /** What is wrong with what nodes call outside, a sentence each. */
+  /** Problems with the external services that nodes call, one sentence each. */
   readonly outside?: readonly string[];
   readonly nowMs: number;
 }
 
-/** What is to be done, what cannot be known, and what is good to know: a sentence each. */
+/** The results of the checks, one sentence each: problems to fix, open questions, and information. */
 export interface Findings {
   readonly toDo: readonly string[];
   readonly unknown: readonly string[];
@@ -150,14 +150,14 @@ const upIn = ({ answers }: Examination): readonly NodeStatus[] =>
   answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
 
 const DAY_MS = 24 * 3_600_000;
-/** Later, the node itself raises an alarm. */
+/** Days before expiry at which warnings start. From `alarm` on, the node warns by itself. */
 const CERTIFICATE_DAYS = { alarm: 7, doctor: 21 } as const;
 const SLOW_SYNC_MS = 250;
 const FEW_CLIENTS = 1_000;
 const PUSH_UNDECIDED =
   'Phones and closed pages get no notifications until you run: npx --no conclave people push on --contact you@example.com ("push off" hides this line)';
 
-/** Judges a cluster by what its nodes and its configuration say. Pure. */
+/** Runs all checks on the collected status and configuration. Pure. */
 export function examine(examination: Examination): Findings {
   const { answers, settings } = examination;
   const up = upIn(examination);
@@ -175,7 +175,7 @@ export function examine(examination: Examination): Findings {
     ...historyRetention(up),
     // A node that lags behind may not have the decision yet.
     ...(up.length > 0 && up.every(({ pushUndecided }) => pushUndecided) ? [PUSH_UNDECIDED] : []),
-    // Not a thing to do: the exit code of a script must not change with the date.
+    // This is only information, because the exit code must not change with the date.
     ...saidBy(up, ({ nodeJs = '' }) => nodeJsAdvice(nodeJs, examination.nowMs)),
   ];
   return {
@@ -240,7 +240,7 @@ function differentVersions(examination: Examination): readonly string[] {
     : [`The nodes run different versions (${versions.join('; ')}). Install the newest one on all machines`];
 }
 
-/** Of the file that this command has read. The nodes judge their own. */
+/** Compares the local configuration file with the cluster's members. Nodes check their own files. */
 function outdatedFile(examination: Examination): readonly string[] {
   const { config, members } = examination;
   if (config === null || members.length === 0) return [];
@@ -285,7 +285,7 @@ function fewFiles({
   readonly limit: number | null;
   readonly clients: number;
 }): readonly string[] {
-  // Fewer than the files allow were configured.
+  // The configuration allows fewer clients than the limit on open files would.
   const isWanted = limit !== null && clients < connectionBounds(Infinity, limit).clients;
   return limit === null || clients >= FEW_CLIENTS || isWanted
     ? []
@@ -295,13 +295,13 @@ function fewFiles({
 }
 
 const HOUR_MS = 3_600_000;
-/** A shorter time says nothing: a snapshot is written, and the old log goes. */
+/** The minimum period for a disk usage trend. Shorter ones are distorted by snapshots and log compaction. */
 const ENOUGH_MS = HOUR_MS;
 const SOON_MS = 28 * 24 * HOUR_MS;
-/** For the log, and whatever else is on that disk. */
+/** The free space needed for the log and whatever else is on that disk. */
 const LEAST_BYTES = 1e9;
 
-/** How much room the nodes have, and when their disks will be full. Pure. */
+/** Checks each node's free disk space, and estimates when it will run out. Pure. */
 function disks(up: readonly NodeStatus[]): Findings {
   const young = up.filter(({ disk }) => disk && disk.shrunk.inMs < ENOUGH_MS).map(({ node }) => node);
   return {
@@ -315,7 +315,7 @@ function littleRoom(
   { freeBytes, shrunk }: DiskStatus,
   { snapshot, diskFull, history }: NodeStatus,
 ): readonly string[] {
-  // There is an alarm already.
+  // The node already warns about this.
   if (diskFull) return [];
   const leftMs = fullInMs(freeBytes, shrunk);
   const free = `the disk has ${sizeWords(freeBytes)} free`;
@@ -323,21 +323,21 @@ function littleRoom(
     return [
       `${free}, ${sizeWords(shrunk.bytes)} less than ${durationText(shrunk.inMs)} ago. It will be full in about ${durationText(leftMs)}. Free up space, or use a larger disk`,
     ];
-  // While a snapshot is written, the one before is there, too. So is the old history while one is loaded.
+  // The previous snapshot is kept while a new one is written, and the old history while a snapshot is loaded.
   const needed = LEAST_BYTES + 2 * (snapshot?.bytes ?? 0) + (history?.fileBytes ?? 0);
   return freeBytes < needed ? [`${free}, but needs ${sizeWords(needed)}. Free up space`] : [];
 }
 
-/** If the disk goes on filling as it did; null if it does not, or if that is not known. */
+/** Estimates the time until the disk is full; null if it is not filling, or if there is too little data. */
 function fullInMs(freeBytes: number, { bytes, inMs }: DiskStatus['shrunk']): number | null {
   return bytes <= 0 || inMs < ENOUGH_MS ? null : (freeBytes / bytes) * inMs;
 }
 
-/** Until older ones have gone, files may be above their limit by so much. */
+/** The fraction by which uploaded files may exceed their limit until older ones are deleted. */
 const ABOVE = 1 / 8;
 const MEGABYTE = 2 ** 20;
 
-/** Whether all nodes have all pictures and files, what they take, and how much more they may take. Pure. */
+/** Checks that all nodes have all uploaded files, and reports their size and the remaining allowance. Pure. */
 function files(up: readonly NodeStatus[], { copies, spare, healthy }: Verdict): Findings {
   const known = up.flatMap(({ files: held }) => (held === undefined ? [] : [held]));
   const [first] = known;
@@ -355,7 +355,7 @@ function files(up: readonly NodeStatus[], { copies, spare, healthy }: Verdict): 
         : [
             `${spare === 0 ? 'Do not stop another node' : 'Do not replace another disk or machine'} yet: ${lackingText(copies)}. Missing files are copied from the other nodes. If the number does not fall, check the log and start any nodes that are down`,
           ]),
-      // A cluster that stores nothing cannot change a limit.
+      // The fix is to change a limit, which only a healthy cluster can do.
       ...(healthy ? saidBy(up, tooSmall) : []),
     ],
     unknown: [],
@@ -363,7 +363,7 @@ function files(up: readonly NodeStatus[], { copies, spare, healthy }: Verdict): 
   };
 }
 
-/** The disk will be full before the limit of files is reached. */
+/** Warns if the disk will be full before the limit for files is reached. */
 function tooSmall({ files: held, disk }: NodeStatus): readonly string[] {
   if (held?.mostBytes === undefined || !disk) return [];
   const toCome = held.mostBytes * (1 + ABOVE) - held.bytes;
@@ -378,19 +378,19 @@ function tooSmall({ files: held, disk }: NodeStatus): readonly string[] {
   ];
 }
 
-/** As the alert `ConclaveNoBackup` has it: one is made every night. */
+/** The maximum age of a backup. It matches the alert `ConclaveNoBackup`, which assumes nightly backups. */
 const RECENT_MS = 2 * 24 * 3_600_000;
 const CURE = 'Create one, and store it on another machine: npx --no conclave backup FILE';
 
-/** Whether there is a recent backup. Each node remembers the last one that it gave out. Pure. */
+/** Checks for a recent backup. Each node records when it last served one. Pure. */
 function backups(up: readonly NodeStatus[], nowMs: number): Findings {
-  // Earlier releases do not say.
+  // Older versions do not report backups.
   const telling = up.filter(({ backupAt }) => backupAt !== undefined);
   if (telling.length === 0) return { toDo: [], unknown: [] };
   const times = telling.flatMap(({ backupAt }) => (backupAt ? [Date.parse(backupAt)] : []));
   const ageMs = nowMs - Math.max(...times);
   if (ageMs < RECENT_MS) return { toDo: [], unknown: [] };
-  // A node that is new, or has lost its data, stands where one was that may have given out a newer one.
+  // A node that is new or has lost its data has no record of the backups that its predecessor served.
   const since = telling.map(({ backupsKnownSince, startedAt }) => Date.parse(backupsKnownSince ?? startedAt));
   const rememberedMs = nowMs - Math.max(...since);
   if (rememberedMs < RECENT_MS)
@@ -406,7 +406,7 @@ function backups(up: readonly NodeStatus[], nowMs: number): Findings {
 
 const CLIENTS = { irc: 'local clients', ircTls: 'TLS clients' } as const;
 
-/** Nodes without a port for IRC clients, where others have one: their clients cannot move there when a node dies. Pure. */
+/** Lists nodes that lack an IRC port although others have one. IRC clients cannot fail over to them. Pure. */
 function missingIrcPorts(config: ClusterConfig | null): readonly string[] {
   if (config === null) return [];
   return (['irc', 'ircTls'] as const).flatMap((key) => {
@@ -418,7 +418,7 @@ function missingIrcPorts(config: ClusterConfig | null): readonly string[] {
   });
 }
 
-/** Webhooks whose makers are gone, closed, or not in the room any more: they still know the codes. Pure. */
+/** Lists webhooks whose creator is deleted, locked out, or no longer in the room, and still knows the URL. Pure. */
 const abandonedWebhooks = (webhooks: readonly WebhookSummary[]): readonly string[] =>
   webhooks
     .filter(({ madeBy }) => madeBy === 'nobody-there')
@@ -430,7 +430,7 @@ const abandonedWebhooks = (webhooks: readonly WebhookSummary[]): readonly string
       );
     });
 
-/** A line for each thing to do, or one that says that there is none. Pure. */
+/** Formats the findings, one per line. Pure. */
 export function report(
   { toDo, unknown, known = [] }: Findings,
   answers: readonly NodeAnswer[],

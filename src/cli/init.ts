@@ -23,7 +23,7 @@ import { clusterJsonSchema } from '../config/cluster-schema.ts';
 export interface InitOptions {
   /** Where the nodes store data, on every machine. */
   readonly data?: string;
-  /** Paths of a certificate and its private key, the same on every machine: then people may connect with TLS. */
+  /** The path of the TLS certificate, which is the same on every machine. With `key`, it enables TLS for clients. */
   readonly cert?: string;
   readonly key?: string;
   /** Runs the commands instead of printing them. */
@@ -35,7 +35,7 @@ const SUBFOLDER = 'cluster';
 const PUSH_STEP = 'Once the page has HTTPS, turn on push notifications for phones:';
 const PUSH_ON = 'npx --no conclave people push on --contact you@example.com';
 
-/** `conclave init HOST…`: writes one configuration and one secret for the machines of a new cluster, and says what to type next. */
+/** `conclave init HOST…`: writes the configuration and the secret for a new cluster, and prints the next steps. */
 export async function initCommand(hosts: readonly string[], options: InitOptions): Promise<number> {
   const unit = unitOfNodes();
   if (options.start === true) requireUnit('--start', 'Run init without --start.');
@@ -94,7 +94,7 @@ export async function initCommand(hosts: readonly string[], options: InitOptions
 const pageOf = ({ http, https }: NodeConfig): string =>
   https === undefined ? `http://${formatAddress(http)}/` : `https://${formatAddress(https)}/`;
 
-/** The current folder, unless it belongs to the trial cluster of `npm start`: a clone has that cluster's configuration, and `./data` has its nodes. */
+/** Returns the current folder, or a subfolder if it holds the trial cluster of `npm start` (a clone's configuration, or nodes in `./data`). */
 function folderFor({ data }: InitOptions): string {
   const isClone = resolve(CONFIG_FILE) === programFile(CONFIG_FILE);
   const hasTrialData =
@@ -102,7 +102,7 @@ function folderFor({ data }: InitOptions): string {
   return isClone || hasTrialData ? resolve(SUBFOLDER) : process.cwd();
 }
 
-/** Paths in a configuration start from its folder, but those on the command line start from the current one. */
+/** Makes paths absolute. On the command line they are relative to the current folder, but in a configuration to its own. */
 function withFullPaths({ data, cert, key }: InitOptions): InitOptions {
   const given = Object.entries({ data, cert, key }).flatMap(([name, path]) =>
     path === undefined ? [] : [[name, /^[~$]/.test(path) ? path : resolve(path)] as const],
@@ -110,7 +110,7 @@ function withFullPaths({ data, cert, key }: InitOptions): InitOptions {
   return Object.fromEntries(given);
 }
 
-/** Copying must not replace the secret of a cluster that exists already. @throws {CliError} */
+/** Checks that the other machines are reachable, have Conclave, and have no cluster files that copying would overwrite. @throws {CliError} */
 function checkMachines(nodes: readonly NodeConfig[], files: readonly string[]): void {
   const look = `command -v conclave; ls ${files.map(shellQuote).join(' ')} 2> /dev/null; true`;
   for (const host of nodes.map(({ peer }) => peer.host).filter((host) => !isThisMachine(host))) {
@@ -165,7 +165,7 @@ async function startAll(nodes: readonly NodeConfig[], files: readonly [string, s
   }
 }
 
-/** The majority of an even number grows, and what it survives does not. */
+/** Warns about an even number of nodes, which needs a larger majority but tolerates no more failures. */
 function adviceOn(nodes: number): readonly string[] {
   if (nodes % 2 === 1) return [];
   const survives =
@@ -175,7 +175,7 @@ function adviceOn(nodes: number): readonly string[] {
   return [`${nodes} nodes tolerate ${survives}. Consider running init again with ${nodes + 1} machines.`, ''];
 }
 
-/** It is not copied: each machine may have its own. */
+/** The step that checks the certificate. It is not copied, because each machine may have its own. */
 const certificateStep = (cert: string, key: string): readonly [string, readonly string[]] => [
   "Check that the node's user can read the certificate and its key on every machine:",
   [`ls -l ${shellQuote(resolve(cert))} ${shellQuote(resolve(key))}`],
@@ -204,8 +204,8 @@ const IRC_PORT = 6667;
 const MAX_NODES = 7;
 
 /**
- * The configuration of a new cluster with a node on each of these machines.
- * @throws {CliError} if a host is none, or named twice.
+ * Returns the configuration of a new cluster with one node on each of these machines.
+ * @throws {CliError} if a host is invalid or listed twice.
  */
 export function configFor(
   hosts: readonly string[],
@@ -244,7 +244,7 @@ export function configFor(
 export function checkedHost(text: string): string {
   const plain = text.replace(/^\[|\]$/g, '').toLowerCase();
   const isPort = plain.includes(':') && isIP(plain) === 0;
-  // A name with a dot behind it, or with letters beyond ASCII, is written as it is looked up.
+  // Normalize a trailing dot and non-ASCII letters to the form used for lookups.
   const address = parseAddress(mendedAddress(`${formatHost(plain)}:1`).text);
   if (!isPort && address !== undefined) return address.host;
   throw new CliError(`${text}: must be an IP address or a host name, without a port.`);

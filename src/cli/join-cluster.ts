@@ -18,39 +18,39 @@ import { findFreePorts } from './preflight.ts';
 interface JoinOptions extends AddressOptions {
   /** HTTP address of any member. */
   readonly join: string;
-  /** Whose place to take. */
+  /** The ID of the node to replace. */
   readonly replace?: string;
 }
 
-/** What came of it: the node can be started, and this is what to tell the operator. */
+/** The result of a join: the configuration to start the node with, and messages for the operator. */
 export interface Joined {
   readonly config: ClusterConfig;
   readonly sentences: readonly string[];
 }
 
-/** What this machine knows by itself. */
+/** What a join needs from the local machine. */
 interface LocalFacts {
   readonly dataDir: string;
-  /** The node as a configuration has it, if one does. */
+  /** The node's entry in the configuration, if there is one. */
   readonly configured: NodeConfig | undefined;
-  /** Versions of written things that the program here reads. */
+  /** The data format versions that this version of Conclave can read. */
   readonly reads: VersionRange;
-  /** To how many bytes the heap of this process can grow. */
+  /** The heap limit of this process. */
   readonly heapBytes?: number;
-  /** Where this machine has the secret of the cluster, and its certificate. */
+  /** The local paths of the cluster secret and the certificate. */
   readonly keys?: Pick<ClusterConfig, 'secretFile' | 'tls'>;
-  /** How to ask for a change of the cluster: see `operatorWays`. */
+  /** The credentials for changing the cluster; see `operatorWays`. */
   readonly ways?: readonly Way[];
-  /** Throws what is in the way of starting this node here. */
+  /** Throws if this node cannot start on this machine. */
   mayStart(own: NodeConfig): Promise<void>;
 }
 
 const TIMEOUT_MS = 3_000;
 
 /**
- * Makes a new node ready to join: learns members and settings from the cluster, asks it to take the node in as a learner, and keeps all of it in
- * the node's folder, so that the next start needs no `--join`. To do it twice does no harm.
- * @throws {CliError} if the cluster cannot be reached, is not born yet, writes what this program does not read, or will not have the node.
+ * Prepares a new node to join. It fetches the members and settings, and asks the cluster to add the node as a learner. It saves the result in the
+ * node's folder, so that the next start needs no `--join`. Idempotent.
+ * @throws {CliError} if the cluster is unreachable, is not formed yet, uses an unsupported data format, or refuses the node.
  */
 export async function joinCluster(self: NodeId, options: JoinOptions, local: LocalFacts): Promise<Joined> {
   const at = parseAddress(options.join);
@@ -73,9 +73,9 @@ export async function joinCluster(self: NodeId, options: JoinOptions, local: Loc
   const { earlier, spoiled } = whatWasKept(local.dataDir, self);
   const member = members.find(({ id }) => id === self);
   const known = earlier ?? awaitedAt(member) ?? local.configured;
-  // Where people reach it is in no log: only a configuration says that.
+  // The node's public addresses are not in the log, so they can only come from a configuration.
   const mine = { ...local.configured, ...(await ownAddresses(self, options, known, at)) };
-  // Before it becomes a member: one that cannot start counts all the same, and would have to be removed again.
+  // Check before joining. A member that cannot start still counts, and would have to be removed.
   await local.mayStart(mine);
   const sentences =
     member === undefined
@@ -95,14 +95,14 @@ export async function joinCluster(self: NodeId, options: JoinOptions, local: Loc
   };
 }
 
-/** Why this machine cannot hold the chat, which may take more memory than the cluster was founded with; null if it can. */
+/** Returns an error message if this process's heap is too small for the chat's current memory limit; else null. */
 function tooSmallFor(
   self: NodeId,
   { room, versions }: NodeStatus,
   { limits }: NodeSettings,
   heapBytes: number,
 ): string | null {
-  // Before, nobody could lower the limit.
+  // Under older rules, the limit could not be lowered.
   if (versions.behaviour < limitChat.since) return null;
   const most = mostChatBytes(heapBytes, limits.stateHeapPercent);
   if (room.limitBytes <= most) return null;
@@ -110,7 +110,7 @@ function tooSmallFor(
   return `${self} has too little memory to join: the chat may use ${wanted} MB, but this process can hold only ${here} MB. ${heapAdvice(room.limitBytes)}, or lower the limit first: npx --no conclave limits memoryMB=${here}`;
 }
 
-/** Where an earlier `--join` of this node said that it listens. Nothing of a file that cannot be read is needed: it is written anew. */
+/** Returns the node's addresses as saved by an earlier `--join`. An unreadable file is only reported, because it will be rewritten. */
 function whatWasKept(
   dataDir: string,
   self: NodeId,
@@ -158,7 +158,7 @@ async function askSettings(at: Address, ways: readonly Way[]): Promise<NodeSetti
   }
 }
 
-/** Asks the cluster for it. Where that is not allowed from here, says what to type there: a command that finds this cluster from any folder. */
+/** Asks the cluster to add the node. If that is not allowed from here, returns a command for the leader's machine that works in any folder. */
 async function takeIn(
   at: Address,
   status: NodeStatus,
@@ -201,7 +201,7 @@ async function takeIn(
   }
 }
 
-/** Where a member that was added, and has never come, is to listen, as given when it was added. */
+/** Returns the addresses of a member that was added but has never connected. */
 function awaitedAt(member: MemberStatus | undefined): NodeConfig | undefined {
   return member?.folderId === '' ? nodeOf(member)[0] : undefined;
 }
@@ -209,7 +209,7 @@ function awaitedAt(member: MemberStatus | undefined): NodeConfig | undefined {
 function knownAlready(member: MemberStatus, mine: NodeConfig, earlier: NodeConfig | undefined): string {
   const peer = formatAddress(mine.peer);
   if (member.peer === peer) return `${member.id} is already a member.`;
-  // It joined with this very folder.
+  // The node joined earlier with this data folder.
   if (earlier !== undefined)
     return `${member.id} is already a member. It will announce its new address, ${peer}, to the other nodes.`;
   throw new CliError(
@@ -229,9 +229,9 @@ const ENDPOINTS = ['peer', 'client', 'http'] as const;
 export type AddressOptions = Partial<Readonly<Record<(typeof ENDPOINTS)[number], string>>>;
 
 /**
- * Where a node that joins will listen: as it was told, else as it was known before, else, if the whole cluster is on this machine, on free
- * ports of it.
- * @throws {CliError} if an address is not valid, or one is missing that cannot be guessed.
+ * Returns the addresses of a joining node. Each comes from the options, or else from `known`. Failing that, a cluster that is entirely on this
+ * machine gets free local ports.
+ * @throws {CliError} if an address is invalid, or is missing and cannot be chosen.
  */
 export async function ownAddresses(
   self: NodeId,

@@ -20,7 +20,7 @@ import { inWords } from '../node/in-words.ts';
 const ABOUT =
   'An operator key for a Conclave cluster. Anyone who has this file can administer the cluster remotely. To use it, set CONCLAVE_KEY to its path.';
 
-/** `conclave keys`: who may change the cluster. */
+/** `conclave keys`: lists the operators who have a key. */
 export function listKeys({ config }: SecretOptions): number {
   const { operators } = ownKeys(config).keys;
   const rows = operators.map(({ name, since }) => [name, since]);
@@ -32,7 +32,7 @@ export function listKeys({ config }: SecretOptions): number {
   return EXIT.ok;
 }
 
-/** `conclave keys add NAME`: writes a file for an operator, who can change the cluster with it from anywhere. */
+/** `conclave keys add NAME`: writes a key file with which an operator can administer the cluster remotely. */
 export async function addKey(name: string, options: SecretOptions): Promise<number> {
   if (!OPERATOR_NAME.test(name))
     throw new CliError(
@@ -63,7 +63,7 @@ export async function addKey(name: string, options: SecretOptions): Promise<numb
   return EXIT.ok;
 }
 
-/** `conclave keys revoke NAME`: that key no longer works from now on. */
+/** `conclave keys revoke NAME`: removes the operator's key from the secret file. */
 export async function revokeKey(name: string, options: SecretOptions): Promise<number> {
   const own = ownKeys(options.config);
   const others = own.keys.operators.filter((operator) => operator.name !== name);
@@ -91,7 +91,7 @@ function change(
 
 export interface SecretOptions {
   readonly config?: string;
-  /** For `finish`: nodes that need not respond, with commas. */
+  /** For `finish`: the comma-separated nodes that need not respond. */
   readonly without?: string;
 }
 
@@ -100,7 +100,7 @@ const answer = (...lines: readonly string[]): number => {
   return EXIT.ok;
 };
 
-/** `conclave secret`: says which secrets are in use, and never what they are. */
+/** `conclave secret`: prints the IDs of the secrets in use, but never the secrets. */
 export function showSecret({ config }: SecretOptions): number {
   const { file, keys } = ownKeys(config);
   const [newest = '', ...older] = keys.secrets.map(secretId);
@@ -112,7 +112,7 @@ export function showSecret({ config }: SecretOptions): number {
   );
 }
 
-/** `conclave secret new`: gives a cluster its first secret, or another one. The nodes go on taking what they took before, until `finish`. */
+/** `conclave secret new`: creates the cluster's first secret, or rotates it. Nodes accept the previous credentials until `finish`. */
 export async function makeSecret(options: SecretOptions): Promise<number> {
   const config = ownConfig(options.config);
   await refuseIfLost(config);
@@ -122,7 +122,7 @@ export async function makeSecret(options: SecretOptions): Promise<number> {
     : changeSecret(config, config.secretFile, nodes);
 }
 
-/** A new secret in place of a lost file would cut this machine off from the nodes that still have the old one. */
+/** Throws if the secret file is missing but nodes still use it. A new secret would cut this machine off from them. */
 async function refuseIfLost({ secretFile, nodes }: ClusterConfig): Promise<void> {
   if (!secretFile || existsSync(secretFile)) return;
   const { answers } = await askFrom(nodes);
@@ -135,11 +135,11 @@ async function refuseIfLost({ secretFile, nodes }: ClusterConfig): Promise<void>
 
 function takeUpFirst(config: ClusterConfig, nodes: readonly NodePlace[]): number {
   const file = join(dirname(config.file), SECRET_FILE_NAME);
-  // One that is there already was copied from another machine, or made by an earlier try.
+  // An existing file was copied from another machine, or left by an earlier attempt.
   if (existsSync(file)) readSecretFile(file);
   else {
     writeSecretFile(file, { secrets: [newSecret()], plainPeers: 'taken', operators: [] });
-    // The node must read it, and its data are its own.
+    // The node must be able to read the file, so give it the data folder's owner.
     if (existsSync(config.dataDir)) adoptPath(file, statSync(config.dataDir));
   }
   nameInConfig(config.file);
@@ -160,17 +160,17 @@ function takeUpFirst(config: ClusterConfig, nodes: readonly NodePlace[]): number
   );
 }
 
-/** Adds one line to a file that a person may have written, and leaves the rest as it is. */
+/** Adds `secretFile` to the configuration, and preserves the rest of the hand-written file. */
 function nameInConfig(file: string): void {
   const text = decodeText(readFileSync(file));
   const formattingOptions = { insertSpaces: true, tabSize: 2 };
   const edits = modify(text, ['secretFile'], `./${SECRET_FILE_NAME}`, { formattingOptions });
-  // In place: it keeps its owner and its rights.
+  // Write in place, so that the file keeps its owner and permissions.
   writeFileSync(file, applyEdits(text, edits));
   loadConfig(file);
 }
 
-/** The configuration names a file that is not there yet. */
+/** Creates the secret file that the configuration already refers to. */
 function makeNamed(config: ClusterConfig, file: string, nodes: readonly NodePlace[]): number {
   writeSecretFile(file, { secrets: [newSecret()], plainPeers: 'refused', operators: [] });
   if (existsSync(config.dataDir)) adoptPath(file, statSync(config.dataDir));
@@ -209,8 +209,8 @@ function changeSecret(config: ClusterConfig, file: string, nodes: readonly NodeP
 }
 
 /**
- * `conclave secret finish`: from now on only the newest secret counts, and no node connects without one.
- * @throws {CliError} if a node that runs would be left out.
+ * `conclave secret finish`: makes the newest secret the only valid one, and requires it of all nodes.
+ * @throws {CliError} if a running node would be cut off.
  */
 export async function finishSecret(options: SecretOptions): Promise<number> {
   const { config, file, keys } = ownKeys(options.config);
@@ -227,7 +227,7 @@ export async function finishSecret(options: SecretOptions): Promise<number> {
       `not all nodes have the new secret yet: ${file} is not in use on ${inWords(behind)}. For the next step: npx --no conclave status`,
     );
   const down = answers.flatMap((answer) => (answer.kind === 'down' ? [answer.node] : []));
-  // Their keys were made of the old secret.
+  // Operator keys are derived from the old secret, so they are revoked with it.
   const operators = older.length === 0 ? keys.operators : [];
   writeSecretFile(file, { secrets: [newest], plainPeers: 'refused', operators });
   return answer(
@@ -246,7 +246,7 @@ export async function finishSecret(options: SecretOptions): Promise<number> {
 /** Each try waits a second. */
 const TRIES = 10;
 
-/** Asks again while a node is silent, because it may be running with the old secret. */
+/** Fetches the nodes' status, and retries while a node times out, because it may be running with the old secret. */
 async function askPatiently(
   { file }: ClusterConfig,
   without: readonly string[],
@@ -262,7 +262,7 @@ async function askPatiently(
   }
 }
 
-/** What is to be typed, with a number and a sentence each. */
+/** Formats numbered steps, each a sentence followed by its commands. */
 export function steps(all: readonly (readonly [string, readonly string[]])[]): readonly string[] {
   const left = all.filter(([, commands]) => commands.length > 0);
   const isOne = left.length === 1;
@@ -284,7 +284,7 @@ interface OwnKeys {
 }
 
 /**
- * The configuration of the cluster whose keys are to be changed: a person's own, not the one that comes with the program.
+ * Loads the operator's own configuration, and not the built-in one.
  * @throws {CliError} if there is none here.
  */
 function ownConfig(option: string | undefined): ClusterConfig {
@@ -309,10 +309,10 @@ function ownKeys(option: string | undefined): OwnKeys {
   return { config, file: secretFile, keys: readSecretFile(secretFile) };
 }
 
-/** Where the nodes of the cluster are. */
+/** The addresses of a node. */
 type NodePlace = Pick<NodeConfig, 'peer' | 'http'>;
 
-/** By what the cluster itself says, if it runs: the file may name a machine that was replaced. To be asked before its keys change. */
+/** Returns the members' addresses, from the cluster if it runs, because the file may list a replaced machine. Call it before the keys change. */
 async function placesOfMembers(config: ClusterConfig): Promise<readonly NodePlace[]> {
   const { members } = await askCluster({ config: config.file });
   if (members.length === 0) return config.nodes;
@@ -324,7 +324,7 @@ async function placesOfMembers(config: ClusterConfig): Promise<readonly NodePlac
   });
 }
 
-/** What to type so that the other machines have these files, too: in the folder in which this one has them. */
+/** Returns shell commands that copy these files to the same folder on the other machines. */
 export function copyCommands(nodes: readonly NodePlace[], files: readonly string[]): readonly string[] {
   const hosts = new Set(nodes.map(({ peer }) => peer.host).filter((host) => !isThisMachine(host)));
   const paths = files.map((file) => shellPath(file, process.cwd())).join(' ');
@@ -341,6 +341,6 @@ export function copyCommands(nodes: readonly NodePlace[], files: readonly string
 
 const isFolder = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 
-/** Root copies the file of the user that runs the node, who must be able to read it there, too: `scp` would give it to root. */
+/** Whether root is copying another user's file. `scp` would make root its owner, and the node could not read it. */
 const isOfAnotherUser = (file: string): boolean =>
   existsSync(file) && process.getuid?.() === 0 && statSync(file).uid !== 0;

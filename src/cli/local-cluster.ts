@@ -19,13 +19,13 @@ const POLL_EVERY_MS = 100;
 interface LocalClusterOptions {
   readonly config: ClusterConfig;
   readonly onLine: (node: NodeId, line: string) => void;
-  /** A process has ended, whether it was asked to or not. */
+  /** Called when a process exits, whether or not it was asked to. */
   readonly onExit: (process: NodeProcess, exit: NodeExit) => void;
-  /** Another program in place of the node's, for tests. */
+  /** A script to run instead of Conclave, for tests. */
   readonly program?: string;
 }
 
-/** All nodes of a configuration as children of this process. None is restarted unless asked for. */
+/** Runs all nodes of a configuration as child processes. Nodes are not restarted automatically. */
 export class LocalCluster {
   readonly #options: LocalClusterOptions;
   readonly #processes = new Map<NodeId, NodeProcess>();
@@ -40,7 +40,7 @@ export class LocalCluster {
     for (const node of this.#options.config.nodes) this.start(node);
   }
 
-  /** Starts one node: for the first time, or again after it has ended. Tests say which program. */
+  /** Starts or restarts one node. Tests may pass another `program`. */
   start({ id }: NodeConfig, program = this.#options.program): NodeProcess {
     const { config, onLine, onExit } = this.#options;
     const process = new NodeProcess({
@@ -65,24 +65,23 @@ export class LocalCluster {
     return this.#processes.get(node);
   }
 
-  /** With the ports that it really got; undefined while it has not started. */
+  /** Returns the addresses that a node actually listens on; undefined until it has started. */
   addresses(node: NodeId): NodeAddresses | undefined {
     return this.#addresses.get(node);
   }
 
-  /** What the nodes say of themselves, taken together, as `conclave status` does. */
+  /** Returns the cluster's health, as `conclave status` computes it. */
   async verdict(): Promise<Verdict> {
     return judgeCluster((await this.#ask()).answers);
   }
 
-  /** Which of the nodes that were started do not belong to the cluster, by its log; none while that is unknown. */
+  /** Returns the started nodes that are not members according to the log; empty while the members are unknown. */
   async outsiders(): Promise<readonly UnlistedNode[]> {
     return unlistedAmong([...this.#processes.keys()], await this.#ask());
   }
 
   /**
-   * Waits until there is a leader that a majority follows, every node that lives here can be asked, and each of them that belongs to the cluster is ready and
-   * follows it.
+   * Waits until a majority follows a leader, all running local nodes listen, and those that are members are ready and follow that leader.
    * @throws if the signal aborts.
    */
   async untilReady(signal: AbortSignal): Promise<Verdict> {
@@ -109,7 +108,7 @@ export class LocalCluster {
     return this.processes.filter((process) => !process.isOver);
   }
 
-  /** Those of the configuration, where they really listen, and the other members of their cluster. */
+  /** Fetches the status of the configured nodes at their actual addresses, and of the cluster's other members. */
   #ask(): Promise<ClusterAnswers> {
     return askFrom(
       this.#options.config.nodes.map(({ id, http }) => ({
@@ -150,20 +149,20 @@ export interface NodeExit {
 interface NodeProcessOptions {
   readonly node: NodeId;
   readonly configFile: string;
-  /** Where the nodes' folders are, if the configuration does not say it. */
+  /** The data folder, if it differs from the configuration. */
   readonly dataDir?: string;
-  /** A line of its standard output or standard error, without its end. */
+  /** Called with each line of standard output or standard error, without its newline. */
   readonly onLine: (line: string) => void;
-  /** The program that is run with `node ID --config FILE`; the command of this project unless a test says otherwise. */
+  /** The script that is run with `node ID --config FILE`. Only tests override it. */
   readonly program?: string;
 }
 
-/** A node as a child process: itself, with nothing wrapped around it. */
+/** A node that runs as a direct child process, without a wrapper. */
 export class NodeProcess {
   readonly node: NodeId;
   /** Resolves when the process has ended and all that it wrote has been read. */
   readonly exited: Promise<NodeExit>;
-  /** Resolves once the node listens; never if it fails before. */
+  /** Resolves once the node listens. Stays pending if it fails before that. */
   readonly started: Promise<NodeAddresses>;
   readonly #child: ChildProcess;
   #failure: { readonly sentence: string; readonly exitCode: number } | null = null;
@@ -207,7 +206,7 @@ export class NodeProcess {
     });
   }
 
-  /** 0 if it could not be run at all. */
+  /** 0 if the process could not be spawned. */
   get pid(): number {
     return this.#child.pid ?? 0;
   }
@@ -216,7 +215,7 @@ export class NodeProcess {
     return this.#over;
   }
 
-  /** Why it ended, in its own words, if it said so. */
+  /** The failure that the node reported before it exited, if any. */
   get failure(): { readonly sentence: string; readonly exitCode: number } | null {
     return this.#failure;
   }
@@ -226,7 +225,7 @@ export class NodeProcess {
   }
 
   tell(message: ParentMessage): void {
-    // It may end at this very moment: then there is no process left to tell.
+    // Ignore errors, because the child may be exiting right now.
     if (this.#child.connected) this.#child.send(message, () => undefined);
   }
 }
@@ -237,34 +236,34 @@ function readLines(stream: Readable | null, onLine: (line: string) => void): voi
 
 const GRACE_MS = 10_000;
 
-/** Asks all to stop, waits until they have, and after ten seconds no longer asks. */
+/** Sends SIGTERM to all processes, and waits for them. Kills those that still run after ten seconds. */
 async function stopAll(processes: readonly NodeProcess[]): Promise<void> {
   for (const child of processes) child.signal('SIGTERM');
-  // One that is paused hears it only when it goes on.
+  // A paused process handles SIGTERM only after it resumes.
   for (const child of processes) child.signal('SIGCONT');
   const timer = setTimeout(() => killAll(processes), GRACE_MS);
   await Promise.all(processes.map((child) => child.exited));
   clearTimeout(timer);
 }
 
-/** Ends all at once, as a power cut would. */
+/** Kills all processes at once. */
 function killAll(processes: readonly NodeProcess[]): void {
   for (const child of processes) child.signal('SIGKILL');
 }
 
-/** A node that the configuration names, and the cluster's log does not. */
+/** A node that is in the configuration, but is not a member according to the log. */
 export interface UnlistedNode {
   readonly id: NodeId;
-  /** `removed`: it knows the cluster, so it was a member. `unknown`: it may be a new one that was not added yet. */
+  /** `removed`: it has a cluster ID, so it was a member. `unknown`: it may be a new node that was not added yet. */
   readonly past: 'removed' | 'unknown';
 }
 
-/** Whether a node is a member. While no log says who is, those of the configuration are. */
+/** Whether a node is a member. While the members are unknown, every node counts as one. */
 function belongs(node: NodeId, { members }: Pick<ClusterAnswers, 'members'>): boolean {
   return members.length === 0 || members.some(({ id }) => id === node);
 }
 
-/** Those among these nodes that do not belong to the cluster. Pure. */
+/** Returns those of the nodes that are not members. Pure. */
 function unlistedAmong(nodes: readonly NodeId[], asked: ClusterAnswers): readonly UnlistedNode[] {
   return nodes
     .filter((node) => !belongs(node, asked))

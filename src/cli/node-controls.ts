@@ -7,9 +7,9 @@ import type { LocalCluster, NodeProcess } from './local-cluster.ts';
 interface NodeControlsOptions {
   readonly nodes: readonly NodeConfig[];
   readonly cluster: Pick<LocalCluster, 'process' | 'start'>;
-  /** Whether a process answers for this node, however it was started. */
+  /** Whether any process responds as this node, however it was started. */
   readonly isUp: (node: NodeConfig) => Promise<boolean>;
-  /** Told of everything that was done, as the end of a sentence that begins with the node's name. */
+  /** Reports each action, as the end of a sentence that begins with the node's name. */
   readonly tell: (node: NodeId, what: string) => void;
 }
 
@@ -24,11 +24,11 @@ const refused = (why: string): ControlAnswer => ({ kind: 'refused', why });
 /** Kills, pauses, cuts off and brings back the nodes that `up` has started, and no others. */
 export class NodeControls {
   readonly #options: NodeControlsOptions;
-  /** What was done to a process and can be undone. */
+  /** The processes that are paused or cut off. */
   readonly #hindered = new Map<NodeProcess, 'paused' | 'cut-off'>();
   readonly #killed = new WeakSet<NodeProcess>();
   readonly #listeners = new Set<() => void>();
-  /** Being looked at before they are brought back: two clicks start one process. */
+  /** The nodes that are being restarted, so that two clicks start only one process. */
   readonly #starting = new Set<NodeId>();
 
   constructor(options: NodeControlsOptions) {
@@ -42,18 +42,18 @@ export class NodeControls {
     });
   }
 
-  /** Whether it was this that ended a process. */
+  /** Whether the process was killed through these controls. */
   hasKilled(process: NodeProcess): boolean {
     return this.#killed.has(process);
   }
 
-  /** Calls back when the nodes may have changed. Returns a function that ends it. */
+  /** Registers a callback for changes of the nodes' state. Returns a function that unregisters it. */
   onChange(callback: () => void): () => void {
     this.#listeners.add(callback);
     return () => this.#listeners.delete(callback);
   }
 
-  /** Undoes what hinders nodes from stopping in good order. */
+  /** Resumes and reconnects all nodes, so that they can shut down cleanly. */
   letGo(): void {
     for (const [process, how] of this.#hindered)
       if (how === 'paused') process.signal('SIGCONT');
@@ -61,7 +61,7 @@ export class NodeControls {
     this.#hindered.clear();
   }
 
-  /** To be called when a process has ended or begun, too. */
+  /** Notifies the listeners. The owner must also call it when a process starts or exits. */
   changed(): void {
     for (const listener of this.#listeners) listener();
   }
@@ -143,12 +143,12 @@ export class NodeControls {
   }
 }
 
-/** How many unopened links, and how many pages that may press buttons, are kept. The oldest make way. */
+/** How many unused link tokens, and how many sessions, are kept. The oldest are evicted. */
 const MAX_KEPT = 16;
 
 /**
- * Who may press buttons: a link holds a token that is good once, for a session of the page that was opened with it.
- * @param makeSecret gives another one each time.
+ * Authorizes the cluster page's buttons. Each link has a one-time token, which the page exchanges for a session.
+ * @param makeSecret returns a new random secret.
  */
 export class LinkTokens {
   readonly #makeSecret: () => string;
@@ -165,7 +165,7 @@ export class LinkTokens {
     return token;
   }
 
-  /** @returns a session, or null if the token was used before or never given. */
+  /** @returns a session, or null if the token was already used or never issued. */
   redeem(token: string): string | null {
     if (!has(this.#tokens, token)) return null;
     this.#tokens = this.#tokens.filter((other) => other !== token);
@@ -179,7 +179,7 @@ export class LinkTokens {
   }
 }
 
-/** Takes as long whatever was guessed right. */
+/** Looks for a secret with constant-time comparisons. */
 function has(secrets: readonly string[], guess: string): boolean {
   const bytes = Buffer.from(guess);
   return secrets

@@ -7,11 +7,11 @@ import type { RecentLog } from '../node/recent-log.ts';
 import { asTypedHere, coloursFor, visibleJson, type Colours, type Style } from './output.ts';
 import { journalPrefix } from './systemd.ts';
 
-/** Bytes of log that may wait for a slow reader; what is more is dropped rather than kept in memory. */
+/** How much log output is buffered for a slow reader. Further lines are dropped. */
 const MAX_WAITING_BYTES = 1_048_576;
 
 /**
- * The log of a node, on standard output. A reader that stops reading, or goes away, costs lines and never stops the node.
+ * Opens a node's log on standard output. If the reader stalls or exits, lines are dropped, and the node never blocks.
  * @param form `lines`: readable, for a terminal. `json`: one JSON object a line, for programs.
  */
 export function openNodeLog(
@@ -34,22 +34,19 @@ export function openNodeLog(
   });
 }
 
-/** A person reads them, too: `journalctl` leaves out lines with control characters. */
+/** Formats a JSON log line. Control characters are escaped, because `journalctl` omits lines that contain them. */
 const forPrograms = (line: string): string =>
   journalPrefix(Number(/^\{"level":(\d+)/.exec(line)?.[1]), 1) + visibleJson(asTypedHere(line));
 
-/** The stream itself is the buffer: it takes everything at once, and writes when the reader reads. */
+/** Writes the text, unless the stream is closed or its own buffer would exceed the limit. */
 export function writeIfRoom(stream: Writable, text: string): void {
   if (stream.writable && stream.writableLength + text.length <= MAX_WAITING_BYTES) stream.write(text);
 }
 
-/** What pino adds to every line and a reader does not need; `node` is told by the prefix or by the terminal. */
+/** Fields that are not printed as `key=value`. The node's name is clear from the prefix or the terminal. */
 const HIDDEN = new Set(['level', 'time', 'pid', 'hostname', 'msg', 'node', 'name']);
 
-/**
- * Makes a readable line of one line of a node's log, without the fields whose values the message names anyway. What is
- * no JSON object is shown as it is, made harmless.
- */
+/** Formats a JSON log line for reading. Fields whose values already appear in the message are omitted. Any other line is only sanitized. */
 export function formatLogLine(line: string, paint: Colours): string {
   const record = parseRecord(line);
   if (record === null) return harmless(line);
@@ -109,7 +106,7 @@ function isLoggedError(value: unknown): value is { readonly message: string } {
   );
 }
 
-/** Nothing that a terminal would obey, and nothing that would make a second line. */
+/** Replaces control characters, which could command the terminal or start a second line. */
 function harmless(text: string): string {
   return text.replace(/\p{C}/gu, '?');
 }

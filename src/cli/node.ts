@@ -29,16 +29,16 @@ export interface NodeOptions extends AddressOptions {
   readonly pretty?: boolean;
   /** HTTP address of a member of the cluster that this node is to join. */
   readonly join?: string;
-  /** With `join`: the member whose place it takes. */
+  /** With `join`: the member that this node replaces. */
   readonly replace?: string;
   /** The folder that holds the node's folder, instead of the configuration's `dataDir`. */
   readonly data?: string;
 }
 
 /**
- * `conclave node ID`: runs one node in this very process until it is asked to stop.
- * @param release the program that it runs: this one, or another one to play the next.
- * @returns the exit code: 0 after a stop in good order, 1 if it may be started again as it is, 2 if a person has to change something first.
+ * `conclave node ID`: runs one node in this process until it is asked to stop.
+ * @param release the version to run. Another one can be passed to simulate the next version.
+ * @returns the exit code: 0 after a clean stop, 1 if a restart may help, 2 if the operator has to change something first.
  */
 export async function nodeCommand(
   id: string,
@@ -76,11 +76,11 @@ function refuseMisspelledDataDir(config: ClusterConfig, node: NodeId): void {
 interface Found {
   readonly config: ClusterConfig;
   readonly node: NodeConfig;
-  /** What to tell the operator who started it. */
+  /** Messages for the operator, which are logged at startup. */
   readonly sentences: readonly string[];
 }
 
-/** The configuration that the node goes by: the file that names it, or what it kept when it joined. */
+/** Finds the node's configuration: the file that lists it, or the settings that it saved when it joined. */
 async function configFor(id: string, options: NodeOptions, release: Release): Promise<Found> {
   // A join writes new settings, so it needs a valid file.
   const config =
@@ -115,7 +115,7 @@ function withUsableKeyFiles(config: ClusterConfig, node: string): ClusterConfig 
     : { ...saved, dataDirBy: config.dataDirBy, fault: fault.message };
 }
 
-/** For a node that the file does not list: it has joined, or its id is misspelled there. */
+/** Returns the saved settings of a node that the file does not list, because it joined later or its id is misspelled there. */
 function ownSettings({ file, dataDir }: ClusterConfig, node: NodeId): ClusterConfig | null {
   try {
     return loadJoined(dataDir, node) ?? lastValidConfig(missingNodeError(file, node), { node, dataDir });
@@ -154,7 +154,7 @@ async function runNode(run: Run, parent: ParentChannel | null): Promise<number> 
   const stopInOrder = async (reason: string): Promise<number> => {
     stopKeepAlives();
     logger.info({ reason }, 'stopping');
-    // Nothing is lost by leaving a start half done: a node may die at any moment.
+    // Abandoning a half-finished start is safe, because a node tolerates a crash at any moment.
     if (running === null || (await stopInTime(running.stop())) === 'in-order') {
       logger.info('stopped');
       return EXIT.ok;
@@ -162,7 +162,7 @@ async function runNode(run: Run, parent: ParentChannel | null): Promise<number> 
     logger.error(`the shutdown did not finish within ${STOP_WITHIN_MS / 1_000} s; exiting anyway`);
     return EXIT.failed;
   };
-  // Only a parent can ask for it to be pulled.
+  // Only a parent process can request a simulated network outage.
   const cable = parent === null ? null : new NetworkCable();
   const live = async (): Promise<number> => {
     running = await startWithKey(run);
@@ -196,25 +196,25 @@ async function startWithKey({ config, node, logger, recent, release }: Run): Pro
 
 async function report(error: unknown, parent: ParentChannel | null): Promise<number> {
   const { sentence, exitCode } = explain(error);
-  // Under `conclave up` a person is there who reads the sentence.
+  // Under `conclave up`, a person reads the error, so it needs no exit code that triggers a restart.
   const code = parent === null && mayPass(error) ? EXIT.failed : exitCode;
   await tellFailure(sentence, code, parent);
   return code;
 }
 
-/** To the parent if there is one, which then tells the person; else to the person. */
+/** Sends a failure to the parent process, which prints it. Without a parent, prints it directly. */
 async function tellFailure(sentence: string, exitCode: number, parent: ParentChannel | null): Promise<void> {
   if (parent === null) complain(`${journalPrefix(50, 2)}conclave: ${sentence}`);
   else await parent.tell({ kind: 'failed', sentence, exitCode });
 }
 
 /**
- * Whether what keeps a node from starting may pass by itself. After a power cut a machine may boot before its network, its name server or its
- * volumes are there, and another process may still be on its way out. The node's supervisor should then start it again.
+ * Whether a startup error may be transient, so that the supervisor should restart the node. After a power cut, a machine may boot before its network,
+ * DNS or volumes are ready, and another process may still be exiting.
  */
 export function mayPass(error: unknown): boolean {
   if (error instanceof NotYetError) return true;
-  // Rights change only if a person changes them.
+  // Permission errors do not resolve by themselves.
   if (error instanceof ListenError) return codeOf(error.cause) !== 'EACCES';
   if (error instanceof DiskError) return error.code !== 'not-allowed';
   return error instanceof Error && error.cause !== undefined && mayPass(error.cause);
@@ -222,22 +222,22 @@ export function mayPass(error: unknown): boolean {
 
 const codeOf = (error: unknown): string | undefined => (error as NodeJS.ErrnoException | undefined)?.code;
 
-/** What a node tells the `up` or the `demo` that started it, over the channel between the two processes. */
+/** An IPC message from a node to the `up` or `demo` process that started it. */
 export type NodeMessage =
   | { readonly kind: 'started'; readonly addresses: NodeAddresses }
   /** It could not start, or had to stop; it exits with this code next. */
   | { readonly kind: 'failed'; readonly sentence: string; readonly exitCode: number };
 
-/** With the ports that it really got. */
+/** The addresses that a node actually listens on. */
 export interface NodeAddresses {
   readonly peer: Address;
   readonly client: Address;
   readonly http: Address;
-  /** For IRC clients on this machine; absent: there is no such port. */
+  /** The address for local IRC clients; absent if there is none. */
   readonly irc?: Address;
 }
 
-/** What `up` asks of a node that it started, over the same channel: to be off the network, or on it again. */
+/** An IPC message from `up` to a node, which disconnects it from the network or reconnects it. */
 export interface ParentMessage {
   readonly kind: 'network';
   readonly state: 'off' | 'on';
@@ -245,11 +245,11 @@ export interface ParentMessage {
 
 /** The channel to the process that started this node; there is none if it was started by hand. */
 interface ParentChannel {
-  /** Resolves when the message is on its way, or when there is no parent to read it. */
+  /** Resolves once the message is sent, or if the parent is gone. */
   tell(message: NodeMessage): Promise<void>;
-  /** Calls back with whatever the parent asks for. */
+  /** Registers a callback for the parent's messages. */
   onParentMessage(callback: (message: ParentMessage) => void): void;
-  /** Calls back when the parent has ended, however it did. */
+  /** Registers a callback for when the parent exits, for any reason. */
   onParentGone(callback: () => void): void;
 }
 
@@ -272,12 +272,12 @@ function openParentChannel(): ParentChannel | null {
   };
 }
 
-/** What Node's HTTP server notes at its sockets: null once one speaks something else, such as WebSocket. It is not documented. */
+/** A socket with the undocumented `parser` field of Node.js's HTTP server. It is null after an upgrade, such as to WebSocket. */
 interface HttpSocket extends Socket {
   readonly parser?: object | null;
 }
 
-/** A connection to the spared port may turn from HTTP to WebSocket while the cable is out. */
+/** Sockets are polled during an outage, because a connection to the spared port may upgrade to WebSocket. */
 const POLL_EVERY_MS = 50;
 
 type State =
@@ -285,22 +285,22 @@ type State =
   | { readonly kind: 'out'; readonly sparedPort: number; readonly looking: NodeJS.Timeout };
 
 /**
- * Pulls this process off the network and puts it back, without the rights that a firewall needs: while it is off, nothing is read from any connection
- * and nothing is sent over one, old or new. As with a real cable, the system still accepts connections, no client is told anything, and what was on its way
- * arrives if it is back in time. HTTP on one port is left out, so that the node can be watched.
+ * Simulates unplugging this process from the network, without the privileges that a firewall needs. While it is unplugged, no connection reads or
+ * writes, whether old or new. The system still accepts connections, clients get no error, and pending data arrives if the outage ends in time. HTTP
+ * on one port is exempt, so that the node can be watched.
  */
 class NetworkCable {
   readonly #sockets = new Set<HttpSocket>();
   readonly #silenced = new Set<HttpSocket>();
   #state: State = { kind: 'in' };
 
-  /** To be made before the first connection: those of before stay as they are. */
+  /** Create it before the first connection, because earlier sockets are not tracked. */
   constructor() {
     const adopt = (message: unknown): void => this.#adopt((message as { readonly socket: Socket }).socket);
     for (const channel of ['net.server.socket', 'net.client.socket', SECURED]) subscribe(channel, adopt);
   }
 
-  /** @param sparedPort of this process, on which HTTP goes on. */
+  /** @param sparedPort the local port on which HTTP keeps working. */
   pullOut(sparedPort: number): void {
     if (this.#state.kind === 'out') return;
     this.#state = { kind: 'out', sparedPort, looking: setInterval(() => this.#silenceAll(), POLL_EVERY_MS) };

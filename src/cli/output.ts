@@ -8,16 +8,16 @@ import { configFilePath } from '../config/load-config.ts';
 import type { SavedChat } from '../node/backups.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
 
-/** A command cannot do what it was asked for. The message is one sentence for the person who typed it. */
+/** An expected failure of a command. The message is written for the user. */
 export class CliError extends Error {
   override readonly name = 'CliError';
   readonly code = 'CLI';
 }
 
-/** The same command may work later, without any change here. */
+/** A temporary failure. The same command may succeed later. */
 export class NotYetError extends CliError {}
 
-/** What the process ends with: 1 if it may be tried again as it is, 2 if a person has to change something first. */
+/** Exit codes: 1 if a retry may help, 2 if the user has to change something first. */
 export const EXIT = { ok: 0, failed: 1, unusable: 2 } as const;
 
 export interface Explanation {
@@ -26,8 +26,8 @@ export interface Explanation {
 }
 
 /**
- * What to print of an error, and what to exit with. An error with a stable `code` of ours is one of the expected
- * kinds, and its message is a sentence; anything else is a fault of this program, and is shown whole.
+ * Returns the message and exit code for an error. An error with one of our `code` values is expected, and only its message is shown. Any other error
+ * is a bug, and is shown with its stack.
  */
 export function explain(error: unknown): Explanation {
   if (
@@ -35,7 +35,7 @@ export function explain(error: unknown): Explanation {
     typeof (error as { code?: unknown }).code === 'string' &&
     !isSystemError(error)
   ) {
-    // The message of a request that came to nothing goes on from the address that was asked.
+    // A `RequestError`'s message continues a sentence that begins with the address.
     const { at = '' } = error as { readonly at?: string };
     return at === ''
       ? { sentence: error.message, exitCode: EXIT.unusable }
@@ -54,23 +54,23 @@ function isSystemError(error: Error): boolean {
   return (error as NodeJS.ErrnoException).errno !== undefined;
 }
 
-/** A word as it must be typed in a shell to mean itself. */
+/** Quotes a word for a shell, if it needs quoting. */
 export function shellQuote(word: string): string {
   return /^[A-Za-z0-9_@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }
 
-/** A path as one would type it in this folder: relative if it lies below, else absolute. */
+/** Formats a path for a shell in this folder: relative if it is inside the folder, else absolute. */
 export function shellPath(path: string, folder: string): string {
   const way = relative(folder, path);
   return shellQuote(way !== '' && way !== '..' && !way.startsWith(`..${sep}`) ? `.${sep}${way}` : path);
 }
 
-/** A command for another terminal, which may open in a folder where `npx` does not find the program. */
+/** Prefixes a command with `cd`, because another terminal may open in a folder where `npx` does not find Conclave. */
 export const inFolder = (folder: string, command: string): string => `cd ${shellQuote(folder)} && ${command}`;
 
-/** What must be added to a command typed in this folder to make it use this configuration, in any terminal; empty for the default one. */
+/** Returns the `--config` argument that a command in this folder needs to use this configuration in any terminal; empty for the default one. */
 export function configArgument(config: ClusterConfig, folder: string): string {
-  // A script that calls the program names the file in each terminal.
+  // A wrapper script sets the configuration in every terminal.
   const isByScript = (process.env['CONCLAVE_COMMAND'] ?? '') !== '';
   const found = [
     configFilePath(undefined, folder),
@@ -79,7 +79,7 @@ export function configArgument(config: ClusterConfig, folder: string): string {
   return found.every((file) => file === config.file) ? '' : ` --config ${shellPath(config.file, folder)}`;
 }
 
-/** How texts name this program. Without `--no`, npx downloads an unrelated package wherever Conclave is not installed. */
+/** The command as messages write it. Without `--no`, npx downloads an unrelated package wherever Conclave is not installed. */
 const USUAL = 'npx --no conclave';
 /** Nodes of earlier releases write it without `--no`. */
 const IN_TEXTS = /npx (?:--no )?conclave\b/g;
@@ -114,8 +114,8 @@ export function ownCommand(
 }
 
 /**
- * The systemd template that runs the nodes, such as `conclave@`; null: nobody knows of one. Whatever runs the others runs this one, too: each says which unit it is in. Where none
- * answers, the script that calls this program may say it, in `CONCLAVE_UNIT`.
+ * Returns the systemd template that runs the nodes, such as `conclave@`; null if none is known. All nodes are assumed to use the same one, so it is
+ * taken from any node's status. Failing that, a wrapper script may set `CONCLAVE_UNIT`.
  */
 export function unitOfNodes(up: readonly Pick<NodeStatus, 'node' | 'unit'>[] = []): string | null {
   const [template = process.env['CONCLAVE_UNIT'] ?? ''] = up.flatMap(({ node, unit = '' }) =>
@@ -124,13 +124,13 @@ export function unitOfNodes(up: readonly Pick<NodeStatus, 'node' | 'unit'>[] = [
   return /^[A-Za-z0-9:_.-]+@$/.test(template) ? template : null;
 }
 
-/** What to type on the machine of a node that is down. */
+/** Returns the command that starts a node on its machine. */
 export function commandToStart(node: string, up?: readonly Pick<NodeStatus, 'node' | 'unit'>[]): string {
   const unit = unitOfNodes(up);
   return unit === null ? `npx --no conclave node ${node}` : `systemctl start ${unit}${node}`;
 }
 
-/** What to type, or to do, on the machine of a node that runs. */
+/** Returns the command or instruction that restarts a node on its machine. */
 export function commandToRestart(node: string, up?: readonly Pick<NodeStatus, 'node' | 'unit'>[]): string {
   const unit = unitOfNodes(up);
   return unit === null ? `stop it, then npx --no conclave node ${node}` : `systemctl restart ${unit}${node}`;
@@ -156,7 +156,7 @@ export function asTypedHere(text: string): string {
   );
 }
 
-/** The root, if the current folder has been deleted. */
+/** Returns the current folder, or the root if it has been deleted. */
 function currentFolder(): string {
   try {
     return process.cwd();
@@ -165,17 +165,17 @@ function currentFolder(): string {
   }
 }
 
-/** Prints lines for the person who typed the command. */
+/** Prints lines to standard output. Commands in them are rewritten to work in the current folder. */
 export const say = (...lines: readonly string[]): void =>
   void process.stdout.write(`${asTypedHere(lines.join('\n'))}\n`);
 
-/** The same where errors and warnings belong. */
+/** Prints an error or warning to standard error. Commands in it are rewritten to work in the current folder. */
 export const complain = (...lines: readonly string[]): void =>
   void process.stderr.write(`${asTypedHere(lines.join('\n'))}\n`);
 
 const UNSEEN = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
 
-/** Writes out what a terminal would obey or not show, so that the line has the same value and can be looked at. `json`: one line, perhaps with a newline at its end. */
+/** Escapes control and invisible characters in one line of JSON, without changing its value. A trailing newline is kept. */
 export const visibleJson = (json: string): string =>
   json.replace(UNSEEN, (character) =>
     character === '\n'
@@ -186,7 +186,7 @@ export const visibleJson = (json: string): string =>
         ).join(''),
   );
 
-/** A value for programs. */
+/** Serializes a value as one line of JSON that is safe to print. */
 export const jsonLine = (value: unknown): string => visibleJson(JSON.stringify(value));
 
 export type Style = TextStyle | 'red' | 'green' | 'blue' | 'magenta' | 'gray';
@@ -205,7 +205,7 @@ export function coloursFor(
   return wanted ? (style, text) => styleText(style, text, { validateStream: false }) : withoutColours;
 }
 
-/** Lines of aligned columns, the headings first. Columns that are named in `numbers` stand at the right. Pure. */
+/** Formats a table with aligned columns, headings first. Columns listed in `numbers` are right-aligned. Pure. */
 export function alignTable(
   headings: readonly string[],
   rows: readonly (readonly string[])[],
@@ -243,7 +243,7 @@ export function timeWords(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
 }
 
-/** What a saved chat holds, as the end of a sentence. */
+/** Describes the contents of a saved chat, as the end of a sentence. */
 export function describeChat({ machine, atMs }: SavedChat): string {
   const { accounts, messages } = machine.counts();
   const counts = `${countWords(accounts, 'account')} and ${countWords(messages, 'message')}`;

@@ -24,7 +24,7 @@ export interface JoinOptions {
   readonly id?: string;
 }
 
-/** Steps that take back what was done so far, the latest last. */
+/** Rollback steps, which are run in reverse order. */
 type Undo = (() => unknown)[];
 
 const POLL_EVERY_MS = 500;
@@ -152,8 +152,8 @@ function copyIfMissing(host: string, file: string, mode: number, undo: Undo): vo
 }
 
 /**
- * The node that this machine will run. The configuration may list it already: the machine has the old one's address, the operator wrote the entry, or an
- * earlier `join` did.
+ * Returns the configuration entry for this machine's node. It may exist already, if the machine has the old one's address, or if the operator or an
+ * earlier `join` wrote it.
  * @throws {CliError} if the options contradict the cluster, or the certificate does not name this machine.
  */
 export async function planNode(
@@ -235,7 +235,7 @@ function stageOf(id: string, old: string | undefined, { answers, members }: Clus
   return members.some((member) => member.id === old) ? `Removing ${old}` : null;
 }
 
-/** Makes the same change in another machine's file, whose other settings may differ. @returns whether it lists the node now. */
+/** Adds the node to another machine's configuration, and preserves its other settings. @returns whether that file lists the node now. */
 function updateFile(host: string, file: string, node: NodeConfig, old: string | undefined): boolean {
   const [path, aside] = [file, `${file}.new`].map(shellQuote);
   const before = ssh(host, `cat ${path}`);

@@ -1,4 +1,4 @@
-/* The entry of a joining machine in `nodes`: its id, its addresses, and the name in its certificate. */
+/* Builds a joining machine's entry in `nodes`: its id, its addresses, and the name in its certificate. */
 
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -85,7 +85,7 @@ export class OwnCertificate {
       throw new CliError(`the certificate ${this.#file} has expired. Renew it.`);
   }
 
-  /** A name in the certificate that leads to this machine. @throws {CliError} if there is none. */
+  /** Returns a name in the certificate that resolves to this machine. @throws {CliError} if there is none. */
   async nameOfMachine(address: string): Promise<string> {
     for (const name of new Set([...this.#names(), address, hostname()]))
       if ((!isLocal(name) || isLocal(address)) && this.#covers(name) && (await canListenOn(name)))

@@ -10,7 +10,7 @@ import { backupFilesFolder } from '../backup.ts';
 import { CliError, EXIT, complain, say, shellPath } from '../output.ts';
 
 /**
- * `conclave export BACKUP FILE`: writes the whole chat of a backup as other chats read it. No node is asked.
+ * `conclave export BACKUP FILE`: converts a backup to Mattermost's bulk import format. It contacts no node.
  * @throws {CliError} or {BackupError} if nothing was written.
  */
 export async function exportCommand(backup: string, file: string): Promise<number> {

@@ -23,23 +23,23 @@ import { LinkedFiles } from './linked-files.ts';
 import { readFile, writeFile } from 'node:fs/promises';
 import { publishFile } from '../../files/durable-files.ts';
 
-/** How long a one-time password is good. */
+/** How long a one-time password is valid. */
 export const WELCOME_DAYS = 30;
 const DAY_MS = 86_400_000;
 
 const TIMEOUT_MS = 15_000;
-/** A cluster without a leader is asked again for so long. */
+/** How long requests are retried while the cluster has no leader. */
 const RETRY_FOR_MS = 120_000;
 const RESUME =
   'Nothing imported so far is lost. Once "npx --no conclave status" shows a leader, run the same command to resume.';
 const REST_MS = 250;
 const MAX_MAIL = 254;
-/** How often a file may break off. */
+/** How often reading a file may fail before it is skipped. */
 const MAX_BREAKS = 3;
-/** People that are brought at once. */
+/** The number of accounts imported per request. */
 const AT_ONCE = 100;
 
-/** The running cluster, for an import. Every node is as good as another, and what failed is asked of the next one. */
+/** The client through which an import writes to the running cluster. Any node will do, and a failed request is retried on the next one. */
 export class ImportCluster implements ImportTarget, RightsTarget {
   readonly #from: string;
   readonly #archive: Archive | null;
@@ -50,7 +50,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   #next = 0;
   #page: string | null = null;
   #mostBytes = Infinity;
-  /** Accounts that were made. */
+  /** The number of accounts created. */
   welcomed = 0;
 
   private constructor(
@@ -66,7 +66,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     this.#ways = ways;
   }
 
-  /** @param from the archive, or only its origin. */
+  /** @param from the export, or only its origin. */
   static async of(
     from: Archive | string,
     options: ClusterOptions & { readonly files?: boolean },
@@ -86,7 +86,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     return facts;
   }
 
-  /** The passwords are in the file before the accounts are made, so none is lost. */
+  /** Imports the accounts. Their passwords are written to the file before the accounts are created, so none is lost. */
   async welcome(
     people: readonly PlannedPerson[],
     from: string,
@@ -105,7 +105,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
           name,
           displayName: displayNameOf(what),
           mail: hasSharedMail === true ? '' : what.mail.slice(0, MAX_MAIL),
-          // One after the other: each takes 32 MB while it is made.
+          // Hash one password at a time, because each takes 32 MB.
           passwordHash: is === 'same' ? '' : await hashed(secret),
           forMs: WELCOME_DAYS * DAY_MS,
         });
@@ -151,7 +151,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     if (code !== 'done') throw new CliError(`the temporary account ${name} was not deleted: ${message}`);
   }
 
-  /** All pages of `GET /import/lines`. */
+  /** Fetches all pages of `GET /import/lines`. */
   async linesOf(origin: string): Promise<Omit<ImportedLines, 'next'>> {
     const pages: ImportedLines[] = [];
     for (let after: number | null = 0; after !== null; after = pages.at(-1)?.next ?? null) {
@@ -180,13 +180,13 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     await this.#ask(`/people/${encodeURIComponent(name)}/ban`, { reason });
   }
 
-  /** Ends what came from there, unless somebody has written in it since. Gives how many conversations have ended. */
+  /** Removes these imported conversations, unless they have been posted to since. Returns how many were removed. */
   async undo(from: string, origins: readonly string[]): Promise<number> {
     const { count } = (await this.#ask('/import/undo', { from, origins })) as { readonly count: number };
     return count;
   }
 
-  /** IDs are made of those in the archive, so a file that is sent again after a break is the same one. */
+  /** Uploads a file; null if it is skipped. Its ID is derived from the export, so a retried upload is the same file. */
   async upload(file: ArchiveFile, account: number): Promise<UploadedFile | null> {
     if (file.bytes > this.#mostBytes || (this.#links === null && file.from === 'web')) return null;
     const id = createHash('sha256').update(`${this.#from} ${file.id}`).digest('hex').slice(0, 32);
@@ -198,7 +198,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
       const path = `/files?ticket=${ticket}&name=${encodeURIComponent(file.name)}`;
       const sent = await send(this.#node, path, body).catch(() => null);
       if (sent !== null && sent.status !== UNAVAILABLE) return sent.file;
-      // Either the file broke off on its way here, or the node did.
+      // Either reading the file failed, or the node did.
       if (body.errored !== null) breaks += 1;
       else if (performance.now() > untilMs)
         throw new CliError(`the cluster has accepted no file for two minutes. ${RESUME}`);
@@ -217,7 +217,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     return this.#nodes[this.#next % this.#nodes.length] ?? '';
   }
 
-  /** Asks until a node answers for the cluster. Whatever became of an earlier try, the same request does nothing twice. */
+  /** Sends a request, and retries on other nodes until one serves it. Requests are idempotent, so retries are safe. */
   async #ask(path: string, body?: Readonly<Record<string, unknown>>): Promise<unknown> {
     const untilMs = performance.now() + RETRY_FOR_MS;
     for (;;) {
@@ -255,18 +255,18 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   }
 }
 
-/** What cannot be shown here is left out. */
+/** Returns a cleaned display name, or an empty one if it would be invalid. */
 function displayNameOf({ displayName }: ArchivePerson): string {
   const name = saidText(displayName.replaceAll('|', ' ').replaceAll(/\s+/g, ' ').trim()).slice(0, 64);
   return profileFault('name', name) === null ? name : '';
 }
 
-/** What a node answers that takes no files now. */
+/** The status of a node that cannot accept files at the moment. */
 const UNAVAILABLE = 503;
 
 interface Sent {
   readonly status: number;
-  /** Null: the node does not take it. */
+  /** Null if the node rejected the file. */
   readonly file: UploadedFile | null;
 }
 
@@ -294,14 +294,14 @@ function send(at: string, path: string, body: Readable): Promise<Sent> {
   });
 }
 
-/** The letter for each person whom an import has brought: their name here, and how they get in. */
+/** The file that lists each imported user's account name and one-time password. */
 export const WELCOME_FILE = 'welcome.csv';
 const PART = `${WELCOME_FILE}.part`;
 /** Without it, Excel does not read the file as UTF-8. */
 const BYTE_ORDER_MARK = '\ufeff';
 const HEADINGS = 'mail,name,account,one-time password,page';
 
-/** Adds these lines. They are on the disk when it resolves. */
+/** Adds rows to the welcome file. They are on disk when it resolves. */
 export async function writeWelcome(rows: readonly string[]): Promise<void> {
   const before = await readFile(WELCOME_FILE, 'utf8').catch(() => '');
   const text = welcomeText(before.replace(BYTE_ORDER_MARK, ''), rows);
@@ -309,10 +309,10 @@ export async function writeWelcome(rows: readonly string[]): Promise<void> {
   publishFile(PART, WELCOME_FILE);
 }
 
-/** The account in a line of `welcome.csv`. */
+/** Captures the account name in a row of `welcome.csv`. */
 const ACCOUNT = /,([\w.-]+),[a-z0-9]{4}-[a-z0-9]{4}-[a-z0-9]{4},[^,]*$/;
 
-/** The file with these lines. They take the place of earlier ones for the same accounts, which an import that was broken off has left. */
+/** Returns the file's text with these rows added. They replace rows that an interrupted import left for the same accounts. */
 export function welcomeText(before: string, rows: readonly string[]): string {
   const accountIn = (row: string): string | undefined => ACCOUNT.exec(row)?.[1];
   const accounts = new Set(rows.map(accountIn));
@@ -322,7 +322,7 @@ export function welcomeText(before: string, rows: readonly string[]): string {
   return `${[HEADINGS, ...kept, ...rows].join('\n')}\n`;
 }
 
-/** A CSV field without control characters. No spreadsheet takes it for a formula, whether it splits at commas or at semicolons. */
+/** Formats a CSV field without control characters. Formulas are escaped, whether the spreadsheet splits at commas or at semicolons. */
 export function cell(text: string): string {
   const plain = visibleText(text).replaceAll(/(^|;)(?=[ "]*[=+@-])/g, "$1'");
   return /[",;]/.test(plain) ? `"${plain.replaceAll('"', '""')}"` : plain;

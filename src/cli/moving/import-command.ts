@@ -24,12 +24,12 @@ export interface ImportOptions extends ClusterOptions {
   readonly guests?: string;
   readonly restrict?: string;
   readonly takeNames?: boolean;
-  /** No rights are taken away. */
+  /** Do not revoke rights that users have lost since an earlier import. */
   readonly keepAccess?: boolean;
   /** False: files that the export only links to are not downloaded. */
   readonly files?: boolean;
   readonly undo?: boolean;
-  /** How many megabytes of the export are read at once. */
+  /** The size limit for one JSON file or line of the export, in megabytes. */
   readonly readMb: number;
 }
 
@@ -155,7 +155,7 @@ async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFac
       options.keepAccess === true
         ? NOTHING_LOST
         : await findLostRights(archive, found, plan, facts, (origin) => cluster.linesOf(origin));
-    // Before the messages, which the people who lose access must not read.
+    // Revoke first, so that users who lose access cannot read the new messages.
     const revokes = options.yes === true && lost.rooms.length + lost.banned.length > 0;
     if (revokes) await revokeLostRights(lost, archive.format, cluster);
     const after = revokes ? await cluster.facts() : afterRevoking(facts, lost);
@@ -255,7 +255,7 @@ function summaryOf(done: Imported, all: readonly Gap[], accounts: number): reado
 async function restrict({ archive, plan, options, commands }: Job, cluster: ImportCluster): Promise<number> {
   if (plan.readdressed.length > 0 && options.same === undefined)
     throw new CliError(`nothing was changed. ${whoIsWho(plan)}`);
-  // A run that was killed has left its account in a room.
+  // A killed run may have left its temporary account in a room.
   await deleteTemporaryAccounts(cluster);
   const facts = await cluster.facts();
   const names = namesIn(options.restrict ?? '').map((name) => `#${name.replace(/^#/, '')}`.toLowerCase());
@@ -295,7 +295,7 @@ async function restrict({ archive, plan, options, commands }: Job, cluster: Impo
   return after.size === 0 ? EXIT.ok : EXIT.unusable;
 }
 
-/** What the cluster says, or why it says nothing, as the end of a sentence. */
+/** Fetches the cluster's import facts, or returns why that failed, as the end of a sentence. */
 export async function askFacts(options: ClusterOptions): Promise<ImportFacts | string> {
   try {
     return await read<ImportFacts>(options, '/import', 'exact');
@@ -306,7 +306,7 @@ export async function askFacts(options: ClusterOptions): Promise<ImportFacts | s
   }
 }
 
-/** One line that changes, at a terminal; in a file, nothing. */
+/** A progress line that updates in place on a terminal. It prints nothing otherwise. */
 class Progress {
   #shown = 0;
 

@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CliError } from '../output.ts';
 
-/** Hosts at which Slack has its files. An export is no reason to call anybody else. */
+/** The hosts that serve Slack's files. Links to any other host are not followed. */
 const OF_SLACK = /^(?:[\w-]+\.)*slack(?:-edge|-files)?\.com$/;
 
 export function isAtSlack({ protocol, hostname, port }: URL): boolean {
@@ -14,11 +14,11 @@ const MAX_TRIES = 5;
 const MAX_REST_MS = 60_000;
 
 export interface LinkedFilesOptions {
-  /** Whether this address may be called. */
+  /** Whether this URL may be fetched. */
   readonly isTrusted: (url: URL) => boolean;
-  /** Between two tries: doubled each time, unless the server says how long. */
+  /** The delay before a retry. It doubles each time, unless the server sends Retry-After. */
   readonly restMs: number;
-  /** How long a server may send nothing. */
+  /** The idle timeout of a download. */
   readonly silenceMs: number;
 }
 
@@ -28,7 +28,7 @@ const AT_SLACK: LinkedFilesOptions = {
   silenceMs: 60_000,
 };
 
-/** Files of which an export has only links. */
+/** Downloads the files that an export only links to. */
 export class LinkedFiles {
   readonly #options: LinkedFilesOptions;
 
@@ -37,8 +37,8 @@ export class LinkedFiles {
   }
 
   /**
-   * Begins to fetch a file. Null if it is not there any more, or is larger than `mostBytes`. The stream fails if the file breaks off.
-   * @throws {CliError} if nobody answers: then it is not the file that is missing.
+   * Starts a download. Returns null if the file is gone, or is larger than `mostBytes`. The stream fails if the download is cut short.
+   * @throws {CliError} if the server stays unavailable, which does not mean that the file is missing.
    */
   async open(link: string, mostBytes: number): Promise<Readable | null> {
     for (let tries = 1; ; tries += 1) {
@@ -61,7 +61,7 @@ export class LinkedFiles {
     }
   }
 
-  /** Null if the link leads to where nothing is fetched from, or nowhere. */
+  /** Fetches a link, following redirects. Returns null for an invalid or untrusted URL, or too many redirects. */
   async #follow(link: string): Promise<Answer | null> {
     let at = addressOf(link);
     for (let hops = 0; hops <= MAX_REDIRECTS; hops += 1) {
@@ -81,13 +81,13 @@ const addressOf = (link: string, from?: URL): URL | null =>
 
 interface Answer {
   readonly response: Response;
-  /** The server has sent something. */
+  /** Resets the idle timeout. */
   heard(): void;
-  /** Nothing more is wanted. */
+  /** Aborts the request. */
   end(): void;
 }
 
-/** Ended when the server is silent for too long. */
+/** Fetches a URL, and aborts if the server is idle for too long. */
 async function ask(url: URL, silenceMs: number): Promise<Answer> {
   const control = new AbortController();
   const timer = setTimeout(() => control.abort(new Error('timed out')), silenceMs);
@@ -123,7 +123,7 @@ function wholeOf(answer: Answer, mostBytes: number): Readable | null {
   });
 }
 
-/** Fails unless there are as many as the server has said. */
+/** Yields the body. Fails if its size differs from Content-Length or exceeds the limit. */
 async function* bytesOf(answer: Answer, said: number | null, mostBytes: number): AsyncGenerator<Uint8Array> {
   let bytes = 0;
   try {
@@ -140,7 +140,7 @@ async function* bytesOf(answer: Answer, said: number | null, mostBytes: number):
   }
 }
 
-/** Slack shows a page on which to sign in where a link has ended. */
+/** Detects the sign-in page that Slack serves for an expired link. */
 const isPage = ({ headers }: Response): boolean =>
   headers.get('content-type')?.startsWith('text/html') === true && !headers.has('content-disposition');
 

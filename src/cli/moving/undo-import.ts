@@ -58,7 +58,7 @@ export async function undoImport(
   }
 }
 
-/** Long conversations end in parts. Somebody may write in one meanwhile: it stays. */
+/** Removes the conversations, repeating because long ones are removed in parts. One that gets a new message meanwhile is kept. */
 async function endAll(cluster: ImportCluster, from: string, ending: readonly KnownRoom[]): Promise<number> {
   let count = 0;
   let left = ending;
