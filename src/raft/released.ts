@@ -1,5 +1,6 @@
 /*
- * What earlier releases had in their types and is of no use any more. Programs that name it still compile, and run as they did; nothing in this project does.
+ * The public types, extended with obsolete members from earlier releases. Programs that use those members still compile and run as before. Nothing in
+ * this project uses them.
  */
 import type { LogListener, OrderedLog } from '../base/ordered-log.ts';
 import type { Effect as CoreEffect } from './core/effect.ts';
@@ -17,21 +18,21 @@ import {
 } from './runtime/raft-folder.ts';
 import type { OpenedFolder as Opened } from './storage/open-folder.ts';
 
-/** Everything that the core asks of the world. Carried out in the order given. */
+/** An action that the core asks the driver to perform. Effects must be performed in order. */
 export type Effect =
   | CoreEffect
-  /** Never. */
+  /** Obsolete. Never emitted. */
   | { readonly kind: 'standing-changed'; readonly standing: Standing };
 
-/** What a core is made of. Times are in ticks. */
+/** The settings and initial state of a core. Times are in ticks. */
 export interface RaftOptions extends CoreOptions {
-  /** Not used any more; so are `formerFolderIds` and `settledMembersIndex`. */
+  /** Obsolete and ignored, as are `formerFolderIds` and `settledMembersIndex`. */
   readonly folderId?: string;
   readonly formerFolderIds?: readonly string[];
   readonly settledMembersIndex?: LogIndex;
 }
 
-/** One server of a Raft group (Figure 2), without I/O, clock or chance of its own. */
+/** One server of a Raft group (Figure 2), with no I/O, clock or randomness of its own. */
 export interface Raft extends Pick<Core, Exclude<keyof Core, 'step'>> {
   /**
    * Takes one input, and returns effects to execute in order. Report `persisted` only once the data is on disk. The first entry of every log
@@ -41,16 +42,16 @@ export interface Raft extends Pick<Core, Exclude<keyof Core, 'step'>> {
 }
 export const Raft: new (options: RaftOptions) => Raft = Core;
 
-/** What a node knows of its own before its log says anything. */
+/** A node's identity and configured nodes, known before its log is read. */
 export interface NodeSelf extends Self {
-  /** Not used any more. */
+  /** Obsolete and ignored. */
   readonly formerFolderIds?: readonly string[];
 }
 
-/** What a `ClusterNode` is made of. Most of it comes from `openRaftFolder`. */
+/** The dependencies of a `ClusterNode`. Most come from `openRaftFolder`. */
 export interface ClusterNodeParts<Result> extends NodeParts<Result> {
   readonly self: NodeSelf;
-  /** Not used any more; so is `rememberSettledMembers`. */
+  /** Obsolete and ignored, as is `rememberSettledMembers`. */
   readonly settledMembersIndex?: number;
   readonly rememberSettledMembers?: (index: number) => void;
 }
@@ -72,7 +73,7 @@ export const ClusterNode: new <Result>(
 ) => ClusterNode<Result> = Node;
 
 interface Former {
-  /** Nothing any more; so are `settledMembersIndex` and `rememberSettledMembers`. */
+  /** Obsolete and always empty. `settledMembersIndex` is always 0, and `rememberSettledMembers` does nothing. */
   readonly formerFolderIds: readonly string[];
   readonly settledMembersIndex: number;
   rememberSettledMembers(index: number): void;
@@ -81,8 +82,8 @@ export interface OpenedFolder extends Opened, Former {}
 export interface RaftFolder extends Folder, Former {}
 
 /**
- * Opens a folder, making it if it is missing. Throws `DiskError` if another process uses it, and what is wrong with what lies there, each with a sentence for
- * an operator.
+ * Opens a data folder, and creates it if it is missing. Throws `DiskError` if another process uses it, and other errors if its contents are invalid.
+ * Each error has a message for the operator.
  */
 export async function openRaftFolder(options: RaftFolderOptions): Promise<RaftFolder> {
   const former: Former = {

@@ -20,25 +20,26 @@ import {
   type ReplicaOptions,
 } from './replica-options.ts';
 
-/** What `recoverReplica` and `foundCluster` are given: the same as `startReplica`, as far as it needs it. */
+/** The options of `recoverReplica` and `foundCluster`, a subset of those of `startReplica`. */
 export type RecoverOptions<Result> = Pick<ReplicaOptions<Result>, 'id' | 'nodes' | 'folder' | 'machine'>;
 
-/** What the new cluster begins with. */
+/** The result of `recoverReplica`. */
 export interface RecoveredReplica {
-  /** The last entry of the old log that is in the state. */
+  /** The last entry of the old log that the recovered state includes. */
   readonly index: number;
-  /** What is wrong with the old log, as a sentence: what came after that is lost. Null if the log is whole. */
+  /** Describes damage to the old log, after which all entries are lost. Null if the log is intact. */
   readonly problem: string | null;
   /** Where the old folder is now. */
   readonly oldFolder: string;
 }
 
 /**
- * Begins a new cluster with what one node still has, after a majority has lost its data for good. Stop every node of the old cluster first: while most of them still
- * run, two clusters would go on with the same state. Call it on one node, with a machine of its own, then start that node as usual, and the others with empty folders.
+ * Starts a new cluster from one node's data, after a majority has permanently lost its data. Stop every node of the old cluster first, or two
+ * clusters could continue from the same state. Call this on one node, with a fresh state machine. Then start that node as usual, and the others with
+ * empty folders.
  *
- * Changes nothing unless the folder can be read and replayed. The old folder is kept beside the new one, under another name.
- * Throws `ReplicaOptionsError`, `DiskError` (`locked` if a process uses the folder), `IdentityError`, `LogFormatError`, and what the state machine throws.
+ * Changes nothing unless the folder can be read and replayed. The old folder is renamed and kept beside the new one. Throws `ReplicaOptionsError`,
+ * `DiskError` (`locked` if a process uses the folder), `IdentityError`, `LogFormatError`, and whatever the state machine throws.
  */
 export async function recoverReplica<Result>(options: RecoverOptions<Result>): Promise<RecoveredReplica> {
   const { id, nodes, machine } = options;
@@ -95,7 +96,7 @@ export async function foundCluster<Result>(options: RecoverOptions<Result>): Pro
   if (existsSync(folder))
     throw new ReplicaOptionsError(`${folder} already exists. A new cluster needs a new folder.`);
   mkdirSync(dirname(folder), { recursive: true });
-  // A snapshot ends with an entry.
+  // A snapshot needs a last included entry.
   const first = sealEntry(term(1), logIndex(1), {
     kind: 'noop',
     clusterTimeMs: 0,

@@ -11,12 +11,12 @@ import {
 import type { AdminAnswer, AdminDone, AdminWish, NewMember } from '../driver/membership-policy.ts';
 
 /**
- * `NOT_DONE`: the command was not applied and never will be. `IN_DOUBT`: it may have been, or may still be. `BAD_ARGUMENT`: what was
- * handed in is no command, or no signal; nothing was done, and nothing will be if it is tried again.
+ * `NOT_DONE`: the command was not applied and never will be. `IN_DOUBT`: it may have been applied, or may still be. `BAD_ARGUMENT`: the command or
+ * signal is invalid, so nothing was done and a retry will fail too.
  */
 export type ProposalErrorCode = 'NOT_DONE' | 'IN_DOUBT' | 'BAD_ARGUMENT';
 
-/** What became of a command that was not answered with a result. */
+/** A command or read ended without a result. `code` shows whether a command may have been applied. */
 export class ProposalError extends Error {
   override readonly name = 'ProposalError';
   /** Stable from release to release. */
@@ -28,7 +28,7 @@ export class ProposalError extends Error {
   }
 }
 
-/** No leader could confirm that a read is safe. Another try may succeed. */
+/** No leader could confirm that a read is safe. A retry may succeed. */
 class UnsafeRead extends ProposalError {}
 
 const ASK_AGAIN_MS = 50;
@@ -44,8 +44,8 @@ const afterRealTime: After = (ms, callback) => {
 /** How long to wait for an answer. */
 export interface WaitOptions {
   /**
-   * Ends the waiting: `AbortSignal.timeout(2_000)`, or the signal of an `AbortController`. What was waited for rejects with a
-   * `ProposalError` that says whether the command was done, and has the signal's reason as its `cause`.
+   * Aborts the wait: `AbortSignal.timeout(2_000)`, or the signal of an `AbortController`. The promise then rejects with a `ProposalError`. Its code
+   * shows whether the command may have been applied, and its `cause` is the signal's reason.
    */
   readonly signal?: AbortSignalLike | undefined;
 }
@@ -60,11 +60,11 @@ interface Waiter<T> {
   readonly stopListening: () => void;
 }
 
-/** Callers that wait for an answer, by the id of their request. An answer without a caller is ignored. */
+/** Pending promises by request ID. A result that nobody waits for is ignored. */
 class Waiters<Id, T> {
   readonly #waiters = new Map<Id, Waiter<T>>();
 
-  /** @param aborted what to say when the signal ends the waiting. */
+  /** @param aborted creates the error to reject with when the signal is aborted. */
   wait(id: Id, signal: AbortSignalLike | undefined, aborted: () => ProposalError): Promise<T> {
     return new Promise((resolve, reject) => {
       const stopListening = whenAborted(signal, () => this.reject(id, aborted()));
@@ -92,19 +92,19 @@ class Waiters<Id, T> {
   }
 }
 
-/** The ordered log for people who like promises: one a command, so not for a path where microseconds count. */
+/** A promise-based wrapper around `OrderedLog`. It allocates a promise per command, so avoid it where microseconds matter. */
 export class PromisedLog<Result> implements LogListener<Result> {
   readonly #log: OrderedLog;
   readonly #maxCommandBytes: () => number;
   readonly #after: After;
   readonly #proposals = new Waiters<SubmissionId, Result>();
   readonly #reads = new Waiters<ReadId, void>();
-  /** Reads that could not be made safe, until they are asked for again. */
+  /** The wake-up functions of failed reads that wait to retry. */
   readonly #asleep = new Set<() => void>();
-  /** Why nothing can be answered here any more, or for now. */
+  /** Why all requests are refused (the replica was stopped or removed), or null. */
   #outOfWork: string | null = null;
 
-  /** `maxCommandBytes`: larger commands are refused; none unless given. */
+  /** `maxCommandBytes`: larger commands are refused. There is no limit by default. */
   constructor(log: OrderedLog, maxCommandBytes: () => number = () => Infinity, after = afterRealTime) {
     this.#log = log;
     this.#after = after;
@@ -123,7 +123,7 @@ export class PromisedLog<Result> implements LogListener<Result> {
     );
   }
 
-  /** The same as `read`, but asks again until a leader can confirm it. */
+  /** Resolves when a linearizable read of the local state is safe. Unlike `read`, it retries until a leader can confirm that. */
   async readWhenSafe(options: WaitOptions = {}): Promise<void> {
     for (;;) {
       try {
@@ -136,19 +136,19 @@ export class PromisedLog<Result> implements LogListener<Result> {
     }
   }
 
-  /** Resolves when the local state may be read so that the read is linearizable (ReadIndex). Rejects if no leader can confirm that now. */
+  /** Resolves when a linearizable read of the local state is safe (ReadIndex). Rejects if no leader can confirm that now. */
   read({ signal }: WaitOptions = {}): Promise<void> {
     const refused = this.#refuse(signal);
     if (refused !== null) return Promise.reject(refused);
     return this.#reads.wait(this.#log.read(), signal, () => endedRead(signal));
   }
 
-  /** The replica has stopped, and nothing will be applied here any more: what was not answered is told so, and so is what comes later. */
+  /** Call this when the replica has stopped. Rejects all pending and future requests. */
   end(): void {
     this.#refuseAll(HAS_STOPPED, 'The replica stopped');
   }
 
-  /** Whether the cluster has removed this replica: then nothing is answered here any more, unless it is taken back. So it refuses all, and tells those who wait. */
+  /** Sets whether the cluster has removed this replica. If so, pending and new requests are rejected until it is added again. */
   setLeftOut(isLeftOut: boolean): void {
     if (this.#outOfWork === HAS_STOPPED || isLeftOut === (this.#outOfWork !== null)) return;
     if (isLeftOut) this.#refuseAll(WAS_REMOVED, 'The replica was removed from its cluster');
@@ -207,7 +207,7 @@ export class PromisedLog<Result> implements LogListener<Result> {
     this.#wakeAll();
   }
 
-  /** Until another leader is known, the signal comes, or it is time to look again. */
+  /** Waits until the leader changes, the signal is aborted, or the retry interval has passed. */
   #aMoment(signal: AbortSignalLike | undefined): Promise<void> {
     return new Promise((resolve) => {
       const wake = (): void => {
@@ -226,7 +226,7 @@ export class PromisedLog<Result> implements LogListener<Result> {
     for (const wake of this.#asleep) wake();
   }
 
-  /** Why nothing is begun; null if it may be. */
+  /** Returns the error with which to refuse a new request, or null if it may proceed. */
   #refuse(signal: AbortSignalLike | undefined): ProposalError | null {
     if (signal !== undefined && !isAbortSignal(signal))
       return new ProposalError('BAD_ARGUMENT', `signal must be an AbortSignal, not ${nameValue(signal)}.`);
@@ -237,7 +237,7 @@ export class PromisedLog<Result> implements LogListener<Result> {
     });
   }
 
-  /** The caller has given up: the command is withdrawn if that can still be done. */
+  /** Tries to withdraw an abandoned command. Returns a `NOT_DONE` error if that worked, otherwise an `IN_DOUBT` error. */
   #givenUp(id: SubmissionId, why: string, options?: { readonly cause?: unknown }): ProposalError {
     return this.#log.withdraw(id) === 'withdrawn'
       ? new ProposalError('NOT_DONE', `${why} before the command was sent. It will not be applied.`, options)
@@ -270,17 +270,18 @@ function refuseCommand(command: unknown, maxBytes: number): ProposalError | null
 }
 
 /**
- * `NOT_LEADER`: only the leader can do this; ask the replica that `leader` names. `REFUSED`: it cannot be done now, and the message says why; if leadership has just changed, it may have been done. `STOPPED`: the replica
- * has stopped, and what was asked for may have been done or not.
+ * - `NOT_LEADER`: only the leader can do this. Retry on the replica that `leader` names.
+ * - `REFUSED`: it is not possible now, and the message gives the reason. If leadership has just changed, it may have been done.
+ * - `STOPPED`: the replica has stopped, and the outcome is unknown.
  */
 export type AdminErrorCode = 'NOT_LEADER' | 'REFUSED' | 'STOPPED';
 
-/** What an operator asked of a replica was not done. */
+/** An administrative request failed. */
 export class AdminError extends Error {
   override readonly name = 'AdminError';
   /** Stable from release to release. */
   readonly code: AdminErrorCode;
-  /** Who leads, if the code is `NOT_LEADER` and that is known. */
+  /** The current leader, if the code is `NOT_LEADER` and a leader is known. */
   readonly leader: string | null;
 
   constructor(code: AdminErrorCode, message: string, leader: string | null = null) {
@@ -295,31 +296,31 @@ export interface MemberOptions {
   readonly voter?: boolean;
 }
 
-/** What an operator can ask of a replica. Everything but `takeSnapshot` is the leader's to do. All reject with `AdminError`. */
+/** The administrative operations of a replica. All except `takeSnapshot` must be called on the leader. All reject with `AdminError`. */
 export interface ReplicaAdmin {
   /**
-   * Takes another node into the cluster. It learns first, and votes once it has caught up. Start it afterwards, with the option `joining`.
-   * @param address where it listens for the others, `host:port`; needed over TCP.
+   * Adds a node to the cluster. It starts as a learner, and becomes a voter once it has caught up. Start it afterwards, with the option `joining`.
+   * @param address its peer address, `host:port`. Required over TCP.
    */
   addMember(id: string, address?: string, options?: MemberOptions): Promise<void>;
-  /** The same, and removes `old` once the new node votes. */
+  /** Adds the node `id` like `addMember`, and removes `old` once the new node is a voter. */
   replaceMember(old: string, id: string, address?: string): Promise<void>;
-  /** Removes a node for good. Stop it afterwards. */
+  /** Removes a node permanently. Stop it afterwards. */
   removeMember(id: string): Promise<void>;
-  /** Begins to hand leadership to this node, or to the one that has most. */
+  /** Starts a leadership transfer to `to`, by default to the most up-to-date voter. */
   transferLeadership(to?: string): Promise<void>;
   /** Stores a snapshot of this replica's state now; resolves when it is on the disk. */
   takeSnapshot(): Promise<void>;
 }
 
-/** The wishes of an operator as promises. */
+/** A promise-based wrapper around a node's administrative requests. */
 export class PromisedAdmin implements ReplicaAdmin {
   readonly #administer: (wish: AdminWish, done: AdminDone) => void;
   readonly #takesAddress: (id: string, address: string) => boolean;
   readonly #waiting = new Set<(error: AdminError) => void>();
   #ended = false;
 
-  /** `takesAddress`: whether a new node can be reached there; anywhere unless given. */
+  /** `takesAddress`: whether an address is valid for a new node. By default, all are. */
   constructor(
     administer: (wish: AdminWish, done: AdminDone) => void,
     takesAddress: (id: string, address: string) => boolean = () => true,
@@ -356,7 +357,7 @@ export class PromisedAdmin implements ReplicaAdmin {
     return this.#ask(() => ({ kind: 'take-snapshot' }));
   }
 
-  /** The replica has stopped and will not answer any more. */
+  /** Call this when the replica has stopped. Rejects all pending and future requests. */
   end(): void {
     this.#ended = true;
     for (const reject of this.#waiting) reject(hasStopped());

@@ -8,19 +8,19 @@ import type { RaftSettings } from '../driver/cluster-node.ts';
 import { MAX_CHUNK_BYTES } from '../driver/frames.ts';
 import type { NodeId, StateMachine } from '../../base/ordered-log.ts';
 
-/** Options with which no replica can run. Nothing was opened or changed. */
+/** The options are invalid. Nothing was opened or changed. */
 export class ReplicaOptionsError extends Error {
   override readonly name = 'ReplicaOptionsError';
   readonly code = 'BAD_OPTIONS';
 }
 
 const MAX_NODES = 7;
-/** A vote is written with the name of the node that it is for, of which the log reads back 1,024 bytes. */
+/** A stored vote includes the candidate's name, of which the log reads back at most 1,024 bytes. */
 const MAX_ID_CHARACTERS = 256;
-/** The longest time that a Node timer takes. */
+/** The longest delay that a Node timer supports. */
 const MAX_TICK_MS = 2 ** 31 - 1;
 
-/** A problem with which a replica continues. */
+/** A problem that does not stop the replica. */
 export interface ReplicaWarning {
   /** Stable from release to release. */
   readonly code: 'async-apply' | 'snapshot-failed' | 'timings-differ';
@@ -28,48 +28,48 @@ export interface ReplicaWarning {
   readonly message: string;
 }
 
-/** What `startReplica` is given. */
+/** The options of `startReplica`. */
 export interface ReplicaOptions<Result> {
   /** The name of this node: one of `nodes`. */
   readonly id: string;
   /**
-   * All nodes of the cluster, 1 to 7, the same list on each, in names of 1 to 256 characters. They found it; afterwards its log says who
-   * belongs to it, and a replica with another list of the others takes part all the same.
+   * The names of the cluster's 1 to 7 initial nodes, each 1 to 256 characters. Use the same list on every node. Once the cluster exists, its log
+   * defines the membership, and a replica with a different list still takes part.
    */
   readonly nodes: readonly string[];
-  /** It joins a living cluster, whose leader has added it, and never founds one. */
+  /** Join a running cluster whose leader has added this node. A joining node never creates a cluster. */
   readonly joining?: boolean;
-  /** The folder in which this node keeps all that it owns. Made if it is missing. */
+  /** This node's data folder. Created if it is missing. */
   readonly folder: string;
-  /** What is replicated: each replica has one of its own, fresh from the constructor. It is brought up to date from the folder. */
+  /** The state machine to replicate. Give each replica its own new instance, which is then restored from the folder. */
   readonly machine: ReplicaMachine<Result>;
-  /** What the state machine of a new cluster starts from. All nodes take that of the first node by name. Nothing unless given. */
+  /** The initial data for a new cluster's state machine. All nodes use the value of the node whose name sorts first. Empty by default. */
   readonly genesis?: Uint8Array;
   /**
-   * Makes the network, given whom to tell of what comes in: `tcpNetwork` of `conclave/raft/tcp`, or one of your own. A network that has
-   * `Symbol.asyncDispose` ends with the replica; close any other yourself, once the replica has stopped.
+   * Creates the network, given the listener for incoming events: `tcpNetwork` of `conclave/raft/tcp`, or your own. A network with
+   * `Symbol.asyncDispose` is closed with the replica. Close any other yourself after the replica has stopped.
    */
   readonly network: (listener: PeerNetworkListener) => ReplicaNetwork | Promise<ReplicaNetwork>;
-  /** Told of everything that happens, while it happens: it must neither throw nor call the replica. */
+  /** Called synchronously with every event. It must neither throw nor call the replica. */
   readonly observer?: Observer;
-  /** Told when something cannot be written to the disk for the moment, and when it can again. Without it, it is a warning of the process. */
+  /** Called when disk writes fail temporarily, and when they work again. By default, a process warning is emitted. */
   readonly onDiskAlarm?: (alarm: DiskAlarm) => void;
-  /** Told of the new leader, or of null when none is known. It is called between turns, so it may call the replica. */
+  /** Called with the new leader, or with null when none is known. It is called between turns, so it may call the replica. */
   readonly onLeaderChanged?: (leader: string | null, term: number) => void;
-  /** Told of problems with which the replica continues. Without it, each is a warning of the process. */
+  /** Called with problems that do not stop the replica. By default, each is emitted as a process warning. */
   readonly onWarning?: (warning: ReplicaWarning) => void;
-  /** The resolution of all timers, in milliseconds: at least 1, and 10 unless given. */
+  /** The resolution of all timers, in milliseconds. At least 1. Default: 10. */
   readonly tickMs?: number;
   /**
-   * A follower that has not heard its leader for this long, plus a random part of as much again, starts an election. At least three
-   * heartbeats, and six unless given. Make it ten round trips or more, and the same on all nodes.
+   * A follower starts an election after a random time between one and two such timeouts without a message from its leader. At least three heartbeats,
+   * and six by default. Make it ten round trips or more, and the same on all nodes.
    */
   readonly electionTimeoutMs?: number;
   /** The time between a leader's heartbeats: a sixth of `electionTimeoutMs` if that is given, otherwise five ticks. The same on all nodes. */
   readonly heartbeatMs?: number;
   /**
-   * Bytes of log after which a snapshot is taken, or a quarter of the bytes of the last one if that is more; at least 1, 64 MiB unless
-   * given. A quarter of it stays in the log behind each. A command larger than a log file (16 MiB) gets a file of its own.
+   * A snapshot is taken after this many bytes of log, or after a quarter of the last snapshot's size if that is more. At least 1. Default: 64 MiB. A
+   * quarter of this value stays in the log after each snapshot. A command larger than a log file (16 MiB) gets its own file.
    */
   readonly snapshotEveryBytes?: number;
 }
@@ -165,7 +165,7 @@ export function assertNodes(id: string, nodes: readonly string[]): void {
 }
 
 function assertAtLeastOne(name: string, value: unknown): void {
-  // Not what is below 1, and no NaN.
+  // The negated comparison also rejects NaN.
   if (typeof value !== 'number' || !(value >= 1))
     throw new ReplicaOptionsError(`${name} must be at least 1, not ${nameValue(value)}.`);
 }
@@ -174,8 +174,8 @@ const SNAPSHOT_EVERY_BYTES = 64 * 1024 * 1024;
 export const SEGMENT_BYTES = 16 * 1024 * 1024;
 
 /**
- * The settings with which `startReplica` runs, for ticks of 10 ms: a basis for those of a `ClusterNode` of your own.
- * @param snapshotEveryBytes bytes of log after which a snapshot is taken, unless a quarter of the last one is more.
+ * Returns the settings that `startReplica` uses, for ticks of 10 ms. Use them as a basis for your own `ClusterNode`.
+ * @param snapshotEveryBytes bytes of log after which a snapshot is taken, unless a quarter of the last snapshot's size is more.
  */
 export const replicaSettings = (snapshotEveryBytes: number = SNAPSHOT_EVERY_BYTES): RaftSettings => ({
   electionTicks: 30,
@@ -206,21 +206,20 @@ export const replicaSettings = (snapshotEveryBytes: number = SNAPSHOT_EVERY_BYTE
   },
 });
 
-/** The methods in which a machine may have nothing to do. */
+/** The methods that a state machine may omit. */
 export type OptionalMethod = 'genesis' | 'incarnationChanged' | 'stateHash' | 'behaviourChanged';
 
 /**
- * What `startReplica` asks of a state machine: `apply`, `takeSnapshot` and `beginRestore`. The other methods may be left out by a
- * machine that has nothing to do in them; without `stateHash` replicas cannot be compared by it. Each `snapshot()` calls
- * `stateHash`, so keep the hash up to date instead of computing it.
+ * The state machine that `startReplica` needs. Only `apply`, `takeSnapshot` and `beginRestore` are required. Without `stateHash`, replicas cannot be
+ * compared. Each `snapshot()` calls `stateHash`, so maintain the hash incrementally instead of recomputing it.
  */
 export interface ReplicaMachine<Result>
   extends
     Omit<StateMachine<Result>, OptionalMethod | 'takeSnapshot'>,
     Partial<Pick<StateMachine<Result>, OptionalMethod>> {
   /**
-   * The state as it is at this moment, in pieces of any size, for `beginRestore` of any replica: an array, a generator or any other iterator. What is applied
-   * while the pieces are asked for must not show in them. A piece is good until the next one is asked for.
+   * Returns a point-in-time snapshot for `beginRestore` on any replica, as an array, generator or other iterator of pieces of any size. Commands
+   * applied during the iteration must not appear in it. A piece must stay valid until the next one is requested.
    */
   takeSnapshot(): Iterable<Uint8Array> | Iterator<Uint8Array, unknown>;
 }
@@ -233,7 +232,7 @@ const OPTIONAL: readonly OptionalMethod[] = [
   'behaviourChanged',
 ];
 
-/** Throws `ReplicaOptionsError` if it is no state machine. */
+/** Throws `ReplicaOptionsError` if `machine` is not a state machine. */
 export function assertReplicaMachine(machine: unknown): void {
   if (typeof machine !== 'object' || machine === null)
     throw new ReplicaOptionsError(
@@ -250,7 +249,7 @@ export function assertReplicaMachine(machine: unknown): void {
       throw new ReplicaOptionsError(`machine.${name} must be a method, not ${nameValue(methods[name])}.`);
 }
 
-/** The machine with all methods: it does nothing in those that it lacks. `isAsync`: called whenever `apply` returns a promise. */
+/** Wraps a machine, adding no-op defaults for its missing methods. `isAsync` is called whenever `apply` returns a promise. */
 export function wholeMachine<Result>(
   machine: ReplicaMachine<Result>,
   isAsync = (): void => undefined,
@@ -273,7 +272,7 @@ export function wholeMachine<Result>(
     : { ...whole, takeConcerned: () => machine.takeConcerned?.() ?? [] };
 }
 
-/** A generator begins with the first piece that it is asked for: that is to be now, before another command is applied. */
+/** Requests the first piece immediately. A generator starts only then, and it must start before another command is applied. */
 function piecesOf(
   taken: Iterable<Uint8Array> | Iterator<Uint8Array, unknown>,
 ): Iterator<Uint8Array, undefined> {
@@ -293,21 +292,21 @@ function* goOn(
 
 /** A network for one replica. */
 export interface ReplicaNetwork extends PeerNetwork {
-  /** Bytes of the largest command that it can carry, a little below its limit for frames: `propose` refuses larger ones. Any size unless given. */
+  /** The size of the largest command that it can carry, slightly below its frame limit. `propose` refuses larger ones. Unlimited by default. */
   readonly maxCommandBytes?: number;
-  /** Whether it could reach a new node of this name at this address. Anywhere unless given. */
+  /** Whether this address is valid for a new node of this name. By default, all addresses are. */
   readonly takesAddress?: (id: string, address: string) => boolean;
-  /** If it is there, the replica calls it once, when it stops or fails: the network is to end its connections. */
+  /** Closes the network's connections. If present, the replica calls it once, when it stops or fails. */
   readonly [Symbol.asyncDispose]?: () => PromiseLike<void>;
 }
 
-/** The network as the node has it from the first moment on. The real one is made for the node, and so after it. */
+/** A proxy for the real network, which is created after the node because it needs the node as its listener. */
 export class LateNetwork implements PeerNetwork {
   #network: ReplicaNetwork | null = null;
   #peers: readonly PeerAddress[] | null = null;
   #closed: Promise<void> | null = null;
 
-  /** Throws `ReplicaOptionsError` if it is no network. */
+  /** Sets the real network. Throws `ReplicaOptionsError` if it lacks `send` or `setPeers`. */
   become(network: ReplicaNetwork): void {
     for (const name of ['send', 'setPeers'] as const)
       if (typeof (network as ReplicaNetwork | undefined)?.[name] !== 'function')
@@ -335,7 +334,7 @@ export class LateNetwork implements PeerNetwork {
     else this.#network.setPeers(peers);
   }
 
-  /** Ends the network, if it can be ended. Once. */
+  /** Disposes of the network once, if it supports that. */
   close(): Promise<void> {
     return (this.#closed ??= this.#close());
   }

@@ -49,14 +49,14 @@ const THIS_PROCESS: Platform = {
 const ASYNC_APPLY =
   'apply returned a promise. It must be synchronous, or replicas may apply commands in different orders. The next minor release will refuse it.';
 
-/** The data folder is looked after so often. */
+/** The interval between maintenance runs on the data folder. */
 const TEND_EVERY_MS = 1_000;
 
 /** A replica that runs in this process. */
 export interface RunningReplica<Result> extends ReplicaAdmin {
   /**
-   * Resolves with what applying the command came to, here. Rejects with `ProposalError`: not done, or in doubt. It waits as long as
-   * there is no majority, unless a signal ends that: `propose(command, { signal: AbortSignal.timeout(2_000) })`.
+   * Resolves with the result of applying the command on this replica. Rejects with `ProposalError` (not done, or in doubt). Without a majority it
+   * waits indefinitely, unless you pass a signal: `propose(command, { signal: AbortSignal.timeout(2_000) })`.
    */
   propose(command: Uint8Array, options?: WaitOptions): Promise<Result>;
   /** Resolves once the local state may be read linearizably. Waits for a leader as `propose` does. Rejects with `ProposalError`. */
@@ -68,24 +68,27 @@ export interface RunningReplica<Result> extends ReplicaAdmin {
   readonly pressure: number;
   /** Resolves as soon as `pressure` is at most one half, or the replica has stopped. */
   drained(): Promise<void>;
-  /** How this replica is at this moment. */
+  /** Returns this replica's current status. This is unrelated to Raft snapshots. */
   snapshot(): NodeSnapshot;
-  /** What it has done since it started, for metrics. */
+  /** Returns its counters since it started, for metrics. */
   counters(): ReplicaCounters;
-  /** Hands leadership over, lets commands settle, and closes the folder. Takes ten election timeouts or 300 ticks at the most, whichever is more, and what the disk takes. */
+  /**
+   * Transfers leadership, lets pending commands finish, and closes the folder. Takes at most ten election timeouts or 300 ticks, whichever is more,
+   * plus the time for disk I/O.
+   */
   stop(): Promise<void>;
   /** Ends at once, as if the process had died, and closes the folder. */
   kill(): Promise<void>;
-  /** The same as `stop`, for `await using`. */
+  /** An alias of `stop`, for `await using`. */
   [Symbol.asyncDispose](): Promise<void>;
   /**
-   * Settles when the replica had to stop: its disk failed, a promise of Raft was broken, or the state machine threw. What waited has
-   * been answered then. `stop` or `kill` gives the folder free.
+   * Resolves with the error when the replica has failed: its disk failed, a Raft invariant was violated, or the state machine threw. Pending requests
+   * have been rejected by then. Call `stop` or `kill` to release the folder.
    */
   readonly failed: Promise<Error>;
 }
 
-/** Why a replica had to stop, and who is to know at once. It may happen before it is asked for. */
+/** Records a replica's fatal error and notifies a handler, even one that is registered after the failure. */
 class Failure {
   readonly happened: Promise<Error>;
   #resolve: (error: Error) => void = () => undefined;
@@ -107,7 +110,7 @@ class Failure {
     if (this.hasHappened) onFailure();
   }
 
-  /** The first reason counts. */
+  /** Records the failure. Only the first error is kept. */
   because(error: Error): void {
     if (this.hasHappened) return;
     this.#error = error;
@@ -117,8 +120,8 @@ class Failure {
 }
 
 /**
- * Starts one replica of a state machine. Each command that any replica proposes is applied by all of them, once, in one
- * order. Throws `ReplicaOptionsError`, `VersionError`, what `openRaftFolder` throws, and what the network cannot be made for.
+ * Starts one replica of a state machine. Every replica applies each committed command once, in the same order. Throws `ReplicaOptionsError`,
+ * `VersionError`, and the errors of `openRaftFolder` and of the `network` function.
  */
 export function startReplica<Result>(options: ReplicaOptions<Result>): Promise<RunningReplica<Result>> {
   return startOn(THIS_PROCESS, options);
@@ -252,11 +255,11 @@ async function run<Result>(
     turns.runNow();
     tend();
   };
-  // A turn may come before the network is made.
+  // A turn may run before the network exists.
   let ticker: Pick<Ticker, 'look' | 'stop'> | null = null;
   network.become(await options.network(node));
   ticker = platform.ticker(options.tickMs ?? DEFAULT_TICK_MS, tick, () => node.nextTickMs);
-  // Nothing happens here any more: who waits for something would wait for ever.
+  // Stops all activity, and settles pending promises, which would otherwise wait forever.
   const end = (): void => {
     ticker?.stop();
     turns.stop();
@@ -304,7 +307,7 @@ async function run<Result>(
   };
 }
 
-/** Below this pressure, callers that wait may go on. */
+/** `drained()` resolves at or below this pressure. */
 const DRAINED = 0.5;
 
 /** Callers that wait until a queue is half empty. */
@@ -322,7 +325,7 @@ class Drain {
     return new Promise((resolve) => void this.#waiting.push(resolve));
   }
 
-  /** The queue may be shorter now. */
+  /** Resolves the waiting callers if the queue has drained. */
   look(): void {
     if (this.#waiting.length > 0 && this.#pressure() <= DRAINED) this.#release();
   }
@@ -339,10 +342,10 @@ class Drain {
   }
 }
 
-/** How a program that embeds the library begins again after a majority is lost. */
+/** The advice that error messages give to library users after a majority is lost. */
 const RECOVER_TEXT = 'call recoverReplica of conclave/raft';
 
-/** An error about a folder names the command of the chat server: to a program that embeds the library it names the function. */
+/** Rewrites a folder error for library users, so that it names `recoverReplica` instead of the chat server's command. */
 function forLibraryCallers(error: unknown): unknown {
   if (error instanceof Error)
     error.message = error.message.replace(

@@ -11,14 +11,14 @@ import { SimFile, type KeepSector } from './sim-file.ts';
 export type { KeepSector } from './sim-file.ts';
 export type PendingKind = 'write' | 'sync' | 'reserve' | 'read' | 'create' | 'publish' | 'remove';
 
-/** The power failed while a blocking call was at work: thrown out of it, so that nothing of the process goes on. */
+/** Thrown out of a blocking call during which the power failed, so that the simulated process does not continue. */
 export class SimPowerCut extends Error {
   override readonly name = 'SimPowerCut';
 }
 
 /** One call whose completion waits for the simulator. */
 export interface PendingOperation {
-  /** Counts the calls of this disk's life, from 1. */
+  /** The call's sequence number on this disk, from 1. */
   readonly id: number;
   readonly kind: PendingKind;
   readonly file: string;
@@ -27,13 +27,13 @@ export interface PendingOperation {
 }
 
 interface Operation extends PendingOperation {
-  /** Bytes of room that it takes of the disk. */
+  /** The disk space that it consumes, in bytes. */
   readonly takes: number;
-  /** Carries it out, at its completion. */
+  /** Performs the operation when it completes. */
   readonly finish: () => void;
-  /** What is left of it if there was no room. */
+  /** Applies what remains of it after a full disk or a failed sync. */
   readonly fail: () => void;
-  /** What may be left of it if its process dies before its completion: called if a choice function says so. */
+  /** Applies what may remain of it if the process dies before it completes. Called only if `KeepSector` returns true. */
   readonly half: (() => void) | null;
   readonly done: DiskDone;
 }
@@ -43,23 +43,24 @@ type Half = Pick<Operation, 'takes' | 'fail' | 'half'>;
 const NONE: Half = { takes: 0, fail: () => undefined, half: null };
 
 /**
- * A disk in memory that loses what a real one may lose. Nothing completes by itself: the simulator completes what is
- * `pending`, in any order it likes, so slowness is a matter of waiting. What is written is seen by reads at once, and
- * durable after the next sync; a crash keeps or loses each unsynced sector as a choice function says. Names are in
- * doubt too: of a file that was created and never published, or removed lately, a crash may leave either. Deterministic.
+ * A deterministic in-memory disk that loses what a real one may lose. Nothing completes by itself. The simulator completes the `pending` calls in any
+ * order, and simulates slowness by waiting.
+ *
+ * Writes are visible to reads immediately, and durable after the next sync. In a crash, a `KeepSector` function decides for each unsynced sector
+ * whether it survives. It also decides for each file that was created but not published, or was recently removed.
  */
 export class SimDisk implements Disk {
-  /** Bytes that may still be taken. Set it low, and later high, to run out of space and get it back. */
+  /** Free space. Lower it to simulate a full disk, and raise it to recover. */
   freeBytes = Number.MAX_SAFE_INTEGER;
-  /** What is written over something else needs as much room, until it is synced: as on file systems that copy on write. */
+  /** Simulates a copy-on-write file system, where overwriting also needs free space. */
   copiesOnWrite = false;
-  /** Blocking calls that have changed something, in this disk's life. */
+  /** The number of blocking calls so far that changed something. */
   blockingCalls = 0;
   readonly #folder: string;
   readonly #files = new Map<string, SimFile>();
-  /** Created, and not published: the power may take them with it. */
+  /** Files that were created but not published. A power failure may lose them. */
   readonly #unpublished = new Set<string>();
-  /** Removed, and the folder was not synced since: the power may bring them back. */
+  /** Files removed since the folder was last synced. A power failure may bring them back. */
   readonly #removed = new Map<string, SimFile>();
   readonly #failures: { readonly kind: PendingKind; readonly code: DiskErrorCode }[] = [];
   #pending: Operation[] = [];
@@ -70,7 +71,7 @@ export class SimDisk implements Disk {
     this.#folder = folder;
   }
 
-  /** What waits for its completion, oldest first. */
+  /** The pending calls, oldest first. */
   get pending(): readonly PendingOperation[] {
     return this.#pending;
   }
@@ -80,7 +81,7 @@ export class SimDisk implements Disk {
     return this.complete(0);
   }
 
-  /** Completes one waiting call by its place in `pending`. False if there is none. */
+  /** Completes the call at this index of `pending`. Returns false if there is none. */
   complete(place: number): boolean {
     const [operation] = this.#pending.splice(place, 1);
     if (operation === undefined) return false;
@@ -95,20 +96,20 @@ export class SimDisk implements Disk {
     return true;
   }
 
-  /** Completes all that waits, and all that follows from it. */
+  /** Completes all pending calls, including those that their callbacks issue. */
   completeAll(): void {
     while (this.completeNext());
   }
 
   /**
-   * The next completion of this kind fails instead. A failed write leaves its bytes in doubt, as a real one does. Those of a failed sync are read
-   * from now on as if they were on the disk, and gone with the power, unless they are written again.
+   * Makes the next completion of this kind fail. The bytes of a failed write may or may not persist, as on a real disk. The bytes of a failed sync
+   * stay readable, but a power failure loses them unless they are written again.
    */
   failNext(kind: PendingKind, code: DiskErrorCode = 'io'): void {
     this.#failures.push({ kind, code });
   }
 
-  /** The power fails: of everything unsynced, sectors are kept or lost as `keep` says. Calls that waited are never answered. */
+  /** Simulates a power failure. `keep` decides which unsynced sectors survive. Pending calls never complete. */
   crash(keep: KeepSector): void {
     this.#dropPending(keep);
     for (const file of this.#files.values()) file.losePower(keep);
@@ -119,21 +120,21 @@ export class SimDisk implements Disk {
     this.#syncFolder();
   }
 
-  /** The process is killed: completed writes stay, in the page cache; those on their way are kept or lost by sectors. */
+  /** Simulates a killed process. Completed writes stay in the page cache. `keep` decides which sectors of pending writes survive. */
   kill(keep: KeepSector): void {
     this.#dropPending(keep);
     for (const file of this.#files.values()) file.loseUnfinished(keep);
   }
 
   /**
-   * The power fails at the blocking call of this number, counted from now, 1 being the next that changes something: of a
-   * write the sectors that `keep` says are there, anything else is done or not. It throws `SimPowerCut`; `crash` is to follow.
+   * Schedules a power failure during the `call`th blocking call from now that changes something, where 1 is the next. `keep` decides which sectors of
+   * a write survive, or whether any other operation happens. That call throws `SimPowerCut`. Call `crash` afterwards.
    */
   cutPowerAt(call: number, keep: KeepSector): void {
     this.#cut = { call: this.blockingCalls + call, keep };
   }
 
-  /** The cut that was announced does not come. */
+  /** Cancels `cutPowerAt`. */
   noPowerCut(): void {
     this.#cut = null;
   }
@@ -209,7 +210,7 @@ export class SimDisk implements Disk {
     writeStepByStep(this, name, parts, done);
   }
 
-  /** A file that was being reserved is there, complete, or not at all. */
+  /** After a crash during this call, the file is either complete or absent. */
   reserve(name: string, bytes: number, done: DiskDone): void {
     const finish = (): void => {
       this.#files.set(name, new SimFile(name, new Uint8Array(bytes)));
@@ -225,7 +226,7 @@ export class SimDisk implements Disk {
 
   read(name: string, offset: number, into: Uint8Array, done: DiskReadDone): void {
     let read: Uint8Array | null = null;
-    // Until then it is the disk's, and anything may stand in it.
+    // The buffer's content is undefined until the read completes.
     into.fill(0xff);
     const finish = (): void => {
       if (this.#files.has(name)) read = this.readRange(name, offset, into);
@@ -265,29 +266,29 @@ export class SimDisk implements Disk {
     this.#enqueue('remove', name, 0, finish, () => undefined, { ...NONE, half: finish });
   }
 
-  /** Damages a file behind everybody's back: for tests of what is noticed. */
+  /** Corrupts a file directly, to test that damage is detected. */
   overwrite(name: string, offset: number, bytes: Uint8Array): void {
     this.#file(name).writeDurably(offset, bytes);
   }
 
-  /** Puts a whole file there, behind everybody's back. */
+  /** Creates or replaces a file directly, bypassing the simulation. */
   plant(name: string, bytes: Uint8Array): void {
     this.#files.set(name, new SimFile(name, bytes.slice()));
   }
 
-  /** Every file as it would be found if the power failed now and took all that it can. */
+  /** Returns the files as a worst-case power failure would leave them now. */
   durableFiles(): ReadonlyMap<string, Uint8Array> {
     const files = [...this.#files].filter(([name]) => !this.#unpublished.has(name));
     return new Map(files.map(([name, file]) => [name, file.durable]));
   }
 
-  /** Whatever was made, named or removed is so for good: nothing of it is in doubt any more. */
+  /** Makes all file creations, renames and removals so far durable. */
   settleNames(): void {
     this.#removed.clear();
     this.#unpublished.clear();
   }
 
-  /** Destroys a file behind everybody's back, for good. */
+  /** Deletes a file directly and permanently, bypassing the simulation. */
   destroy(name: string): void {
     this.#files.delete(name);
   }
@@ -365,7 +366,7 @@ export class SimDisk implements Disk {
   }
 }
 
-/** `Disk.writeInOrder` made of calls that each wait for the one before: so a process may die, or the power fail, between any two of them. */
+/** Implements `Disk.writeInOrder` as sequential calls, so that a crash or power failure can happen between any two of them. */
 export function writeStepByStep(
   disk: Pick<Disk, 'write' | 'sync'>,
   name: string,

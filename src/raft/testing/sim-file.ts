@@ -1,4 +1,4 @@
-/** Whether a sector that was written but not synced survives. Asked once for each, in order. */
+/** Decides whether a written but unsynced sector survives. Called once for each sector, in order. */
 export type KeepSector = (file: string, offset: number) => boolean;
 
 const SECTOR_BYTES = 512;
@@ -9,17 +9,17 @@ interface UnsyncedWrite {
   completed: boolean;
 }
 
-/** A write on its way. */
+/** A pending write. */
 export interface SimWrite {
   readonly bytes: Uint8Array;
   complete(): void;
 }
 
-/** One file of a simulated disk: what is durable, and the writes that are not yet, in the order in which they were issued. */
+/** One file of a simulated disk. It consists of the durable content and the unsynced writes, in the order in which they were issued. */
 export class SimFile {
   readonly #name: string;
   #durable: Uint8Array;
-  /** What the system takes for durable, if a sync that failed has made that another thing: reads give it, and only the power shows. */
+  /** After a failed sync, the content that the page cache treats as clean. Reads return it, but a power failure reverts to `#durable`. */
   #believed: Uint8Array | null = null;
   #seen: Uint8Array;
   #unsynced: UnsyncedWrite[] = [];
@@ -34,7 +34,7 @@ export class SimFile {
     return this.#seen.slice();
   }
 
-  /** What is there after a power cut that takes all that it can. */
+  /** The content after a worst-case power failure. */
   get durable(): Uint8Array {
     return this.#durable.slice();
   }
@@ -66,7 +66,7 @@ export class SimFile {
     this.#unsynced = this.#unsynced.filter((write) => !writes.has(write));
   }
 
-  /** Their sync has failed: the system takes them for written all the same, and no later sync takes them along. */
+  /** Simulates a failed sync. The system marks these writes as clean anyway, so no later sync makes them durable. */
   giveUp(writes: ReadonlySet<object>): void {
     this.#believed ??= this.#durable.slice();
     for (const write of this.#unsynced) {
@@ -81,7 +81,7 @@ export class SimFile {
     this.#seen = this.#settled();
   }
 
-  /** What `writeDurably` leaves if the power fails while it writes: all from before, and of these bytes the sectors that are kept. */
+  /** Simulates a power failure during `writeDurably`. All earlier writes survive, and `keep` selects the sectors of this one. */
   writeTorn(offset: number, bytes: Uint8Array, keep: KeepSector): void {
     this.makeDurable(new Set(this.#unsynced));
     for (const piece of this.#kept({ offset, bytes, completed: false }, keep)) {
@@ -90,7 +90,7 @@ export class SimFile {
     this.#seen = this.#settled();
   }
 
-  /** A write that failed for lack of room: it is as if it had never been. */
+  /** Undoes a write that failed because the disk was full. */
   dropWrite(bytes: Uint8Array): void {
     this.#unsynced = this.#unsynced.filter((write) => write.bytes !== bytes);
     this.#seen = this.#settled();
@@ -118,12 +118,12 @@ export class SimFile {
     if (this.#believed !== null) this.#believed = put(this.#believed, offset, bytes);
   }
 
-  /** What is read where nothing waits to be synced. */
+  /** Returns the readable content without the unsynced writes. */
   #settled(): Uint8Array {
     return (this.#believed ?? this.#durable).slice();
   }
 
-  /** The parts of a write that survive, cut at the boundaries of the disk's sectors. */
+  /** Returns the parts of a write that survive, split at sector boundaries. */
   #kept(write: UnsyncedWrite, keep: KeepSector): UnsyncedWrite[] {
     const pieces: UnsyncedWrite[] = [];
     const end = write.offset + write.bytes.byteLength;

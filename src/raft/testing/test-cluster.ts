@@ -18,11 +18,11 @@ export type TestReplicaOptions = Omit<
 >;
 
 export interface TestClusterOptions<Machine> extends TestReplicaOptions {
-  /** Makes an empty state machine, at each start of a node. */
+  /** Creates an empty state machine. Called at each start of a node. */
   readonly machine: (id: string) => Machine;
-  /** `n1`, `n2` and `n3` unless given. */
+  /** Default: `n1`, `n2` and `n3`. */
   readonly nodes?: readonly string[];
-  /** The same seed and the same calls give the same run. 1 unless given. */
+  /** The same seed and the same calls give the same run. Default: 1. */
   readonly seed?: number;
 }
 
@@ -40,7 +40,7 @@ interface Process<Machine extends ReplicaMachine<unknown>> {
 export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   readonly clock = new TestClock();
   readonly network: TestNetwork;
-  /** The nodes whose disks complete nothing, as long as they are in this set. */
+  /** Add a node to this set to stall its disk, and remove it to resume. */
   readonly stalledDisks = new Set<string>();
   /** The seeded generator, for a test's own choices. */
   readonly random: Random;
@@ -48,7 +48,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   readonly #founders: readonly string[];
   readonly #disks = new Map<string, SimDisk>();
   readonly #running = new Map<string, Process<Machine>>();
-  /** Why each node that has run is down. */
+  /** The reason for each node that was started and is now down. */
   readonly #whyDown = new Map<string, string>();
   #failure: Error | null = null;
 
@@ -113,7 +113,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
     this.#disks.delete(id);
   }
 
-  /** Starts a node from its disk with a new machine; one that runs is crashed first. A new name joins, once the leader has added it. */
+  /** Starts a node from its disk with a new state machine. A running node is crashed first. A new name joins once the leader has added it. */
   async restart(id: string, options: TestReplicaOptions = {}): Promise<void> {
     await this.crash(id);
     const machine = this.#options.machine(id);
@@ -138,13 +138,13 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
     });
   }
 
-  /** Lets so many simulated milliseconds pass. */
+  /** Advances simulated time by `ms`. */
   async advance(ms: number): Promise<void> {
     const endMs = this.clock.nowMs + ms;
     await this.until(() => this.clock.nowMs >= endMs, Infinity);
   }
 
-  /** Lets time pass until the promise settles, or the condition holds. Throws after `withinMs` simulated milliseconds, a minute unless given. */
+  /** Advances time until the promise settles or the condition holds. Throws after `withinMs` simulated milliseconds, by default a minute. */
   until<T>(promise: PromiseLike<T>, withinMs?: number): Promise<T>;
   until(condition: () => boolean, withinMs?: number): Promise<void>;
   async until<T>(what: PromiseLike<T> | (() => boolean), withinMs = PATIENCE_MS): Promise<T | void> {

@@ -15,7 +15,7 @@ interface Port {
   readonly peers: Map<string, Port>;
 }
 
-/** A network in memory that loses, delays, duplicates and reorders frames as it is told. */
+/** An in-memory network with configurable loss, delay, duplication and reordering of frames. */
 export class TestNetwork {
   /** The chance that a frame is lost, from 0 to 1. */
   loss = 0;

@@ -21,7 +21,7 @@ export class HeartbeatConnection {
   #dialledAtMs = -Infinity;
   #backlogEnd: NodeJS.Timeout | null = null;
 
-  /** `main` is open, and was secured in this `way`. */
+  /** `main` is the open main connection, and `way` holds the credentials that it used. */
   constructor(main: Socket, way: Way, opening: HeartbeatOpening) {
     this.#main = main;
     this.#way = way;

@@ -18,33 +18,33 @@ import {
 } from './protocol.ts';
 import { PLAIN, demandProof, keyIn, nameOfWay, type Way } from '../../keys/cluster-keys.ts';
 
-/** Connections that have not been identified yet. Beyond this number the oldest is closed, as a node needs only a moment. */
+/** The limit for connections that are not identified yet. Above it the oldest is closed, because a real node identifies itself quickly. */
 const MAX_STRANGERS = 64;
 
 const WAY_IS_CLOSED = 'used a secret that is no longer accepted, or none';
 
 interface IncomingLinksEvents {
-  /** A peer has come in; its frames follow. */
+  /** A peer has connected and was admitted. Its frames follow. */
   cameIn(greeting: Greeting): void;
   /** The newest connection of this peer has ended. */
   wentOut(peer: NodeId): void;
 }
 
-/** The connection of a node that came in and was admitted. */
+/** An admitted peer's incoming connection. */
 interface Accepted {
   readonly connection: IncomingConnection;
-  /** How it was secured: see `nameOfWay`. */
+  /** The name of the credentials that it used. See `nameOfWay`. */
   readonly way: string;
-  /** Its number among all incoming connections. */
+  /** Its sequence number among all incoming connections. */
   readonly place: number;
 }
 
-/** Listens for the other nodes and keeps one incoming connection of each: the newest. */
+/** Listens for the other nodes, and keeps only the newest incoming connection from each. */
 export class IncomingLinks {
   readonly #options: PeerLinksOptions;
   readonly #events: IncomingLinksEvents;
   readonly #servers: Server[] = [];
-  /** Connections that have not proved yet that they belong to the cluster, and a function that closes each with a reason. */
+  /** The unauthenticated connections, each with a function that closes it with a reason. */
   readonly #unproved = new Map<Socket, (why: string) => void>();
   readonly #strangers = new Set<IncomingConnection>();
   readonly #peers = new Map<NodeId, Accepted>();
@@ -56,8 +56,8 @@ export class IncomingLinks {
   }
 
   /**
-   * Begins to listen.
-   * @returns the address, with the port that it really got.
+   * Starts listening.
+   * @returns the address, with the port that was actually bound.
    * @throws {ListenError}
    */
   async listen(listenHosts: readonly string[]): Promise<Address> {
@@ -67,7 +67,7 @@ export class IncomingLinks {
     return { host: listenOn.host, port };
   }
 
-  /** @returns the port that it really got. */
+  /** @returns the port that was actually bound. */
   #listenOn(host: string, port: number): Promise<number> {
     const server = createServer({ noDelay: true, keepAlive: true }, (socket) => this.#accept(socket));
     this.#servers.push(server);
@@ -81,13 +81,13 @@ export class IncomingLinks {
     });
   }
 
-  /** Ends the connections of all other peers. If one connects again, it is checked again. */
+  /** Closes the connections of peers that are not in this set. If one reconnects, it is checked again. */
   hangUpAllBut(peers: ReadonlySet<NodeId>): void {
     for (const [peer, { connection }] of this.#peers)
       if (!peers.has(peer)) connection.close('is not a member of the cluster');
   }
 
-  /** The accepted ways have changed. Peers that used a removed one must connect again. */
+  /** Call this when the accepted credentials have changed. Peers that used removed ones are disconnected. */
   waysChanged(): void {
     for (const { connection, way } of this.#peers.values())
       if (!this.#isOpen(way)) connection.close(WAY_IS_CLOSED);
@@ -166,8 +166,8 @@ export class IncomingLinks {
   }
 
   /**
-   * Greetings may be read in another order than the connections were made. An older one belongs to an earlier process of the peer, or was abandoned. Its
-   * remaining frames must not be mixed with those of the newer one.
+   * Returns a reason if this connection is older than the peer's current one, because greetings may be read out of order. An older connection was
+   * abandoned, or belongs to an earlier process of the peer. Its remaining frames must not be mixed with the newer connection's.
    */
   #tooLate(peer: NodeId, place: number): string | null {
     const standing = this.#peers.get(peer);
@@ -193,7 +193,7 @@ interface IncomingConnectionEvents {
   tooLate(peer: NodeId): string | null;
   /** The other end is an admitted peer: frames will follow. */
   admitted(greeting: Greeting): void;
-  /** This is a heartbeat connection. Returns its peer's main connection, if both were secured in the same way. */
+  /** Called for a heartbeat connection. Returns its peer's main connection, if both used the same credentials. */
   mainOf(opening: HeartbeatOpening): IncomingConnection | undefined;
   /** Called exactly once. `why` is null if the other end closed the connection. */
   ended(peer: NodeId | null, why: string | null): void;
@@ -210,22 +210,22 @@ type State =
 const CLOCK_MS = 10_000;
 /** Longer than TCP takes to retransmit a lost packet. */
 const STALLED_MS = 500;
-/** A receipt waits so many of its shortest intervals for something that comes in. */
+/** Without further incoming data, a pending receipt is sent after this multiple of `receiptMs`. */
 const LATEST_RECEIPT = 1.5;
 
-/** One connection that came in: a greeting in time, then frames, which go to the listener. */
+/** One incoming connection. It must send a greeting in time, and its later frames go to the listener. */
 class IncomingConnection {
   readonly #socket: Socket;
   readonly #options: PeerLinksOptions;
   readonly #events: IncomingConnectionEvents;
   readonly #parser: FrameParser;
   #state: State = { kind: 'stranger' };
-  /** Before admission, the timeout. Afterwards, a receipt that is owed. */
+  /** Before admission, the greeting timeout. Afterwards, the timer for a pending receipt. */
   #timer: NodeJS.Timeout | undefined;
   #receiptAtMs = 0;
   /** Sends our clock to the peer, even while it sends nothing. */
   #clockTimer: NodeJS.Timeout | undefined;
-  /** Ties a heartbeat connection to this one, and so to the process and the folder that greeted here. */
+  /** Ties a heartbeat connection to this one, and so to the process and data folder in this one's greeting. */
   #heartbeatToken: string | undefined;
   #heartbeats: IncomingConnection | undefined;
   #readAtMs = -Infinity;
@@ -243,7 +243,7 @@ class IncomingConnection {
     socket.on('data', this.#heard).on('error', this.#gone).on('end', this.#gone).on('close', this.#gone);
   }
 
-  /** Ends the connection; `why` is null if there is nothing to say about it. */
+  /** Closes the connection. `why` is null if there is nothing to report. */
   close(why: string | null): void {
     if (this.#state.kind === 'over') return;
     const peer = this.#state.kind === 'peer' ? this.#state.id : null;
@@ -275,7 +275,7 @@ class IncomingConnection {
     if (this.#parser.isMidFrame) this.#options.listener.arriving?.(id);
   }
 
-  /** Copies count only while this connection delivers bytes. Otherwise a leader whose entries cannot arrive would stay in office. */
+  /** Heartbeat copies are accepted only while this connection delivers bytes. Otherwise a leader whose entries cannot arrive would stay leader. */
   #takeCopies(frames: readonly Uint8Array[]): void {
     const isStalled = performance.now() - this.#readAtMs > (this.#timeouts.stalledMs ?? STALLED_MS);
     if (this.#state.kind === 'peer' && !isStalled && frames.length > 0)
@@ -293,7 +293,7 @@ class IncomingConnection {
     this.#state = { kind: 'heartbeats', main };
   }
 
-  /** This is another kind of connection. Hands it over, from its first byte. */
+  /** Passes an HTTP connection to `serve`, including the bytes already read. */
   #handOver(first: Uint8Array, serve: (socket: Socket) => void): void {
     const socket = this.#socket;
     this.#state = { kind: 'over' };
@@ -306,7 +306,7 @@ class IncomingConnection {
     socket.resume();
   }
 
-  /** Looks at the first frame if it is there; the frames behind it are for the listener. */
+  /** Processes the opening frame, if it has arrived. Returns the frames after it, for the listener. */
   #readOpening([first, ...rest]: readonly Uint8Array[]): readonly Uint8Array[] {
     if (first === undefined) return [];
     const opening = decodeOpening(first);
@@ -356,7 +356,7 @@ class IncomingConnection {
     this.#socket.end(encodeFrames([encodeOpening({ kind: 'refusal', why })]));
   }
 
-  /** Where something comes in all the time, receipts need no timer: no process wakes up for one alone. */
+  /** Sends or schedules a receipt. Under steady traffic, incoming data triggers the receipts, so that no timer has to wake the process. */
   #oweReceipt(): void {
     const { receiptMs } = this.#timeouts;
     if (this.#readAtMs - this.#receiptAtMs >= receiptMs) this.#writeReceipt();
@@ -375,7 +375,7 @@ class IncomingConnection {
   }
 }
 
-/** No greeting begins like this, as its length would be gigabytes. */
+/** A greeting cannot start like an HTTP request, because its length prefix would be far above the limit. */
 const beginsHttp = (chunk: Uint8Array): boolean =>
   /^(?:GET|PUT|HEAD) /.test(
     Buffer.from(chunk.buffer, chunk.byteOffset, Math.min(5, chunk.byteLength)).toString('latin1'),
@@ -389,15 +389,15 @@ const COPY_SECRET =
 interface Entry {
   /** The stream to use. */
   readonly socket: Socket;
-  /** How it was secured: see `nameOfWay`. */
+  /** The name of the credentials that it used. See `nameOfWay`. */
   readonly way: string;
 }
 
 /**
- * Accepts connections that are secured in one of these ways. Of others, only the first bytes are read, to recognize a node without a secret and to tell it
- * what is missing.
- * @param needsSecret what it is told.
- * @param entered called once, or never if the socket is closed before.
+ * Authenticates an incoming connection with one of the accepted credentials. Of an unauthenticated connection, only the first bytes are read, to
+ * detect a node without a secret and send it a refusal.
+ * @param needsSecret the text of that refusal.
+ * @param entered called once, or never if the socket is closed first.
  */
 function secureConnection(
   socket: Socket,
@@ -422,6 +422,6 @@ function secureConnection(
   });
 }
 
-/** A greeting begins with its length, and none is so long. */
+/** Detects a TLS handshake. A greeting cannot start like one, because its length prefix would be above the limit. */
 const beginsTls = ([first, second, third = 0]: Buffer): boolean =>
   first === 0x16 && second === 0x03 && third > 0;

@@ -23,7 +23,7 @@ export type { NodeId } from '../../base/ordered-log.ts';
 
 const MIB = 1024 * 1024;
 const MAX_FRAME_BYTES = 128 * MIB;
-/** The rest of the frame is more than any command is wrapped in. A frame that is refused would be sent again for ever, and nothing after it. */
+/** Leaves ample room for the headers around a command. An oversized frame would be resent forever, and block everything after it. */
 const MAX_COMMAND_BYTES = MAX_FRAME_BYTES - 64 * 1024;
 const MAX_QUEUE_BYTES = 64 * MIB;
 
@@ -32,12 +32,14 @@ export interface TcpNetworkOptions {
   /** `host:port` to listen on, if that is not the address at which the others reach this node: `0.0.0.0:7001` in a container. */
   readonly listenOn?: string;
   /**
-   * Secrets that all nodes share, 32 characters or more each. Nodes prove them to each other, and encrypt their connections. A node takes connections by any
-   * of them and offers them in this order, so that a running cluster can change to another: first give every node the new one and the old one, in this order,
-   * then only the new one. Without a secret, anyone who can reach the port is trusted.
+   * Secrets that all nodes share, each 32 characters or more. Nodes use them to authenticate each other and encrypt their connections. Without a
+   * secret, anyone who can reach the port is trusted.
+   *
+   * A node accepts any of them, and tries them in this order. To rotate the secret of a running cluster, first give every node `[new, old]`, then
+   * only `[new]`.
    */
   readonly secrets?: readonly string[];
-  /** `taken` while a running cluster gets its first secret, node by node: then nodes without one may still connect. */
+  /** Set this to `taken` while a running cluster gets its first secret node by node, so that nodes without one can still connect. */
   readonly plain?: 'taken' | 'refused';
   /** Called with events of the connections, for a log. */
   readonly observe?: (event: PeerLinkEvent) => void;
@@ -65,7 +67,7 @@ export function tcpNetwork(
   const ways = readWays(options);
   const elsewhere = listenOn === undefined ? undefined : readAddress('listenOn', listenOn);
   return async (listener) => {
-    // A greeting names this node, whichever peer it is for.
+    // Every greeting contains this node's name, so the recipient does not matter.
     const { from: self, versions } = listener.greetingFor(nodeId(''));
     const own = known.get(self);
     if (own === undefined)

@@ -22,18 +22,18 @@ import type { PeerLinksOptions } from './peer-links.ts';
 export interface ConnectionEnd {
   readonly kind:
     | 'lost'
-    /** It could not be opened: nothing listens at the address. */
+    /** Opening failed, because nothing listens at the address. */
     | 'not-listening'
-    /** The same: it was made, and broken off before a greeting came. */
+    /** Opening failed, because the connection was closed or reset before a greeting arrived. */
     | 'broken-off'
-    /** The same, for any other reason. */
+    /** Opening failed for any other reason. */
     | 'unreachable'
     /** The peer refused us. */
     | 'refused-by'
     /** We refused the node that answered. */
     | 'refused';
   readonly why: string;
-  /** Where, for people: `host:port`, with the IP address that the name stands for. */
+  /** The address for log messages: `host:port`, with the IP address that the name resolved to. */
   readonly at: string;
   /** How many IP addresses the host's name has. */
   readonly addresses: number;
@@ -50,7 +50,7 @@ interface OutgoingConnectionEvents {
 const NO_PROOF = 'has a different cluster secret, or none';
 const COMPARE_SECRETS = 'compare the files cluster.secret.json of both machines';
 
-/** One attempt to reach a peer: dials, exchanges greetings, then carries frames one way until it breaks. */
+/** One attempt to reach a peer. It dials, exchanges greetings, and then sends frames until the connection breaks. */
 export class OutgoingConnection {
   readonly #peer: NodeId;
   readonly #options: PeerLinksOptions;
@@ -58,13 +58,13 @@ export class OutgoingConnection {
   readonly #place: Place;
   #socket: Socket;
   #way: Way;
-  /** The ways to try if the peer does not accept this one. */
+  /** The credentials to try next if the peer rejects the current ones. */
   #otherWays: readonly Way[];
   readonly #parser = new FrameParser({ firstFrameBytes: MAX_GREETING_BYTES, frameBytes: MAX_GREETING_BYTES });
   #state: 'opening' | 'open' | 'over' = 'opening';
   /** The timeout for opening, and later for unread data. */
   #deadline: NodeJS.Timeout | undefined;
-  /** Null if the peer accepts none. */
+  /** Null if the peer does not support heartbeat connections. */
   #heartbeats: HeartbeatConnection | null = null;
   #toldQueueFull = false;
   #at: string;
@@ -87,12 +87,12 @@ export class OutgoingConnection {
     return this.#state === 'open';
   }
 
-  /** How it was made: see `nameOfWay`. */
+  /** The name of the credentials that it uses. See `nameOfWay`. */
   get way(): string {
     return nameOfWay(this.#way);
   }
 
-  /** Writes frames with one write. Drops them if the connection is not open, or if too much waits already. */
+  /** Sends frames in one write. Drops them if the connection is not open, or if its queue is full. */
   send(frames: readonly Uint8Array[]): void {
     if (this.#state !== 'open' || frames.length === 0) return;
     const waiting = this.#socket.writableLength;
@@ -100,7 +100,7 @@ export class OutgoingConnection {
     this.#heartbeats?.copy(frames, queued, this.#mayOvertake);
     if (waiting > 0 && queued > this.#options.maxQueueBytes) return this.#dropped();
     const pieces = wirePieces(frames);
-    // Corked, several pieces are still one write to the system.
+    // Corking combines several pieces into one system call.
     if (pieces.length > 1) this.#socket.cork();
     for (const piece of pieces) this.#socket.write(piece);
     if (pieces.length > 1) this.#socket.uncork();
@@ -121,7 +121,7 @@ export class OutgoingConnection {
     this.#socket.destroy();
   }
 
-  /** Ends the connection as if it had been lost, so that it is made again. */
+  /** Ends the connection as if it had been lost, so that it is redialled. */
   breakOff(why: string): void {
     this.#end(why);
   }
@@ -145,7 +145,7 @@ export class OutgoingConnection {
     if (way.kind === 'plain') return this.#speakOver(socket.on('connect', () => this.#greet()));
     return socket
       .on('error', (error) => {
-        // Once the proof has begun, the secured socket reports what happens.
+        // Once the TLS handshake has begun, the TLS socket reports the errors.
         if (this.#socket === socket) this.#failed(error);
       })
       .once('connect', () => {
@@ -178,14 +178,14 @@ export class OutgoingConnection {
       .on('close', () => this.#brokenOff('closed the connection'));
   }
 
-  /** The peer was there, and did not prove that it has the key: it is dialled the next way, if there is one. */
+  /** The TCP connection succeeded, but the TLS handshake failed. Redials with the next credentials, if there are any. */
   #unproved(error: Error | undefined): void {
     if (this.#state === 'over') return;
     const [next, ...others] = this.#otherWays;
     if (next === undefined) {
       const { code = '' } = (error ?? {}) as NodeJS.ErrnoException;
       const why = `${NO_PROOF}: ${this.#options.secretAdvice ?? COMPARE_SECRETS}`;
-      // A process that ends breaks off, too.
+      // Without a TLS error, the peer's process may simply have exited.
       return code.startsWith('ERR_SSL') ? this.#end(why, 'refused-by') : this.#brokenOff(why);
     }
     this.#way = next;
@@ -207,7 +207,7 @@ export class OutgoingConnection {
       case 'opening':
         return this.#readOpening(chunk);
       case 'open':
-        // Nothing but receipts comes this way once it is open: the peer reads.
+        // An open connection receives only receipts, which show that the peer is reading.
         this.#clearDeadline();
         return this.#readReceipts(chunk);
       case 'over':
@@ -311,19 +311,19 @@ export class OutgoingConnection {
 export interface Place {
   /** `host:port`, as it was given. */
   readonly address: string;
-  /** Which of the IP addresses that the host's name has, from 0. */
+  /** The index among the IP addresses that the host name resolves to. */
   readonly nth: number;
 }
 
-/** Further addresses of a name are not tried. */
+/** The most IP addresses to try for one host name. */
 const MAX_PER_NAME = 8;
 
 /**
- * The addresses at which to look for a peer, in order: where it answered last, the address that it gives itself, and then all others. The node that answers
- * must greet as that peer, so a wrong address only costs a moment. Pure.
+ * Orders the addresses to try for a peer: where it last answered, then the address that it advertises, then all others. The answering node must
+ * identify itself as that peer, so a wrong address only costs a moment. Does no I/O.
  */
 export class Route {
-  /** The likeliest first; one at least. */
+  /** The known addresses, most likely first. Never empty. */
   known: readonly string[];
   #said: string | null = null;
   #answered: Place | null = null;
@@ -334,12 +334,12 @@ export class Route {
     this.known = known;
   }
 
-  /** All places of this round have been tried. */
+  /** Whether all addresses of this round have been tried. */
   get isRoundOver(): boolean {
     return this.#left.length === 0;
   }
 
-  /** Where to look now. */
+  /** Returns the address to try next. */
   next(): Place {
     if (this.#left.length === 0) this.#left = this.#round();
     return this.#left.shift() ?? { address: this.known[0] ?? '', nth: 0 };
@@ -352,7 +352,7 @@ export class Route {
     this.#left = [{ address, nth: 0 }];
   }
 
-  /** It answered there: once it is lost, the next round begins with this place. */
+  /** Records where the peer answered. After a disconnect, the next round starts there. */
   answeredAt(place: Place): void {
     this.#answered = place;
   }
@@ -362,12 +362,12 @@ export class Route {
     this.#left = [];
   }
 
-  /** Nothing came of looking there. `addresses`: how many the host's name has. */
+  /** Records a failed attempt, and queues the host name's next IP address. `addresses` is the number of its IP addresses. */
   failedAt({ address, nth }: Place, addresses: number): void {
     if (nth + 1 < Math.min(addresses, MAX_PER_NAME)) this.#left.unshift({ address, nth: nth + 1 });
   }
 
-  /** The next is to be this one again. */
+  /** Makes this address the next one to try again. */
   again(place: Place): void {
     this.#left.unshift(place);
   }
@@ -390,14 +390,14 @@ const ask = (name: string) => lookup(name, { all: true });
 /** A lookup holds a thread until a name server answers, and the disk needs threads, too. So the same name is never looked up twice at a time. */
 const asked = new Map<string, Promise<Addresses>>();
 
-/** All IP addresses of a name, in the system's order. Rejects with what the system says. */
+/** Resolves all IP addresses of a name, in the system's order. Rejects with the system's error. */
 export function addressesOf(name: string): Promise<Addresses> {
   const pending = asked.get(name) ?? ask(name).finally(() => asked.delete(name));
   asked.set(name, pending);
   return pending;
 }
 
-/** For `connect`: the nth address of a name, or the last one if it has fewer. `found` is told which, and how many there are. */
+/** A `lookup` for `connect` that picks a name's nth address, or its last if it has fewer. `found` receives that address and the total count. */
 function lookupNth(nth: number, found: (address: string, count: number) => void): LookupFunction {
   return (name, _options, answer) => {
     addressesOf(name).then(
@@ -412,7 +412,7 @@ function lookupNth(nth: number, found: (address: string, count: number) => void)
   };
 }
 
-/** What a socket error says, behind the name of the other end or its address and a colon. */
+/** Describes a socket error, to follow the peer's name or address and a colon. */
 function describeSocketError(error: Error): string {
   const code = (error as NodeJS.ErrnoException).code ?? error.message;
   switch (code) {

@@ -13,16 +13,16 @@ import { PLAIN, nameOfWay, type Way } from '../../keys/cluster-keys.ts';
 import type { PeerTimeouts } from './protocol.ts';
 import { OutgoingConnection, Route, type ConnectionEnd, type Place } from './outgoing-connection.ts';
 
-/** The most guests. */
+/** The limit for guests. See `PeerLinks`. */
 const MAX_GUESTS = 8;
 
 /**
- * The peer network over TCP. Each node dials every other one: what a node sends goes over the connection that it
- * dialled, what it receives comes over those that it accepted. A new connection begins with a greeting of either
- * side; then come length-prefixed frames. While it is backlogged, a `HeartbeatConnection` accompanies it.
+ * The peer network over TCP. Each node dials every other one. It sends over the connections that it dialled, and receives over those that it
+ * accepted. A connection starts with a greeting from each side, followed by length-prefixed frames. While it is backlogged, a `HeartbeatConnection`
+ * accompanies it.
  *
- * A node that came in and was admitted, but is not in the list, is a guest: it is dialled at the address that it greets with,
- * for as long as it stays. So a node whose log does not name a new leader yet can answer it.
+ * An admitted node that is not in the peer list is a guest. While it stays connected, it is dialled at the address in its greeting. That lets a node
+ * respond to a new leader that its log does not name yet.
  */
 export class PeerLinks implements PeerNetwork {
   readonly #options: PeerLinksOptions;
@@ -30,7 +30,7 @@ export class PeerLinks implements PeerNetwork {
   readonly #members = new Map<NodeId, OutgoingLink>();
   readonly #guests = new Map<NodeId, OutgoingLink>();
   #state: 'not-open' | 'open' | 'closed' = 'not-open';
-  /** Whom to dial once it is open. */
+  /** The peers to dial when it opens. */
   #first: readonly PeerAddress[];
   #address: Address;
 
@@ -45,8 +45,8 @@ export class PeerLinks implements PeerNetwork {
   }
 
   /**
-   * Listens, then dials every peer. The listener may be called as soon as this has been called; what was sent before is lost.
-   * @param listenHosts the IP addresses to listen on, if that is not what the system makes of the host: the first that its name has.
+   * Listens, then dials every peer. The listener may be called from this call on. Frames sent earlier are lost.
+   * @param listenHosts the IP addresses to listen on. By default, the first address that the host name resolves to.
    * @throws {ListenError} if the address cannot be listened on.
    */
   async open(listenHosts: readonly string[] = [this.#options.listenOn.host]): Promise<void> {
@@ -55,7 +55,7 @@ export class PeerLinks implements PeerNetwork {
     this.setPeers(this.#first);
   }
 
-  /** Where it listens, with the port that it really got. */
+  /** The listening address, with the port that was actually bound. */
   get address(): Address {
     return this.#address;
   }
@@ -76,7 +76,7 @@ export class PeerLinks implements PeerNetwork {
     for (const id of this.#guests.keys()) if (wanted.has(id)) this.#hangUp(this.#guests, id);
   }
 
-  /** Call this when `ways` has changed: connections that were made in another way are replaced. */
+  /** Call this when the credentials have changed. Connections that used removed ones are replaced. */
   waysChanged(): void {
     if (this.#state !== 'open') return;
     const names = new Set((this.#options.ways?.() ?? PLAIN).map(nameOfWay));
@@ -106,7 +106,7 @@ export class PeerLinks implements PeerNetwork {
     this.#hangUp(this.#guests, peer);
   }
 
-  /** Dials a peer, unless the same was known of it before, or it is connected where it is likeliest to be. */
+  /** Dials a peer, unless its addresses are unchanged or it is already connected at the first of them. */
   #dial(links: Map<NodeId, OutgoingLink>, peer: NodeId, places: readonly string[]): void {
     // Skips invalid addresses. A node without a known address is dialled once it has connected and sent one.
     const known = places.filter((place) => parseAddress(place) !== undefined);
@@ -136,54 +136,54 @@ export interface PeerLinksOptions {
   /** Which versions of the peer protocol this node speaks. */
   readonly versions: VersionRange;
   readonly listener: PeerNetworkListener;
-  /** Bytes of the longest frame that is taken. */
+  /** The size of the largest frame that is accepted. */
   readonly maxFrameBytes: number;
-  /** Bytes that may wait on the connection to one peer; frames above it are dropped. */
+  /** The limit for bytes queued on the connection to one peer. Frames beyond it are dropped. */
   readonly maxQueueBytes: number;
-  /** Told of everything worth a line in a log. */
+  /** Called with every event that is worth logging. */
   readonly observe: (event: PeerLinkEvent) => void;
   readonly timeouts?: PeerTimeouts;
-  /** How connections are secured: outgoing ones try these ways in order, and incoming ones may use any. At least one. Only plain connections unless given. */
+  /** The credentials, at least one. Outgoing connections try them in order, and incoming ones may use any. By default, connections are plain. */
   readonly ways?: () => readonly Way[];
-  /** What to do if a node has another secret than the others, or none, as the end of a sentence. Names the secret file of a chat server unless given. */
+  /** The advice that ends the error message when a node has a different secret, or none. By default, it names the chat server's secret file. */
   readonly secretAdvice?: string;
   /** Serves HTTP on connections that are secured like those of nodes, for the exchange of files. Without it, such a connection is closed. */
   readonly serveHttp?: (socket: Socket) => void;
-  /** If given, the nodes tell each other what their clocks say. */
+  /** If given, the nodes exchange their wall-clock times. */
   readonly clocks?: PeerClocks;
 }
 
 /** Wall clocks, in milliseconds since 1970. */
 interface PeerClocks {
   ownMs(): number;
-  /** A peer's clock said this a moment ago. */
+  /** Reports the wall-clock time that a peer has just sent. */
   heard(peer: NodeId, wallMs: number, by: 'greeting' | 'receipt'): void;
 }
 
-/** What happens on the links between nodes, for logs and tests. Connections and their ends are told to the listener too. */
+/** Events of the links between nodes, for logs and tests. Connects and disconnects are also reported to the listener. */
 export type PeerLinkEvent =
-  /** A connection to this peer stands. */
+  /** An outgoing connection to this peer was established. */
   | { readonly kind: 'connected'; readonly peer: NodeId }
-  /** It has ended, and will be dialled again. */
+  /** The outgoing connection has ended, and will be redialled. */
   | { readonly kind: 'disconnected'; readonly peer: NodeId; readonly why: string }
-  /** Its process seems to be gone: the listener gets `unreachable`. */
+  /** The peer's process seems to have exited. The listener receives `unreachable`. */
   | { readonly kind: 'gone'; readonly peer: NodeId }
-  /** Could not reach this peer, at this address or any other that is known. Told once for each new reason, not at each attempt. */
+  /** The peer is unreachable at this and all other known addresses. Reported once for each new reason, not at each attempt. */
   | { readonly kind: 'unreachable'; readonly peer: NodeId; readonly at: string; readonly why: string }
   /** The peer refused us. Reported once for each new reason. */
   | { readonly kind: 'refused-by'; readonly peer: NodeId; readonly why: string }
   /** We refused the node that answered at the peer's address, or that connected. Reported once for each new reason. */
   | { readonly kind: 'refused'; readonly peer: NodeId; readonly why: string }
-  /** A peer came in; we receive from it. */
+  /** An incoming connection from this peer was admitted. */
   | { readonly kind: 'accepted'; readonly peer: NodeId }
-  /** A connection that came in was closed by us. `peer` is null before it said who it is. */
+  /** We closed an incoming connection. `peer` is null if it had not identified itself. */
   | {
       readonly kind: 'closed-incoming';
       readonly peer: NodeId | null;
       readonly remote: string;
       readonly why: string;
     }
-  /** Frames were dropped because too much waits already. Told once until the queue has been empty again. */
+  /** Frames were dropped because the queue is full. Not reported again until the queue has drained. */
   | { readonly kind: 'queue-full'; readonly peer: NodeId };
 
 /** A connection must last this long to count as stable. Otherwise two processes that displace each other would do so in a tight loop. */
@@ -194,7 +194,7 @@ type LinkState =
   | { readonly kind: 'waiting'; readonly timer: NodeJS.Timeout }
   | { readonly kind: 'closed' };
 
-/** Keeps one connection to a peer, for sending: when it breaks, dials again, for ever. */
+/** Maintains the outgoing connection to one peer, and redials indefinitely when it breaks. */
 class OutgoingLink {
   readonly #peer: NodeId;
   readonly #options: PeerLinksOptions;
@@ -203,7 +203,7 @@ class OutgoingLink {
   #state: LinkState;
   #failures = 0;
   #openedAtMs = 0;
-  /** What came of this round so far. */
+  /** The failed attempts of this round. */
   #failed: ConnectionEnd[] = [];
   /** What was reported last, so that it is not repeated. */
   #told: ReadonlySet<string> = new Set();
@@ -230,7 +230,7 @@ class OutgoingLink {
     this.#route.known = known;
   }
 
-  /** Whether the connection that stands was made to this address. */
+  /** Whether the connection is open, and was made to this address. */
   standsAt(address: string): boolean {
     return (
       this.#state.kind === 'connecting' &&
@@ -246,21 +246,21 @@ class OutgoingLink {
     this.#dialNow();
   }
 
-  /** The peer's connection to us has ended. If its process is gone, a dial is refused. */
+  /** The peer's connection to us has ended. Dial now, because a refused connection shows that its process has exited. */
   wentOut(): void {
     if (this.#state.kind === 'closed') return;
     this.#suspicion.begin();
     this.#dialNow();
   }
 
-  /** Only these ways are allowed from now on. A connection that was made in another way is replaced. */
+  /** Allows only the named credentials from now on. A connection that used others is replaced. */
   waysChanged(names: ReadonlySet<string>): void {
     if (this.#state.kind !== 'connecting') return;
     const { connection } = this.#state;
     if (!names.has(connection.way)) connection.breakOff('the keys of the cluster have changed');
   }
 
-  /** Ends the link; the listener hears no more of it. */
+  /** Closes the link without notifying the listener. */
   close(): void {
     switch (this.#state.kind) {
       case 'connecting':
@@ -319,7 +319,7 @@ class OutgoingLink {
     return { kind: 'waiting', timer };
   }
 
-  /** After how many milliseconds to dial again. If a connection stood, at once: it was reset, or its process is gone. */
+  /** Returns the delay in milliseconds before the next dial. A stable connection is redialled at once, to distinguish a reset from an exited process. */
   #dialAgain({ kind, addresses }: ConnectionEnd, place: Place): number | 'at-once' {
     if (kind === 'lost') {
       this.#suspicion.begin();
@@ -368,15 +368,16 @@ class OutgoingLink {
   }
 }
 
-/** A process that ends resets its connections a moment before or after it stops listening: so a dial is repeated this many times at once. */
+/** An exiting process resets its connections just before or after it stops listening. So a dial that is reset is retried at once, up to this many times. */
 const MAX_BROKEN_OFF = 3;
 const SHORTEST_MS = 1;
 const LONGEST_MS = 4;
 
 /**
- * Detects that a peer's process has ended: an established connection breaks, and a new one is refused at once. A stopped or overloaded process, or a network
- * that drops packets, does not refuse connections, so it is never mistaken for that. After a mere reset the new connection succeeds. Each node waits a few
- * milliseconds of its own before it says so, so that not all of them stand for election in the same instant.
+ * Detects that a peer's process has exited: an established connection breaks, and a new one is refused immediately. A stopped or overloaded process,
+ * or a network that drops packets, does not refuse connections, so it is never mistaken for that. After a mere reset, the new connection succeeds.
+ *
+ * Each node waits a random few milliseconds before it reports this, so that the nodes do not all campaign at the same instant.
  */
 export class Suspicion {
   readonly #confirmed: () => void;
@@ -384,25 +385,25 @@ export class Suspicion {
   #brokenOff = 0;
   #timer: NodeJS.Timeout | undefined;
 
-  /** @param confirmed called when the wait is over, unless `refuted` comes before. */
+  /** @param confirmed called after the wait, unless `refuted` is called first. */
   constructor(confirmed: () => void) {
     this.#confirmed = confirmed;
   }
 
-  /** A connection that stood has ended. The next dial, to be made at once, is the proof. */
+  /** An established connection has ended. The next dial, which must follow immediately, decides. */
   begin(): void {
     if (this.#state === 'confirmed') return;
     this.#state = 'to-be-proved';
     this.#brokenOff = 0;
   }
 
-  /** The peer was reached, or has come in. */
+  /** Clears the suspicion, because the peer was reached or has connected. */
   refuted(): void {
     clearTimeout(this.#timer);
     this.#state = 'none';
   }
 
-  /** A dial came to nothing. Says whether the next one is to follow at once. */
+  /** Records a failed dial, and returns whether to dial again immediately. */
   dialFailed(end: ConnectionEnd['kind']): 'dial-at-once' | 'dial-later' {
     if (this.#state !== 'to-be-proved' || end === 'lost') return 'dial-later';
     if (end === 'broken-off' && this.#brokenOff < MAX_BROKEN_OFF) {
@@ -428,9 +429,9 @@ const SHORTEST_WAIT_MS = 50;
 const LONGEST_WAIT_MS = 1_000;
 
 /**
- * How long to wait before dialling again after this many failures in a row (from 1): doubles from 50 ms to 1 s, less
- * up to a half by chance, so that nodes that lost each other at once do not dial in step.
- * @param chance from [0, 1)
+ * Returns the delay before redialling after this many consecutive failures (from 1). It doubles from 50 ms to 1 s. Jitter reduces it by up to half,
+ * so that nodes that disconnected together do not dial in step.
+ * @param chance a random number in [0, 1)
  */
 export function backoffMs(failures: number, chance: number): number {
   const full = Math.min(LONGEST_WAIT_MS, SHORTEST_WAIT_MS * 2 ** Math.min(failures, 16));

@@ -5,19 +5,19 @@ import type { Greeting, VersionRange } from '../../raft/driver/peers.ts';
 const HEADER_BYTES = 4;
 
 interface FrameLimits {
-  /** The longest first frame: a stranger's greeting is short. */
+  /** The limit for the first frame. It is small, because the sender is not identified yet. */
   readonly firstFrameBytes: number;
   readonly frameBytes: number;
 }
 
 type Parsed =
   | { readonly kind: 'frames'; readonly frames: readonly Uint8Array[] }
-  /** The stream is broken; `why` is for the log. Every later push gives the same. */
+  /** The stream is invalid, and every later push returns this too. `why` is for the log. */
   | { readonly kind: 'broken'; readonly why: string };
 
 /**
- * Cuts a stream of bytes into length-prefixed frames, however the stream was chunked. Pure. Keeps at most one
- * unfinished frame, and only bytes of it that have arrived: nothing is allocated for what a length promises.
+ * Splits a byte stream into length-prefixed frames, however it was chunked. Does no I/O. It buffers at most one unfinished frame, and only the bytes
+ * that have arrived, so a length prefix alone allocates nothing.
  */
 export class FrameParser {
   readonly #frameBytes: number;
@@ -83,7 +83,7 @@ export class FrameParser {
   }
 }
 
-/** Above it, bytes are not worth copying once more for the sake of one piece. */
+/** Frames up to this total size are copied into one buffer. Above it, the copy costs more than it saves. */
 const COPIED_BYTES = 16 * 1024;
 
 /** Bytes that these frames take on the wire. */
@@ -118,7 +118,7 @@ export function encodeFrames(frames: readonly Uint8Array[]): Uint8Array {
 /** The longest greeting or refusal, in bytes of JSON. */
 export const MAX_GREETING_BYTES = 4_096;
 
-/** What the two ends say to each other before frames: first the dialler, then the one that was dialled. */
+/** The first frame in each direction. The dialling node sends its own first. */
 type Opening =
   | {
       readonly kind: 'greeting';
@@ -129,10 +129,10 @@ type Opening =
       readonly heartbeatToken?: string | undefined;
     }
   | HeartbeatOpening
-  /** Instead of a greeting, and then the connection is closed. */
+  /** Sent instead of a greeting, before the connection is closed. */
   | { readonly kind: 'refusal'; readonly why: string };
 
-/** Instead of a greeting: this connection accompanies the main connection that was answered with the token. It gets no answer. */
+/** Sent instead of a greeting, to attach a heartbeat connection to the main connection that received the token. It gets no response. */
 export interface HeartbeatOpening {
   readonly kind: 'heartbeats';
   readonly from: NodeId;
@@ -148,7 +148,7 @@ const MAX_REFUSAL_CHARACTERS = 2_000;
 const decoder = new TextDecoder('utf-8', { fatal: true });
 const encoder = new TextEncoder();
 
-/** One frame's worth of bytes. */
+/** Encodes an opening as the content of one frame. */
 export function encodeOpening(opening: Opening): Uint8Array {
   switch (opening.kind) {
     case 'greeting': {
@@ -166,17 +166,17 @@ export function encodeOpening(opening: Opening): Uint8Array {
   }
 }
 
-/** Whether a node can greet by this name. */
+/** Whether this name is valid in a greeting. */
 export const isPeerName = (name: unknown): name is string => typeof name === 'string' && NAME.test(name);
 
-/** Reads one frame; null if it is no opening, so the sender is not a node. */
+/** Decodes an opening frame. Returns null if it is invalid, which means that the sender is not a node. */
 export function decodeOpening(frame: Uint8Array): Opening | null {
   const said = fieldsOf(parseJson(frame));
   switch (said['conclave']) {
     case 'greeting': {
       const greeting = greetingIn(said);
       const { clockMs, heartbeatToken } = said;
-      // Nothing depends on the clock, so a value that is none is as good as no value.
+      // Nothing depends on the clock, so an invalid value is treated as absent.
       return greeting === null
         ? null
         : {
@@ -200,7 +200,7 @@ export function decodeOpening(frame: Uint8Array): Opening | null {
   }
 }
 
-/** Not strict: a later version may add fields, and must still get a proper refusal. */
+/** Ignores unknown fields, because a later version may add some and must still get a proper refusal. */
 function greetingIn(said: Fields): Greeting | null {
   const { from, to, folderId, clusterId, formerFolderIds, address } = said;
   const versions = rangeIn(said['versions']);
@@ -225,7 +225,7 @@ function greetingIn(said: Fields): Greeting | null {
   };
 }
 
-/** An address that a node may leave out: an early version does not send it. */
+/** Reads an optional address, which early versions do not send. */
 const addressIn = (value: unknown): string | undefined =>
   typeof value === 'string' && (value === '' || ADDRESS.test(value)) ? value : undefined;
 
@@ -236,7 +236,7 @@ function rangeIn(value: unknown): VersionRange | null {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Nothing of what is no object. */
+/** Returns an empty object if `value` is not an object. */
 const fieldsOf = (value: unknown): Fields =>
   typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as Fields) : {};
 
@@ -253,7 +253,7 @@ function parseJson(frame: Uint8Array): unknown {
   }
 }
 
-/** Text from an unknown sender goes into a log, so it gets no control characters and no second line. */
+/** Replaces control characters, including newlines, because text from an unknown sender goes into the log. */
 function printable(text: string): string {
   return text.replace(/\p{C}/gu, '?');
 }
@@ -302,7 +302,7 @@ function range(versions: VersionRange): string {
     : `${versions.lowest} to ${versions.highest}`;
 }
 
-/** A receipt, which the reading end sends from time to time: one byte, and optionally its clock. The first release ignores the content. */
+/** The first byte of a receipt, which the receiving end sends periodically. Its clock may follow. The first release ignores the content. */
 const KIND = 1;
 const CLOCK_BYTES = 8;
 
@@ -312,28 +312,28 @@ export function encodeReceipt(clockMs: number | undefined): Uint8Array {
   return encodeFrames([frame]);
 }
 
-/** What the other end's clock said; undefined if it does not tell. */
+/** Returns the sender's clock from a receipt, or undefined if it has none. */
 export function clockIn(frame: Uint8Array): number | undefined {
   if (frame.length !== 1 + CLOCK_BYTES || frame[0] !== KIND) return undefined;
   const clockMs = Buffer.from(frame).readDoubleLE(1);
   return isClock(clockMs) ? clockMs : undefined;
 }
 
-/** Not before 1970, and no later than a date can be. */
+/** Whether the value is a time between 1970 and the maximum of `Date`. */
 const isClock = (value: unknown): value is number =>
   typeof value === 'number' && value >= 0 && value <= 8.64e15;
 
 /** All in milliseconds. */
 export interface PeerTimeouts {
-  /** For a connection to be made, and again for the greeting that must follow. */
+  /** The timeout for connecting, and again for the greeting that follows. */
   readonly openingMs: number;
-  /** How long a peer may leave what was sent to it unread before its connection is given up and dialled anew. */
+  /** How long a peer may leave sent data unread before its connection is closed and redialled. */
   readonly unreadMs: number;
-  /** The shortest interval between receipts of the reading end. */
+  /** The shortest interval between receipts from the receiving end. */
   readonly receiptMs: number;
-  /** The longest interval between them, for its clock; ten seconds unless given. */
+  /** The longest interval between receipts, which carry the clock. Default: ten seconds. */
   readonly clockMs?: number;
-  /** How long the main connection may deliver no bytes before its heartbeat connection is ignored; half a second unless given. */
+  /** How long the main connection may deliver no bytes before its heartbeat connection is ignored. Default: half a second. */
   readonly stalledMs?: number;
 }
 
