@@ -5,10 +5,10 @@ export interface Address {
   readonly port: number;
 }
 
-/** The form of an address, for the schema; that the port is at most 65535 is checked by `parseAddress`. */
+/** The syntax of an address, for the schema. `parseAddress` also checks that the port is at most 65535. */
 export const ADDRESS_PATTERN = /^(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?):[0-9]{1,5}$/;
 
-/** Reads `host:port`, or gives undefined if it is not one. */
+/** Parses `host:port`; undefined if it is invalid. */
 export function parseAddress(text: string): Address | undefined {
   if (!ADDRESS_PATTERN.test(text)) return undefined;
   const colon = text.lastIndexOf(':');
@@ -22,24 +22,24 @@ export function formatAddress(address: Address): string {
   return `${formatHost(address.host)}:${address.port}`;
 }
 
-/** A host as it stands in an address or a URL. */
+/** Formats a host for an address or URL, with brackets around an IPv6 address. */
 export function formatHost(host: string): string {
   return host.includes(':') ? `[${host}]` : host;
 }
 
-/** Whether a listener on this host hears every interface of its machine. */
+/** Whether this host means all interfaces of the machine. */
 export function isWildcardHost(host: string): boolean {
   return host === '0.0.0.0' || host === '::';
 }
 
-/** Where to connect to reach a listener of this machine or another: a wildcard is reached over loopback. */
+/** The address for connecting to a listener. A wildcard host becomes loopback. */
 export function dialAddress(address: Address): Address {
   if (address.host === '0.0.0.0') return { host: '127.0.0.1', port: address.port };
   if (address.host === '::') return { host: '::1', port: address.port };
   return address;
 }
 
-/** What people and programs write around an address, or in it, and how it is said. */
+/** Common mistakes in an address, each with a description of the correction and a function that applies it. */
 const SLIPS: readonly (readonly [how: string, mend: (text: string) => string])[] = [
   ['without the space', (text) => text.trim().replace(/\s*:\s*(\d+)$/, ':$1')],
   ['without the text before the host', (text) => text.replace(/^[a-z][a-z0-9+.-]*:\/\/(?=.)/i, '')],
@@ -52,10 +52,7 @@ const SLIPS: readonly (readonly [how: string, mend: (text: string) => string])[]
   ['with the host in ASCII', inAscii],
 ];
 
-/**
- * The rule for an address that cannot be used, to stand behind its name: `must be host:port, …`. If it looks like one, it says what is wrong with it, and
- * how it would be right.
- */
+/** The error text that follows the name of an invalid address: `must be host:port, …`. If the value is nearly valid, the text suggests a correction. */
 export function addressRule(written: unknown, example = 'such as "127.0.0.1:6666" or "[::1]:6666"'): string {
   const rule = 'must be host:port';
   if (typeof written !== 'string') return `${rule}, ${example}`;
@@ -66,7 +63,7 @@ export function addressRule(written: unknown, example = 'such as "127.0.0.1:6666
     : `${rule}, ${example}`;
 }
 
-/** The address that was probably meant, and what was changed for it. It may be none all the same. */
+/** Guesses the intended address, and lists the corrections. The result may still be invalid. */
 export function mendedAddress(written: string): { readonly text: string; readonly how: readonly string[] } {
   const how: string[] = [];
   let text = written;
@@ -78,7 +75,7 @@ export function mendedAddress(written: string): { readonly text: string; readonl
   return { text, how };
 }
 
-/** `bücher.example:80` as `xn--bcher-kva.example:80`: so names are looked up. */
+/** Converts the host to Punycode, as DNS requires. `bücher.example:80` becomes `xn--bcher-kva.example:80`. */
 function inAscii(text: string): string {
   const [, host = '', port = ''] = /^(.*[^\0-\x7f].*)(:\d+)$/.exec(text) ?? [];
   const url = `http://${host}/`;

@@ -70,7 +70,7 @@ function checkPorts(file: ClusterFile): Contradiction | undefined {
         (other) =>
           other.address.port === address.port &&
           sameHost(other.address.host, address.host) &&
-          // Each machine has a loopback of its own.
+          // Loopback addresses conflict only on the same machine.
           (!isLoopbackHost(address.host) || sameHost(other.machine, machine)),
       );
       if (clash !== undefined) {
@@ -85,14 +85,14 @@ function checkPorts(file: ClusterFile): Contradiction | undefined {
   return undefined;
 }
 
-/** Whether two listeners on these hosts would get in each other's way. */
+/** Whether listeners on these hosts would conflict on the same port. */
 function sameHost(one: string, other: string): boolean {
   const canonical = (host: string): string =>
     host.toLowerCase() === 'localhost' ? '127.0.0.1' : host.toLowerCase();
   return isWildcardHost(one) || isWildcardHost(other) || canonical(one) === canonical(other);
 }
 
-/** IRC clients send passwords by themselves, without a warning to their user: they must not travel unencrypted. */
+/** Restricts plain IRC to loopback, because IRC clients send passwords automatically, without warning their user. */
 function checkIrc({ nodes }: ClusterFile): Contradiction | undefined {
   const place = nodes.findIndex(
     ({ irc }) => irc !== undefined && !isLoopbackHost(parseAddress(irc)?.host ?? ''),
@@ -145,14 +145,14 @@ function checkTimings(file: ClusterFile): Contradiction | undefined {
   return undefined;
 }
 
-/** What surrounds the largest entry in a frame, and the largest line in an entry. */
+/** The overhead around the largest entry in a frame, and around the largest line in an entry. */
 const FRAME_OVERHEAD_BYTES = 64 * 1_024;
 
-/** Bytes of the longest frame that a node sends to another, with these limits. */
+/** The size of the longest frame that a node sends to a peer under these limits. */
 export const longestFrame = ({ appendBytes, lineBytes }: Readonly<ClusterFile['limits']>): number =>
   Math.max(appendBytes, lineBytes) + FRAME_OVERHEAD_BYTES;
 
-/** A frame that a node may send must be one that the others may take: else it is sent again for ever. */
+/** Checks that peers accept every frame that a node may send. Otherwise a frame would be resent forever. */
 function checkLimits(file: ClusterFile): Contradiction | undefined {
   const { peerFrameBytes, appendBytes, lineBytes } = file.limits;
   const longest = longestFrame(file.limits);
@@ -168,7 +168,7 @@ export interface Explanation {
   readonly what: string;
 }
 
-/** Makes one sentence of what zod found. A misspelt key comes first: it often explains a missing one. */
+/** Turns zod's issues into one sentence. A misspelled key has priority, because it often explains a missing one. */
 export function explainIssues(issues: readonly z.core.$ZodIssue[], root: unknown): Explanation {
   const issue = issues.find((candidate) => candidate.code === 'unrecognized_keys') ?? issues[0];
   if (issue === undefined) return { key: null, what: 'is not a valid configuration.' };
@@ -213,7 +213,7 @@ function allKeyPaths(): readonly (readonly string[])[] {
   return Object.keys(ClusterFileSchema.shape).flatMap((group) => keysAt([group]).map((key) => [group, key]));
 }
 
-/** The schema below its default. */
+/** Removes the default and optional wrappers from a schema. */
 function unwrap(schema: z.core.$ZodType | undefined): z.core.$ZodType | undefined {
   if (schema instanceof z.ZodPrefault || schema instanceof z.ZodDefault || schema instanceof z.ZodOptional) {
     return unwrap(schema.unwrap());
@@ -226,13 +226,13 @@ function shorten(value: unknown): string {
   return text.length <= 60 ? text : `${text.slice(0, 57)}...`;
 }
 
-/** The key that was probably meant, or undefined if none is close. Case does not count. */
+/** The key that was probably meant, ignoring case; undefined if none is close. */
 export function nearestKey(typed: string, known: readonly string[]): string | undefined {
   let nearest: string | undefined;
   let fewest = Math.max(2, Math.floor(typed.length / 3)) + 1;
   for (const candidate of known) {
     const edits = editDistance(typed.toLowerCase(), candidate.toLowerCase());
-    // A key of which every letter would have to change is not close, however short both are.
+    // A key is not close if all of its letters would have to change, however short it is.
     if (edits < fewest && edits < candidate.length) {
       nearest = candidate;
       fewest = edits;
@@ -241,7 +241,7 @@ export function nearestKey(typed: string, known: readonly string[]): string | un
   return nearest;
 }
 
-/** How many letters must be put in, taken out or exchanged to make one word of the other (Levenshtein). */
+/** The Levenshtein distance between two words. */
 function editDistance(from: string, to: string): number {
   let previous = Array.from({ length: to.length + 1 }, (_, column) => column);
   for (let row = 1; row <= from.length; row += 1) {

@@ -3,15 +3,15 @@ import type { NodeId } from '../base/ordered-log.ts';
 import type { Address } from './address.ts';
 import type { ClusterFile } from './cluster-schema.ts';
 
-/** A configuration that has been read, checked and resolved: nothing in it is left to interpret. */
+/** A configuration that has been read, validated and fully resolved. */
 export interface ClusterConfig {
   /** Absolute path of the file that it was read from. */
   readonly file: string;
   /** Absolute path. */
   readonly dataDir: string;
-  /** Where that comes from: the configuration, the option `--data`, or the folder in which the command was typed. */
+  /** The source of `dataDir`: the configuration, the option `--data`, or the working directory. */
   readonly dataDirBy: 'file' | 'option' | 'folder';
-  /** What the operator who starts a node should know about how the file was read, a sentence each. */
+  /** Notices for the operator about how the file was interpreted, one sentence each. */
   readonly notices?: readonly string[];
   readonly nodes: readonly NodeConfig[];
   readonly openAccounts: ClusterFile['openAccounts'];
@@ -24,13 +24,13 @@ export interface ClusterConfig {
   readonly secretFile?: string | null;
   /** Absolute paths of this machine's certificate and its key; null if it has none. */
   readonly tls?: CertificateFiles | null;
-  /** `file`: written by a person, for a cluster to be founded or found. `joined`: kept by a node that joined one that lived already. */
+  /** `file`: written by an operator, to create or locate a cluster. `joined`: saved by a node that joined an existing cluster. */
   readonly origin: 'file' | 'joined';
   /** The text that it was resolved from. */
   readonly text?: string;
   /** The settings of the log, if they have replaced those of the file. */
   readonly shared?: Readonly<Record<string, unknown>> | undefined;
-  /** The error in the file, if these are the last valid settings instead of what the file says. */
+  /** The error in the file. It is set only if these are the last valid settings, used instead of the file's. */
   readonly fault?: string;
 }
 
@@ -44,17 +44,17 @@ export interface NodeConfig {
   readonly peer: Address;
   readonly client: Address;
   readonly http: Address;
-  /** `https://chat.example.com`: where browsers reach its HTTP, if that is not its address. */
+  /** The URL that browsers use if it differs from `http`, such as `https://chat.example.com`. */
   readonly publicUrl?: string;
-  /** The same over TLS, beside them. */
+  /** `clientTls` and `https` are TLS ports in addition to `client` and `http`. */
   readonly clientTls?: Address;
   readonly https?: Address;
-  /** For IRC clients: on this machine, and over TLS. */
+  /** `irc` is for local IRC clients, and `ircTls` for IRC over TLS. */
   readonly irc?: Address;
   readonly ircTls?: Address;
 }
 
-/** The folder in which a node keeps all that it owns. */
+/** The folder that holds all of a node's data. */
 export function nodeDataDir(config: ClusterConfig, node: NodeId): string {
   return join(config.dataDir, node);
 }

@@ -13,12 +13,12 @@ const fileError = 'must be the path of a file';
 const pathOf = (description: string) =>
   z.string({ error: fileError }).min(1, { error: fileError }).nullable().default(null).describe(description);
 
-/** The secret by which the nodes of a cluster, and its operators, are known. */
+/** The secret that authenticates a cluster's nodes and operators. */
 export const SecretFileSchema = pathOf(
   'Path of the cluster secret, which conclave init creates. The file must be the same on every machine. The secret encrypts traffic between nodes and authenticates operators. A relative path starts from this file.',
 );
 
-/** The certificate with which a node meets people. */
+/** The certificate that a node presents to clients. */
 export const TlsSchema = z
   .strictObject({
     certFile: pathOf(
@@ -28,7 +28,7 @@ export const TlsSchema = z
   })
   .describe("This machine's TLS certificate for clients.");
 
-/** Further addresses of a node. The host should be a name that the certificate is for: clients are sent there. */
+/** A node's TLS addresses. Clients are sent to them, so the certificate should cover their hosts. */
 const TlsEndpoints = {
   clientTls: addressText(
     'host:port for the pipe protocol over TLS, in addition to client. The certificate must cover the host.',
@@ -37,7 +37,7 @@ const TlsEndpoints = {
   ircTls: addressText('host:port for IRC over TLS. The certificate must cover the host.').optional(),
 };
 
-/** What a node may be called. */
+/** The syntax of a node ID. */
 export const NODE_ID_PATTERN = /^[a-z0-9-]{1,16}$/;
 const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent'] as const;
 const OPEN_ACCOUNTS = ['loopback', 'everywhere', 'nowhere'] as const;
@@ -52,7 +52,7 @@ export const OpenAccountsSchema = z
 const nodeIdError = 'must be 1 to 16 of the characters a-z, 0-9 and -';
 const nodesError = 'must be a list of 1 to 7 nodes';
 const dataDirError = 'must be the path of a folder';
-/** It is named in whatever is said of the folder, and no system takes a NUL. */
+/** Forbidden in `dataDir`, because the path appears in messages, and no system accepts a NUL in it. */
 const CONTROL_CHARACTER = /\p{Cc}/u;
 
 export const NodeSchema = z
@@ -77,7 +77,7 @@ export const NodeSchema = z
       ).optional(),
       ...TlsEndpoints,
     },
-    // Unknown keys keep zod's own message: they are explained elsewhere, with the nearest known key.
+    // Unknown keys keep zod's message. `explainIssues` replaces it with the nearest known key.
     {
       error: (issue) =>
         issue.code === 'invalid_type' ? 'must be an object with id, peer, client and http' : undefined,
@@ -113,7 +113,7 @@ export const StorageSchema = z
   })
   .describe('How a node stores its log.');
 
-/** The configuration file, `cluster.config.json`. What one key says about another is checked in `check-cluster.ts`. */
+/** The configuration file, `cluster.config.json`. Constraints between keys are checked in `check-cluster.ts`. */
 export const ClusterFileSchema = z
   .strictObject({
     $schema: z.string().optional().describe('Where editors find the JSON Schema of this file.'),
@@ -148,7 +148,7 @@ export const ClusterFileSchema = z
 /** The file after its defaults were filled in. */
 export type ClusterFile = z.output<typeof ClusterFileSchema>;
 
-/** The JSON Schema of the configuration file, for editors: what `cluster.schema.json` holds. */
+/** The JSON Schema of the configuration file, for editors. It is saved as `cluster.schema.json`. */
 export function clusterJsonSchema(): Record<string, unknown> {
   return z.toJSONSchema(ClusterFileSchema, { target: 'draft-7', io: 'input' });
 }

@@ -3,14 +3,14 @@ import { parse, printParseErrorCode, visit, type ParseError } from 'jsonc-parser
 import { echo, visibleText } from '../chat/text/visible-text.ts';
 
 /**
- * The configuration cannot be used. The message is one sentence that names the file and, where there is one, the key. Whatever the
- * file holds, it does nothing to a terminal.
+ * The configuration is unusable. The message is one sentence that names the file and, if there is one, the key. Control characters from the file are
+ * made harmless for terminals.
  */
 export class ConfigError extends Error {
   override readonly name = 'ConfigError';
   readonly code = 'CONFIG';
   readonly file: string;
-  /** As one would write it: `nodes[0].client`; null when the whole file is meant. */
+  /** A path such as `nodes[0].client`; null if the error concerns the whole file. */
   readonly key: string | null;
 
   constructor(problem: ConfigProblem, options?: ErrorOptions) {
@@ -35,10 +35,10 @@ interface ConfigProblem {
   readonly what: string;
 }
 
-/** A way into the file, as zod gives it: `['nodes', 0, 'client']`. */
+/** The path of a key in zod's format: `['nodes', 0, 'client']`. */
 export type KeyPath = readonly PropertyKey[];
 
-/** Writes a path as a person would: `nodes[0].client`. The empty path, the file itself, is null. */
+/** Formats a path as `nodes[0].client`. Returns null for the empty path, which is the whole file. */
 export function formatKeyPath(path: KeyPath): string | null {
   if (path.length === 0) return null;
   return path
@@ -48,7 +48,7 @@ export function formatKeyPath(path: KeyPath): string | null {
     .join('');
 }
 
-/** What the file holds at a path; undefined where it holds nothing. */
+/** The value at a path; undefined if there is none. */
 export function valueAt(root: unknown, path: KeyPath): unknown {
   let value = root;
   for (const step of path) {
@@ -58,7 +58,7 @@ export function valueAt(root: unknown, path: KeyPath): unknown {
   return value;
 }
 
-/** Stands where bytes were no UTF-8. */
+/** The character that replaces invalid UTF-8. */
 export const UNREADABLE = '\uFFFD';
 
 /**
@@ -80,19 +80,19 @@ export function readText(file: string): string {
   }
 }
 
-/** Text as UTF-8 or UTF-16 (as PowerShell's `>` saves it), with or without a byte order mark. The mark is left out. */
+/** Decodes UTF-8 or UTF-16 (which PowerShell's `>` writes), and removes a byte order mark. */
 export function decodeText(bytes: Uint8Array): string {
   return new TextDecoder(encodingOf(bytes)).decode(bytes);
 }
 
-/** JSON begins with an ASCII character, so a zero beside the first byte tells UTF-16 that has no mark. */
+/** Detects the encoding. JSON begins with an ASCII character, so a zero in the first two bytes indicates UTF-16 without a byte order mark. */
 function encodingOf([first, second]: Uint8Array): string {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';
   if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be';
   return 'utf-8';
 }
 
-/** What is wrong, by the parser's name for it. */
+/** The messages for the parser's error codes. */
 const WORDS: Readonly<Record<string, string>> = {
   InvalidNumberFormat: 'this is not a number',
   PropertyNameExpected: 'a key in double quotes is missing',
@@ -111,9 +111,9 @@ const WORDS: Readonly<Record<string, string>> = {
 };
 
 /**
- * Reads JSON as people keep it in files: with comments, and with a comma behind the last entry.
- * @param cure a sentence for who has to mend the file.
- * @throws {ConfigError} that names line and column.
+ * Parses JSON that may have comments and trailing commas.
+ * @param cure advice that is appended to the error message.
+ * @throws {ConfigError} with the line and column.
  */
 export function parseJson(written: string, file: string, cure = ''): unknown {
   const text = written.replace(/^\uFEFF/, '');
@@ -145,7 +145,7 @@ function refuseRepeatedKeys(text: string, file: string): void {
   });
 }
 
-/** `error`: the first one; null if there were too many brackets for the parser, which calls itself for each. */
+/** `error` is the first parse error, or null if deep nesting overflowed the recursive parser. */
 function parseLeniently(text: string): {
   readonly value?: unknown;
   readonly error: ParseError | null | undefined;

@@ -5,10 +5,10 @@ import { homedir } from 'node:os';
 import { IDENTITY_FILE } from '../files/disk.ts';
 import { UNREADABLE } from './config-error.ts';
 
-/** The folder of the program's `package.json`: this code may run from the sources, or from a bundle. */
+/** The folder of Conclave's `package.json`. It is searched for, because this code may run from source or from a bundle. */
 export const PROGRAM_FOLDER = rootAbove(dirname(fileURLToPath(import.meta.url)));
 
-/** The path of a file that comes with the program, by its name in the folder of `package.json`. */
+/** Resolves a file that ships with Conclave, relative to the folder of `package.json`. */
 export const programFile = (name: string): string => join(PROGRAM_FOLDER, name);
 
 /** Whether a path is this folder, or lies below it. */
@@ -17,12 +17,12 @@ export function isWithin(path: string, folder: string): boolean {
   return way !== '..' && !way.startsWith(`..${sep}`) && !isAbsolute(way);
 }
 
-/** Whether a path really lies below a `node_modules`, where package managers delete what they have not put there. It need not exist. */
+/** Whether a path, after resolving links, is inside a `node_modules`, where package managers delete unknown files. The path need not exist. */
 export function isBelowNodeModules(path: string): boolean {
   return realPath(resolve(path)).split(sep).includes('node_modules');
 }
 
-/** With the links resolved of as much of it as exists. */
+/** Resolves symbolic links in the part of the path that exists. */
 function realPath(path: string): string {
   try {
     return realpathSync(path);
@@ -35,23 +35,24 @@ function rootAbove(folder: string): string {
   return existsSync(join(folder, 'package.json')) ? folder : rootAbove(dirname(folder));
 }
 
-/** Where data lie; or why a path cannot be meant as it is written, as the end of a sentence that begins with its key. */
+/** A resolved data folder, or why the path is ambiguous. `why` completes a sentence that begins with the setting's key. */
 type DataFolder =
   | {
       readonly kind: 'folder';
       readonly path: string;
-      /** For an operator who looks for the data there. */
+      /** A notice for an operator who may expect the data elsewhere. */
       readonly notice: string | null;
     }
   | { readonly kind: 'unclear'; readonly why: string };
 
 const HOME = /^(~|\$HOME|\$\{HOME\})(?=\/|$)/;
-/** What a shell would replace: another person's home, or a variable. */
+/** Text that a shell would expand, such as another user's home or a variable. */
 const SHELL_WORD = /^~[^/]*|\$\w+|\$\{[^}]*\}/;
 
 /**
- * Finds the folder that a path means: `~`, `$HOME` and `${HOME}` at its beginning are the home folder. A folder that really has such a name
- * and holds nodes is taken as it is: Conclave 0.1.0 replaced nothing. `from`: where a relative path starts.
+ * Resolves a data path. A leading `~`, `$HOME` or `${HOME}` means the home folder. If a folder with that literal name holds node data, it is used
+ * instead, because Conclave 0.1.0 expanded nothing.
+ * @param from the base of a relative path.
  */
 export function findDataFolder(written: string, from: string): DataFolder {
   const literal = resolve(from, written);
@@ -90,7 +91,7 @@ function homeFolder(): string | null {
     const home = homedir();
     return isAbsolute(home) ? home : null;
   } catch {
-    // A user whom the system does not know, as containers have them.
+    // The user has no account entry, which is common in containers.
     return null;
   }
 }

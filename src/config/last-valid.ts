@@ -17,20 +17,20 @@ import { joinedFilePath, loadConfig, resolveConfig, resolveJoined } from './load
 const ABOUT =
   'The last valid settings of this node. It starts with them while its configuration file has an error. Do not edit.';
 
-/** `file` is the configuration that `text` was read from. `folder` is the node's own, which a copy of it does not match. */
+/** `file` is the configuration that `text` was read from. `folder` is the node's data folder, so that a copied folder is recognized. */
 const Saved = z.object({ file: z.string(), folder: z.string(), text: z.string() });
 
 export const savedSettingsFile = (nodeFolder: string): string =>
   join(nodeFolder, NOTES_FOLDER, 'settings.json');
 
-/** Saves settings durably. If the disk refuses, deletes the older ones and throws: they might open what these have closed. */
+/** Saves settings durably. If the write fails, it deletes the older settings, which might be less restrictive, and throws. */
 export function saveSettings(saved: z.output<typeof Saved>): void {
   const path = savedSettingsFile(saved.folder);
   const contents = `${JSON.stringify({ about: ABOUT, ...saved }, null, 2)}\n`;
   if (textOf(path) === contents) return utimesSync(path, new Date(), new Date());
   try {
     if (!existsSync(dirname(path))) {
-      // Not recursive: a data folder that is gone must stay gone.
+      // Not recursive, so that a deleted data folder is not recreated.
       mkdirSync(dirname(path), { mode: 0o700 });
       adoptPath(dirname(path));
     }
@@ -42,7 +42,7 @@ export function saveSettings(saved: z.output<typeof Saved>): void {
 }
 
 interface Search {
-  /** Without it, any node of this machine will do. */
+  /** If omitted, any node on this machine matches. */
   readonly node?: string | undefined;
   /** The folder that `--data` names. */
   readonly dataDir?: string | undefined;
@@ -61,11 +61,11 @@ export function lastValidConfig(fault: ConfigError, search: Search = {}): Cluste
   return { ...config, dataDirBy, ...(config.file === fault.file && { fault: fault.message }) };
 }
 
-/** What a node has saved in the folder that this valid configuration gives it. */
+/** The settings that a node saved in the data folder of this valid configuration. */
 export const savedConfig = ({ file, dataDir }: ClusterConfig, node: string): ClusterConfig | null =>
   readSaved(file, dataDir, node)?.config ?? null;
 
-/** The folder that a node last used with this file, if it is about to start in another, empty one: `dataDir` may be misspelled. */
+/** The folder that a node last used with this file, if it is about to start in a new one. That can mean a typo in `dataDir`. */
 export function abandonedFolder({ file, dataDir }: ClusterConfig, node: string): string | null {
   if (existsSync(join(dataDir, node))) return null;
   const siblings = namesIn(dirname(dataDir)).map((name) => join(dirname(dataDir), name));
@@ -118,12 +118,13 @@ function withLastOfRepeated(text: string, file: string, search: Search): Cluster
   }
 }
 
-/** Bounds the search in a file that is no configuration at all. */
+/** Limits the search in a file that is not a configuration at all. */
 const MAX_WORDS = 2_000;
 
 /**
- * Where the data may be, by a text that need not be JSON: the typo may be in `dataDir` itself, so every word is tried as a path. If the text still names a
- * folder, no other place is tried. An abandoned copy could be there, and a node must never start from one.
+ * Guesses the data folders from a text that may not be valid JSON. Every word is tried as a path, because the typo may be in the key `dataDir`
+ * itself.
+ * If the text still names a folder, the usual places are not tried. They could hold an abandoned copy, and a node must never start from one.
  */
 function possibleDataDirs(text: string, file: string): readonly string[] {
   const code = stripComments(text);
@@ -153,9 +154,9 @@ const usualDataDirs = (file: string): readonly string[] => [
 ];
 
 /**
- * The configuration for commands that look for a running cluster, which must work while the file has an error. Then it is the last valid one of a node on this
- * machine, or else only the addresses and the secret, as far as they are legible.
- * @throws {ConfigError} if not even one node is legible.
+ * Loads the configuration for commands that contact a running cluster, which must work while the file has an error. It then falls back to the last
+ * valid settings of a node on this machine, or else to the addresses and the secret that can still be parsed.
+ * @throws {ConfigError} if not even one node can be parsed.
  */
 export function loadToAsk(path: string, onFault: (fault: ConfigError) => void): ClusterConfig {
   try {

@@ -20,17 +20,17 @@ import { filesFolder } from './node-files.ts';
 import type { AdminAnswer } from '../raft/driver/membership-policy.ts';
 import type { Replication } from './replication.ts';
 
-/** The chat as a data folder or a backup has it, read without a node. */
+/** A chat loaded from a data folder or a backup, without a running node. */
 export interface SavedChat {
   readonly machine: ChatMachine;
   readonly applier: Applier<unknown>;
-  /** The last entry that is in it. */
+  /** The index of its last entry. */
   readonly index: number;
-  /** By the clocks of the cluster, when the last of it was written; null if it holds no messages yet. */
+  /** The cluster's wall-clock time at its last entry; null if it has no messages yet. */
   readonly atMs: number | null;
 }
 
-/** A file is no backup, or is damaged. The message is a sentence. */
+/** A file is not a backup, or is damaged. The message is a sentence. */
 export class BackupError extends Error {
   override readonly name = 'BackupError';
   readonly code = 'BACKUP';
@@ -38,19 +38,19 @@ export class BackupError extends Error {
 
 /** A chat that was read from a data folder. */
 export interface FolderChat extends SavedChat {
-  /** Who belonged to its cluster, by its log. */
+  /** The cluster's members according to the folder's log. */
   readonly members: readonly ClusterMember[];
-  /** What is wrong with the log, as a sentence: what was behind that is lost. Null if the log is whole. */
+  /** Describes damage to the log, after which all entries are lost. Null if the log is intact. */
   readonly problem: string | null;
 }
 
-/** Where a folder ends: the folder that ends last has the most. */
+/** The last entry of a data folder. The folder with the latest one has the most data. */
 export interface FolderEnd {
   readonly term: number;
   readonly index: number;
 }
 
-/** Looks how far a node's data folder reaches; null if it holds nothing. Changes nothing. Throws what `readFolder` throws. */
+/** Returns the last entry of a data folder, or null if it is empty. Read-only. Throws the errors of `readFolder`. */
 export async function endOfFolder(path: string): Promise<FolderEnd | null> {
   return withDisk(path, (disk) => {
     const contents = readFolder(disk);
@@ -59,7 +59,7 @@ export async function endOfFolder(path: string): Promise<FolderEnd | null> {
   });
 }
 
-/** Reads all that a node's data folder holds; null if that is nothing. Changes nothing. Throws what `readFolder` and `replay` throw. */
+/** Loads the chat from a data folder, or returns null if it is empty. Read-only. Throws the errors of `readFolder` and `replay`. */
 export async function readNodeFolder(path: string): Promise<FolderChat | null> {
   return withDisk(path, async (disk) => {
     const contents = readFolder(disk);
@@ -73,13 +73,13 @@ export async function readNodeFolder(path: string): Promise<FolderChat | null> {
   });
 }
 
-/** The snapshot that a file is, once every byte of it has been verified; or why it is none. */
+/** Verifies every byte of a snapshot file. Returns the snapshot, or the reason why the file is invalid. */
 export function verifyFile(file: string): Promise<StoredSnapshot | string> {
   const path = resolve(file);
   return withDisk(dirname(path), (disk) => Promise.resolve(readSnapshotFile(disk, basename(path))));
 }
 
-/** Verifies a backup and loads it, as a node would. Throws `BackupError`, `DiskError` if it cannot be read, `VersionError` for one of a later program. */
+/** Verifies and loads a backup as a node would. Throws `BackupError`, `DiskError` if it is unreadable, or `VersionError` if a later release wrote it. */
 export async function readBackup(file: string): Promise<SavedChat> {
   const path = resolve(file);
   return withDisk(dirname(path), async (disk) => {
@@ -92,9 +92,9 @@ export async function readBackup(file: string): Promise<SavedChat> {
 }
 
 /**
- * Founds a cluster of the configured nodes with this chat, in the data folder of one of them, where nothing may be. Programs that were numbering their
- * commands are told that the cluster does not know them: what they did after the chat was saved is not in it, and is not to be done twice. Messages are
- * numbered from above all that may have been given out since.
+ * Creates a cluster of the configured nodes from a saved chat, in the founder's data folder, which must be empty.
+ * Clients that number their commands are expired, because their later commands are missing from the chat and must not run twice. Message numbers
+ * continue above any that may have been issued since the chat was saved.
  */
 export async function foundWithChat(
   { machine, applier, atMs }: SavedChat,
@@ -111,14 +111,14 @@ export async function foundWithChat(
   });
 }
 
-/** More messages than a cluster takes in a millisecond, for as long as it lives. */
+/** An upper bound on a cluster's long-term rate of messages per millisecond. */
 const MAX_A_MS = 100;
-/** Clocks differ, and for a short time a cluster takes more. */
+/** A margin for clock skew and short bursts. */
 const MARGIN_MS = 3_600_000;
-/** If nothing tells how old a state is. */
+/** The age assumed for a state without a timestamp. */
 const LONG_AGO_MS = 10 * 365 * 24 * 3_600_000;
 
-/** How many messages a cluster can have taken at most since its state was this old. */
+/** An upper bound on the messages that a cluster can have accepted since `atMs`. */
 const mostMessagesSince = (atMs: number | null, nowMs: number): number =>
   MAX_A_MS * (MARGIN_MS + (atMs === null ? LONG_AGO_MS : Math.max(0, Math.ceil(nowMs - atMs))));
 
@@ -138,19 +138,19 @@ async function withDisk<Read>(path: string, read: (disk: NodeDisk) => Promise<Re
   }
 }
 
-/** What became of the files of a chat. */
+/** The result of copying a chat's files. */
 export interface BroughtFiles {
   readonly brought: number;
-  /** Their names. */
+  /** The names of the files that were not copied. */
   readonly missing: readonly string[];
-  /** Why some that were there could not be brought, as the system says it; null if there is no such file. */
+  /** The system error for the first file that existed but could not be copied; null if there was none. */
   readonly problem: string | null;
 }
 
 /**
- * Puts the files that the messages of a saved chat have into the data folder of a node. The originals stay where they are.
- * @param from a folder with each under its ID.
- * @param how `linked`: both share their place on the disk, and their owner.
+ * Copies the attached files of a saved chat into a node's data folder. The originals stay in place.
+ * @param from a folder that has each file under its ID.
+ * @param how `linked` uses hard links, which share the disk space and the owner.
  */
 export async function bringFiles(
   { machine }: SavedChat,
@@ -179,7 +179,7 @@ export async function bringFiles(
   return { brought: files.length - missing.length, missing, problem };
 }
 
-/** Bytes of a file; null if it is not there. */
+/** The size of a file in bytes; null if it does not exist. */
 export async function sizeOf(file: string): Promise<number | null> {
   try {
     return (await stat(file)).size;
@@ -188,7 +188,7 @@ export async function sizeOf(file: string): Promise<number | null> {
   }
 }
 
-/** On the same disk it takes no room. Files are never changed, so both may be the same. */
+/** Creates a hard link, which takes no space, and falls back to a copy. Links are safe because files are never modified. */
 export async function linkOrCopy(from: string, to: string): Promise<void> {
   try {
     await link(from, to);
@@ -197,7 +197,7 @@ export async function linkOrCopy(from: string, to: string): Promise<void> {
   }
 }
 
-/** The copy has its name once it is whole, and on the disk. */
+/** Copies to a temporary name, and renames the copy once it is complete and on disk. */
 async function copyDurably(from: string, to: string): Promise<void> {
   const part = `${to}.part`;
   try {
@@ -211,7 +211,7 @@ async function copyDurably(from: string, to: string): Promise<void> {
 /** Shorter than a client waits for the first byte. */
 const CURRENT_WITHIN_MS = 5_000;
 
-/** The same file, which tells when its last byte was read. */
+/** Wraps a snapshot file so that `onRead` is called when its last byte has been read. */
 export function toldWhenRead(file: SnapshotFile, onRead: () => void): SnapshotFile {
   return {
     stored: file.stored,
@@ -224,7 +224,7 @@ export function toldWhenRead(file: SnapshotFile, onRead: () => void): SnapshotFi
   };
 }
 
-/** Opens a snapshot that holds everything that was answered before the call, and notes when it was read to its end; or says why there is none. */
+/** Opens a snapshot with everything acknowledged before the call, or returns an error message. The backup is recorded once it has been read to the end. */
 export async function openBackup(
   replication: Replication,
   { snapshots }: RaftFolder,
@@ -245,13 +245,13 @@ const FILE = 'backups.json';
 
 const Notes = z.object({ since: z.iso.datetime(), lastAt: z.iso.datetime().nullable() });
 
-/** When a node last gave out a backup, kept in its data folder. */
+/** Records in the data folder when the node last served a backup. */
 export class BackupNotes {
   readonly #folder: string;
   #notes: z.output<typeof Notes>;
   #written: Promise<void>;
 
-  /** @param dataFolder of the node, which must exist. */
+  /** @param dataFolder the node's data folder, which must exist. */
   constructor(dataFolder: string) {
     this.#folder = join(dataFolder, NOTES_FOLDER);
     const found = read(join(this.#folder, FILE));
@@ -259,23 +259,23 @@ export class BackupNotes {
     this.#written = found === null ? this.#write() : Promise.resolve();
   }
 
-  /** ISO 8601; null if there was none since the notes began. */
+  /** ISO 8601; null if there was no backup since the record began. */
   get lastAt(): string | null {
     return this.#notes.lastAt;
   }
 
-  /** Since when the notes are complete, ISO 8601. */
+  /** When the record began, ISO 8601. */
   get since(): string {
     return this.#notes.since;
   }
 
-  /** A backup was given out just now. */
+  /** Records a backup at the current time. */
   add(): void {
     this.#notes = { ...this.#notes, lastAt: new Date().toISOString() };
     this.#written = this.#written.then(() => this.#write());
   }
 
-  /** Waits until the notes are on the disk, if they can be. */
+  /** Waits for pending writes, whether or not they succeed. */
   close(): Promise<void> {
     return this.#written;
   }
@@ -284,7 +284,7 @@ export class BackupNotes {
     const file = join(this.#folder, FILE);
     try {
       if (!existsSync(this.#folder)) {
-        // Not with the folders above it: if the data folder is gone, it is not for this to make another.
+        // Not recursive, so that a deleted data folder is not recreated.
         mkdirSync(this.#folder, { mode: 0o700 });
         adoptPath(this.#folder);
       }
@@ -292,12 +292,12 @@ export class BackupNotes {
       adoptPath(`${file}${ASIDE}`);
       await rename(`${file}${ASIDE}`, file);
     } catch {
-      // A disk that takes nothing has an alarm of its own; this process remembers all the same.
+      // A failing disk has its own warning. The value stays in memory.
     }
   }
 }
 
-/** Null if there are none yet, or they are spoiled: then they begin anew. */
+/** Null if the file is missing or corrupt, which starts a new record. */
 function read(file: string): z.output<typeof Notes> | null {
   try {
     return Notes.parse(JSON.parse(readFileSync(file, 'utf8')));

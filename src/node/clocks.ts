@@ -1,41 +1,41 @@
 import type { Logger } from 'pino';
 import type { NodeId } from '../base/ordered-log.ts';
 
-/** A node's wall clock, and a clock that is never set. Both in milliseconds. */
+/** A node's wall clock and monotonic clock, both in milliseconds. */
 interface OwnClocks {
   wallMs(): number;
   monotonicMs(): number;
 }
 
-/** A clock that is wrong, by so many milliseconds; ahead if it is more than 0. */
+/** The offset of a wrong clock. `aheadMs` is negative if it is behind. */
 interface ClockError {
   readonly node: NodeId;
   readonly aheadMs: number;
 }
 
-/** What a clock said on its way here is late by the time that it took: of so many words the least late one counts. */
+/** The readings kept per peer. Each is late by its transit time, so the least delayed one is used. */
 const WORDS = 8;
-/** Clocks that are kept right by the network differ by much less, and a slow machine hears late. */
+/** The offset from which a clock counts as wrong. Synchronized clocks differ by much less, but a slow machine receives readings late. */
 const WRONG_FROM_MS = 2_000;
-/** Dates stand still rather than fall, but for no longer than that: then they were wrong before. */
+/** Timestamps pause instead of going back, for at most this long. A larger gap means that the earlier ones were wrong. */
 const MAY_STAND_MS = 600_000;
-/** For so long what the clocks say together is not worked out anew: it is asked for with each message. */
+/** How long the median is cached, because every message needs it. */
 const KEPT_MS = 50;
-/** No clock is right that says less. */
+/** A clock that shows an earlier time is certainly wrong. */
 const EARLIEST_MS = Date.UTC(2026, 0, 1);
 
 /**
- * The time that messages are dated with: that of the middle one of all clocks of the cluster, so that a single wrong clock misdates nothing.
- * Every clock is kept as its distance from the monotonic one of this process, and goes on counting when its node is gone.
+ * The clock that timestamps messages. It is the median of the cluster's clocks, so a single wrong clock has no effect.
+ * Each clock is stored as an offset from this process's monotonic clock, so it keeps running when its node is down.
  */
 export class CommonClock {
   readonly #self: NodeId;
   readonly #own: OwnClocks;
-  /** When the message was sent that was applied last here; 0 if none was. */
+  /** The timestamp of the last message applied on this node; 0 if there is none. */
   readonly #lastSentMs: () => number;
   readonly #heard = new Map<NodeId, readonly number[]>();
   #latestMs = 0;
-  /** The common time as a distance from the monotonic clock, and when it was worked out. */
+  /** The cached offset of the median from the monotonic clock, and when it was computed. */
   #common = { distance: 0, atMs: -Infinity };
 
   constructor(self: NodeId, own: OwnClocks, lastSentMs: () => number) {
@@ -44,14 +44,14 @@ export class CommonClock {
     this.#lastSentMs = lastSentMs;
   }
 
-  /** Another node has said what its clock says. With a greeting it may have been set since the last time. */
+  /** Records a reading of a peer's clock. A greeting discards earlier readings, because the clock may have been set since. */
   heard(node: NodeId, wallMs: number, by: 'greeting' | 'receipt'): void {
     const before = by === 'greeting' ? [] : (this.#heard.get(node) ?? []);
     this.#heard.set(node, [...before, wallMs - this.#own.monotonicMs()].slice(-WORDS));
     this.#common.atMs = -Infinity;
   }
 
-  /** Does not fall, nor is it earlier than the last message that this node knows, unless that was dated by a clock that was far wrong. */
+  /** The current time. It never goes back or precedes the last known message, unless an earlier timestamp was far in the future. */
   nowMs(): number {
     const now = Math.floor(this.#own.monotonicMs() + this.#distance());
     const floor = Math.max(this.#latestMs, this.#lastSentMs());
@@ -64,7 +64,7 @@ export class CommonClock {
     return this.#heard.size + 1;
   }
 
-  /** Whose clocks are wrong. If there are only two and they differ, there is no telling which. */
+  /** The wrong clocks. If only two are known and they differ, either may be the wrong one. */
   get errors(): readonly ClockError[] {
     const common = this.#distance();
     return [...this.#distances()]
@@ -81,7 +81,7 @@ export class CommonClock {
   #middle(nowMs: number): number {
     const distances = [...this.#distances().values()].toSorted((a, b) => a - b);
     const [lower = 0, upper = lower] = distances.slice(Math.ceil(distances.length / 2) - 1);
-    // Of two in the middle the earlier one, unless it says that the last message has not been sent yet.
+    // With two medians, use the earlier one, unless it precedes the last message.
     const isEven = distances.length % 2 === 0;
     const isBehind = nowMs + lower < Math.max(EARLIEST_MS, this.#lastSentMs() - WRONG_FROM_MS);
     return isEven && isBehind ? upper : lower;
@@ -100,14 +100,14 @@ const UNITS = [
   ['second', 1_000],
 ] as const;
 
-/** `400 days`, `3 hours`: in the largest unit of which there are two. */
+/** Formats a duration, such as `400 days` or `3 hours`, in the largest unit that fits at least twice. */
 export function durationText(ms: number): string {
   const [unit, size] = UNITS.find(([, length]) => ms >= 2 * length) ?? UNITS[3];
   const count = Math.round(ms / size);
   return `${count} ${unit}${count === 1 ? '' : 's'}`;
 }
 
-/** What to do about wrong clocks, a sentence each. `known`: of how many nodes the clocks are known, this one included. Pure. */
+/** Returns a warning for each wrong clock. `known` is the number of known clocks, including this node's. Pure. */
 export function clockTexts(errors: readonly ClockError[], known: number): readonly string[] {
   return errors.map(({ node, aheadMs }) => {
     const by = `${durationText(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}`;
@@ -117,14 +117,14 @@ export function clockTexts(errors: readonly ClockError[], known: number): readon
   });
 }
 
-/** After so many looks that found it right, a clock is right again: one on the edge is not told of over and over. */
+/** A clock counts as correct again after this many good checks in a row, so that a borderline one is not logged repeatedly. */
 const SURE_AFTER_LOOKS = 60;
 
-/** Writes into the log whose clocks are wrong, once. */
+/** Logs once when a clock becomes wrong, and once when it is correct again. */
 export class ClockLog {
   readonly #clock: CommonClock;
   readonly #logger: Logger;
-  /** Those that were told of, and how many looks in a row found them right since. */
+  /** The nodes whose clocks were logged as wrong, with the number of consecutive good checks since. */
   readonly #told = new Map<NodeId, number>();
 
   constructor(clock: CommonClock, logger: Logger) {
@@ -132,7 +132,7 @@ export class ClockLog {
     this.#logger = logger;
   }
 
-  /** To be called now and then. */
+  /** Call this periodically. */
   look(): void {
     const { errors, known } = this.#clock;
     for (const error of errors) {
@@ -150,14 +150,14 @@ export class ClockLog {
 }
 
 /**
- * Milliseconds since 1970, with fractions, by a clock that never goes back and is the same in all processes of a machine: who granted a vote must not seem
- * to have done so after the election. `performance.timeOrigin` is milliseconds off in a process that had to wait for a core when it began.
+ * Returns a clock in fractional milliseconds since 1970 that never goes back, and agrees across the processes of a machine. Otherwise a vote could
+ * appear to follow its election. `performance.timeOrigin` is milliseconds off in a process that waited for a core at startup.
  */
 export function sharedClock(wallMs: () => number, monotonicMs: () => number): () => number {
   let originMs = -Infinity;
   return () => {
     const nowMs = monotonicMs();
-    // The wall clock leaves the fraction out, so the latest origin is the nearest.
+    // The wall clock truncates the fraction, so the largest origin is the most accurate.
     originMs = Math.max(originMs, wallMs() - nowMs);
     return originMs + nowMs;
   };

@@ -24,7 +24,7 @@ interface ClusterEventsParts {
   readonly version: string;
   readonly tickMs: number;
   readonly uncountedMs: () => number;
-  /** How many commands the payload of an entry holds. */
+  /** Counts the commands in an entry's payload. */
   readonly countCommands: (payload: Uint8Array) => number;
   /** null before the node belongs to a cluster. */
   readonly core: () => Raft | null;
@@ -32,7 +32,7 @@ interface ClusterEventsParts {
   /** The number of connected clients. */
   readonly connections: () => number;
   readonly files: () => FilesStatus;
-  /** The members in the log, or, as long as it has none, those in the configuration. */
+  /** The members in the log, or those in the configuration while the log has none. */
   readonly members: () => readonly StreamMember[];
   /** Milliseconds since 1970, by a clock that never goes back. */
   readonly nowMs: () => number;
@@ -40,16 +40,16 @@ interface ClusterEventsParts {
 
 const SAMPLE_EVERY_MS = 100;
 
-/** Makes a stream for web pages of what the observer tells. While no page reads it, it only remembers rare events. */
+/** Turns Raft events into the `/events` stream for web pages. Without subscribers, it only records infrequent events. */
 export class ClusterEvents implements EventStream {
   readonly #parts: ClusterEventsParts;
   readonly #startedAtMs: number;
   readonly #past = new Past();
   readonly #readers = new Set<TakeMessage>();
-  /** Null while no page reads. */
+  /** Null while there are no subscribers. */
   #watching: { readonly watch: Watch; readonly timer: NodeJS.Timeout } | null = null;
   #seq = 0;
-  /** Whom this node followed last: when a change is told, the core knows only what is new. */
+  /** The last known leader. When a role change is reported, the core already has the new state. */
   #leader: string | null = null;
   /** Whether the next commit is the first of this leader's term. */
   #reign: 'new' | 'other' = 'other';
@@ -73,7 +73,7 @@ export class ClusterEvents implements EventStream {
     };
   }
 
-  /** Takes what the observer tells. */
+  /** Handles an event from the Raft observer. */
   tell(event: RaftEvent): void {
     this.#watching?.watch.measure(event);
     const happening = happeningOf(event, () => this.#lastMoments());
@@ -164,11 +164,11 @@ export class ClusterEvents implements EventStream {
   }
 }
 
-/** A node that finds no majority asks for votes for ever: what it did before must not be forgotten for that. */
+/** Votes have their own limit, because a node without a majority requests them endlessly, which would evict all other events. */
 const MAX_VOTES = 200;
 const MAX_OTHERS = 300;
 
-/** The latest that happened, for those who begin to read later. */
+/** The most recent events, for new subscribers. */
 export class Past {
   readonly #votes: Happened[] = [];
   readonly #others: Happened[] = [];
@@ -185,13 +185,13 @@ export class Past {
   }
 }
 
-/** What this node remembers of the last moments while a page reads. */
+/** The times of the last leader message and the last commit, which are tracked only while there are subscribers. */
 interface LastMoments {
   readonly leaderHeardAtMs: number | null;
   readonly committedAtMs: number | null;
 }
 
-/** What a reader of the stream is told of an event at once; null of what is too frequent, or says nothing of the cluster. Pure. */
+/** Converts a Raft event to a stream event; null if it is too frequent or irrelevant to the cluster. Pure. */
 function happeningOf(event: RaftEvent, last: () => LastMoments): Happening | null {
   switch (event.kind) {
     case 'role-changed': {
@@ -246,14 +246,14 @@ function voteMessageOf(message: Message): VoteMessage | null {
   }
 }
 
-/** A pre-vote changes no term: it is about the next one. */
+/** The term that an election message is about. For a pre-vote, that is the next term. */
 function electionTermOf(message: Message): number {
   return message.kind === 'pre-vote' || message.kind === 'pre-vote-response'
     ? message.nextTerm
     : message.term;
 }
 
-/** Entries of the end of the log that are shown. */
+/** How many of the last log entries a sample includes. */
 const LOG_END = 20;
 
 interface SampleSources {
@@ -264,16 +264,16 @@ interface SampleSources {
   readonly appliedIndex: number;
   readonly connections: number;
   readonly tickMs: number;
-  /** For how long ticks have passed that the core has not been told of, in milliseconds. */
+  /** The milliseconds of elapsed ticks that the core has not processed yet. */
   readonly uncountedMs: number;
-  /** When each of the others was last heard, by the clock of `atMs`. */
+  /** The time of each peer's last message, by the clock of `atMs`. */
   readonly heardAtMs: ReadonlyMap<string, number>;
   readonly sent: readonly StreamTraffic[];
   readonly meters: StreamMeters;
   readonly files: FilesStatus;
 }
 
-/** How a node stands at this moment. Pure. */
+/** Builds a sample of the node's current state. Pure. */
 function sampleOf(sources: SampleSources): Sample {
   const { node, atMs, core, appliedIndex, connections, tickMs, uncountedMs, sent, meters, files } = sources;
   const common = { kind: 'sample', node, atMs, connections, sent, meters, files } as const;

@@ -6,16 +6,16 @@ import type { Message } from '../raft/core/messages.ts';
 interface WatchParts {
   readonly nowMs: () => number;
   readonly core: () => Raft | null;
-  /** At the beginning. */
+  /** The applied index when measuring starts. */
   readonly appliedIndex: number;
   readonly countCommands: (payload: Uint8Array) => number;
 }
 
-/** Measures what happens too often to be told one by one. There is one only while a page reads. */
+/** Aggregates events that are too frequent to send individually. It exists only while the stream has subscribers. */
 export class Watch {
   readonly meters: Meters;
   readonly traffic = new Traffic();
-  /** When each of the others was last heard. */
+  /** The time of each peer's last message. */
   readonly heardAtMs = new Map<string, number>();
   readonly #parts: WatchParts;
   #appliedIndex: number;
@@ -77,16 +77,16 @@ export class Watch {
   }
 }
 
-/** Entries whose commit is waited for, at most: more are appended only where none is committed. */
+/** The most uncommitted appends that are tracked. The limit is only reached when nothing commits. */
 const MAX_AWAITED = 1_000;
 
-/** Measures between two samples: rates, how long a commit takes, and how long the disk takes. */
+/** Measures rates, commit latency and disk latency between two samples. */
 class Meters {
   #begunAtMs: number;
   #commands = 0;
   #committed = 0;
   #commitIndex: number;
-  /** Each append of this leader that is not committed yet: its last entry, and when it was made. */
+  /** The last index and the time of each uncommitted append of this leader. */
   #awaited: { readonly index: number; readonly atMs: number }[] = [];
   #commits: number[] = [];
   #syncs: number[] = [];
@@ -111,7 +111,7 @@ class Meters {
     this.#awaited = this.#awaited.slice(done.length);
   }
 
-  /** Who leads no longer does not wait for what it appended. */
+  /** Stops timing the pending appends, because this node is no longer the leader. */
   ledNoLonger(): void {
     this.#awaited = [];
   }
@@ -120,7 +120,7 @@ class Meters {
     this.#syncs.push(tookMs);
   }
 
-  /** And begins anew. */
+  /** Returns the measurements, and resets them. */
   take(nowMs: number): StreamMeters {
     const taken: StreamMeters = {
       overMs: tenths(nowMs - this.#begunAtMs),
@@ -147,7 +147,7 @@ function spreadOf(values: readonly number[]): Spread | null {
 
 const tenths = (ms: number): number => Math.round(ms * 10) / 10;
 
-/** Counts what is sent to each node between two samples: there may be thousands of messages a second, and a picture shows a few. */
+/** Counts the messages sent to each node between two samples. There may be thousands per second, and the page draws only a few. */
 class Traffic {
   #counts = new Map<string, { readonly line: StreamTraffic; messages: number; entries: number }>();
 
@@ -164,7 +164,7 @@ class Traffic {
     if (message.kind === 'append-entries') count.entries += message.entries.length;
   }
 
-  /** And begins anew. */
+  /** Returns the counts, and resets them. */
   take(): readonly StreamTraffic[] {
     const taken = [...this.#counts.values()].map(({ line, messages, entries }) => ({
       ...line,
@@ -176,7 +176,7 @@ class Traffic {
   }
 }
 
-/** null: a message of an election, which is told by itself. */
+/** Null for election messages, which are sent as individual events. */
 function kindOf(message: Message): StreamTraffic['what'] | null {
   switch (message.kind) {
     case 'heartbeat':

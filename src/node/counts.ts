@@ -1,11 +1,11 @@
 import type { RaftEvent } from '../raft/driver/node-status.ts';
 
-/** Counts what a node's Raft does. The status tells the rest. */
+/** Counts Raft events for the metrics. The other Raft metrics come from the status. */
 export class RaftCounts {
   readonly syncs: SyncTimes;
-  /** Elections that this node has begun: in each it asked for votes in a new term (§5.2). */
+  /** Elections that this node has started, each by requesting votes in a new term (§5.2). */
   elections = 0;
-  /** Terms for which this node has heard of a leader. */
+  /** Terms in which this node has seen a leader. */
   leaders = 0;
   snapshots = 0;
   snapshotsFailed = 0;
@@ -29,7 +29,7 @@ export class RaftCounts {
         this.snapshotsFailed += 1;
         return;
       default:
-      // The status tells what came of the others.
+      // The effects of other events show in the status.
     }
   }
 
@@ -47,7 +47,7 @@ export class RaftCounts {
 
 const BOUNDS_SECONDS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10];
 const WINDOW_MS = 300_000;
-/** Among fewer syncs, a single slow one would decide. */
+/** The minimum sample size. With fewer syncs, a single slow one would set the percentile. */
 const ENOUGH = 100;
 
 /** How long this node's disk takes to store a batch of the log. */
@@ -58,7 +58,7 @@ export class SyncTimes {
   #window = { sinceMs: -Infinity, counts: [...this.all.counts] };
   #windowBefore = this.#window;
 
-  /** `nowMs`: from a clock that never falls. */
+  /** `nowMs` must be monotonic. */
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs;
   }
@@ -68,7 +68,7 @@ export class SyncTimes {
     this.all.observe(ms / 1_000);
   }
 
-  /** Of the syncs in the last five to ten minutes, 99 % took at most so long. Null while there were too few. */
+  /** The 99th percentile of the syncs in the last five to ten minutes. Null if there were too few. */
   get slowMs(): number | null {
     this.#turnWindow();
     const before = this.#windowBefore.counts;
@@ -85,7 +85,7 @@ export class SyncTimes {
     const ageMs = nowMs - this.#window.sinceMs;
     if (ageMs < WINDOW_MS) return;
     const window = { sinceMs: nowMs, counts: [...this.all.counts] };
-    // After a long silence the window before is over, too.
+    // After a long idle period, the previous window has expired too.
     this.#windowBefore = ageMs < 2 * WINDOW_MS ? this.#window : window;
     this.#window = window;
   }
@@ -93,9 +93,9 @@ export class SyncTimes {
 
 /** Counts values between fixed bounds, as a Prometheus histogram does. */
 export class BucketCounts {
-  /** Upper bounds, rising; a value on a bound counts below it. */
+  /** Inclusive upper bounds, in ascending order. */
   readonly bounds: readonly number[];
-  /** One for each bound, and a last one for what is above all of them. */
+  /** One count per bound, and a last one for larger values. */
   readonly counts: number[];
   sum = 0;
 

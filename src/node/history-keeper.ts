@@ -7,7 +7,7 @@ const MAX_UNWRITTEN_BYTES = 2 * 2 ** 20;
 
 export interface HistoryKeeperParts {
   readonly file: Pick<HistoryFile, 'retry' | 'sweep' | 'status'>;
-  /** Those of the current state, which a snapshot may replace. */
+  /** The cold messages of the current state. It is a function because a snapshot can replace the state. */
   readonly messages: () => ColdMessages;
   readonly prepare: PrepareSearch;
   readonly sweepEveryMs: number;
@@ -29,7 +29,7 @@ export class HistoryKeeper {
     this.#parts = parts;
   }
 
-  /** To be called about once a second. A busy node prepares no searches, because that would take processor time from messages. */
+  /** Call this about once a second. A busy node prepares no searches, because that would take CPU time from messages. */
   look(nowMs: number, load: 'idle' | 'busy'): void {
     const { file, messages, sweepEveryMs, isSnapshotOpen } = this.#parts;
     this.#load = load;

@@ -18,7 +18,7 @@ import { ListenError } from '../transport/listen-error.ts';
 import { SECURED } from '../keys/cluster-keys.ts';
 import { addressesOf } from '../transport/peers/outgoing-connection.ts';
 
-/** Finds out where to listen for each host, and says once what is unexpected there. */
+/** Returns a cached lookup of the addresses to listen on for a host. It logs each host's notice once. */
 export function listenHostsFor(
   others: readonly string[],
   logger: Logger,
@@ -36,7 +36,7 @@ export function listenHostsFor(
   };
 }
 
-/** @returns the address with the port that it really is. */
+/** @returns the address with the actual port. */
 export async function listenForClients(
   pipe: PipeServer,
   address: Address,
@@ -65,8 +65,10 @@ interface TlsListenersParts {
 const TLS_FILES = ['tls.certFile', 'tls.keyFile'];
 
 /**
- * Opens the ports at which people connect with TLS, if the configuration gives this node any. @returns what is to be closed again.
- * @throws {ConfigError} that names the certificate's file, {ListenError}.
+ * Opens the TLS ports for clients, if this node has any.
+ * @returns the resources to close.
+ * @throws {ConfigError} if the certificate is unusable.
+ * @throws {ListenError} if a port cannot be opened.
  */
 export async function openTlsListeners(
   parts: TlsListenersParts,
@@ -137,20 +139,20 @@ const MEET_WITHIN_MS = 10_000;
 const MAX_MEETING = 512;
 
 interface TlsListenerOptions {
-  /** Port 0 takes any free one. */
+  /** Port 0 picks a free port. */
   readonly address: Address;
   readonly listenHosts: readonly string[];
   /** Called for each connection, as the certificate may have been renewed. */
   readonly context: () => SecureContext;
-  /** A connection is ready. `socket`: the decrypted stream; `tcp`: the connection below it. */
+  /** Called after the handshake with the decrypted stream and the underlying TCP socket. */
   readonly entered: (socket: TLSSocket, tcp: Socket) => void;
 }
 
 /** A port for connections with TLS. It only does the handshake, and passes the connections to `entered`. */
 interface TlsListener {
-  /** With the port that it really got. */
+  /** The bound address, with the actual port. */
   readonly address: Address;
-  /** Takes no more connections. */
+  /** Stops accepting connections. */
   close(): Promise<void>;
 }
 
@@ -206,7 +208,7 @@ function listen(server: Server, host: string, port: number): Promise<number> {
   });
 }
 
-/** How long a start waits for a name server. */
+/** The timeout for DNS lookups at startup. */
 const TIMEOUT_MS = 3_000;
 
 interface ListenHosts {
@@ -217,8 +219,8 @@ interface ListenHosts {
 }
 
 /**
- * Where to listen so that others can connect by this host name: on every address of this machine that the name resolves to. Debian's installer makes a
- * machine's own name a loopback address; then on all addresses, if other nodes are on other machines.
+ * Returns the addresses to listen on so that others can connect by this host name. Usually those are all local addresses that it resolves to.
+ * Debian's installer maps a machine's own name to loopback. In that case it returns the wildcard address, if other nodes are on other machines.
  * @param others the hosts of the other nodes.
  */
 export async function hostsToListenOn(host: string, others: readonly string[]): Promise<ListenHosts> {

@@ -11,7 +11,7 @@ const SETTLE_MS = 10 * MINUTE_MS;
 interface LogPurgeParts {
   readonly store: Pick<DiskLogStore, 'endSegment'>;
   readonly node: Pick<ClusterNode<unknown>, 'administer'>;
-  /** At least 0 and below 1. It keeps nodes that start together from writing their snapshots together. */
+  /** A random number in [0, 1), so that nodes that start together don't write their snapshots at the same time. */
   readonly jitter: number;
 }
 
@@ -29,12 +29,12 @@ export class LogPurge {
     this.#parts = parts;
   }
 
-  /** To be called about once a second. */
+  /** Call this about once a second. */
   look(nowMs: number): void {
     const { store, node, jitter } = this.#parts;
     this.#dueAtMs ??= nowMs + HOUR_MS * (1 + jitter);
     if (nowMs < this.#dueAtMs) return;
-    // A step that fails or never answers is repeated.
+    // A step that fails or never calls back is retried.
     this.#dueAtMs = nowMs + HOUR_MS;
     if (this.#endedAt === null) {
       store.endSegment?.((index) => {

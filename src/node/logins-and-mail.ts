@@ -11,26 +11,26 @@ import type { ResetPeers } from '../transport/logins/pending-resets.ts';
 import type { OutsideCommand, TaskDone } from '../transport/pipe/submissions.ts';
 
 interface LoginsAndMailParts {
-  /** Its name. */
+  /** This node's ID. */
   readonly node: string;
   readonly views: ChatViews;
   readonly logger: Logger;
-  /** Milliseconds since 1970, on which the nodes agree. */
+  /** Cluster time, in milliseconds since 1970. */
   readonly wallTimeMs: () => number;
-  /** Where browsers reach this node; null: nobody knows yet. */
+  /** This node's URL for browsers; null while it is unknown. */
   readonly site: () => string | null;
   readonly submit: (body: OutsideCommand, done: TaskDone) => void;
   readonly peers?: ResetPeers;
 }
 
 const REST_EVERY_MS = 3_600_000;
-/** After a command that has logged out as many as one may. */
+/** The delay before the next batch, because one command logs out a limited number of users. */
 const MORE_AFTER_MS = 5_000;
 /** The shortest time between two warnings of a kind. Each kind has its own, so that retries never hide a lost email. */
 const WARN_AGAIN_MS = { waits: 600_000, lost: 600_000, 'sign-in': 1_000 } as const;
 type Warning = keyof typeof WARN_AGAIN_MS;
 
-/** What this node has to do with logins at a company, and with mail. */
+/** Sets up single sign-on and email for a node, and runs their periodic work. */
 export class LoginsAndMail {
   readonly logins: CompanyLogins;
   readonly accountMail: AccountMail;
@@ -76,7 +76,7 @@ export class LoginsAndMail {
     });
   }
 
-  /** To be called now and then. */
+  /** Call this periodically. */
   look(role: 'leader' | 'other'): void {
     const people = this.#parts.views.people();
     if (role === 'other' || people === null || people.mailServer === null) this.#missed.rest();
@@ -91,7 +91,7 @@ export class LoginsAndMail {
     });
   }
 
-  /** Tickets need the key of the nodes, which they make when the first client comes: a browser may come to `/login` before. */
+  /** Creates the shared key that tickets need. Nodes usually create it for the first client, but a browser may request `/login` earlier. */
   #makeKey(nowMs: number): void {
     if (this.#parts.views.files()?.uploadKey !== null || nowMs < this.#keyAgainMs) return;
     this.#keyAgainMs = nowMs + MORE_AFTER_MS;
@@ -99,7 +99,7 @@ export class LoginsAndMail {
     this.#parts.submit({ kind: 'sign-uploads', key }, () => undefined);
   }
 
-  /** Carries out what a link in a mail is about. */
+  /** Submits the command of a confirmed email link. */
   tell(body: OutsideCommand, done: TaskDone): void {
     if (body.kind !== 'set-mail') {
       this.#parts.submit(body, done);
@@ -108,13 +108,13 @@ export class LoginsAndMail {
     const { mail: before = '', name = '' } = this.#parts.views.people()?.at(body.account) ?? {};
     const isOther = before !== '' && before.toLowerCase() !== body.mail.toLowerCase();
     this.#parts.submit(body, (outcome, result) => {
-      // A thief may have given the other address, to get a new password there.
+      // Notify the old address, because an attacker may have set the new one to reset the password.
       if (isOther && result?.kind === 'ordered') this.accountMail.send(movedLetter(before, name));
       done(outcome, result);
     });
   }
 
-  /** What a link in a mail is about; null: it is none, or too old. */
+  /** Returns the confirmation page and the command for an email link; null if the link is invalid or expired. */
   linked(what: 'confirm' | 'end', ticket: string, words: MailWords) {
     if (what === 'end') {
       const account = this.accountMail.ended(ticket);
@@ -139,7 +139,7 @@ export class LoginsAndMail {
     };
   }
 
-  /** What is wrong with the provider, the way back from it, and the mail server, a sentence each. @param mailTo gets a letter; empty: nobody does. */
+  /** Tests the provider, the redirect URI and the mail server, and returns one sentence per problem. @param mailTo receives a test email, unless empty. */
   async check(mailTo: string): Promise<readonly string[]> {
     const people = this.#parts.views.people();
     const { provider = null, mailServer = null } = people ?? {};
@@ -184,7 +184,7 @@ const whyNot = (attempt: Promise<void>, says: (why: string) => string): Promise<
     (error: Error) => says(`${error.message}${ofAuthority(error.message)}`),
   );
 
-/** A company may be its own authority, and Node.js knows only those that everybody trusts. */
+/** Returns a hint for certificate errors. A company may run its own certificate authority, and Node.js trusts only public ones. */
 const ofAuthority = (why: string): string =>
   /self-signed certificate|first certificate|issuer certificate/.test(why)
     ? ". If your company's own certificate authority issued it, set NODE_EXTRA_CA_CERTS for the node"
@@ -196,7 +196,7 @@ const movedLetter = (to: string, name: string): Letter => ({
   text: `Email for ${linkless(name)} now goes to a different address. If you did not make this change, change your password in the chat and enter your address again.`,
 });
 
-/** Nodes may share an address, and mail programs show letters of one subject as one. */
+/** The subject names the node, because nodes may share a URL, and mail programs group emails with the same subject. */
 const testLetter = (to: string, node: string, site: string): Letter => ({
   to,
   subject: `Test email from ${node}`,

@@ -11,8 +11,8 @@ import type { StreamMember } from '../transport/http/stream-message.ts';
 import { inWords } from './in-words.ts';
 
 /**
- * Where the others and the clients reach a node, as its cluster's log is to have it. A listener on all interfaces is reached under the host under
- * which the other nodes reach this one; one on any free port has no address yet, so it is empty.
+ * A node's addresses as the cluster's log records them. A wildcard host is replaced by the host of the peer address. An address with port 0 is not
+ * known yet, so it is empty.
  */
 export function memberAddresses({ id, peer, client, http }: NodeConfig): MemberAddresses {
   return {
@@ -28,7 +28,7 @@ function reached({ host, port }: Address, ownHost: string): string {
   return formatAddress({ host: isWildcardHost(host) ? ownHost : host, port });
 }
 
-/** The same for clients, with the TLS port that the configuration gives each node: the log knows of none. */
+/** The nodes' addresses for clients. The TLS ports come from the configuration, because the log does not store them. */
 export function reachableNodes(
   members: readonly MemberAddresses[],
   configured: readonly NodeConfig[],
@@ -44,23 +44,23 @@ export interface ClusterLogParts {
   readonly config: ClusterConfig;
   readonly self: NodeId;
   readonly logger: Logger;
-  /** Who belongs to the cluster, by the log; empty while it says nothing. */
+  /** The members according to the log; empty while it has none. */
   readonly members: () => readonly MemberAddresses[];
-  /** As far as this node knows or was told, it is no member any more. */
+  /** Whether this node has been removed, according to its log or its peers. */
   readonly isRemoved: () => boolean;
-  /** The addresses that the connected nodes give themselves. */
+  /** The addresses that connected peers report for themselves. */
   readonly places: () => readonly MemberAddresses[];
   /** The limits of the chat that are in force. */
   readonly limits: () => ChatLimits;
-  /** Whether operators can change most of them: then the file is for new clusters, and says nothing wrong. */
+  /** Whether operators can change most limits. If so, the file's values only apply to new clusters, and a difference is not an error. */
   readonly canLimit?: () => boolean;
-  /** Whether the log is known to be up to date: one that is behind names members of long ago. */
+  /** Whether the log is known to be up to date. A log that is behind may list old members. */
   readonly isCurrent: () => boolean;
-  /** Tells the clients where the nodes are. */
+  /** Sends the nodes' addresses to the clients. */
   readonly tellClients: (members: readonly MemberAddresses[]) => void;
 }
 
-/** What the wiring makes of the news from the log: who belongs to the cluster, whether the configuration agrees, and when there was a snapshot. */
+/** Follows the membership in the Raft log, warns if the configuration disagrees with it, and records the time of the last snapshot. */
 export class ClusterLog {
   readonly #parts: ClusterLogParts;
   #disagreement: string | null = null;
@@ -73,12 +73,12 @@ export class ClusterLog {
     this.#parts = parts;
   }
 
-  /** What the configuration says otherwise than the log, once that is known to be up to date; else null. */
+  /** How the configuration differs from the log; null if they agree, or the log is not known to be up to date. */
   get disagreement(): string | null {
     return this.#disagreement;
   }
 
-  /** What the configuration says of limits and the cluster does not take, once the log is known to be up to date; else null. */
+  /** Describes configured limits that the cluster ignores; null if there are none, or the log is not known to be up to date. */
   get limitsNotTaken(): string | null {
     const { config, limits, canLimit } = this.#parts;
     return this.#wasCurrent ? limitsNotTaken(config, limits(), canLimit?.() === true) : null;
@@ -95,7 +95,7 @@ export class ClusterLog {
       this.#snapshotAt = new Date().toISOString();
   }
 
-  /** To be called at the start, whenever another membership or configuration is in force or a node was reached, and when the log may have become current. */
+  /** Call this at startup, after a membership or configuration change, when a peer connects, and when the log may have caught up. */
   look(): void {
     const { config, self, logger, members, places, isCurrent, tellClients } = this.#parts;
     const now = members();
@@ -110,7 +110,7 @@ export class ClusterLog {
     if (now.length > 0) tellClients(now);
   }
 
-  /** Never more than advice: a living cluster comes through an even number whenever it changes. */
+  /** Warns about an even number of nodes. It is only advice, because a running cluster has an even number during membership changes. */
   #adviseAgainstEven(): void {
     const { config, logger } = this.#parts;
     const count = config.nodes.length;
@@ -120,7 +120,7 @@ export class ClusterLog {
       );
   }
 
-  /** Others may tell it what its own log never will. */
+  /** Warns once if this node was removed. Peers may report a removal that never reaches this node's log. */
   sayIfRemoved(): void {
     const { self, logger, isRemoved } = this.#parts;
     const before = this.#belongs;
@@ -132,9 +132,11 @@ export class ClusterLog {
 const ENDPOINTS = ['peer', 'client', 'http'] as const;
 
 /**
- * What has to be corrected in a configuration, as a sentence; null if nothing, or while the log names no members. The log says who belongs to the
- * cluster, and each node where it is (`places`): a node that is not connected may be where the file says. A node that does not belong to the cluster has
- * a greater trouble than its file, and what a node kept when it joined is out of date by nature. Pure.
+ * Describes the corrections that a configuration file needs; null if there are none.
+ * The log defines the members, and connected nodes report their own addresses (`places`). The file's address for a disconnected node is not
+ * questioned.
+ * It also returns null if the log does not list this node, which is the bigger problem, and for `joined.json`, which is expected to be out of date.
+ * Pure.
  */
 export function disagreementWith(
   config: Pick<ClusterConfig, 'file' | 'nodes' | 'origin'>,
@@ -158,7 +160,7 @@ export function disagreementWith(
   return `${config.file} is out of date: ${corrections.join('; ')}. Not urgent: the node works without this change.${orMove}`;
 }
 
-/** What to do with a node that was removed, as a sentence. */
+/** The advice for a node that was removed. */
 export function removalSentence(node: string): string {
   return `${node} is no longer in the cluster. Stop it, then delete its data folder when you no longer need it`;
 }
@@ -176,7 +178,7 @@ function moves(node: MemberAddresses, places: readonly MemberAddresses[]): reado
   ).map((endpoint) => `${node.id}.${endpoint} is ${place[endpoint]}, not ${node[endpoint]}`);
 }
 
-/** Who belongs to the cluster, by the log; by the configuration while the log says nothing, and where it knows no address. Pure. */
+/** The members according to the log. The configuration is the fallback while the log has none, and for missing addresses. Pure. */
 export function streamMembers(
   members: readonly ClusterMember[],
   config: Pick<ClusterConfig, 'nodes'>,
@@ -190,7 +192,7 @@ export function streamMembers(
   }));
 }
 
-/** Where a member's HTTP is, by the log, or by the configuration if the log has no address. */
+/** A member's HTTP address from the log, or from the configuration if the log does not list it. */
 export function httpOf(
   id: string,
   members: readonly MemberAddresses[],
@@ -202,7 +204,7 @@ export function httpOf(
   return known === '' ? null : known;
 }
 
-/** The configuration's nodes, as long as the log names none. */
+/** The members in the log, or the configured nodes while the log has none. */
 export const knownMembers = (
   members: readonly MemberAddresses[],
   { nodes }: ClusterConfig,

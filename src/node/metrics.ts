@@ -7,12 +7,12 @@ import { processFacts, type DiskWatch, type ProcessFacts } from './process-and-d
 import { quorumOf } from '../config/cluster-config.ts';
 import type { MetricsSource } from '../transport/http/http-server.ts';
 
-/** Writes these metrics as they are now, in Prometheus' text format. */
+/** Renders the current values of these metrics in Prometheus' text format. */
 export async function expose(
   definitions: readonly Definition[],
   facts: Facts,
 ): Promise<{ readonly type: string; readonly text: string }> {
-  // Made anew each time. So all values are of one moment, and nothing is kept between scrapes.
+  // A new registry for each scrape, so all values are from one moment and nothing is kept in between.
   const registry = new Registry();
   for (const definition of definitions) {
     const { name, help } = definition;
@@ -59,7 +59,7 @@ function setLabelled(
   for (const [value, count] of read(facts)) metric.inc({ [label]: value }, count);
 }
 
-/** A histogram that was counted elsewhere: the library's own can only count by itself. */
+/** Wraps existing bucket counts as a histogram, because the library's histogram only accepts single observations. */
 function counted(name: string, help: string, { bounds, counts, sum }: BucketCounts): Metric {
   let below = 0;
   const buckets = [...bounds, '+Inf'].map((le, place) => {
@@ -75,7 +75,7 @@ function counted(name: string, help: string, { bounds, counts, sum }: BucketCoun
   return metric as unknown as Metric;
 }
 
-/** All that the metrics are read from, gathered once for each scrape. */
+/** The inputs of all metrics, gathered once per scrape. */
 export interface Facts {
   readonly status: NodeStatus;
   readonly raft: RaftCounts;
@@ -94,7 +94,7 @@ interface Named {
   readonly help: string;
 }
 
-/** One metric, and how it is read. One that gives null is unknown at the moment and left out of the answer. */
+/** One metric, and how to read it. If `read` returns null, the value is unknown and the metric is omitted. */
 export type Definition =
   | (Named & { readonly kind: 'gauge' | 'counter'; readonly read: (facts: Facts) => number | null })
   | (Named & {
@@ -120,7 +120,7 @@ export const counter = (name: string, help: string, read: (facts: Facts) => numb
 
 const votersIn = ({ members }: NodeStatus): number => members.filter(({ role }) => role === 'voter').length;
 
-/** Whether the node counts in the majority that a new command needs: the same reckoning as that of `conclave status`. */
+/** Whether the node counts toward the majority for a new command. `conclave status` uses the same rule. */
 function isInQuorum({ node, members, standing, leader, diskFull, folderGone }: NodeStatus): boolean {
   const isVoter = members.some(({ id, role }) => id === node && role === 'voter');
   return isVoter && standing === 'voting' && leader !== null && !diskFull && !folderGone;
@@ -367,7 +367,7 @@ const NODE: readonly Definition[] = [
   ),
 ];
 
-/** Under the names that Prometheus' client libraries share. */
+/** Process metrics, under the standard names of Prometheus' client libraries. */
 const PROCESS: readonly Definition[] = [
   counter('process_cpu_seconds_total', 'Processor time.', ({ process }) => process.cpuSeconds),
   gauge(
@@ -419,7 +419,7 @@ interface NodeMetricsParts {
   readonly disk: Pick<DiskWatch, 'room' | 'folderBytes'>;
 }
 
-/** What a node says at `/metrics`. Between scrapes it only counts requests. */
+/** Serves a node's `/metrics`. Between scrapes it only counts requests. */
 export class NodeMetrics implements MetricsSource {
   readonly #parts: NodeMetricsParts;
   readonly #http = new Map<string, number>();

@@ -25,7 +25,7 @@ interface NodeFilesParts {
   readonly ways: () => readonly Way[];
 }
 
-/** What is there only once the node is put together. */
+/** The dependencies that exist only after the node has been assembled. */
 interface NodeFilesContext {
   readonly views: ChatViews;
   readonly snapshot: () => NodeSnapshot;
@@ -34,7 +34,7 @@ interface NodeFilesContext {
   readonly site: () => string | null;
 }
 
-/** In the data folder of a node. No earlier release looks into folders there. */
+/** The folder for attached files, inside a node's data folder. Earlier releases ignore subfolders there. */
 export const filesFolder = (nodeFolder: string): string => join(nodeFolder, 'files');
 
 /** Starts one of the `THREADS` of `bin/program.js`, by its path in `src` without the extension. */
@@ -45,14 +45,14 @@ export function startThread(entry: string): Worker {
     : new Worker(programFile(`dist/${entry}.js`), { resourceLimits });
 }
 
-/** The thread in which files are looked at. */
+/** Starts the thread that inspects uploaded files. */
 export const beginLooking = (): Worker => startThread('file-store/file-look');
 
 const WARN_AGAIN_MS = 600_000;
-/** When nothing else wakes this node. */
+/** The polling interval while the node is otherwise idle. */
 const POLL_EVERY_MS = 2_000;
 
-/** The files that people send, on this node. */
+/** Stores attached files on this node, and exchanges them with its peers. */
 export class NodeFiles implements FileService {
   readonly store: FileStore;
   readonly peerServer: PeerFilesServer;
@@ -90,7 +90,7 @@ export class NodeFiles implements FileService {
     await this.store.begin();
   }
 
-  /** To be called whenever the node is awake. */
+  /** Call this whenever the node is active. */
   look(): void {
     this.store.look();
   }
@@ -125,7 +125,7 @@ export class NodeFiles implements FileService {
     });
   }
 
-  /** An import gives its files IDs of its own, so that none is sent twice. Null: this node takes no files yet. */
+  /** Returns an upload ticket for an import, which chooses its own IDs so that no file is uploaded twice. Null if this node accepts no files yet. */
   importTicket(id: string, account: number): string | null {
     const key = this.#context?.views.files()?.uploadKey ?? null;
     const untilMs = Date.now() + SENT_WITHIN_MS;
@@ -146,7 +146,7 @@ export class NodeFiles implements FileService {
     await this.store.close();
   }
 
-  /** The same sentence once in a while. */
+  /** Logs a warning, at most once per `WARN_AGAIN_MS` for each text. */
   #warn(sentence: string): void {
     const nowMs = performance.now();
     if (nowMs - (this.#warned.get(sentence) ?? -WARN_AGAIN_MS) < WARN_AGAIN_MS) return;

@@ -14,12 +14,12 @@ import type { Alarms } from './operator-log.ts';
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 const LARGE_MESSAGES = 100_000;
-/** A node that stores more messages than this between two looks is busy. Preparing searches takes a whole core, which slows even a single sender. */
+/** A node that stores more messages than this between two polls is busy. Preparing searches takes a whole core, which slows even a single sender. */
 const BUSY_MESSAGES = 50;
 const THREAD_IDLE_MS = 10_000;
 const LOG_RESERVE_BYTES = 128 * 2 ** 20;
 
-/** Opens a history file on the disk of this folder. It has a name only for a moment. */
+/** Opens a history file in this folder. The file is unlinked immediately. */
 export const openHistoryFile = (folder: string, onFailure: (error: HistoryReadError) => void): HistoryFile =>
   new HistoryFile(
     new UnnamedFile(join(folder, `history-${process.pid}.tmp`), (toBytes) =>
@@ -85,7 +85,7 @@ export class NodeHistory {
     return value && { ...value, fileBytes, unwrittenBytes, unpreparedBytes, reads, blockingReads };
   }
 
-  /** To be called about once a second. */
+  /** Call this about once a second. */
   look(nowMs: number): void {
     const { machine, alarms, folderPath } = this.#parts;
     const last = machine().conversations()?.last ?? 0;

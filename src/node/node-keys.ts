@@ -21,7 +21,7 @@ import { AT_THIS_MACHINE, isLoopback } from '../transport/http/admin-guard.ts';
 import type { KeysStatus } from '../transport/http/node-status.ts';
 import type { Alarms } from './operator-log.ts';
 
-/** The secret of the cluster as this node has it now. The file is read again when it changes, and what is wrong with it then changes nothing. */
+/** The cluster's secret and the keys derived from it. The file is reloaded when it changes, and an invalid file leaves the previous keys in use. */
 class NodeKeys {
   readonly #file: string;
   readonly #watched: WatchedFiles;
@@ -29,7 +29,7 @@ class NodeKeys {
   #ways: readonly Way[];
   #status: KeysStatus;
   #operators: ClusterKeys['operators'];
-  /** Called when the ways in which nodes connect have changed. */
+  /** Called when the credentials for peer connections have changed. */
   onWays: () => void = () => undefined;
 
   /** @throws {ConfigError} if the file cannot be used. */
@@ -61,7 +61,7 @@ class NodeKeys {
     });
   }
 
-  /** How nodes connect now. */
+  /** The current credentials for peer connections. */
   get ways(): readonly Way[] {
     return this.#ways;
   }
@@ -96,7 +96,7 @@ class NodeKeys {
 }
 
 /**
- * The keys of a node; null if its configuration names none. Then there is an alarm, if others than the people at this machine can reach the cluster.
+ * Loads a node's keys. Without a configured secret it returns null, and raises a warning if other machines can reach the cluster.
  * @throws {ConfigError}
  */
 export function openNodeKeys(config: ClusterConfig, logger: Logger, alarms: Alarms): NodeKeys | null {
@@ -106,7 +106,7 @@ export function openNodeKeys(config: ClusterConfig, logger: Logger, alarms: Alar
   return null;
 }
 
-/** Of a cluster without a secret. To be called again when the configuration has changed. */
+/** Updates the warning for a cluster without a secret. Call it again after a configuration change. */
 export function warnIfOpen({ nodes }: Pick<ClusterConfig, 'nodes'>, alarms: Alarms): void {
   alarms.withoutSecret(nodes.some(isOpenToOthers));
 }
@@ -129,7 +129,7 @@ export function keysStatusOf(keys: ClusterKeys): KeysStatus {
   return { file, secrets: secrets.length, plainPeers };
 }
 
-/** The folder may be removed while the node runs. */
+/** How often the key file is checked, because its folder may be deleted while the node runs. */
 const POLL_EVERY_MS = 5_000;
 
 /** The secret that a node keeps in its data folder while its cluster has none. */
@@ -161,11 +161,11 @@ export class FolderKey {
     if (existsSync(this.#file)) return;
     try {
       const folder = dirname(this.#file);
-      // Not with the folders above it: if the data folder is gone, it is not for this to make another.
+      // Not recursive, so that a deleted data folder is not recreated.
       if (!existsSync(folder)) mkdirSync(folder, { mode: 0o700 });
       replaceFile(this.#file, `${this.#secret}\n`);
     } catch {
-      // A disk that takes nothing has an alarm of its own. Until there is room, operators cannot use this key.
+      // A failing disk has its own warning. Operators cannot use this key until it is written.
     }
   }
 }

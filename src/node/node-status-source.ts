@@ -19,7 +19,7 @@ export interface StatusParts {
   readonly views: ChatViews;
   readonly connections: () => number;
   readonly ircConnections: () => number;
-  /** What its parts have raised. */
+  /** The warnings raised by the node's components. */
   readonly alarms: Pick<Alarms, 'list'>;
   readonly clock: Pick<CommonClock, 'nowMs' | 'errors' | 'known'>;
   readonly clusterLog: Pick<ClusterLog, 'disagreement' | 'limitsNotTaken' | 'snapshotAt'>;
@@ -27,15 +27,15 @@ export interface StatusParts {
   readonly folder: Pick<RaftFolder, 'aside' | 'isGone'>;
   readonly watch: Pick<EventLoopWatch, 'longestPauseMs'>;
   readonly keys: () => KeysStatus | null;
-  /** What was changed in the configuration file and has no effect yet, or none at all. */
+  /** Changes in the configuration file that have no effect yet, or never will. */
   readonly settings?: {
     readonly waiting: readonly WaitingSetting[];
-    /** What to type instead, as a sentence. */
+    /** A sentence with the command to run instead. */
     readonly toType: string | null;
   };
   readonly tickMs: number;
   readonly electionTimeoutMs: number;
-  /** What is of interest to `conclave doctor` alone. */
+  /** The fields that only `conclave doctor` uses. */
   readonly health?: () => HealthStatus;
 }
 
@@ -60,7 +60,7 @@ const NO_FOLDER = { ready: false, why: 'its data folder is gone: see the alarms 
 
 const startedAt = new Date(performance.timeOrigin).toISOString();
 
-/** What a node says of itself over HTTP, gathered from its parts at the moment of asking. */
+/** Builds a node's `/status` and readiness from its components, on each request. */
 export function statusSource(parts: StatusParts): StatusSource {
   return {
     status: () => statusOf(parts),
@@ -178,7 +178,7 @@ function fullDisks({ node, shortOfRoom, members }: NodeSnapshot): readonly strin
   ];
 }
 
-/** The cluster says `full` when it is full; an operator hears of it before. */
+/** Warns before the chat reaches its memory limit and starts to reject messages. */
 function littleRoom(views: ChatViews, { versions }: NodeSnapshot): readonly string[] {
   const { usedBytes, limitBytes } = views.room();
   // Before the cluster is founded there is no limit yet.
@@ -199,7 +199,10 @@ function undecided(views: ChatViews): readonly string[] {
   return text === null ? [] : [`this chat ${text}`];
 }
 
-/** While a process attends to nothing, it hears no heartbeat and sends none: after two election timeouts all others have given it up (§5.2). */
+/**
+ * Warns about long event loop pauses. A blocked process neither sends nor receives heartbeats, and after two election timeouts all peers have timed
+ * out (§5.2).
+ */
 function pauses({ watch, electionTimeoutMs }: StatusParts): readonly string[] {
   const pauseMs = watch.longestPauseMs;
   if (pauseMs < 2 * electionTimeoutMs) return [];
@@ -208,7 +211,7 @@ function pauses({ watch, electionTimeoutMs }: StatusParts): readonly string[] {
   ];
 }
 
-/** A node never deletes data that it doubts. The operator should know that it is there. */
+/** Reports the files set aside during a repair, because a node never deletes suspect data itself. */
 function leftovers({ files, bytes }: AsideFiles): readonly string[] {
   if (files === 0) return [];
   const those = files === 1 ? '1 file that was' : `${files} files that were`;

@@ -28,7 +28,7 @@ const NO_SECRET =
 
 const MAX_PROXIES = 4;
 
-/** What an operator should look at, for the log when it begins and ends and for the status in between. */
+/** The active warnings for the operator. Each is logged when it begins and ends, and listed in the status in between. */
 export class Alarms {
   readonly #logger: Logger;
   readonly #standing = new Map<string, string>();
@@ -49,13 +49,13 @@ export class Alarms {
     else this.#clear(key, message);
   }
 
-  /** Why the history file cannot be written; null if it can. */
+  /** Sets the reason why the history file cannot be written. Null clears it. */
   history(problem: string | null): void {
     if (problem === null) this.#clear('history', 'the history file can be written again');
     else this.#raise('history', problem);
   }
 
-  /** To be called now and then, with whether clients have this problem. */
+  /** Updates the warnings about clients. Call it periodically. */
   clients(has: (problem: Problem) => boolean): void {
     for (const problem of ['crowded', 'slow-readers', 'wrong-password'] as const) {
       if (has(problem)) this.#raise(problem, CLIENTS[problem]);
@@ -63,49 +63,49 @@ export class Alarms {
     }
   }
 
-  /** A peer will have nothing to do with this node. */
+  /** A peer refuses this node's connections. */
   refusedBy(peer: NodeId, why: string): void {
     this.#raise(`refused by ${peer}`, `${peer} refuses this node: ${why}`);
   }
 
-  /** It has taken this node in. */
+  /** A peer has accepted this node's connection. */
   admittedBy(peer: NodeId): void {
     this.#clear(`refused by ${peer}`, `${peer} accepts this node again`);
   }
 
-  /** What is wrong with a file that the node reads again when it changes, or null if nothing is. */
+  /** Sets the problem with a file that the node reloads on change. Null clears it. */
   file(file: string, problem: string | null): void {
     if (problem === null) this.#clear(file, `${file} is valid again`);
     else this.#raise(file, problem);
   }
 
-  /** Why the node could not restart with its file, or null if it could. */
+  /** Sets the reason why the node could not restart with its current file. Null clears it. */
   restart(problem: string | null): void {
     if (problem === null) this.#clear('restart', 'this node can be restarted again');
     else this.#raise('restart', problem);
   }
 
-  /** Other proxies are trusted than before. Those that still give cause for it are told of again. */
+  /** Clears the proxy warnings after the trusted proxies changed. Those that still apply will be raised again. */
   proxiesChanged(): void {
     for (const proxy of this.#proxies)
       this.#clear(`http-proxy ${proxy}`, `the proxy settings changed; checking ${proxy} again`);
     this.#proxies.clear();
   }
 
-  /** The cluster has no secret. `isOpen`: the configuration says that it can be reached from other machines. */
+  /** Updates the warning for a cluster without a secret. `isOpen` means that its configured addresses are reachable from other machines. */
   withoutSecret(isOpen: boolean): void {
     if (isOpen) this.#raise('no-secret', NO_SECRET);
     else if (!this.#isProxied)
       this.#clear('no-secret', 'the cluster is no longer reachable from other machines');
   }
 
-  /** People come through a proxy, though the cluster has no secret. Lasts until the node starts with one. */
+  /** Warns that requests come through a proxy although the cluster has no secret. The warning lasts until the node restarts. */
   proxiedWithoutSecret(): void {
     this.#isProxied = true;
     this.#raise('no-secret', NO_SECRET);
   }
 
-  /** All who come through this HTTP proxy count as one address. `why`: the end of a sentence that begins with the proxy. */
+  /** Warns that all clients of an HTTP proxy count as one address. `why` completes a sentence whose subject is the proxy. */
   httpProxy(proxy: string, why: string): void {
     // Any client can pretend to be a proxy.
     if (this.#proxies.size >= MAX_PROXIES) return;
@@ -127,14 +127,14 @@ export class Alarms {
   }
 }
 
-/** More refused names than any cluster has nodes are strangers': they could fill the disk with warnings. */
+/** More than any cluster has nodes. Further refused names are not real peers, and warnings about them could fill the disk. */
 const MAX_REFUSED = 16;
 
-/** Writes what becomes of the connections to the other nodes as log lines, and raises an alarm while one refuses this node. */
+/** Logs the events of peer connections, and raises a warning while a peer refuses this node. */
 export class PeerLog {
   readonly #logger: Logger;
   readonly #alarms: Alarms;
-  /** Whom this node last refused, and why: they come again and again, and are told of once. */
+  /** The last reason for refusing each peer. Peers retry, so each reason is warned about only once. */
   readonly #refused = new Map<NodeId, string>();
   readonly unreached: UnreachedPeers;
 
@@ -201,26 +201,26 @@ export class PeerLog {
 /** How long a peer may be unreachable before it is logged. A restart takes less. */
 const TOLD_AFTER_MS = 5_000;
 
-/** A node that could not be reached, until the log mentions it. */
+/** The failed attempts to reach one node. */
 interface Tried {
-  /** What came of connecting to each address. */
+  /** The last error for each address. */
   readonly places: Map<string, string>;
   isTold: boolean;
   readonly timer: NodeJS.Timeout;
 }
 
-/** The nodes that this one tries to connect to and does not reach: where it looks for them, and what it meets there. */
+/** Tracks the peers that this node cannot reach, with the addresses tried and their errors. */
 export class UnreachedPeers {
   readonly #logger: Logger;
   readonly #tried = new Map<NodeId, Tried>();
-  /** Those that have connected to this node since they were last found to be gone. */
+  /** Peers that have connected to this node since they last went down. */
   readonly #cameIn = new Set<NodeId>();
 
   constructor(logger: Logger) {
     this.#logger = logger;
   }
 
-  /** Those that were tried for some seconds. */
+  /** The peers that have been unreachable for several seconds. */
   get list(): readonly { readonly node: NodeId; readonly why: string }[] {
     return [...this.#tried].flatMap(([node, { isTold, places }]) =>
       isTold ? [{ node, why: this.#words(node, places) }] : [],
@@ -241,7 +241,7 @@ export class UnreachedPeers {
     this.#cameIn.add(peer);
   }
 
-  /** Its process has ended: that was said, and it is looked for where it was. */
+  /** Records that a peer's process has ended, so its earlier incoming connection no longer suggests a wrong address. */
   gone(peer: NodeId): void {
     this.#cameIn.delete(peer);
   }
@@ -270,7 +270,7 @@ export class UnreachedPeers {
   }
 }
 
-/** What these tell of is in the log of the cluster, which a node reads again when it starts. */
+/** Events that come from the Raft log, and so recur when a node replays it at startup. */
 const IN_THE_LOG: ReadonlySet<RaftEvent['kind']> = new Set([
   'version-raised',
   'member-added',
@@ -278,10 +278,10 @@ const IN_THE_LOG: ReadonlySet<RaftEvent['kind']> = new Set([
   'member-removed',
 ]);
 
-/** So many looks without a leader are more than an election. */
+/** The number of polls without a leader that triggers a warning. It is longer than an election. */
 const LOOKS = 5;
 
-/** Writes into the log what a node's Raft does, and leaves out what was news before the node started. */
+/** Logs a node's Raft events, except those replayed from before it started. */
 export class RaftLogLines {
   readonly #self: NodeId;
   readonly #logger: Logger;
@@ -294,15 +294,15 @@ export class RaftLogLines {
   }
 
   tell(event: RaftEvent): void {
-    // The log gives a process its incarnation: what comes after that is new.
+    // Entries after this process's incarnation are new.
     if (event.kind === 'incarnation-began') this.#log = 'read';
     if (this.#log === 'being-read' && IN_THE_LOG.has(event.kind)) return;
-    // Its own full disk has raised an alarm.
+    // This node's own full disk already has a warning.
     if (event.kind === 'disk-room' && event.node === this.#self) return;
     logRaftEvent(this.#logger, event);
   }
 
-  /** To be called about once a second, while the node takes part in a cluster. */
+  /** Call this about once a second while the node takes part in a cluster. */
   look(leader: string | null): void {
     this.#looksWithoutLeader = leader === null ? this.#looksWithoutLeader + 1 : 0;
     if (this.#looksWithoutLeader === LOOKS)
@@ -312,7 +312,7 @@ export class RaftLogLines {
   }
 }
 
-/** Says what was wrong with the folder: a torn tail, as a crash leaves it, or something that its log cannot vouch for. */
+/** Logs what recovery found in the data folder, such as a torn tail from a crash or a sign of lost data. */
 export function logRecovered(
   logger: Logger,
   { recovered: { tornTail }, doubt }: { readonly recovered: RecoveredLog; readonly doubt: Doubt | null },
@@ -330,12 +330,12 @@ export function logRecovered(
   }
 }
 
-/** Writes what a node's Raft does as log lines: what an operator wants to read at `info`, the rest below. */
+/** Logs one Raft event, at `info` or above if it matters to an operator. */
 function logRaftEvent(logger: Logger, event: RaftEvent): void {
   switch (event.kind) {
     case 'role-changed': {
       const { role, term, leader, reason } = event;
-      // A leader and a new leader are news; a campaign that came to nothing is not.
+      // A change of leader matters to operators, but a failed campaign does not.
       const level = role === 'leader' || leader !== null || reason === 'quorum-lost' ? 'info' : 'debug';
       logger[level]({ role, term, leader, reason }, roleSentence(event));
       return;
@@ -406,7 +406,7 @@ function logRaftEvent(logger: Logger, event: RaftEvent): void {
       return;
     case 'peer-connected':
     case 'peer-disconnected':
-      // The peer links tell these themselves, with more detail.
+      // `PeerLog` logs these, with more detail.
       return;
     case 'bad-frame':
       logger.warn({ from: event.from }, `dropped an unreadable frame: ${event.why}`);
@@ -415,7 +415,7 @@ function logRaftEvent(logger: Logger, event: RaftEvent): void {
       logger.debug({ incarnation: event.incarnation }, 'this process is registered in the log');
       return;
     case 'incarnation-ended':
-      // Told again for every one in the log whenever a node starts: the leader's warning of silence is the news.
+      // Only `debug`, because this recurs at every start for each one in the log. The leader's `node-silent` warning reports new ones.
       logger.debug(
         { of: event.node, incarnation: event.incarnation },
         `the client sessions on ${event.node} have ended`,
@@ -429,13 +429,13 @@ function logRaftEvent(logger: Logger, event: RaftEvent): void {
       return;
     case 'membership-changed':
     case 'standing-changed':
-      // Told in words above, once they hold.
+      // The events above report these changes once they are final.
       return;
     case 'sent':
     case 'received':
     case 'persist':
     case 'commit':
-      // Every message and every write: for tests and traces, far too much for a log.
+      // These occur for every message and write, which is too often to log. Tests and traces use them.
       return;
     case 'persisted':
       logger.trace({ entries: event.entries, tookMs: event.tookMs }, 'durable');
@@ -459,7 +459,7 @@ function roleSentence({ role, term, leader, reason }: Extract<RaftEvent, { kind:
   return `${role} in term ${term}: ${reason.replaceAll('-', ' ')}`;
 }
 
-/** Writes what strangers do, a line each, with fields that a program which bans addresses can go by: `event` and `address`. */
+/** Logs failed logins and refused connections, one line each. Tools that ban addresses can use the fields `event` and `address`. */
 export const reportTo =
   (logger: Logger): Reporter =>
   (report, unwritten) => {

@@ -10,7 +10,7 @@ import type { OnKey, RemoteThreads, ScryptJob, ScryptPool } from '../transport/p
 import type { NodeFiles } from './node-files.ts';
 import type { Replication } from './replication.ts';
 
-/** At the port for nodes. */
+/** A route on the peer port. */
 const SCRYPT_PATH = '/scrypt';
 
 /** A node is sent passwords only for this long after it has offered threads. */
@@ -51,7 +51,7 @@ export async function hashForPeer(pool: ScryptPool, body: string): Promise<strin
 
 interface PeerThreadsOptions {
   readonly others: () => readonly NodeId[];
-  /** Resolves with the result of `hashForPeer` there. Rejects if the node is down, is too old, or has no encrypted connection. */
+  /** Calls `hashForPeer` on a node. Rejects if the node is down, is too old, or has no encrypted connection. */
   readonly ask: (node: NodeId, body: string) => Promise<string>;
   readonly nowMs: () => number;
 }

@@ -5,20 +5,20 @@ import { readdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { DiskStatus } from '../transport/http/node-status.ts';
 
-/** Looks that follow each other more closely are one. */
+/** The minimum interval between two measurements. */
 const POLL_EVERY_MS = 5;
 const WINDOW_MS = 60_000;
 
 /**
- * Watches for how long this process attends to nothing else: while it does not, no heartbeat is sent or heard. It has no timer, so that it wakes nobody: whoever is awake
- * calls `look`, and since the look before, the process has worked without a pause for at most as long as it has worked at all.
+ * Measures how long the event loop is blocked, which delays heartbeats. It has no timer, so it never wakes an idle process.
+ * Instead, active code calls `look`. The loop's active time since the previous call is an upper bound for the longest pause.
  */
 export class EventLoopWatch {
   #lookedAtMs = performance.now();
   #workedMs = workedMs();
   #window = { sinceMs: this.#lookedAtMs, longestMs: 0, beforeMs: 0 };
 
-  /** To be called whenever the node has done something. `lateMs`: by so much its timer was late, because the process stood still. */
+  /** Call this whenever the node has done work. `lateMs` is how late its timer fired because the process was stalled. */
   look(lateMs = 0): void {
     const nowMs = performance.now();
     if (nowMs - this.#lookedAtMs < POLL_EVERY_MS && lateMs === 0) return;
@@ -31,13 +31,13 @@ export class EventLoopWatch {
     if (pauseMs > this.#window.longestMs) this.#window.longestMs = pauseMs;
   }
 
-  /** The longest pause of at least the last minute, and of at most the last two. Milliseconds, whole. */
+  /** The longest pause in the last one to two minutes, in whole milliseconds. */
   get longestPauseMs(): number {
     this.look();
     return Math.round(Math.max(this.#window.beforeMs, this.#window.longestMs));
   }
 
-  /** What was before is of no interest: starting takes as long as it takes. */
+  /** Resets the measurement, so that startup does not count as a pause. */
   begin(): void {
     this.#lookedAtMs = performance.now();
     this.#workedMs = workedMs();
@@ -45,23 +45,24 @@ export class EventLoopWatch {
   }
 }
 
-/** How long the event loop has not waited for anything, since it began. */
+/** The event loop's total active time. */
 const workedMs = (): number => performance.eventLoopUtilization().active;
 
-/** Kept for the log, snapshots, the other nodes, and whatever the process needs itself; where there are few, a quarter. */
+/** File descriptors reserved for the log, snapshots, peers and the process itself. With a low limit, a quarter is reserved. */
 const KEPT_FILES = 512;
-/** HTTP is for monitors and operators; where there are few files, it has an eighth. */
+/** The limit for HTTP connections, which serve monitors and operators. With a low file limit, they get an eighth of it. */
 const HTTP_CONNECTIONS = 512;
 
-/** How many connections a node takes, so that its log can always grow. */
+/** Connection limits that leave enough file descriptors for the log. */
 interface ConnectionBounds {
   readonly clients: number;
   readonly http: number;
 }
 
 /**
- * Every connection is an open file. `configured`: of clients; `openFiles`: how many the process may have, null if there is no limit
- * or it is unknown.
+ * Fits the connection limits into the open-file limit, because each connection uses a file descriptor.
+ * @param configured the configured limit for clients.
+ * @param openFiles the process's limit; null if unlimited or unknown.
  */
 export function connectionBounds(configured: number, openFiles: number | null): ConnectionBounds {
   if (openFiles === null) return { clients: configured, http: HTTP_CONNECTIONS };
@@ -70,7 +71,7 @@ export function connectionBounds(configured: number, openFiles: number | null): 
   return { clients: Math.min(configured, openFiles - http - kept), http };
 }
 
-/** How many files this process may have open; null if there is no limit, or the system does not tell. */
+/** This process's open-file limit; null if unlimited or unknown. */
 export function openFilesLimit(): number | null {
   const limit = Number(ofLinux() ?? ofShell());
   return Number.isSafeInteger(limit) && limit > 0 ? limit : null;
@@ -96,7 +97,7 @@ function ofShell(): string | null {
   }
 }
 
-/** The systemd unit of this process; null if it is none's. */
+/** The systemd unit of this process; null if there is none. */
 export function ownUnit(): string | null {
   try {
     return unitIn(readFileSync('/proc/self/cgroup', 'utf8'));
@@ -106,18 +107,18 @@ export function ownUnit(): string | null {
 }
 
 /**
- * The unit by the control group that systemd has made for it. Only an instance of a template tells what the units of other nodes are called. Whatever a person
- * starts at a terminal is in a scope. Pure.
+ * Extracts the systemd unit from a control group. Only template instances match, because only they imply the unit names of other nodes. A process
+ * started from a terminal is in a scope, and does not match. Pure.
  */
 export const unitIn = (cgroup: string): string | null =>
   /\/([A-Za-z0-9:_.-]+@[A-Za-z0-9:_.-]+\.service)$/m.exec(cgroup)?.[1] ?? null;
 
-/** What the system and Node.js say of this process. */
+/** The resource usage of this process. */
 export interface ProcessFacts {
   readonly cpuSeconds: number;
   readonly startSeconds: number;
   readonly memory: NodeJS.MemoryUsage;
-  /** Null where the system does not tell. */
+  /** Null if the system does not report it. */
   readonly openFiles: number | null;
 }
 
@@ -133,7 +134,7 @@ export async function processFacts(): Promise<ProcessFacts> {
 
 async function openFiles(): Promise<number | null> {
   try {
-    // One of them is that of this look.
+    // Subtract the descriptor that `readdir` itself uses.
     return (await readdir('/proc/self/fd')).length - 1;
   } catch {
     return null;
@@ -142,19 +143,19 @@ async function openFiles(): Promise<number | null> {
 
 const DISK_EVERY_MS = 60_000;
 const KEEP_EVERY_MS = 600_000;
-/** After a start the node rebuilds its history file, which says nothing about how fast the disk fills. */
+/** Samples are ignored for this long after a start, because rebuilding the history file would distort the trend. */
 const REBUILDING_MS = 600_000;
 const KEPT_FOR_MS = 24 * 3_600_000;
 
-/** What a disk said at one moment. */
+/** One sample of a disk's space. */
 export interface DiskLook {
-  /** When it was measured, by a clock that never falls. */
+  /** When it was measured, by a monotonic clock. */
   readonly atMs: number;
   readonly freeBytes: number;
   readonly sizeBytes: number;
 }
 
-/** Looks once a minute how much room the disk of a folder has. */
+/** Samples the free space on a folder's disk once a minute. */
 export class DiskWatch {
   readonly #folder: string;
   readonly #steadyFromMs = performance.now() + REBUILDING_MS;
@@ -190,7 +191,7 @@ export class DiskWatch {
     return Promise.resolve();
   }
 
-  /** The next look waits for this one: a disk that hangs is not asked again. */
+  /** Takes a sample, and only then schedules the next, so that calls to a hung disk don't pile up. */
   async #look(): Promise<void> {
     try {
       const { bavail, blocks, bsize } = await statfs(this.#folder);
@@ -198,28 +199,28 @@ export class DiskWatch {
       this.#newest = look;
       if (look.atMs >= this.#steadyFromMs) this.#looks = withLook(this.#looks, look);
     } catch {
-      // A folder that is gone has an alarm of its own.
+      // A missing folder has its own warning.
       this.#newest = null;
     }
     if (this.#state === 'open') this.#timer = setTimeout(() => void this.#look(), DISK_EVERY_MS).unref();
   }
 }
 
-/** Keeps one look every ten minutes, for a day. Pure. */
+/** Adds a sample to the history, which keeps one per ten minutes for a day. Pure. */
 export function withLook(looks: readonly DiskLook[], look: DiskLook): readonly DiskLook[] {
   const last = looks.at(-1);
   if (last !== undefined && look.atMs - last.atMs < KEEP_EVERY_MS) return looks;
   return [...looks.filter(({ atMs }) => look.atMs - atMs <= KEPT_FOR_MS), look];
 }
 
-/** Pure. */
+/** The disk's status, with the trend since the oldest sample. Pure. */
 export function roomBy(looks: readonly DiskLook[], newest: DiskLook): DiskStatus {
   const { freeBytes, sizeBytes, atMs } = newest;
   const oldest = looks[0] ?? newest;
   return { freeBytes, sizeBytes, shrunk: { bytes: oldest.freeBytes - freeBytes, inMs: atMs - oldest.atMs } };
 }
 
-/** A file may go while its folder is read. */
+/** Returns 0 on failure, because a file may be deleted while its folder is read. */
 async function sizeOf(file: string): Promise<number> {
   try {
     return (await stat(file)).size;

@@ -7,7 +7,7 @@ const MAX_LINE_LENGTH = 8_000;
 
 const fileIn = (nodeFolder: string): string => join(nodeFolder, NOTES_FOLDER, 'last-log.jsonl');
 
-/** Lines with an `event` are about clients: they hold names and addresses, and a stranger can cause any number of them. */
+/** Excludes lines with an `event`. They are about clients, contain names and addresses, and anybody can cause any number of them. */
 export const isAboutNode = (line: string): boolean =>
   /^\{"level":[3-6]0,/.test(line) && !line.includes('"event":"');
 
@@ -23,7 +23,7 @@ export class RecentLog {
   /** To be called when the node exits. */
   save(nodeFolder: string): void {
     try {
-      // An earlier run may have been another user's.
+      // The existing file may belong to another user.
       rmSync(fileIn(nodeFolder), { force: true });
       writeFileSync(fileIn(nodeFolder), this.lines.join('\n'), { mode: 0o600 });
     } catch {

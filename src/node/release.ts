@@ -2,17 +2,20 @@ import packageJson from '../../package.json' with { type: 'json' };
 import { RULES, type Rules } from '../chat/rules.ts';
 import { PROGRAM, type Program } from '../raft/driver/payloads.ts';
 
-/** What sets one release of this program apart from another one in a cluster that is upgraded node by node. */
+/** What differs between releases of Conclave during a rolling upgrade. */
 export interface Release {
-  /** Its name, as `status` tells it. */
+  /** The version that `status` shows. */
   readonly version: string;
-  /** What it reads and writes. */
+  /** The data formats that it reads and writes. */
   readonly program: Program;
-  /** Every version of the chat's rules that it knows, the first one first. */
+  /** All versions of the chat rules that it supports, oldest first. */
   readonly rules: readonly Rules[];
 }
 
-/** All versions write the same but for the chat: the second one has rooms, history and devices, the third one people and shares, the fourth one what stands beside messages: reactions, ranks, files, hooks. */
+/**
+ * The format versions differ only in the chat state. Version 2 adds rooms, history and devices, version 3 user management and shares, and version 4
+ * reactions, ranks, files and webhooks.
+ */
 export const THIS_RELEASE: Release = {
   version: packageJson.version,
   program: { ...PROGRAM, reads: { lowest: 1, highest: RULES.length }, behaviour: RULES.length },

@@ -52,13 +52,13 @@ interface ReplicationParts {
   readonly network: PeerNetwork;
   readonly peers: ResetPeers;
   readonly files: FileService & { readonly status: FilesStatus; look(): void };
-  /** Told whenever the node has done something. */
+  /** Called whenever the node has done work. */
   readonly watch: EventLoopWatch;
-  /** How many clients may connect at the moment. */
+  /** The current limit for client connections. */
   readonly maxConnections: () => number;
 }
 
-/** How long a graceful end may wait for commands in doubt and for sockets that take nothing. */
+/** How long a graceful shutdown waits for commands in doubt and for stalled sockets. */
 const CLOSE_WITHIN_MS = 2_000;
 const LEAST_HAND_OVER_MS = 1_000;
 const MAX_HAND_OVER_MS = 3_000;
@@ -66,10 +66,10 @@ const NOTICES_EVERY_MS = 100;
 const POLL_EVERY_MS = 1_000;
 const ASK_AGAIN_MS = 500;
 
-/** Settings by which it is known from where people behind a proxy come. */
+/** The settings that determine the address of a client behind a proxy. */
 const PROXIES = ['strangers.httpProxies', 'strangers.trustedProxies'];
 
-/** The replicated heart of a node: Raft, the chat state and the pipe service, joined, and driven by ticks and turns. */
+/** The core of a node. It connects Raft, the chat state and the pipe service, and drives them with ticks and turns. */
 export class Replication {
   readonly machine: ChatMachine;
   readonly history: NodeHistory;
@@ -79,27 +79,27 @@ export class Replication {
   readonly events: ClusterEvents;
   readonly pipe: PipeServer;
   readonly scrypt: ScryptPool;
-  /** The clock by which messages are dated. */
+  /** The clock that timestamps messages. */
   readonly clock: CommonClock;
   /** For metrics. */
   readonly raftCounts = new RaftCounts(() => performance.now());
   readonly #clockLog: ClockLog;
   readonly #raftLog: RaftLogLines;
   readonly #pushNotices: PushNotices;
-  /** Logins at a company, and mail. */
+  /** Single sign-on and email. */
   readonly loginsAndMail: LoginsAndMail;
   readonly #parts: ReplicationParts;
   readonly #newest: NewestVersion;
   readonly #purge: LogPurge;
   readonly #turns = new Turns(() => this.#turn());
-  /** Made together with `node`: each needs the other. */
+  /** Created together with `node`, because each needs the other. */
   #service!: PipeService;
   #ticker: Ticker | null = null;
   #noticesAtMs = 0;
   #lookedAtMs = 0;
   #isLeaving = false;
   #awaited: { readonly isSo: () => boolean; readonly resolve: () => void } | null = null;
-  /** Whether the members are to be looked at when the turn is over: at the start, whenever they change, and when this node has caught up. */
+  /** Whether to check the members after this turn. It is set at startup, on a membership change, and when this node has caught up. */
   #members: 'to-be-looked-at' | 'seen' = 'to-be-looked-at';
 
   constructor(parts: ReplicationParts) {
@@ -124,7 +124,7 @@ export class Replication {
     settings.whenChanged((changed) => {
       Object.assign(options, optionsNow());
       if (PROXIES.some((key) => changed.has(key))) this.#service.proxiesChanged();
-      // Clients are told where the nodes are.
+      // Send the nodes' addresses to the clients again.
       this.#members = 'to-be-looked-at';
       this.#turns.schedule();
     });
@@ -231,17 +231,17 @@ export class Replication {
     });
   }
 
-  /** What serves the clients of this node. */
+  /** The service for this node's clients. */
   get service(): PipeService {
     return this.#service;
   }
 
-  /** The limits of the whole chat; null while the rules have no way to change them. */
+  /** The limits of the whole chat; null while the rules version cannot change them. */
   get chatLimits(): ChatLimits | null {
     return this.machine.rulesVersion < limitChat.since ? null : this.machine.limits;
   }
 
-  /** Whether this node's replica is known, within so long, to hold everything that was answered before the call. */
+  /** Whether this replica applies, within the timeout, everything acknowledged before the call. */
   isCurrentWithin(ms: number): Promise<boolean> {
     return new Promise((resolve) => {
       let isOver = false;
@@ -257,20 +257,20 @@ export class Replication {
           () => settle(true),
         );
       };
-      // Without a leader an answer may never come, and one that has just changed forgets whom it was to answer.
+      // Retry, because without a leader no response may come, and a leader change drops pending reads.
       const again = setInterval(ask, ASK_AGAIN_MS);
       const timeIsUp = setTimeout(settle, ms, false);
       ask();
     });
   }
 
-  /** The log says that this very process has begun: so all that was in it before the process has been applied. */
+  /** Whether this process's incarnation has been applied and the node is voting. All entries from before its start have been applied then. */
   get isCurrent(): boolean {
     const { incarnation, standing } = this.node.snapshot();
     return incarnation !== null && standing === 'voting';
   }
 
-  /** Time begins to pass. */
+  /** Starts the ticks. */
   begin(): void {
     const { tickMs } = this.#parts.settings.inForce.timings;
     this.#ticker = new Ticker(
@@ -282,8 +282,8 @@ export class Replication {
   }
 
   /**
-   * Leaves the cluster's service in good order: leadership first, then the connections, then this node's incarnation. One after the other: while there
-   * is no leader all clients wait, and other work of this node would slow down the election.
+   * Shuts down gracefully. It transfers leadership, then closes the connections, then ends this node's incarnation.
+   * The steps are sequential, because all clients wait while there is no leader, and other work would slow the election.
    */
   async leave(): Promise<void> {
     this.#isLeaving = true;
@@ -301,7 +301,7 @@ export class Replication {
       get leads() {
         return node.core?.role === 'leader';
       },
-      // Answered in the turn that takes the wish up, which need not be the next one. Who leads no longer may wait for the one that does.
+      // The callback runs in the turn that handles the request, which may not be the next. A former leader may be waiting for the new one.
       transfer: () =>
         new Promise((resolve) => {
           node.administer({ kind: 'transfer', to: null }, ({ kind }) =>
@@ -312,26 +312,26 @@ export class Replication {
     };
   }
 
-  /** Enough for three tries, within what a stop may take. */
+  /** Long enough for three attempts, but within the time allowed for stopping. */
   get #handOverWithinMs(): number {
     const { electionTimeoutMs } = this.#parts.settings.inForce.timings;
     return Math.min(MAX_HAND_OVER_MS, Math.max(LEAST_HAND_OVER_MS, 3 * electionTimeoutMs));
   }
 
-  /** Another node leads, or this one still does and has given that one up. */
+  /** Whether another node is the leader, or this node has abandoned the transfer. */
   get #transferIsOver(): boolean {
     const { core } = this.node;
     return core?.role === 'leader' ? core.transferTarget === null : this.node.leader() !== null;
   }
 
-  /** Resolves after the first turn that finds it so. */
+  /** Resolves after the first turn in which the condition holds. */
   #once(isSo: () => boolean): Promise<void> {
     return new Promise((resolve) => {
       this.#awaited = { isSo, resolve };
     });
   }
 
-  /** Ends at once. */
+  /** Stops immediately, without a handover. */
   async close(): Promise<void> {
     this.#ticker?.stop();
     this.#turns.stop();
@@ -346,7 +346,7 @@ export class Replication {
     this.#look();
   }
 
-  /** Does what is to be done now and then, when the node is awake anyway. */
+  /** Runs periodic work, at times when the node is active anyway. */
   #look(): void {
     if (this.#parts.halt.halted) return;
     const nowMs = performance.now();
@@ -377,7 +377,7 @@ export class Replication {
       this.node.turn();
       this.pipe.flush();
     } catch (error) {
-      // A broken invariant, or a log that cannot be read: to go on would be to guess. Or the disk failed before this node was whole.
+      // An invariant is broken or the log is unreadable, so continuing is unsafe. Or the disk failed during startup.
       return halt.because(error);
     }
     if (this.#members === 'to-be-looked-at') {
@@ -408,27 +408,27 @@ export class Replication {
       case 'snapshot-installed':
         return this.clusterLog.tell(event);
       default:
-      // All others are for the log alone.
+      // The other events are only logged.
     }
   }
 }
 
-/** Where IRC clients connect: with TLS if there is a port for it, as others than this machine may ask. */
+/** The address to advertise to IRC clients. It prefers the TLS port, because the client may be on another machine. */
 function ircAddressOf({ irc, ircTls }: NodeConfig): string | null {
   if (ircTls !== undefined) return `${formatAddress(ircTls)} with TLS`;
   return irc === undefined ? null : formatAddress(irc);
 }
 
-/** A node that may lead, as far as it matters to one that leaves. */
+/** What `handOver` needs from a node that may be the leader. */
 export interface MayLead {
   readonly leads: boolean;
-  /** Asks another node to take over. Resolves once it was asked, or if there is none to ask. */
+  /** Asks another node to take over. Resolves once the request is sent, or if there is no candidate. */
   transfer(): Promise<'asked' | 'none-to-ask'>;
-  /** Resolves when there is another leader, or the one that was asked has been given up. */
+  /** Resolves when there is another leader, or the transfer has been abandoned. */
   tried(): Promise<void>;
 }
 
-/** Makes another node lead, if one can, within this time. One that does not take over is given up after an election timeout, and another is tried. */
+/** Tries to transfer leadership within the timeout. A target that does not take over within an election timeout is abandoned, and another is tried. */
 export async function handOver(node: MayLead, withinMs: number): Promise<void> {
   const timeIsUp = sleep(withinMs, 'time-is-up' as const, { ref: false });
   while (node.leads) {
@@ -437,12 +437,12 @@ export async function handOver(node: MayLead, withinMs: number): Promise<void> {
   }
 }
 
-/** How long to wait between two tries: a new cluster has just elected its first leader. */
+/** The retry interval. Retries are likely, because a new cluster has only just elected its first leader. */
 const RETRY_MS = 200;
 
 /**
- * A cluster begins by the first version of everything, which any program reads. One that was founded a moment ago, while this process ran, has
- * no node with an older program: its leader raises it to the newest version at once.
+ * Raises a new cluster to the newest version. Every cluster starts at version 1, which any release can read.
+ * A cluster created while this process runs has no node with an older release, so its leader raises the version immediately.
  */
 class NewestVersion {
   readonly #node: Pick<ClusterNode<unknown>, 'core' | 'administer'>;
@@ -450,7 +450,7 @@ class NewestVersion {
   #phase: 'to-be-raised' | 'asked' | 'settled' = 'settled';
   #askedAtMs = Number.NEGATIVE_INFINITY;
 
-  /** `onRaised`: this node, which leads, has done it. */
+  /** `onRaised` is called when this node, as the leader, has raised the version. */
   constructor(node: Pick<ClusterNode<unknown>, 'core' | 'administer'>, onRaised: () => void) {
     this.#node = node;
     this.#onRaised = onRaised;
@@ -460,7 +460,7 @@ class NewestVersion {
     this.#phase = 'to-be-raised';
   }
 
-  /** To be called as often as the node does anything. */
+  /** Call this whenever the node is active. */
   look(nowMs: number): void {
     if (this.#phase !== 'to-be-raised' || this.#node.core?.role !== 'leader') return;
     if (nowMs - this.#askedAtMs < RETRY_MS) return;
@@ -473,7 +473,7 @@ class NewestVersion {
   }
 }
 
-/** The one way in which a node stops by itself: once, with the first reason. */
+/** Signals that a node must stop itself after a fatal error. Only the first reason is kept. */
 export class Halt {
   readonly reason: Promise<Error>;
   #resolve: (reason: Error) => void = () => undefined;

@@ -19,13 +19,14 @@ const USES_LAST_VALID = 'The last valid settings are in use.';
 const CHECK_EVERY_MS = 5_000;
 
 /**
- * The configuration of a node, as it is in force. Its file is read again when it changes: what can change while a node runs does so at once, and the rest waits for
- * the next start. A file with an error changes nothing, even across a restart: the last valid text is saved in the data folder.
+ * A node's effective configuration. The file is reloaded when it changes. Settings that can change at run time apply immediately, and the rest at the
+ * next start.
+ * A file with an error changes nothing, even across a restart, because the last valid text is saved in the data folder.
  */
 export class SettingsFile {
-  /** Always the same object. Whoever reads a setting when it is needed, and keeps no copy, follows the file. */
+  /** The effective settings. The object is updated in place, so code that does not cache its values sees each reload. */
   readonly inForce: ClusterConfig;
-  /** As it was at the start. */
+  /** The configuration at startup. */
   readonly started: ClusterConfig;
   readonly #self: NodeId;
   readonly #logger: Logger;
@@ -41,7 +42,7 @@ export class SettingsFile {
   #isSaved = false;
   /** The last valid contents of the file, if a restart would apply more of them. */
   #next: ClusterConfig | null = null;
-  /** Contents that name a key file which may still be on its way. */
+  /** Contents to retry, because they name a key file that may not have been copied yet. */
   #readAgain: Uint8Array | null = null;
   #restartCheck: Promise<void> = Promise.resolve();
 
@@ -56,7 +57,7 @@ export class SettingsFile {
     if (config.fault !== undefined) alarms.file(config.file, `${config.fault} ${USES_LAST_VALID}`);
     // A pipe, such as /dev/stdin, can be read only once.
     const isPipe = statSync(config.file, { throwIfNoEntry: false })?.isFile() === false;
-    // It may have changed since it was read: so its contents are not known yet.
+    // Pass no known contents, because the file may have changed since it was loaded.
     this.#watched = isPipe
       ? null
       : new WatchedFiles([config.file], [], {
@@ -65,7 +66,7 @@ export class SettingsFile {
         });
   }
 
-  /** What waits for a restart of this node. */
+  /** The settings that take effect at this node's next restart. */
   get waiting(): readonly WaitingSetting[] {
     return this.#waiting;
   }
@@ -75,7 +76,7 @@ export class SettingsFile {
     return this.#written;
   }
 
-  /** The settings of the log replace those of the file. Null: the log has none. */
+  /** Overrides the file's settings with the shared settings from the log. Null means that the log has none. */
   share(shared: SharedValues | null, how?: 'silently'): void {
     if (shared === null && this.#shared === null) return;
     this.#shared = shared;
@@ -83,7 +84,7 @@ export class SettingsFile {
     else this.#take(withShared(this.#written, shared));
   }
 
-  /** `listener` is told which settings have changed, by their keys, when they are in force. */
+  /** Registers a listener that receives the keys of changed settings once they are in effect. */
   whenChanged(listener: (changed: ReadonlySet<string>) => void): void {
     this.#listeners.push(listener);
   }
@@ -124,7 +125,7 @@ export class SettingsFile {
     await this.#restartCheck;
   }
 
-  /** The file holds this now. */
+  /** Applies new contents of the file. */
   read(bytes: Uint8Array): void {
     const { file } = this.inForce;
     this.#failures = 0;
@@ -164,7 +165,7 @@ export class SettingsFile {
   #take(written: ClusterConfig): void {
     const next = followed(this.inForce, written, this.#self);
     const changes = differences(this.inForce, next, this.#self);
-    // Where the others listen waits for this node, and not the other way round.
+    // Other nodes' addresses are not reported as pending, because they only wait for this node's own.
     const waiting = differences(next, written, this.#self).filter(
       ({ key }) => !isOfOther(key, next, this.#self),
     );
@@ -179,7 +180,7 @@ export class SettingsFile {
           `${whatFileSays(setting, written.file)}. Restart this node to apply it`,
         );
     };
-    // A change of `log.level` itself is told at the more talkative of the two levels.
+    // A change of `log.level` itself is logged at the more verbose of the two levels.
     const isToldBefore = this.#logger.isLevelEnabled('info');
     if (isToldBefore) tell();
     this.#waiting = waiting;
@@ -196,13 +197,13 @@ export class SettingsFile {
     this.#failures += 1;
     const { file, origin } = this.inForce;
     const code = (error as NodeJS.ErrnoException).code ?? 'unknown error';
-    // What a node has kept when it joined goes with its data folder, of which there are alarms already.
+    // `joined.json` disappears with the data folder, which has its own warning.
     if (this.#failures < 2 || (origin === 'joined' && code === 'ENOENT')) return;
     this.#alarms.file(file, `${file} cannot be read (${code}). ${USES_LAST_VALID}`);
   }
 }
 
-/** What the nodes use among themselves is fitted together when a node starts. */
+/** The limits for traffic between nodes. They depend on each other, so they change only at startup. */
 const AMONG_NODES = [
   'uncommittedBytes',
   'appendBytes',
@@ -210,16 +211,16 @@ const AMONG_NODES = [
   'peerFrameBytes',
   'peerQueueBytes',
 ] as const;
-/** Those of other nodes that are not in the log of the cluster. */
+/** The addresses of other nodes that clients need, and that the Raft log does not store. */
 const TOLD_TO_CLIENTS = ['clientTls', 'https'] as const;
 
-/** What a running node goes by when its file says `written`. Pure. */
+/** Returns the effective configuration of a running node whose file changed to `written`. Pure. */
 function followed(now: ClusterConfig, written: ClusterConfig, self: NodeId): ClusterConfig {
   const ofNow = Object.fromEntries(AMONG_NODES.map((key) => [key, now.limits[key]]));
   const limits = { ...written.limits, ...ofNow };
   if (longestFrame(limits) > limits.peerFrameBytes) limits.lineBytes = now.limits.lineBytes;
   const { openAccounts, strangers, log, shared } = written;
-  // The ports that need the first certificate are opened when a node starts.
+  // Enabling TLS needs a restart, because its ports are opened at startup.
   const tls = now.tls && written.tls ? written.tls : (now.tls ?? null);
   return {
     ...now,
@@ -234,8 +235,8 @@ function followed(now: ClusterConfig, written: ClusterConfig, self: NodeId): Clu
 }
 
 /**
- * Where this node listens changes when it starts. As long as that waits, nobody is sent to new addresses of the others either: they were probably changed together,
- * and nobody listens there yet.
+ * This node's listen addresses change only at startup. While such a change is pending, the other nodes keep their old addresses too. They were
+ * probably edited together, and nothing listens at the new ones yet.
  */
 function followedNodes(now: ClusterConfig, written: ClusterConfig, self: NodeId): readonly NodeConfig[] {
   const isOwn = ({ id }: NodeConfig): boolean => id === self;
@@ -265,7 +266,7 @@ function whatFileSays({ key, inForce, inFile }: WaitingSetting, file: string): s
   return `${key} ${inForce === null ? 'was set' : `changed from ${inForce}`} to ${inFile} in ${file}`;
 }
 
-/** Where `to` says something else than `from`. Pure. */
+/** The settings that differ between two configurations. Pure. */
 function differences(from: ClusterConfig, to: ClusterConfig, self: NodeId): readonly WaitingSetting[] {
   const [before, after] = [valuesOf(from, self), valuesOf(to, self)];
   return [...new Set([...before.keys(), ...after.keys()])].flatMap((key) => {

@@ -9,15 +9,15 @@ import { DEFAULT_PIPE_OPTIONS, type PipeOptions } from '../transport/pipe/pipe-c
 import { inWords } from './in-words.ts';
 
 const STOP_PHASE_MS = 1_000;
-/** More than that is worth a message of its own. */
+/** The most bytes of entries whose sending is deferred. More are worth a message of their own. */
 const PUT_OFF_BYTES = 16 * 1_024;
-/** How much of a snapshot is sent ahead of the follower's answers. */
+/** How much of a snapshot is sent ahead of the follower's acknowledgments. */
 const SNAPSHOT_WINDOW_BYTES = 1_048_576;
 const SNAPSHOT_RESEND_MS = 1_000;
 const SNAPSHOT_STALL_MS = 30_000;
 const SNAPSHOT_TRANSFER_MS = 3_600_000;
 
-/** The configuration's milliseconds as ticks, its limits as Raft's. */
+/** Converts the configuration to Raft's settings, with milliseconds as ticks. */
 export function raftSettings({ timings, limits, storage }: ClusterConfig): RaftSettings {
   const ticks = (ms: number): number => Math.max(1, Math.round(ms / timings.tickMs));
   return {
@@ -57,10 +57,10 @@ export function raftSettings({ timings, limits, storage }: ClusterConfig): RaftS
 export const passwordsAtOnce = (poolSize = ''): number =>
   Math.max(2, Math.min(1_024, Number.parseInt(poolSize, 10) || 4) - 2);
 
-/** The share of this process's heap for what waits for clients. */
+/** The share of this process's heap for output buffered for clients. */
 const HELD_SHARE = 1 / 8;
 
-/** The configuration's timings and limits as the pipe service wants them, and how many connections there can be. */
+/** Converts the configuration and the connection limit to the pipe service's options. */
 export function pipeOptions(
   { nodes, timings, limits, strangers, openAccounts }: ClusterConfig,
   maxConnections: number,
@@ -88,7 +88,7 @@ export function pipeOptions(
   };
 }
 
-/** The limits of conversations, for a cluster that was founded a moment ago. An operator may change them later. */
+/** The conversation limits for a new cluster. An operator can change them later. */
 export const conversationLimits = ({ limits }: ClusterConfig): ConversationLimits => ({
   ...FIRST_CONVERSATION_LIMITS,
   rooms: limits.rooms,
@@ -97,12 +97,12 @@ export const conversationLimits = ({ limits }: ClusterConfig): ConversationLimit
   historyDays: limits.historyDays,
 });
 
-/** Protocol part 2 promises this number, so it is no matter of configuration. */
+/** Not configurable, because part 2 of the protocol guarantees this number. */
 const OUTSTANDING_PER_CLIENT = 1_024;
 
 /**
- * The limits of the chat state, for a new cluster. `heapBytes`: how large this process's heap may grow. The
- * share of it becomes a number of bytes here, once, and that number is what all replicas go by.
+ * The chat limits for a new cluster. The configured share of `heapBytes`, this process's heap limit, is converted to bytes once, and all replicas use
+ * that number.
  */
 export function chatLimits({ limits }: ClusterConfig, heapBytes: number): ChatLimits {
   const { mailboxMessages, storedMessages, accounts, clientsPerAccount, clientsWithoutAccount } = limits;
@@ -117,9 +117,9 @@ export function chatLimits({ limits }: ClusterConfig, heapBytes: number): ChatLi
   };
 }
 
-/** Limits of the chat: a new cluster takes them from the configuration, and keeps them. */
+/** Chat limits that are fixed when a cluster is created. */
 const KEPT = ['clientsPerAccount', 'clientsWithoutAccount'] as const;
-/** Kept until there is a command that changes them. */
+/** Chat limits that are fixed until the rules version has a command to change them. */
 const CHANGED_LATER = ['mailboxMessages', 'storedMessages', 'accounts'] as const;
 
 /** Limits of conversations, which operators change on the running cluster. */
@@ -138,12 +138,12 @@ const OF_NEW_CLUSTERS = new Set(
   [...KEPT, ...CHANGED_LATER, 'stateHeapPercent', ...CHANGED_BY_COMMAND].map((key) => `limits.${key}`),
 );
 
-/** Whether a setting, by its key such as `limits.rooms`, says something of new clusters only. */
+/** Whether a setting, given by a key such as `limits.rooms`, applies only to new clusters. */
 export const isOfNewClusters = (key: string): boolean => OF_NEW_CLUSTERS.has(key);
 
 /**
- * What to type for limits that somebody has changed in the file, as a sentence; null if there is nothing to do. `inForce`: those that a command
- * changes, as far as they are known. Pure.
+ * Returns a sentence with the command that applies the limits edited in the file; null if none is needed. `inForce` holds the current limits, as far
+ * as they are known. Pure.
  */
 export function limitsToType(
   { file, limits }: Pick<ClusterConfig, 'file' | 'limits'>,
@@ -162,9 +162,9 @@ export function limitsToType(
 }
 
 /**
- * What a configuration says of limits that were settled when the cluster was founded, as a sentence; null if nothing else than what is in force.
- * How much memory the chat may take is no matter of the file alone, and is told of when it is nearly used up. `canChange`: operators change most of them with
- * `conclave limits`. Pure.
+ * Describes configured limits that differ from those fixed when the cluster was created; null if there are none.
+ * The memory limit is excluded, because it does not depend on the file alone, and has its own warning when it is nearly reached.
+ * `canChange` means that `conclave limits` can change most of them. Pure.
  */
 export function limitsNotTaken(
   { file, limits }: Pick<ClusterConfig, 'file' | 'limits'>,
@@ -185,11 +185,11 @@ const MEGABYTE = 2 ** 20;
 /** A node holds the chat twice while it loads a snapshot, and needs some memory for its work. */
 const MAX_PERCENT = 45;
 
-/** How much the chat may take of a heap that can grow to this size. `percent`: the share that the configuration gives it, if that is more than usual. */
+/** The largest chat that fits into a heap with this limit. `percent` is the configured share, which is used if it exceeds `MAX_PERCENT`. */
 export const mostChatBytes = (heapBytes: number, percent = 0): number =>
   Math.floor((heapBytes * Math.max(MAX_PERCENT, percent)) / 100);
 
-/** How to give the process of a node enough for a chat of this size, for people. */
+/** Advice for the operator on giving a node enough memory for a chat of this size. */
 export const heapAdvice = (chatBytes: number): string =>
   `Give the process more memory, for example with NODE_OPTIONS=--max-old-space-size=${Math.ceil((100 * chatBytes) / MAX_PERCENT / MEGABYTE)}`;
 
@@ -197,11 +197,14 @@ interface HeapsToAsk {
   readonly self: NodeId;
   readonly ownBytes: number;
   readonly members: readonly { readonly id: string }[];
-  /** Rejects if the node does not tell. */
+  /** Returns a node's heap limit. Rejects if the node does not report it. */
   readonly heapOf: (node: NodeId) => Promise<number>;
 }
 
-/** Why the nodes cannot hold a chat of this size, as a sentence without its full stop; null if they can. All must say so: one that is away may be the smallest. */
+/**
+ * Checks that every node can hold a chat of this size. Returns the problem as a sentence without a full stop, or null. All nodes must respond,
+ * because a missing one may be the smallest.
+ */
 export async function memoryObjection(
   chatBytes: number,
   { self, ownBytes, members, heapOf }: HeapsToAsk,

@@ -16,7 +16,7 @@ import type { Replication } from './replication.ts';
 import type { SettingsFile } from './settings-file.ts';
 
 const MOVE_AGAIN_MS = 1_000;
-/** A file with settings that the log refuses has to be edited first. */
+/** The longer retry interval after the log has rejected the settings, because the file must be edited first. */
 const AFTER_REFUSAL_MS = 60_000;
 const SAVE_AGAIN_MS = 5_000;
 
@@ -30,7 +30,7 @@ interface SharedSettingsParts {
   readonly logger: Logger;
 }
 
-/** What the node's replica says. */
+/** What `SharedSettings` needs from the node's replica. */
 export interface SettingsReplica {
   /** The shared settings as JSON texts; null before version 6 of the rules. */
   readonly stored: ReadonlyMap<string, string> | null;
@@ -47,7 +47,7 @@ export const settingsReplica = ({ machine, node, service }: Replication): Settin
   operate: (by, order, done) => service.nodeCommands.operate(by, order, done),
 });
 
-/** The two parts of `AdminSource` about settings. They read the replica, which may be ahead of what is in force by a moment. */
+/** The two settings methods of `AdminSource`. They read the replica, which can briefly be ahead of the effective settings. */
 export function settingsSource(
   file: Pick<SettingsFile, 'inForce' | 'written'>,
   replication: Replication,
@@ -71,7 +71,7 @@ export function settingsSource(
   };
 }
 
-/** The stored texts as values; null while the files still decide. */
+/** Parses the stored settings; null while they still come from the files. */
 function valuesOfStored(stored: SettingsReplica['stored']): SharedValues | null {
   if (stored?.has(MOVED_FROM) !== true) return null;
   const texts = [...stored].toSorted(([a], [b]) => (a < b ? -1 : 1));
@@ -87,8 +87,8 @@ function jsonIn(text: string): unknown {
 }
 
 /**
- * Puts the settings of the log in force, and moves those of the leader's file there when a cluster has none. A copy in the data folder bridges a start: until the
- * node has caught up, its log has older values or none, and they might open what the newest have closed.
+ * Applies the shared settings from the log. If the cluster has none yet, the leader copies them there from its file.
+ * A copy in the data folder is used at startup. Until the node has caught up, its log has older values or none, which might be less restrictive.
  */
 export class SharedSettings {
   readonly #parts: SharedSettingsParts;
@@ -106,7 +106,7 @@ export class SharedSettings {
     parts.file.share(this.#values, 'silently');
   }
 
-  /** To be called several times a second. */
+  /** Call this several times a second. */
   look(replica: SettingsReplica, nowMs: number): void {
     if (this.#seen === null && !replica.hasCaughtUp()) return;
     const { stored, isLeader } = replica;
@@ -146,13 +146,13 @@ export class SharedSettings {
     }
   }
 
-  /** False if the disk refuses, which has its own alarm. */
+  /** Returns false if the write fails. A failing disk has its own warning. */
   #save(): boolean {
     try {
       if (this.#values === null) rmSync(this.#path, { force: true });
       else {
         if (!existsSync(dirname(this.#path))) {
-          // Not recursive: a data folder that is gone must stay gone.
+          // Not recursive, so that a deleted data folder is not recreated.
           mkdirSync(dirname(this.#path), { mode: 0o700 });
           adoptPath(dirname(this.#path));
         }

@@ -10,10 +10,10 @@ import { ListenError } from '../transport/listen-error.ts';
 
 export const ENDPOINTS = ['peer', 'client', 'http', 'clientTls', 'https', 'irc', 'ircTls'] as const;
 
-/** How the alarm starts with which a node says that a restart would do harm. */
+/** The start of the warning that a restart would fail or do harm. */
 export const DO_NOT_RESTART = 'do not restart this node yet';
 
-/** Listens at an address for a moment. Rejects with a `ListenError`. */
+/** Tests an address by listening on it briefly. Rejects with a `ListenError`. */
 export function tryToListen(address: Address): Promise<void> {
   return new Promise((resolve, reject) => {
     const server = createServer((socket) => socket.destroy())
@@ -22,7 +22,7 @@ export function tryToListen(address: Address): Promise<void> {
   });
 }
 
-/** The error if `next` changes the path of the secret or the certificate to one that cannot be used, as a typo does. Otherwise null. */
+/** Returns an error if `next` changes the secret or certificate path to an unusable file, for example by a typo. Otherwise null. */
 export function movedKeyFileError(before: ClusterConfig, next: ClusterConfig): ConfigError | null {
   const errorOf = (key: string, check: () => unknown): ConfigError | null => {
     try {
@@ -44,7 +44,7 @@ export function movedKeyFileError(before: ClusterConfig, next: ClusterConfig): C
   );
 }
 
-/** Tries what a running node would need to start with `next`, as its own user. Resolves with an alarm, or null if a restart would work. */
+/** Tests whether the running node could start with `next`, using its own permissions. Resolves with a warning, or null if a restart would work. */
 export async function restartAlarm(
   started: ClusterConfig,
   next: ClusterConfig,

@@ -1,4 +1,4 @@
-/* Puts a node together: each part is made here, and told what it needs of the others. */
+/* Assembles a node. Each component is created here and given its dependencies. */
 
 import { randomBytes, randomInt } from 'node:crypto';
 import { getHeapStatistics } from 'node:v8';
@@ -56,7 +56,7 @@ interface StartNodeOptions {
 
 /** A node that runs in this process. */
 export interface RunningNode {
-  /** With the ports that it really got. */
+  /** The bound addresses, with the actual ports. */
   readonly addresses: {
     readonly peer: Address;
     readonly client: Address;
@@ -65,15 +65,15 @@ export interface RunningNode {
     readonly irc?: Address;
   };
   status(): NodeStatus;
-  /** Leaves in good order: hands leadership over, answers what was asked, ends its connections, closes its folder. */
+  /** Shuts down gracefully. It transfers leadership, answers pending requests, and closes the connections and the data folder. */
   stop(): Promise<void>;
-  /** Settles when the node had to stop by itself: its disk failed, or a promise of Raft was broken. Call `stop` then too. */
+  /** Resolves when the node halts itself, because its disk failed or a Raft invariant was violated. Call `stop` in that case too. */
   readonly failed: Promise<Error>;
 }
 
 /**
- * Puts one node together and starts it: the one place that knows all parts. Throws errors with a stable `code` and a
- * sentence for an operator: what is wrong with the folder, its log, an address or the configuration.
+ * Assembles and starts a node. This is the only place that depends on all components. Throws errors with a stable `code` and a message for the
+ * operator about the folder, its log, an address or the configuration.
  */
 export async function startNode(options: StartNodeOptions): Promise<RunningNode> {
   const { config, nodeId, logger } = options;
@@ -111,11 +111,11 @@ interface Opened {
   readonly halt: Halt;
   readonly alarms: Alarms;
   readonly watch: EventLoopWatch;
-  /** What must be closed again, in the order in which it was opened. */
+  /** The resources to close, in the order in which they were opened. */
   readonly open: Closeable[];
 }
 
-/** At the port for nodes. */
+/** A route on the peer port. */
 const IRC_NEWS_PATH = '/irc-news';
 /** If fewer clients than this can connect, the operator is warned. */
 const FEW_CONNECTIONS = 1_000;
@@ -129,7 +129,7 @@ async function openServices(
   open.push(settings);
   const folderPath = nodeDataDir(read, self.id);
   const shared = new SharedSettings({ node: self.id, folder: folderPath, file: settings, logger });
-  // Whatever is read from it when it is needed follows the file.
+  // This object is updated in place when the file changes.
   const config = settings.inForce;
   const keys = openNodeKeys(config, logger, alarms);
   if (keys !== null) open.push(keys);
@@ -341,7 +341,7 @@ async function openServices(
   });
   open.push(...tlsListeners);
   certificate = tlsListeners.find((part) => part instanceof Certificate);
-  // It may listen at one of several addresses when the next one is refused.
+  // Registered before opening, because one address may already be bound when the next one fails.
   open.push(links);
   await links.open(await listenHosts(self.peer));
   if (keys !== null) keys.onWays = () => links.waysChanged();
@@ -377,7 +377,7 @@ async function openServices(
   };
 }
 
-/** What several services need of the node. */
+/** The parts of the node that several services need. */
 interface NodeParts {
   readonly settings: SettingsFile;
   readonly config: ClusterConfig;
@@ -386,14 +386,14 @@ interface NodeParts {
   readonly release: Release;
   readonly replication: Replication;
   readonly files: NodeFiles;
-  /** Where browsers reach this node; null: nobody knows. */
+  /** This node's URL for browsers; null if unknown. */
   readonly site: () => string | null;
-  /** The same for all nodes. */
+  /** The browser URLs of all nodes. */
   readonly nodesOfSite: () => readonly SiteNode[];
   readonly operatorKeyOf: (account: string) => string | undefined;
 }
 
-/** What the routes for operators ask of the node. */
+/** Implements what the admin routes need from the node. */
 function adminSource(parts: NodeParts, openBackup: NonNullable<AdminSource['openBackup']>): AdminSource {
   const { config, self, logger, replication, files, site, nodesOfSite } = parts;
   const { node, service } = replication;
@@ -475,7 +475,7 @@ async function closeAll(open: readonly Closeable[]): Promise<void> {
   for (const part of open.toReversed()) await part.close();
 }
 
-/** Takes in what an import brings. */
+/** Implements what the import routes need from the node. */
 const importSource = ({ replication, files, site }: NodeParts): ImportSource => ({
   page: site,
   whole: () => replication.machine.whole(),
@@ -483,7 +483,7 @@ const importSource = ({ replication, files, site }: NodeParts): ImportSource => 
   bring: (command, done) => replication.service.nodeCommands.submit(command, done),
   ticket(id, account) {
     const ticket = files.importTicket(id, account);
-    // Where nobody has connected yet, there is no key.
+    // There is no upload key until the first client has connected.
     if (ticket === null)
       replication.service.nodeCommands.submit(
         { kind: 'sign-uploads', key: files.makeKey() },

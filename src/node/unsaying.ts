@@ -12,9 +12,9 @@ type Removal = Extract<OutsideCommand, { readonly kind: 'unsay' }>;
 type Ended = Removal['ended'][number];
 type Outcome = Parameters<TaskDone>;
 
-/** What one command removes. Every node may have to read each of these messages from its disk while it applies the command. */
+/** The most messages that one command removes. Every node may have to read each of them from disk to apply the command. */
 const MAX_REMOVED = 100;
-/** What is on its way to somebody at this moment goes in a later round. */
+/** Messages that are in flight to a recipient are removed in a later round. */
 const MAX_ROUNDS = 3;
 const PAUSE_MS = 500;
 const MAX_TRIES = 20;
@@ -22,13 +22,13 @@ const MAX_TRIES = 20;
 type Parts = Pick<Replication, 'isCurrentWithin'> & {
   readonly service: { readonly nodeCommands: Pick<NodeCommands, 'operate' | 'submit'> };
   readonly machine: Pick<Replication['machine'], 'people' | 'conversations'>;
-  /** Unless given, half a second. */
+  /** The default is half a second. */
   readonly pauseMs?: number;
 };
 
 /**
- * Removes what an account said. This node finds the messages in its own copy of the chat, and names them in commands; the journal has the order before anything is
- * gone. If the node dies in the middle, the same order removes the rest.
+ * Purges an account's messages. This node finds them in its own replica, and lists them in commands. The order is recorded in the journal before
+ * anything is removed. If the node crashes midway, repeating the order removes the rest.
  */
 export async function unsay(parts: Parts, by: string, order: Unsay): Promise<Outcome> {
   if (!(await parts.isCurrentWithin(CURRENT_WITHIN_MS))) return ['refused'];
@@ -54,7 +54,7 @@ export async function unsay(parts: Parts, by: string, order: Unsay): Promise<Out
   return ['done', { ...noted, count }];
 }
 
-/** How many texts went; null: the cluster does not answer. Does no harm if it is carried out twice, so it may be tried again while leaders change. */
+/** Returns the number of removed texts, or null if the cluster does not respond. The command is idempotent, so it is retried across leader changes. */
 async function remove(parts: Parts, command: Removal): Promise<number | null> {
   for (let tries = 0; tries < MAX_TRIES; tries += 1) {
     if (tries > 0) await sleep(parts.pauseMs ?? PAUSE_MS);
@@ -75,9 +75,9 @@ async function find({ machine }: Parts, { name, room, sinceMs }: Unsay): Promise
 }
 
 /**
- * First what nobody has received, so that nobody does. Then the rest, the newest first: the oldest message of a conversation, with which the range of its line
- * begins, goes with the last command. `last`: the newest message of all, with which it ends. So the line covers all that is gone also if the order was interrupted
- * and is given again.
+ * Splits a purge into commands. Undelivered messages go first, so that nobody receives them. The rest follow, newest first.
+ * A conversation's last command removes its oldest message, and adds a line for the range from that message to `last`, the newest message of all. So
+ * the line covers all removed messages, even if the order is interrupted and repeated.
  */
 export function* commandsFor(
   account: AccountIndex,
@@ -94,7 +94,7 @@ export function* commandsFor(
       const isLast = which === 'received' || received.length === 0;
       for (const [place, id] of ids.entries()) {
         messages.push(id);
-        // What is left of a text that was on its way needs no other line.
+        // The remains of a message that was in flight need no second line.
         if (isLast && (texts > 0 || round === 1) && place === ids.length - 1) {
           const first = messageId(Math.min(id, it.waiting[0] ?? id));
           ended.push({ conversation, first, last, isSeen: received.length > 0 });
