@@ -3,7 +3,7 @@ import { message } from '../declare/field.ts';
 import { messageId, type ClientKey, type MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 
-/** This message and all before it have reached the program. */
+/** Confirms that the client has received this message and all earlier ones. */
 export const acknowledge = command('acknowledge', {
   code: 9,
   fields: { message },
@@ -21,8 +21,8 @@ export const acknowledge = command('acknowledge', {
 });
 
 /**
- * Ignored unless this message is in flight to the program: messages that were not pushed yet must not count as received. If the account has logged in
- * elsewhere, its messages moved there, too. `ok` would make this program forget that it has shown them.
+ * Ignores the acknowledgement unless this message is in flight to the client, because messages that were not pushed yet must not count as received.
+ * If the account has logged in elsewhere, its messages have moved there too. An `ok` would make this client forget that it has shown them.
  */
 function received(from: Origin, id: MessageId): Decision<never> {
   if (from.client === undefined || from.connection === undefined)

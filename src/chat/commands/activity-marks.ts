@@ -5,10 +5,10 @@ import { messageId, type MessageId } from '../ids.ts';
 import { activityMarksOf } from '../state/personal.ts';
 import { subjectOf } from './subject.ts';
 
-/** How many opened entries, and how many muted threads, an account keeps. The oldest make way. */
+/** The most opened entries, and the most muted threads, that an account keeps. The oldest are dropped. */
 const MAX_MARKS = 200;
 
-/** Reads `17|word`, where the word is one of these. */
+/** Returns a parser for `17|word`, where the word is one of `words`. */
 function messageAndWord(line: string, words: readonly string[], usage: string) {
   const readMessage = lineReader(line);
   return (rest: string | null) => {

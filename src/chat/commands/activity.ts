@@ -6,13 +6,13 @@ import { counted, lazily, linesFor, question, type Answer, type Asker } from '..
 
 const WHOLE = /^[1-9][0-9]{0,15}$/;
 
-/** Null if it is neither empty nor a message. */
+/** Parses the paging cursor. Empty means no upper bound. Returns null if it is not a message ID. */
 function belowIn(typed: string): number | null {
   if (typed === '') return Number.MAX_SAFE_INTEGER;
   return WHOLE.test(typed) ? Number(typed) : null;
 }
 
-/** `withThreads`: for programs, each line begins with the first message of its thread. */
+/** With `withThreads`, each line for a client begins with the ID of its thread's first message. */
 function* list(asker: Asker, query: ActivityQuery, withThreads: boolean): Generator<Pause, Answer> {
   const { lines, below } = yield* asker.views.activity(asker.account, { ...query, isLate: asker.isLate });
   const older = `; older ones: ${query.of === 'threads' ? 'threads' : 'activity'}|${below}`;
@@ -26,7 +26,7 @@ function* list(asker: Asker, query: ActivityQuery, withThreads: boolean): Genera
   };
 }
 
-/** What mentions the account in its rooms, and what is new in threads in which it has written. `watch`: a device is sent further entries as notices. */
+/** Lists the account's mentions in its rooms, and new replies in threads that it has written in. With `watch`, a device is pushed later entries. */
 export const activity = question<'activity', { readonly below: number; readonly watch: boolean }>(
   'activity',
   {
@@ -43,7 +43,7 @@ export const activity = question<'activity', { readonly below: number; readonly 
     help: null,
     terminal: null,
     answer(asker, { below, watch }) {
-      // First, so that no entry falls between the list and the notices.
+      // Start watching first, so that no entry is lost between the list and the pushes.
       if (watch) asker.watchActivity();
       return list(asker, { of: 'entries', below }, watch);
     },

@@ -9,13 +9,13 @@ import { normalText, profileFault } from '../text/visible-text.ts';
 import { appLine } from '../views/lines.ts';
 import { listed, question } from '../views/question.ts';
 
-/** It is typed in place of a password, also where that ends at a bar or a colon. */
+/** The code is typed in place of a password, so it has no bar or colon, which end a password in some protocols. */
 const CODE = /^[A-Za-z0-9_-]{16,128}$/;
 
-/** Lets a program log in with a password of its own, which can do nothing else to the account. */
+/** Creates an app password. A client can log in with it, but cannot manage the account. */
 export const app = command('app', {
   code: 75,
-  /** `key`: what is stored of the code. */
+  /** `key` is a digest of the code. */
   fields: { name: text, key: digest },
   by: 'account',
   since: 5,
@@ -57,7 +57,7 @@ export const app = command('app', {
   about: 'account',
 });
 
-/** Ends an app password, and every login by it. */
+/** Revokes an app password, and ends every login that used it. */
 export const unapp = command('unapp', {
   code: 76,
   fields: { name: text },
@@ -79,7 +79,7 @@ export const unapp = command('unapp', {
   about: 'account',
 });
 
-/** The programs that have a password of their own for this account. */
+/** Lists the account's app passwords. */
 export const apps = question('apps', {
   line: 'apps',
   since: 5,
@@ -89,7 +89,7 @@ export const apps = question('apps', {
     listed(views.apps(account), '', (it) => appLine(it, reader), 'app password'),
 });
 
-/** `0|id|code`: a login with an app password. `after`: as of `attach`. */
+/** `0|id|code`: logs in with an app password. `after` is the message after which a new device starts reading (see `attach`). */
 export const logInApp = internalCommand('log-in-app', {
   code: 81,
   fields: { id: text, key: digest, after: messageOrNone },
@@ -99,7 +99,7 @@ export const logInApp = internalCommand('log-in-app', {
     const account = accountWithId(state, id);
     if (account === undefined) return changeNothing({ kind: 'not-recognized', id });
     const app = state.appsOf.of(account.index).find((it) => it.key === key);
-    // It has ended since the node has looked: what was typed may be anything else.
+    // The app password was revoked after the node matched it, so the node must check the typed password again.
     if (app === undefined) return changeNothing({ kind: 'check-again' });
     const { result, changes } = logIn(state, from, account, app.name);
     return {

@@ -4,8 +4,8 @@ import { messageOrNone, text } from '../declare/field.ts';
 import { decideLogin } from './login.ts';
 
 /**
- * A node logs a device in for a client that keeps no client ID, such as an IRC client. `after`: from which message on a new device reads, which is where
- * another device of the same client has stopped; 0: where all new devices begin. Beginning any later would lose messages if the connection broke at once.
+ * Logs in a device for a client that keeps no client ID, such as an IRC client. A new device starts reading after the message `after`, where another
+ * device of the same client stopped. 0 means the default start for new devices. A later start would lose messages if the connection broke at once.
  */
 export const attach = internalCommand('attach', {
   code: 67,

@@ -2,7 +2,7 @@ import { command } from '../decide/command.ts';
 import { setBlock } from '../decide/messages.ts';
 import { text } from '../declare/field.ts';
 
-/** The account takes no more messages from a person. */
+/** Blocks a user's messages. */
 export const block = command('block', {
   code: 20,
   fields: { name: text },

@@ -9,22 +9,22 @@ import { Person, idOfName, isTaken, nameKey } from '../state/people.ts';
 import { LAST_MS } from '../text/search-terms.ts';
 
 const newcomer = group('newcomer', {
-  /** Where they come from, and their ID there. */
+  /** The source chat, and the user's ID there. */
   origin: text,
-  /** Their account, if they have one here; 0: they get one. */
+  /** The user's existing account, or 0 to create one. */
   account: accountOrNone,
   name: text,
   displayName: text,
-  /** Empty: not known. */
+  /** The email address, or empty if unknown. */
   mail: text,
-  /** The hash of a first password, with which they choose their own. */
+  /** The hash of a one-time password, which the user replaces at the first login. */
   passwordHash: text,
   forMs: whole,
 });
 
 /**
- * Brings people of another chat. Who was brought before is passed over, and so is whoever wants a name that somebody has taken meanwhile. The journal has it
- * once for all. The result says how many came.
+ * Imports users from another chat. Skips users who were imported before, and users whose name has been taken meanwhile. Writes one audit entry for
+ * the batch. The result counts the imported users.
  */
 export const bringPeople = internalCommand('bring-people', {
   code: 82,

@@ -31,24 +31,24 @@ import { nameKey } from '../state/people.ts';
 import { HISTORY_SHARE, IMPORT_SHARE } from '../state/retention.ts';
 import { nameOfTalk } from './talk.ts';
 
-/** What a conversation begins as if it is not there. */
+/** The conversation to create if it does not exist yet. */
 const beginning = oneOf('beginning', {
-  /** `aside`: what the room is called from now on that has the name; empty: the name is free. */
+  /** `aside` is the new name for an existing room that has `name`. It is empty if `name` is free. */
   room: { name: text, topic: text, aside: text },
   pair: { one: account, other: account },
-  /** `people` have accounts; `names` are those of all who were in it. */
+  /** `people` are the participants who have accounts. `names` lists all participants. */
   talk: { people: list(account), names: list(text), topic: text },
 });
 
-/** Who wrote. `account` 0: somebody who has none here; `name` is shown for them. */
+/** The author of imported lines. `account` is 0 for an author without an account, who is shown as `name`. */
 const author = group('author', { account: accountOrNone, name: text });
 
 const line = group('broughtLine', {
-  /** Its place among the authors. */
+  /** An index into `authors`. */
   by: whole,
-  /** After the line before it. */
+  /** The time since the previous line. */
   laterMs: whole,
-  /** How long before it the line was written that it answers; 0: it answers none. */
+  /** How much earlier the line was written that this one replies to. 0 if it is not a reply. */
   answersBeforeMs: whole,
   kind: word('text', 'edited', 'notice'),
   text: textInPlace,
@@ -57,7 +57,10 @@ const line = group('broughtLine', {
   isPinned: flag,
 });
 
-/** How a room is opened when it is complete. The first member owns it. If it is open already, those come in who have no place there. */
+/**
+ * The members and settings that a room gets when its import is complete. The first member owns it. A room that is already open only gains the members
+ * who have no entry in its `places`.
+ */
 const opening = group('opening', {
   members: list(group('opener', { account, rank: word('member', 'speaker', 'operator') })),
   entry: word('open', 'invited'),
@@ -67,22 +70,22 @@ const opening = group('opening', {
 });
 
 /**
- * Brings lines of another chat, with their times. They come behind the line that was written at `after`: if the last one has another time, nothing changes, so
- * this may be repeated. The result has the time of the last line. Lines about people who joined since the last import, and the like, make way.
+ * Imports lines from another chat, with their original times. They are appended only if the conversation's last line has the time `after`, so the
+ * command is idempotent. The result has the time of the last line. Event lines since the last import, such as joins, are dropped.
  */
 export const bring = internalCommand('bring', {
   code: 69,
   fields: {
-    /** Where the conversation comes from, and its ID there. */
+    /** The source chat, and the conversation's ID there. */
     origin: text,
     beginning,
     after: whole,
     authors: list(author),
     lines: list(line),
     opening: optional(opening),
-    /** The lines go behind those that were written here. `after` and the result are then the original time of the last line that came. */
+    /** Appends the lines after those that were written here. `after` and the result are then the original time of the last imported line. */
     isLate: added(flag),
-    /** For a room that begins, unless another room has it. */
+    /** The display name for a new room. Ignored if another room has it. */
     displayName: added(text),
   },
   by: 'node',
@@ -97,7 +100,7 @@ export const bring = internalCommand('bring', {
     if (isLate === true) return appendLate(state, origin, after, authors, lines);
     const known = conversations.broughtFrom(origin);
     const { broughtMs, lastMs, news } = known === undefined ? NOTHING : broughtEnd(state, known);
-    // Behind what people wrote here only members come: what lies before a line that was brought goes with the import.
+    // Once users have written here, only members can be imported, because undoing an import removes everything before its last line.
     if (lastMs !== after || (lines.length > 0 && lastMs !== broughtMs))
       return brought(state, origin, lastMs, []);
     const full = lines.length === 0 ? null : noSpaceToBring(state, lines.length);
@@ -111,7 +114,7 @@ export const bring = internalCommand('bring', {
       ...(placed.length > 0 && news.length > 0 ? [{ kind: 'drop-lines', messages: news } as const] : []),
       { kind: 'bring-lines', conversation: index, lines: placed },
       ...(opening === null ? [] : open(state, index, beginning, placed.length, opening)),
-      // Behind the others: it adds a line.
+      // Must come last, because it adds a line.
       ...(known === undefined ? sayRenamed(state, beginning) : []),
     ]);
   },
@@ -131,7 +134,7 @@ function appendLate(
   const lastMs = Math.max(it.lateMs, broughtEnd(state, it.index).broughtMs);
   if (lastMs !== after || lines.length === 0) return brought(state, origin, lastMs, []);
   const { historyLines } = conversations.limits;
-  // They would displace what people wrote here.
+  // The imported lines would displace what users wrote here.
   if (conversations.lines.size(it.index) + lines.length > historyLines)
     return changeNothing({ kind: 'full', what: 'messages', limit: historyLines });
   const placed = placedLines(state, after, authors, lines);
@@ -153,7 +156,7 @@ const brought = (
 ): Decision<never> =>
   trimming(state, done('brought', { subject, wallTimeMs }, changes)) as Decision as Decision<never>;
 
-/** Imported lines never displace what people wrote here: they are refused before history has its share. */
+/** Refuses an import before history exceeds its share of the limits, so that imported lines never displace what users wrote here. */
 function noSpaceToBring(state: ChatState, count: number): Decision<never> | null {
   const { conversations, limits } = state;
   const { messages, bytes } = conversations.history;
@@ -167,7 +170,7 @@ function noSpaceToBring(state: ChatState, count: number): Decision<never> | null
 
 type Beginning = ValueOf<typeof beginning>;
 
-/** The conversation with the next index. Nobody is in a room, or finds it, until it is complete. */
+/** Creates the conversation with the next index. A room has no members and is hidden until its import is complete. */
 function begin(
   state: ChatState,
   origin: string,
@@ -189,7 +192,7 @@ function begin(
   const there = roomCalled(state, name);
   const isFree = aside !== '' && roomCalled(state, aside) === null;
   if (there !== null && !isFree) return refuse('room-taken', name);
-  // Only a name can be set aside.
+  // The existing room can be renamed to free its name, but not to free its display name.
   if (there !== null && nameKey(`#${there.displayName}`) === nameKey(name)) return refuse('room-taken', name);
   const shown = `#${displayName}`;
   const isShown = roomCalled(state, shown) === null && nameKey(shown) !== nameKey(aside);
@@ -231,7 +234,7 @@ function beginTalk(
   return [{ kind: 'found-room', room }];
 }
 
-/** Tells the members of a room that had to give up its name. */
+/** Announces the new name in a room that was renamed to free its name for the import. */
 function sayRenamed(state: ChatState, beginning: Beginning): readonly Change[] {
   const there = beginning.kind === 'room' ? roomCalled(state, beginning.name) : null;
   if (there === null || beginning.kind !== 'room') return [];
@@ -241,7 +244,7 @@ function sayRenamed(state: ChatState, beginning: Beginning): readonly Change[] {
 
 const OPERATOR = 'an operator';
 
-/** The lines as they are stored. None lies in the future, and no file takes the space of those that people sent here. */
+/** Converts the lines to their stored form. Stops at the first line in the future. Drops files that would displace files that users sent here. */
 function placedLines(
   state: ChatState,
   after: number,
@@ -257,7 +260,7 @@ function placedLines(
     if (wallTimeMs > shownNow(state)) break;
     const { account: sender = 0, name = '' } = authors[by] ?? {};
     const written = state.accounts.get(accountIndex(sender));
-    // A file belongs to one message, with which it goes.
+    // A file belongs to one message, and is deleted with it.
     const isNew = file !== null && !files.has(file.id) && state.files.messageWith(file.id) === undefined;
     const comes = isNew && file.bytes <= spaceForFiles;
     if (comes) {
@@ -276,7 +279,7 @@ function placedLines(
   return placed;
 }
 
-/** Lets people into a complete room. They have read everything. In one that was opened before, those who are there stay as they are. */
+/** Adds members to a fully imported room, with everything marked as read. In a room that was opened before, existing members are unchanged. */
 function open(
   state: ChatState,
   index: ConversationIndex,
@@ -308,7 +311,7 @@ function open(
         since: last,
         readUpTo: last,
         rank: rank === 'operator' ? rank : 'member',
-        // They may read what came, also where newcomers read only what is said after they joined.
+        // These members may read the imported history, even if the room hides earlier history from new members.
         readsFrom: isOpen || settings.shows === 'all' ? 0 : messageId(1),
         speaks: rank === 'speaker',
         unreadFrom: 0,

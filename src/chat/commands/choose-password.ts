@@ -5,7 +5,7 @@ import { isResting, providerOf } from '../state/login-and-mail.ts';
 import { accountWithId } from '../state/people.ts';
 import { shownNow } from '../state/conversation-tables.ts';
 
-/** `0|id|password|new`: a login with a one-time password from an operator, and the new password that replaces it. */
+/** `0|id|password|new`: logs in with a one-time password from an operator, and replaces it with a new password. */
 export const choosePassword = internalCommand('choose-password', {
   code: 27,
   fields: { id: text, proof: loginProof, passwordHash: text },

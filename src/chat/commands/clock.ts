@@ -2,7 +2,7 @@ import { internalCommand } from '../decide/command.ts';
 import { whole } from '../declare/field.ts';
 import { clockChange } from './send.ts';
 
-/** What the node's wall clock shows. */
+/** Records a node's wall-clock time. */
 export const clock = internalCommand('clock', {
   code: 23,
   fields: { wallTimeMs: whole },

@@ -5,7 +5,7 @@ import { text } from '../declare/field.ts';
 import { accountWithId, idOfName } from '../state/people.ts';
 import { StoredMail } from '../state/message-codec.ts';
 
-/** Reads what an account's mailbox holds. */
+/** Reads the messages in an account's mailbox. */
 export const collect = command('collect', {
   code: 5,
   fields: { id: text },

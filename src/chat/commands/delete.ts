@@ -45,7 +45,7 @@ function deleteOwn(state: ChatState, from: Origin, { id }: { readonly id: string
   };
 }
 
-/** How much of the account's mail is in flight to the very connection that asks. What is pushed to a client is read only when acknowledged. */
+/** Counts the account's messages in flight to the requesting connection. Messages pushed to a client count only once it acknowledges them. */
 function countsAsRead(from: Origin, account: Readonly<Account>): number {
   if (from.connection === undefined || account.outstanding === 0) return 0;
   const isRead = (it: InFlightEntry) =>

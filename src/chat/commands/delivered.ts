@@ -2,8 +2,8 @@ import { changeNothing, internalCommand } from '../decide/command.ts';
 import { whole } from '../declare/field.ts';
 
 /**
- * The client's system has acknowledged all bytes of what was in flight to the connection up to this ordinal. To a plain connection that is delivery. A client says itself
- * what it has received; only what was collected on the connection before its `hello` counts as delivered here.
+ * Records that the client's operating system has acknowledged all bytes in flight to the connection up to this ordinal. For a plain connection, that
+ * is delivery. After `hello`, a client acknowledges messages itself, so only what it collected before `hello` counts as delivered here.
  */
 export const delivered = internalCommand('delivered', {
   code: 6,

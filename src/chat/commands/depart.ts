@@ -2,7 +2,7 @@ import { internalCommand } from '../decide/command.ts';
 import { leavingSome } from '../decide/departures.ts';
 import { VERSION_WITH_DEPARTURES } from '../newest-rules.ts';
 
-/** The oldest deleted account that is still in rooms leaves some more of them. The leader submits it until there is none. */
+/** Removes the oldest deleted account that is still in rooms from some more of them. The leader submits this until no such account is left. */
 export const depart = internalCommand('depart', {
   code: 95,
   fields: {},

@@ -11,7 +11,7 @@ interface Edit {
   readonly text: string;
 }
 
-/** Changes the text of a message. Devices that have it already are told by a line. */
+/** Changes the text of a message. An `edit` line updates devices that already have the message. */
 export const edit = command('edit', {
   code: 17,
   fields: { message, text },

@@ -1,7 +1,7 @@
 import { internalCommand } from '../decide/command.ts';
 import { text } from '../declare/field.ts';
 
-/** A push service has told a node that this subscription has expired. */
+/** Removes a subscription that its push service has reported as expired. */
 export const endPush = internalCommand('end-push', {
   code: 65,
   fields: { address: text },

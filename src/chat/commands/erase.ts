@@ -11,7 +11,7 @@ import type { Account } from '../state/records.ts';
 import { isText, sees, viewerIn } from '../views/who-sees.ts';
 import { seesMessage } from './subject.ts';
 
-/** Deletes a message's text, reactions, file and pin: one's own, or, for operators of the room, that of somebody else there. */
+/** Deletes a message's text, reactions, file and pin. Users delete their own messages, and room operators also those of others. */
 export const erase = command('erase', {
   code: 18,
   fields: { message },
@@ -52,14 +52,14 @@ function withoutPin(state: ChatState, id: MessageId, decision: Decision<'deleted
   return { result, changes: [...changes, { kind: 'unpin', conversation, message: id }] };
 }
 
-/** An operator of the room deletes what somebody else wrote, also if the operator blocks them. Null: it is not for the operators to decide on. */
+/** Lets a room operator delete another user's message, even if the operator blocks that user. Returns null if this rule does not apply. */
 function ofOther(state: ChatState, by: Readonly<Account>, id: MessageId): Decision<'deleted'> | null {
   const line = state.messages.line(id);
   const viewer = line === undefined ? null : viewerIn(state, null, by.index, line.conversation);
   const room = viewer?.conversation;
   if (line === undefined || viewer === null || room?.kind !== 'room' || line.sender === by.index) return null;
   if (!isOperatorOf(room, by.index) || !sees({ ...viewer, blocks: [] }, id, line)) return null;
-  // Another operator was faster.
+  // Another room operator has already deleted it.
   if (line.kind === 'deleted') return refuse('deleted-message', `${id}`);
   if (!isText(line.kind)) return null;
   if (isOperatorOf(room, line.sender) && room.owner !== by.index) return refuse('not-the-owner', room.name);

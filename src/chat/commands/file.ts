@@ -14,13 +14,13 @@ import type { MessageId } from '../ids.ts';
 import { answerIn } from './reply.ts';
 
 const MEGABYTE = 2 ** 20;
-/** How far files may exceed their limit until older ones have been removed. */
+/** The fraction by which files may exceed their limit until older ones have been removed. */
 const UNTIL_OLDER_HAVE_GONE = 1 / 8;
 export const FILE_ID = /^[0-9a-f]{32}$/;
 
 /**
- * Sends a text that ends with the address of a file. The node that submits it has made sure that a majority has the bytes, and knows everything else of the
- * file, so this rule reads no disk.
+ * Sends a text that ends with the address of a file. The submitting node has made sure that a majority stores the bytes, and supplies the file's
+ * metadata, so this rule reads no disk.
  */
 export const file = command('file', {
   code: 46,
@@ -32,7 +32,7 @@ export const file = command('file', {
     withFile(state, by, sent, () => sendTo(state, by, to, text)),
 
   line: 'file|#lobby|ID|caption',
-  /** The node makes the text of it, and adds what it knows of the upload. */
+  /** The node builds the text from these fields, and adds the upload's metadata. */
   read(rest) {
     const [to, behind] = firstField(rest);
     const [id, caption] = firstField(behind);
@@ -47,7 +47,7 @@ export const file = command('file', {
   terminal: { typed: '/send PATH', line: 'file|WITH|PATH', does: 'file', help: 'send a file', page: 'talk' },
 });
 
-/** Sends the text that brings a file, if there is room for the file. */
+/** Runs `send` and attaches the file to the new message, unless the file is refused. */
 function withFile(
   state: ChatState,
   by: Readonly<Account>,
@@ -65,7 +65,7 @@ function withFile(
   };
 }
 
-/** Why the file cannot be sent; null if it can. */
+/** Returns the refusal for a file that cannot be sent, or null. */
 export function fileRefusal(state: ChatState, sent: StoredFile): Decision<never> | null {
   const limits = fileLimits(state);
   if (sent.bytes > limits.file) return refuse('file-too-large', sent.name, Math.ceil(limits.file / MEGABYTE));
@@ -84,7 +84,7 @@ export function sendTo(
     const room = roomToWriteIn(state, by, to);
     if ('result' in room) return room;
     const wallTimeMs = timeOfLine(state, latestIn(state, room));
-    // `send` has the words for it.
+    // The reply text for this outcome is declared in `send`.
     return done('said', { subject: room.name, id: state.nextMessage, wallTimeMs }, [
       roomLine(room.index, by, 'text', text),
     ]) as Decision as Decision<never>;
@@ -97,7 +97,7 @@ export function sendTo(
 
 const readAnswered = lineReader('answer|17');
 
-/** Answers a message with a file, as `reply` does with a text. */
+/** Replies to a message with a file, as `reply` does with a text. */
 export const answer = command('answer', {
   code: 74,
   fields: { message, text: textInPlace, file: storedFile },
@@ -105,11 +105,11 @@ export const answer = command('answer', {
   since: 5,
   needs: 'line',
   decide: (state, by, { message: about, text, file }) =>
-    // `reply` has the words for it.
+    // The reply text for this outcome is declared in `reply`.
     withFile(state, by, file, () => answerIn(state, by, about, text) as Decision as Decision<never>),
 
   line: 'answer|17|ID|caption',
-  /** The node makes the text of it, and adds what it knows of the upload. */
+  /** The node builds the text from these fields, and adds the upload's metadata. */
   read(rest) {
     const found = readAnswered(rest);
     if (isFault(found)) return found;

@@ -18,8 +18,8 @@ const target = oneOf('target', { conversation: { to: name }, reply: { message },
 type Target = ValueOf<typeof target>;
 
 /**
- * Sends several files as one message: consecutive lines with one file each, which is all that older clients can show. As for `file`, the node has made the
- * texts, and a majority has the bytes.
+ * Sends several files as one message. It is stored as consecutive lines with one file each, which is all that older clients can show. As for `file`,
+ * the node has built the texts, and a majority stores the bytes.
  */
 export const files = command('files', {
   code: 87,
@@ -82,7 +82,7 @@ function firstLine(
   text: ValueOf<typeof textInPlace>,
 ): Decision<never> {
   if (to.kind === 'conversation') return sendTo(state, by, to.to, text);
-  // `reply` has the words for it.
+  // The reply text for this outcome is declared in `reply`.
   return answerIn(
     state,
     by,

@@ -15,11 +15,11 @@ interface Found {
   readonly room: string;
   readonly entry: RoomEntry;
   readonly shows: RoomShows;
-  /** With it, `room` is only a suggestion. */
+  /** If this is set, `room` is only a suggestion, and gets a suffix if it is taken. */
   readonly displayName?: string | undefined;
 }
 
-/** Of a room's name with its `#`. */
+/** The longest room name, including the `#`. */
 const MAX_CHARACTERS = 33;
 
 const readRoom = lineReader('create|#room');

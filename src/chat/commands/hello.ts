@@ -20,7 +20,7 @@ interface Hello {
   readonly as: 'program' | 'device';
 }
 
-/** A program says which client it is. `floor`: the lowest number whose reply it has not received. At least 1. */
+/** Identifies the client on this connection. `floor` is the lowest request number whose reply it has not received, and at least 1. */
 export const hello = command('hello', {
   code: 8,
   fields: { client: clientField, floor: whole },
@@ -35,7 +35,7 @@ export const hello = command('hello', {
     const isWhole = number !== '' && others.length === 0 && (device === undefined || device === 'device');
     if (!isWhole || !CLIENT_ID.test(clientId)) return fault(HELLO_FORM);
     const floor = Number(number);
-    // The floor of forgotten clients is the highest number: a client that took it by itself would leave a state whose snapshots cannot be loaded.
+    // The highest number is the floor that marks expired clients. If a client chose it, snapshots of the state could not be loaded.
     return WHOLE.test(number) && floor < EXPIRED_FLOOR
       ? { clientId, floor, as: device === undefined ? 'program' : 'device' }
       : fault('the number of hello is a whole number from 1, as in hello|clientId|1');
@@ -48,7 +48,7 @@ export const hello = command('hello', {
   numbered: false,
 });
 
-/** A client is a program or a device for as long as it exists. */
+/** Decides a `hello`. A client cannot change between `program` and `device`. */
 export function helloAs(
   kind: 'program' | 'device',
   state: ChatState,
@@ -57,7 +57,7 @@ export function helloAs(
   floor: number,
 ): Decision<never> {
   const known = state.clients.get(client);
-  // A forgotten client is neither.
+  // An expired client has no kind.
   if (
     known !== undefined &&
     known.floor !== EXPIRED_FLOOR &&

@@ -4,10 +4,10 @@ import type { PageQuery } from '../views/conversation-types.ts';
 
 const PAGE = 20;
 const MAX_LINES = 100;
-/** Lines that the account may not see are passed over, so many before others have their turn. */
+/** How many lines that the account may not see are skipped in one turn. */
 const HIDDEN_LINES = 500;
 
-/** What was said in a conversation: the newest lines, or those before or after a message. */
+/** Lists a conversation's history: the newest lines, or those before or after a message. */
 export const history = question('history', {
   line: 'history|name',
   read(rest) {

@@ -10,8 +10,8 @@ const readHook = lineReader('hook|#room|name');
 const CODE = /^[A-Za-z0-9_-]{16,128}$/;
 
 /**
- * Makes an address at which other programs post into a room, as a bot of their own. Where only the cluster's operators create accounts, only they make
- * webhooks: everyone can create a room.
+ * Creates a webhook, a URL through which other programs post into a room as a bot. If registration is closed, only cluster operators create webhooks,
+ * because any user can create a room and so become a room operator.
  */
 export const hook = command('hook', {
   code: 60,

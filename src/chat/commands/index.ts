@@ -86,7 +86,7 @@ import { rest, vouch } from './vouch.ts';
 import { welcome } from './welcome.ts';
 import { who } from './who.ts';
 
-/** What people and programs may type, in the order of `help`. */
+/** The commands and questions that users and clients can send, in the order of `help`. */
 export const SPOKEN = [
   create,
   login,
@@ -170,9 +170,9 @@ type Logged = Extract<Spoken, { readonly codec: unknown }>;
 const isLogged = (it: Spoken): it is Logged => 'codec' in it;
 const isQuestion = (it: Spoken): it is Exclude<Spoken, Logged> => !isLogged(it);
 
-/** Typed commands that go into the log. */
+/** The requests that go into the log. */
 export const COMMANDS = SPOKEN.filter((it) => isLogged(it));
-/** Typed commands that a node answers from its own copy of the state. */
+/** The requests that a node answers from its own copy of the state. */
 export const QUESTIONS = SPOKEN.filter((it) => isQuestion(it));
 
 /** Commands that only nodes submit, or make from the line of another command. */
@@ -228,9 +228,9 @@ export type TypedQuestion = (typeof QUESTIONS)[number] extends infer It
     : never
   : never;
 
-/** A command in the log. Whatever depends on a clock or on chance was made before, and travels inside. */
+/** A command in the log. Values that depend on a clock or on randomness are computed beforehand and stored in it. */
 export interface ChatCommand {
-  /** One of the node and incarnation that submitted the command; 0 for a node's own command. */
+  /** A connection of the node and incarnation that submitted the command. 0 for a node's own command. */
   readonly connection: ConnectionNumber;
   /** Present when the connection is a client's (protocol part 2). */
   readonly request: ClientRequest | null;

@@ -13,10 +13,10 @@ const VALID_MS = 7 * DAY_MS;
 /** The other half stays free for operators. */
 const MAX_OF_USERS = MAX_INVITATIONS / 2;
 
-/** A user creates an invitation to sign up, for one account. Operators allow that with the setting `invitationsPerUser`, and see it in their journal. */
+/** Lets a user create an invitation for one new account. Operators enable this with `invitationsPerUser`, and see each one in the audit log. */
 export const invitation = command('invitation', {
   code: 96,
-  /** `key`: what is stored of the code. */
+  /** `key` is a digest of the code. */
   fields: { key: digest },
   by: 'account',
   since: 6,

@@ -6,7 +6,7 @@ import { isBlocked } from '../state/conversation.ts';
 import type { Change } from '../state/change.ts';
 import { accountCalled } from '../state/people.ts';
 
-/** Any member may invite, also a person who was removed before. A ban is lifted first. */
+/** Invites a user to a room. Any member may invite, even a user who was removed before. A banned user must be unbanned first. */
 export const invite = command('invite', {
   code: 13,
   fields: { room: text, name: text },

@@ -15,7 +15,7 @@ export const join = command('join', {
     const place = room.places.get(by.index)?.kind ?? 'none';
     if (place === 'member') return doneInRoom(state, 0, 'joined', room.name, '', []);
     if (place === 'banned') return refuse('banned-from', room.name);
-    // Who has left a talk may come back.
+    // A user who has left a group conversation may rejoin it.
     const isWelcome = room.entry === 'open' || room.talk?.includes(by.index) === true;
     if (place === 'barred' || (place === 'none' && !isWelcome)) return refuse('not-invited', room.name);
     const { roomMembers } = state.conversations.limits;

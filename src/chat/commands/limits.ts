@@ -30,7 +30,7 @@ export const limitFiles = internalCommand('limit-files', {
 
 const MEGABYTE = 2 ** 20;
 
-/** How much is in use of what each limits. */
+/** The current usage for each limit. */
 const IN_USE = {
   memoryMB: ({ limitedBytes }: ChatState): number => Math.ceil(limitedBytes / MEGABYTE),
   storedMessages: ({ messages }: ChatState): number => messages.live,
@@ -47,7 +47,7 @@ const IN_USE = {
 export type ChatLimitName = keyof typeof IN_USE;
 export const CHAT_LIMITS = Object.keys(IN_USE) as readonly ChatLimitName[];
 
-/** The limits of the chat by the names that operators know. */
+/** The chat's limits, with the names and units that operators use. */
 export const shownChatLimits = ({
   stateBytes,
   storedMessages,
@@ -61,8 +61,8 @@ export const shownChatLimits = ({
 });
 
 /**
- * An operator changes the limits with which the cluster was founded. `null`: this one stays as it is. The node that submits it has made sure that the others have
- * the memory.
+ * Changes the limits that the cluster was created with. `null` leaves a limit unchanged. The submitting node has checked that the other nodes have
+ * enough memory.
  */
 export const limitChat = internalCommand('limit-chat', {
   code: 68,

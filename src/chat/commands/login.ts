@@ -39,7 +39,7 @@ export const login = command('login', {
   binds: 'login',
 });
 
-/** `proven`: what a right password comes to. */
+/** Checks the password, and calls `proven` if it is correct. */
 export function decideLogin(
   state: ChatState,
   from: Origin,

@@ -1,6 +1,6 @@
 import { internalCommand } from '../decide/command.ts';
 
-/** The connection has ended: what was in flight to it goes back to the mailbox. */
+/** Ends a connection. Messages in flight to it return to the mailbox. */
 export const logout = internalCommand('logout', {
   code: 3,
   fields: {},

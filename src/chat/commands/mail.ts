@@ -8,7 +8,7 @@ import { asciiAddress, isMailAddress, providerOf } from '../state/login-and-mail
 import { shownNow } from '../state/conversation-tables.ts';
 import { refusalText } from '../text/refusals.ts';
 
-/** Removes the account's mail address. A node sends a link to a new one, which sets it: see `setMail`. */
+/** Removes the account's email address. For a new address, the node emails a confirmation link instead (see `setMail`). */
 export const mail = command('mail', {
   code: 78,
   fields: {},
@@ -19,7 +19,7 @@ export const mail = command('mail', {
     done('mail-removed', { subject: '' }, [
       {
         kind: 'set-person',
-        // The next login at their company may bring the address back, but no mail.
+        // The next single sign-on may restore the address, but emails stay off.
         person: { ...state.people.personOf(index), mail: '', isMailGiven: false, isMailEnded: true },
       },
     ]),
@@ -40,11 +40,11 @@ export const mail = command('mail', {
   },
   says: { 'mail-removed': 'you get no mail any more' },
   about: 'account',
-  // It means something else to who is not logged in.
+  // The line has another meaning on a connection that is not logged in.
   alone: 'always',
 });
 
-/** Somebody has opened the link that was sent to an address, and said that it is theirs. */
+/** Sets the account's email address, after the user has confirmed it through the emailed link. */
 export const setMail = internalCommand('set-mail', {
   code: 84,
   fields: { account: accountField, mail: text },
@@ -64,7 +64,10 @@ export const setMail = internalCommand('set-mail', {
   },
 });
 
-/** Somebody was mailed what they missed up to this message, so there is no second mail. 0: they want no such mail any more. `noted`: nothing changes. */
+/**
+ * Records that missed messages up to `upTo` were emailed, which prevents a second email. An `upTo` of 0 unsubscribes. The result is `noted` if
+ * nothing changes.
+ */
 export const mailed = internalCommand('mailed', {
   code: 80,
   fields: { account: accountField, upTo: messageOrNone },
@@ -73,7 +76,7 @@ export const mailed = internalCommand('mailed', {
   decide(state, _ref, { account, upTo }) {
     const person = state.people.personOf(account);
     const isGone = state.accounts.get(account) === undefined || person.mail === '';
-    // Who has come meanwhile is to hear of what they miss later.
+    // A user who has come online meanwhile must still get an email for messages missed later.
     const isNeedless = state.presence.online.has(account) || person.mailedUpTo !== 0;
     if (isGone || (upTo !== 0 && isNeedless)) return changeNothing({ kind: 'noted' });
     const to = upTo === 0 ? { isMailEnded: true } : { mailedUpTo: upTo };
@@ -84,7 +87,7 @@ export const mailed = internalCommand('mailed', {
   },
 });
 
-/** `0|id|ticket|new`: a new password, and a login, with a link that was mailed to the owner of the account. The link is good until the password changes. */
+/** `0|id|ticket|new`: sets a new password and logs in, with an emailed reset link. The link is valid until the password changes. */
 export const renewPassword = internalCommand('renew-password', {
   code: 83,
   fields: { account: accountField, credentialVersion: whole, passwordHash: text },
@@ -98,7 +101,7 @@ export const renewPassword = internalCommand('renew-password', {
     if (bot !== null) return bot;
     const person = state.people.personOf(index);
     if (person.ban !== null) return refuse('banned', person.ban);
-    // A password would outlive the company's login.
+    // A password would keep working after the provider has revoked the user's access.
     if (person.company !== '') return refuse('rests', providerOf(state)?.name ?? 'your company');
     return {
       result: { kind: 'logged-in', name: account.name },

@@ -3,8 +3,8 @@ import { tellIn } from '../decide/messages.ts';
 import { text, textInPlace } from '../declare/field.ts';
 
 /**
- * Like a text, but programs must never answer it. It goes to devices only, because plain connections show no kind, and a program there could not tell it from
- * a text.
+ * Sends a text that bots must never answer. It goes to devices only, because plain connections show no line kind, so a bot there could not
+ * distinguish it from a text.
  */
 export const notice = command('notice', {
   code: 41,

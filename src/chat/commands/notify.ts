@@ -58,7 +58,7 @@ export const notify = command('notify', {
 
 const readStar = lineReader('star|with');
 
-/** The account wants to see this conversation before others, on all its devices. */
+/** Stars or unstars a conversation, on all devices of the account. Starred conversations are listed first. */
 export const star = command('star', {
   code: 72,
   fields: { conversation: text, star: flag },

@@ -3,7 +3,7 @@ import { isForAll } from '../decide/logins.ts';
 import { text } from '../declare/field.ts';
 import { ORDERS, decideOrder, order } from '../orders/index.ts';
 
-/** The rule of a version: it cannot read orders of later ones. */
+/** Returns the rule of an earlier version, which rejects orders of later versions as unreadable. */
 const knownTo =
   (version: number): typeof decideOrder =>
   (state, ref, body, from) =>
@@ -22,7 +22,7 @@ const notForAll =
       : decision;
   };
 
-/** What an operator orders. */
+/** Runs an operator's order. */
 export const operate = internalCommand('operate', {
   code: 29,
   fields: { by: text, order },

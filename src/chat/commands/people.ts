@@ -6,7 +6,7 @@ import { folded } from '../text/search-terms.ts';
 const WHOLE = /^[0-9]{1,15}$/;
 
 interface People {
-  /** As `folded` gives them. Matches any part of a person's names. Empty: everyone. */
+  /** Normalized by `folded`. Matches any part of a user's names. Empty matches everyone. */
   readonly words: string;
   /** Only accounts that were created after this one, by its number. */
   readonly after: number;

@@ -13,7 +13,7 @@ const TYPES: readonly string[] = ['image/png', 'image/jpeg', 'image/gif', 'image
 /** The longest side. Nodes check it, because a small file can unpack to gigabytes in every browser that shows it. */
 export const MAX_PIXELS = 1_024;
 
-/** Sets or removes the account's picture. As for `file`, a majority has the bytes. */
+/** Sets or removes the account's picture. The submitting node has made sure that a majority stores the bytes. */
 export const picture = command('picture', {
   code: 90,
   fields: { file: optional(storedFile) },

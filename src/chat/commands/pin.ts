@@ -6,7 +6,7 @@ import { isOperatorOf, type Room } from '../state/conversation.ts';
 import { MAX_PINS, pinsOf } from '../state/margins.ts';
 import { openSubject } from './subject.ts';
 
-/** In a talk, as in a conversation of two, everybody may. */
+/** Room operators may pin. In a group conversation, as in direct messages, every member may. */
 export const mayPin = (room: Readonly<Room>, account: AccountIndex): boolean =>
   room.talk !== null || isOperatorOf(room, account);
 

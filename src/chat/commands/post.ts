@@ -6,7 +6,7 @@ import { timeOfLine } from '../state/change-lines.ts';
 import { busyAfterPost, MAX_AT_ONCE } from '../state/settings-and-hooks.ts';
 import { shownNow } from '../state/conversation-tables.ts';
 
-/** A program posts to a webhook. The webhook's bot says it as a notice, which programs must not answer. */
+/** Posts a webhook's message. The webhook's bot sends it as a notice, which other bots must not answer. */
 export const post = internalCommand('post', {
   code: 62,
   fields: { key: digest, text: textInPlace },
@@ -19,7 +19,7 @@ export const post = internalCommand('post', {
     if (hook === undefined || bot === undefined || room?.kind !== 'room') return refuse('no-hook', '');
     const { ban } = state.people.personOf(bot.index);
     if (ban !== null) return refuse('banned', ban);
-    // Announcements are what many webhooks are for.
+    // Webhooks may post where only operators write, because many are made for announcements.
     if (room.writes === 'nobody') return refuse('nobody-writes', room.name);
     const busyUntilMs = busyAfterPost(hook, state.atMs);
     if (busyUntilMs === null) return refuse('hook-busy', '', MAX_AT_ONCE);
@@ -30,7 +30,7 @@ export const post = internalCommand('post', {
       { kind: 'set-hook', hook: { ...hook, usedMs: shownNow(state), busyUntilMs } },
       roomLine(room.index, bot, 'notice', text),
     ]);
-    // `notice` has the words for it.
+    // The reply text for this outcome is declared in `notice`.
     return trimming(state, posted) as Decision as Decision<never>;
   },
 });

@@ -18,11 +18,11 @@ const USAGE =
   'profile takes name, status, away, bot or quiet, as in profile|name|Anna Müller; profile|name| clears it';
 const SCHEDULES = { since: VERSION_WITH_COMMENTS, until: USAGE };
 
-/** The time that a node has read from the line; 0: none. */
+/** Parses the time that the node put into the command. Returns 0 if there is none. */
 const timeIn = (words: string): number =>
   /^[0-9]{1,16}$/.test(words) ? Math.min(Number(words), LAST_MS) : 0;
 
-/** Sets what others see of the account: a display name, a status, an away message, or that it is a bot. And until when it is notified of nothing. */
+/** Sets one part of the profile: the display name, the status or its expiry, the away message, the bot flag, a notification pause, or quiet hours. */
 export const profile = command('profile', {
   code: 50,
   fields: { part: word(...PARTS), words: text },
@@ -51,7 +51,7 @@ export const profile = command('profile', {
         return changed({ statusUntilMs }, statusUntilMs === 0 ? by.name : isoTime(statusUntilMs));
       }
       case 'hours':
-        // Nobody else sees them.
+        // Quiet hours are private, so this is not a profile change.
         return done(deed, { subject: words }, [
           { kind: 'set-person', person: { ...state.people.personOf(by.index), quietHours: words } },
         ]);
@@ -62,7 +62,7 @@ export const profile = command('profile', {
       case 'quiet': {
         const quietUntilMs = timeIn(words);
         const subject = quietUntilMs === 0 ? by.name : isoTime(quietUntilMs);
-        // Nobody else sees it.
+        // The pause is private, so this is not a profile change.
         return done(deed, { subject }, [
           { kind: 'set-person', person: { ...state.people.personOf(by.index), quietUntilMs } },
         ]);

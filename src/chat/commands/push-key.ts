@@ -1,6 +1,6 @@
 import { question } from '../views/question.ts';
 
-/** The public key that a browser wants to know before it gives an address for `push`. */
+/** Returns the public key that a browser needs to create a subscription for `push`. */
 export const pushKey = question<'push-key'>('push-key', {
   line: 'push-key',
   since: 4,

@@ -8,13 +8,13 @@ import { MAX_SUBSCRIPTIONS, isPushOn } from '../state/settings-and-hooks.ts';
 import { shownNow } from '../state/conversation-tables.ts';
 
 const ADDRESS = /^https:\/\/[\x21-\x7b\x7d\x7e]{1,1000}$/;
-/** An uncompressed point of P-256, which begins with the byte 4, and 16 bytes. */
+/** `KEY` is an uncompressed P-256 point, which begins with the byte 4. `AUTH` is 16 bytes. */
 const KEY = /^B[A-P][A-Za-z0-9_-]{85}$/;
 const AUTH = /^[A-Za-z0-9_-]{22}$/;
 /** Repeating a subscription within this time changes nothing. */
 const FRESH_MS = 86_400_000;
 
-/** Subscribes a browser to push notices, which it gets while no page is open. */
+/** Subscribes a browser to push notifications, which it gets while no page is open. */
 export const push = command('push', {
   code: 63,
   fields: { address: text, key: text, auth: text },
@@ -22,7 +22,7 @@ export const push = command('push', {
   since: 4,
   decide(state, { index, name }, { address, key, auth }, from) {
     if (!isPushOn(state)) return refuse('push-off', '');
-    // The notices would go on when the app password has ended.
+    // The notifications would continue after the app password is revoked.
     const refusal = refuseApp(from);
     if (refusal !== null) return refusal;
     const renewedMs = shownNow(state);

@@ -35,7 +35,7 @@ export const rank = command('rank', {
   by: 'account',
   since: 5,
   decide: (state, by, body) => rankBy(state, by, body, mayRank),
-  /** The owner alone makes members of members. */
+  /** In version 4, only the owner changes the rank of members. */
   earlier: {
     4: (state, by, body) =>
       rankBy(state, by, body, (room, account) =>
@@ -90,7 +90,7 @@ export const rank = command('rank', {
 type Person = Readonly<Account>;
 type Ranked = Extract<Wanted, 'operator' | 'speaker' | 'member'>;
 
-/** Why an account may not give such a rank to somebody in the room; null if it may. */
+/** Returns the refusal if the account may not give this rank in the room, or null. */
 type MayNotRank = (
   room: Readonly<Room>,
   account: Person['index'],
@@ -98,7 +98,7 @@ type MayNotRank = (
   wanted: Ranked,
 ) => Decision<never> | null;
 
-/** Operators let people speak, or no longer. Who is an operator is for the owner to say. */
+/** Room operators grant and revoke the speaker rank. Only the owner appoints and demotes operators. */
 const mayRank: MayNotRank = (room, account, place, wanted) => {
   if (room.owner === account) return null;
   if (wanted === 'operator' || place?.rank === 'operator') return forOthers(room, 'not-the-owner');
@@ -180,7 +180,7 @@ function ban(state: ChatState, by: Person, room: Readonly<Room>, person: Person)
   return doneInRoom(state, latestIn(state, room), 'banned', room.name, person.name, changes);
 }
 
-/** Any member may withdraw an invitation, as any may give one. What an operator decided, only an operator lifts. */
+/** Withdraws an invitation, which any member may do. Or lifts a ban or a removal, which only a room operator may do. */
 function letGo(
   by: Person,
   room: Readonly<Room>,

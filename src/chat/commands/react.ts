@@ -4,12 +4,12 @@ import { message, text } from '../declare/field.ts';
 import { Margin } from '../state/margins.ts';
 import { openSubject } from './subject.ts';
 
-/** Different emoji below one message. */
+/** The most different emoji on one message. */
 const MAX_KINDS = 20;
-/** All people with all their emoji. */
+/** The most reactions to one message, over all users and emoji. */
 const MAX_REACTIONS = 1_000;
 
-/** Puts an emoji below a message. To do so twice is to do it once. */
+/** Adds a reaction to a message. Idempotent. */
 export const react = command('react', {
   code: 42,
   fields: { message, emoji: text },

@@ -4,7 +4,7 @@ import { counted, lazily, question } from '../views/question.ts';
 import { fault } from '../declare/line.ts';
 
 const WHOLE = /^[1-9][0-9]{0,15}$/;
-/** Lines that are looked at before others have their turn, and in all. */
+/** How many lines are scanned in one turn, and in total. */
 const LOOKS = 10;
 const MAX_LOOKS = 1_000;
 

@@ -9,13 +9,13 @@ import { subjectOf } from './subject.ts';
 
 const readMark = lineReader('read|with|17');
 
-/** The account has read a conversation up to this message, on all its devices. */
+/** Moves the account's read mark in a conversation up to this message, on all its devices. */
 export const read = command('read', {
   code: 19,
   fields: {
     conversation: text,
     message,
-    /** A person has opened the conversation. Without it, a device may only repeat what it knew before the mark went back. */
+    /** Whether the user has opened the conversation. If not, the device may only be repeating a mark from before an `unread`. */
     seen: later(false, flag),
   },
   by: 'account',
@@ -45,7 +45,7 @@ export const read = command('read', {
   says: { read: 'you have read {subject} up to message {id}' },
 });
 
-/** All texts of others from this message on count as unread again, on all devices of the account, until it opens the conversation or reads on. */
+/** Marks other users' messages from this one on as unread, on all devices, until the user opens the conversation or reads further. */
 export const unread = command('unread', {
   code: 73,
   fields: { message },

@@ -10,7 +10,7 @@ import { nameFault } from '../text/visible-text.ts';
 /** Creates an account with an invitation. If registration is open, a valid code is not needed, but is still used up. */
 export const register = command('register', {
   code: 28,
-  /** `invitation`: what is stored of its code. */
+  /** `invitation` is a digest of the invitation's code. */
   fields: { invitation: digest, name: text, passwordHash: optional(text) },
   by: 'anyone',
   since: 4,

@@ -11,7 +11,7 @@ import { FLAG } from '../state/message-codec.ts';
 import { tellPerson } from './send.ts';
 import { subjectOf } from './subject.ts';
 
-/** Answers a message in its conversation. A deleted message can be answered, too, as the sender may not have seen the deletion yet. */
+/** Replies to a message in its conversation. The message may be deleted, as the sender may not have seen the deletion yet. */
 export const reply = command('reply', {
   code: 40,
   fields: { message, text: textInPlace },
@@ -31,14 +31,14 @@ export const reply = command('reply', {
   says: { replied: 'answered in {subject}' },
 });
 
-/** A reply that stays in its thread. A direct conversation is not in Activity, where such a reply would be found, so there it is an ordinary one. */
+/** A reply that is shown only in its thread. In direct messages it is an ordinary reply, because Activity, where users find such replies, omits them. */
 export const comment = command('comment', {
   code: 86,
   fields: { message, text: textInPlace },
   by: 'account',
   since: 6,
   needs: 'line',
-  // `reply` has the words for it.
+  // The reply text for this outcome is declared in `reply`.
   decide: (state, by, { message: about, text }) =>
     answerIn(state, by, about, text, FLAG.thread) as Decision as Decision<never>,
 
@@ -47,7 +47,7 @@ export const comment = command('comment', {
   terminal: null,
 });
 
-/** Adds the text to the conversation of the message that it answers. `flags`: those of the line, if that is a room. */
+/** Adds the text to the conversation of the message that it replies to. `flags` apply only in a room. */
 export function answerIn(
   state: ChatState,
   by: Readonly<Account>,

@@ -10,7 +10,7 @@ import { shownNow } from '../state/conversation-tables.ts';
 import { inviterOf, isComing, type Member, type Room } from '../state/conversation.ts';
 import { roomEventText, type RoomEvent } from '../text/room-events.ts';
 
-/** Members of one command. Further ones are ignored. */
+/** The most members in one command. Further ones are ignored. */
 export const MAX_REVOKED = 100;
 
 const OPERATOR = { index: accountIndex(0), name: 'an operator' };
@@ -24,7 +24,7 @@ export const revokeImported = internalCommand('revoke-imported', {
   fields: {
     by: text,
     origin: text,
-    /** `rank`: the most that the account may keep. */
+    /** `rank` is the highest rank that the account may keep. */
     members: list(group('revoked', { account, rank: word('none', 'member', 'speaker') })),
     closes: flag,
     archives: flag,
@@ -85,7 +85,10 @@ const NOTHING = changeNothing({ kind: 'ordered', subject: '', count: 0 });
 const event = (room: Readonly<Room>, it: RoomEvent): Change =>
   roomLine(room.index, OPERATOR, 'room', roomEventText(it));
 
-/** The owner, or else the longest-standing operator or member who stays. If nobody stays, the owner does: a room would end with its last member. */
+/**
+ * Returns the owner, or else the longest-standing operator or member who stays. If nobody stays, the owner is kept, because a room is deleted when
+ * its last member leaves.
+ */
 function ownerAfter(
   state: ChatState,
   room: Readonly<Room>,

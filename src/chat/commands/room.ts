@@ -35,7 +35,7 @@ const DISPLAY = { since: VERSION_WITH_COMMENTS, until: USAGE };
 
 const readRoom = lineReader('room|#room');
 
-/** Changes a room: what it is called, who may join, write there and set the topic, and what newcomers may read. */
+/** Changes one setting of a room: its name, who may join, post or set the topic, or which history new members see. */
 export const room = command('room', {
   code: 52,
   fields: { room: text, setting: word(...SETTINGS), to: text },
@@ -186,7 +186,7 @@ function wrongValue(setting: Exclude<Setting, 'display'>, to: string): string | 
 
 type By = Readonly<Account>;
 
-/** The text of the room's line, which follows the name of the person who made the change. Empty if nothing changes. */
+/** Applies a setting. `words` is the text of the room's event line, which follows the user's name. Empty `words` means that nothing changes. */
 function changed(
   state: ChatState,
   by: By,
@@ -203,7 +203,7 @@ function changed(
   return doneInRoom(state, latestIn(state, room), deed, to.name ?? room.name, to.displayName ?? '', changes);
 }
 
-/** The previous name still finds the room, so that messages on their way arrive. */
+/** Renames a room. The previous name still resolves to it, so that messages in flight arrive. */
 function rename(state: ChatState, by: By, room: Readonly<Room>, name: string): Decision<Deed> {
   const other = state.conversations.roomCalled(name);
   if (other !== undefined && other !== room.index) return refuse('room-taken', name);
@@ -212,7 +212,7 @@ function rename(state: ChatState, by: By, room: Readonly<Room>, name: string): D
   return changed(state, by, room, 'renamed', { name, formerName, displayName: '' }, words);
 }
 
-/** The display name finds the room too, so no two rooms have the same. */
+/** Sets a room's display name. It must be unique, because it also resolves to the room. */
 function setDisplayName(state: ChatState, by: By, room: Readonly<Room>, displayName: string): Decision<Deed> {
   const other = displayName === '' ? undefined : state.conversations.roomCalled(`#${displayName}`);
   if (other !== undefined && other !== room.index) return refuse('room-taken', `#${displayName}`);
@@ -224,7 +224,7 @@ function setDisplayName(state: ChatState, by: By, room: Readonly<Room>, displayN
   return changed(state, by, room, deed, { displayName }, displayName === room.displayName ? '' : words);
 }
 
-/** What was said while the room was by invitation stays hidden from newcomers. */
+/** Sets who may join. Messages from the time when the room needed an invitation stay hidden from new members. */
 function setEntry(state: ChatState, by: By, room: Readonly<Room>, entry: Room['entry']): Decision<Deed> {
   const isSo = room.entry === entry;
   if (entry === 'invited')
@@ -237,7 +237,7 @@ function setEntry(state: ChatState, by: By, room: Readonly<Room>, entry: Room['e
       ]);
 }
 
-/** Members wrote under the old setting, so earlier messages keep it. */
+/** Sets which history new members see. Earlier messages keep the setting under which they were written. */
 function setShows(state: ChatState, by: By, room: Readonly<Room>, shows: Room['shows']): Decision<Deed> {
   const isSo = room.shows === shows;
   if (shows === 'all')

@@ -5,13 +5,13 @@ import { searchTerms } from '../text/search-terms.ts';
 import type { Line } from '../views/conversation-types.ts';
 
 const WHOLE = /^[1-9][0-9]{0,15}$/;
-/** Lines that are looked at before others have their turn: about a millisecond. Fewer would be merged anew too often, which takes its time with hundreds of conversations. */
+/** Lines scanned in one turn, about a millisecond. Smaller steps would repeat the merge too often, which is slow with hundreds of conversations. */
 const LOOKS = 1_000;
-/** After this many lines it says where it stopped, so that the caller can go on. */
+/** After this many lines, the search stops and returns a cursor to continue from. */
 const MAX_LOOKS = 100_000;
 const MAX_FOUND = 50;
 
-/** Lines that contain all of these words, by a person, between two times or with a file, in one conversation or in all, below this message. */
+/** Finds lines that contain all the words. It can filter by sender, time range, file and conversation, and continues below the message `below`. */
 export const search = question('search', {
   line: 'search|words',
   read(rest) {

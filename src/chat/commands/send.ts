@@ -20,7 +20,7 @@ export interface Send {
   readonly to: string;
   /** The wall-clock time of the node that took the command. Shown to people, and used for nothing else. */
   readonly wallTimeMs: number;
-  /** Read from the log, the text is not decoded, only moved. */
+  /** When read from the log, the text is copied without being decoded. */
   readonly text: string | TextInPlace;
 }
 
@@ -52,7 +52,7 @@ export const send = command('send', {
   says: { said: 'sent to {subject}' },
 });
 
-/** Takes the clock of the sender's node into account for this very line. */
+/** Sends to a user or a room. The clock of the sender's node is updated first, so that it already affects this line's time. */
 function tellOrSay(
   state: ChatState,
   sender: Readonly<Account>,
@@ -98,7 +98,7 @@ function tell(
     : tellPerson(state, sender, recipient, 0, text, offsetMs);
 }
 
-/** Sends a text to a person. `about`: the message that it answers. */
+/** Sends a direct message. `about` is the message that it replies to, or 0. */
 export function tellPerson(
   state: ChatState,
   sender: Readonly<Account>,
@@ -140,7 +140,7 @@ export function tellPerson(
   };
 }
 
-/** A node's clock may differ this much from what the node last reported without a change of the state, as a command may have waited that long. */
+/** A node's clock offset is updated only if it differs by more than this, because a command may have waited that long. */
 const CLOCK_TOLERANCE_MS = 5_000;
 
 export function clockChange(

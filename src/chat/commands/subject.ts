@@ -10,7 +10,7 @@ import { isText, sees, seesText, viewerIn } from '../views/who-sees.ts';
 export interface Subject {
   readonly head: LineHead;
   readonly conversation: Readonly<Conversation>;
-  /** `deleted`: also a message that was edited into one that is hidden from the caller. */
+  /** `deleted` also covers a message whose edited text is hidden from the caller. */
   readonly reads: 'text' | 'deleted';
 }
 

@@ -13,10 +13,10 @@ import type { Account } from '../state/records.ts';
 type Person = Readonly<Account>;
 
 const MAX_PEOPLE = 20;
-/** The longest name, as of all rooms, without the `#`. */
+/** The longest room name, without the `#`. */
 const MAX_CHARACTERS = 32;
 
-/** Finds the talk of these people and the caller, or begins it. Who is not in it, or not any more, is put in, unless they block the caller. */
+/** Finds or creates the group conversation of these users and the caller. Adds those who are not in it, unless they block the caller. */
 export const talk = command('talk', {
   code: 71,
   fields: { names: list(text) },
@@ -88,7 +88,7 @@ function begin(
   return { result, changes: [{ kind: 'found-room', room }, ...changes] };
 }
 
-/** All of them read who else came. */
+/** Adds all members before the `joined` lines, so that each member sees who else joined. */
 function putIn(
   state: ChatState,
   room: Room['index'],
@@ -103,7 +103,7 @@ function putIn(
   return doneInRoom(state, latestMs, 'talking', name, '', changes);
 }
 
-/** `#ann-ben-zoe~17`: as many names as fit, and the room's number. Nobody can type a `~` in the name of a room, so no other room is called like it. */
+/** Builds a name like `#ann-ben-zoe~17`: as many user names as fit, and the room's index. It is unique, because users cannot put `~` in a room name. */
 export function nameOfTalk(people: readonly string[], index: Room['index']): string {
   const most = MAX_CHARACTERS - `~${index}`.length;
   let called = '';

@@ -5,7 +5,7 @@ import { counted, linesFor, question } from '../views/question.ts';
 
 const WHOLE = /^[1-9][0-9]{0,15}$/;
 
-/** A message and all that answers it, directly or not. */
+/** Lists a message and all its direct and indirect replies. */
 export const thread = question<'thread', ThreadQuery>('thread', {
   line: 'thread|17',
   read(rest) {

@@ -32,7 +32,7 @@ export const topic = command('topic', {
     if ('result' in room) return room;
     if (!isOperatorOf(room, by.index)) {
       if (room.topics === 'operators') return refuse('not-an-operator', room.name);
-      // Everybody reads a topic as it is set, like a message.
+      // Every member sees a new topic like a message, so it needs the right to post.
       const silence = silenced(room, by);
       if (silence !== null) return silence;
     }

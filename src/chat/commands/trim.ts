@@ -1,7 +1,7 @@
 import { internalCommand } from '../decide/command.ts';
 import { trimming } from '../decide/limits.ts';
 
-/** Deletes history that is too old, or too much. */
+/** Deletes history that exceeds the age or size limits. */
 export const trim = internalCommand('trim', {
   code: 24,
   fields: {},

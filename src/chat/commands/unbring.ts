@@ -6,12 +6,12 @@ import type { Change } from '../state/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { shownNow } from '../state/conversation-tables.ts';
 
-/** Lines of conversations of two that one command removes. Those of rooms go step by step, when the room has ended. */
+/** The most lines of direct messages that one command removes. A room's lines are removed gradually after the room is deleted. */
 const MAX_LINES = 1_000;
 
 /**
- * Ends rooms and conversations that an import has brought, unless somebody has written there since. A long conversation of two takes several of these commands.
- * The result says how many have ended, and the journal has them in one line.
+ * Deletes imported conversations, unless a user has written there since. Long direct conversations take several of these commands. The result counts
+ * the deleted conversations, and the audit log gets one entry.
  */
 export const unbring = internalCommand('unbring', {
   code: 85,

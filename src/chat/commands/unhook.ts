@@ -6,7 +6,7 @@ import { hookOf } from '../state/settings-and-hooks.ts';
 
 const readHook = lineReader('unhook|#room|name');
 
-/** Ends a webhook, and deletes its bot. What the bot posted stays. */
+/** Deletes a webhook and its bot. The bot's messages are kept. */
 export const unhook = command('unhook', {
   code: 61,
   fields: { room: text, name: text },

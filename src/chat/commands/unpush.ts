@@ -2,7 +2,7 @@ import { command, done } from '../decide/command.ts';
 import { text } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';
 
-/** Ends a browser's push notices. */
+/** Removes a browser's push subscription. */
 export const unpush = command('unpush', {
   code: 64,
   fields: { address: text },

@@ -11,16 +11,16 @@ import type { ConversationIndex, MessageId } from '../ids.ts';
 
 const cleared = group('cleared', {
   conversation,
-  /** A range with everything that was removed there, by this command and earlier ones. */
+  /** A range that covers everything removed from the conversation, by this command and earlier ones. */
   first: message,
   last: message,
-  /** Some of it was received before. */
+  /** Whether some of the removed messages had already been received. */
   isSeen: flag,
 });
 
 /**
- * Removes messages of one account, as an operator ordered. A node names them by its own copy of the state: those that are gone by now, or are not that account's,
- * are passed over. `ended`: conversations of which these are the last ones. There, one line says what was removed.
+ * Removes messages of one account, on an operator's order. A node selects them from its own copy of the state, so messages that are gone or belong to
+ * another account are skipped. `ended` lists the conversations whose purge this command completes. One line there reports what was removed.
  */
 export const unsay = internalCommand('unsay', {
   code: 70,
@@ -38,7 +38,7 @@ export const unsay = internalCommand('unsay', {
     return {
       result: { kind: 'ordered', subject: by.name, count },
       changes: [
-        // First of all, as a conversation ends with its last line.
+        // Add these lines first, because a conversation is deleted when its last line is removed.
         ...told.map(({ conversation, first, last }) => ({
           kind: 'say-cleared' as const,
           conversation,
@@ -58,12 +58,12 @@ export const unsay = internalCommand('unsay', {
 });
 
 interface Sorted {
-  /** The messages that still lie in mailboxes. */
+  /** Messages that are still in mailboxes. */
   readonly unread: readonly KeptMail[];
-  /** On their way to somebody: their texts go, and the rest later. */
+  /** Messages in flight. Their texts are erased now, and the lines are removed later. */
   readonly underway: readonly MessageId[];
   readonly received: readonly MessageId[];
-  /** How many of all were texts. */
+  /** How many of all the messages were texts. */
   readonly count: number;
 }
 
@@ -89,7 +89,7 @@ function sorted(state: ChatState, by: Readonly<Account>, ids: readonly MessageId
   return { unread, underway, received, count };
 }
 
-/** Whether the other person is online: a device shows a message before it says so. */
+/** Whether the other user is online. A device shows a message before it acknowledges it. */
 function isWatched(state: ChatState, by: Readonly<Account>, conversation: ConversationIndex): boolean {
   const pair = state.conversations.table.get(conversation);
   if (pair?.kind !== 'pair' || sideOf(pair, by.index) === null) return false;
