@@ -199,6 +199,23 @@ describe('messages that are older than a post here', () => {
     expect(two?.wallTimeMs).toBeGreaterThan(here!.wallTimeMs);
   });
 
+  it('are not appended again by a command that is repeated', () => {
+    const plain = { by: 0, answersBeforeMs: 0, reactions: [], file: null, isPinned: false };
+    const late = {
+      kind: 'bring',
+      origin: den().origin,
+      beginning: { kind: 'room', name: '#den', topic: '', aside: '' },
+      after: lines()[0]!.wallTimeMs,
+      authors: [{ account: talk.account('ann'), name: 'ann' }],
+      lines: [{ ...plain, kind: 'text', laterMs: 1, text: 'late' }],
+      opening: null,
+      isLate: true,
+    } as const;
+    talk.node(late);
+    talk.node(late);
+    expect(texts()).toEqual(['one', 'here', 'late']);
+  });
+
   it('do not make --undo remove what people wrote', async () => {
     await imported(slack(['ann', 'ben'], { messages }));
     talk.node({ kind: 'unbring', by: 'root', from: 'slack', origins: [den().origin] });

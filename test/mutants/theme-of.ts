@@ -84,7 +84,6 @@ const BUGS_OF_THEME: Readonly<Record<string, readonly string[]>> = {
     'old-password-good-after-reset',
     'ban-forgotten-by-snapshots',
     'people-brought-twice',
-    'late-lines-come-twice',
     'revocation-keeps-the-owner',
     'unfinished-import-stays',
     'webhook-outlives-its-import',

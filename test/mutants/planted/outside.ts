@@ -17,6 +17,7 @@ export const outsideBugs: readonly Mutant[] = [
     file: 'src/chat/commands/bring.ts',
     find: 'if (lastMs !== after || lines.length === 0) return',
     replace: 'if (lines.length === 0) return',
+    heldBy: 'test/archives/newer-export.test.ts',
   },
   {
     name: 'revocation-keeps-the-owner',
