@@ -12,7 +12,7 @@ class ShortTexts {
   readonly #texts: string[] = Array.from({ length: PLACES }, () => '');
   readonly #bytes = new Uint8Array(PLACES * MAX_BYTES);
 
-  /** The text that these bytes are, or null if it is not short, or not ASCII. */
+  /** The string for these bytes, or null if it is not short, or not ASCII. */
   find(bytes: Buffer, start: number, end: number): string | null {
     const length = end - start;
     if (length > MAX_BYTES) return null;
@@ -42,7 +42,7 @@ class ShortTexts {
 
 /** A decoder writes this where the bytes were not valid UTF-8. A text may also contain it. */
 const REPLACEMENT = '\u{fffd}';
-/** `ignoreBOM` keeps a leading U+FEFF: it is part of the text. */
+/** `ignoreBOM` keeps a leading U+FEFF, which is part of the text. */
 const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const NOT_UTF8 = 'A text is not valid UTF-8.';
 
@@ -51,7 +51,7 @@ const NOTHING_VIEW = new DataView(NOTHING.buffer, NOTHING.byteOffset, 0);
 /** Shared by all readers; it keeps no state per caller. */
 const shortTexts = new ShortTexts();
 
-/** Thrown by `ByteReader` where the bytes do not hold what is asked for. Caught by the decoders, which answer null. */
+/** Thrown by `ByteReader` if the bytes do not hold the expected value. The decoders catch it and return null. */
 export class UnreadableBytesError extends Error {
   override readonly name = 'UnreadableBytesError';
   readonly code = 'CHAT_UNREADABLE_BYTES';
@@ -70,7 +70,7 @@ export class ByteReader {
     this.open(bytes);
   }
 
-  /** Begins to read these bytes instead, from `start` to before `end`. */
+  /** Switches to these bytes, from `start` to `end` (exclusive). */
   open(bytes: Uint8Array | DataView, start = 0, end = bytes.byteLength): void {
     this.#at = start;
     this.#end = end;
@@ -109,7 +109,7 @@ export class ByteReader {
     return text.includes(REPLACEMENT) ? this.#strictly(start) : text;
   }
 
-  /** The same as `text`, but faster for short texts that repeat, such as names. */
+  /** Like `text`, but faster for short texts that repeat, such as names. */
   name(): string {
     const length = this.whole();
     const start = this.#take(length);
@@ -123,7 +123,7 @@ export class ByteReader {
     return this.#bytes.toString('utf8', start, this.#at);
   }
 
-  /** The same as `storedText`, but faster for short texts that repeat. */
+  /** Like `storedText`, but faster for short texts that repeat. */
   storedName(): string {
     const start = this.#take(this.whole());
     return shortTexts.find(this.#bytes, start, this.#at) ?? this.#bytes.toString('utf8', start, this.#at);
@@ -170,12 +170,12 @@ export class ByteReader {
     return { view: this.#view, start: this.#take(length), end: this.#at };
   }
 
-  /** Throws if bytes are left over: then the writer used another format. */
+  /** Throws if bytes are left over, which means that the writer used another format. */
   end(): void {
     if (this.leftBytes > 0) throw new UnreadableBytesError('Bytes are left over.');
   }
 
-  /** The place where the next bytes begin; `#at` is where they end. */
+  /** Consumes `length` bytes, and returns the offset at which they start. */
   #take(length: number): number {
     const start = this.#at;
     const end = start + length;
@@ -206,7 +206,7 @@ export function isUtf8(view: DataView, start: number, end: number): boolean {
   return true;
 }
 
-/** How many bytes the character takes that begins here; 0 if none does (Unicode, table 3-7: no overlong forms, no surrogates). */
+/** The byte length of the character that starts here; 0 if it is invalid (Unicode, table 3-7: no overlong forms, no surrogates). */
 function sequenceAt(view: DataView, at: number, end: number): number {
   const first = view.getUint8(at);
   if (first < 0x80) return 1;
@@ -225,7 +225,7 @@ function sequenceAt(view: DataView, at: number, end: number): number {
   return length;
 }
 
-/** The word with this code: its place in the list. */
+/** The word whose index is this code. */
 export function wordAt<const Word>(words: readonly Word[], code: number): Word {
   const word = words[code];
   if (word === undefined) throw new UnreadableBytesError(`There is no word with the code ${code}.`);

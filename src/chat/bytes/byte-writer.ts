@@ -1,27 +1,27 @@
 import { copyFromUncounted } from '../../base/memory.ts';
 
 const hex32 = /^[0-9a-f]{32}$/;
-/** Up to here, ASCII is written faster by hand than by the encoder. */
+/** Up to this length, a loop writes ASCII faster than the encoder. */
 const SHORT_TEXT = 24;
 const SLAB_BYTES = 16_384;
-/** The most bytes that the length of a text takes. */
+/** The maximum size of a text's length prefix. */
 const LENGTH_BYTES = 5;
-/** Views of fewer bytes than these, from the slab's beginning, are made once: making one costs as much as writing a short command. */
+/** Views from the start of the slab that are shorter than this are cached, because creating one costs as much as writing a short command. */
 const KEPT_VIEWS = 1_024;
 
 /** Writes commands or snapshot items into large slabs, as a buffer for each would be too expensive. */
 export class ByteWriter {
-  /** The same slab twice: a `Buffer` writes texts faster, and a `Uint8Array` makes views faster. */
+  /** `#buffer` and `#bytes` are the same slab. A `Buffer` writes texts faster, and a `Uint8Array` makes views faster. */
   #buffer = Buffer.allocUnsafeSlow(SLAB_BYTES);
   #bytes = plainBytes(this.#buffer);
   #dataView = new DataView(this.#buffer.buffer);
-  /** By the number of their bytes. */
+  /** The cached views, indexed by length. */
   #views = noViews();
   /** Where the command that is being written begins. */
   #start = 0;
   #length = 0;
 
-  /** What was written since the last `clear` or `taken`. */
+  /** The number of bytes written since the last `clear` or `taken`. */
   get writtenBytes(): number {
     return this.#length - this.#start;
   }
@@ -31,14 +31,14 @@ export class ByteWriter {
     this.#length = this.#start;
   }
 
-  /** What was written since the last `clear` or `taken`: a view of bytes that are never written again. */
+  /** Returns the bytes written since the last `clear` or `taken`, as a view that is never overwritten. */
   taken(): Uint8Array {
     const taken = this.#bytes.subarray(this.#start, this.#length);
     this.#start = this.#length;
     return taken;
   }
 
-  /** What was written since the last `clear`, not copied: good until the next write. */
+  /** Returns the bytes written since the last `clear`, without copying. The view is valid until the next write. */
   view(): Uint8Array {
     if (this.#start > 0 || this.#length >= KEPT_VIEWS) return this.#bytes.subarray(this.#start, this.#length);
     const view = this.#views[this.#length] ?? this.#bytes.subarray(0, this.#length);
@@ -92,7 +92,7 @@ export class ByteWriter {
       this.#bytes[this.#length++] = Number.parseInt(value.slice(at, at + 2), 16);
   }
 
-  /** Many bytes as they are, which lie in memory of `uncountedBytes`. */
+  /** Copies raw bytes whose memory was allocated by `uncountedBytes`. */
   rawOfUncounted(bytes: BytesInPlace): void {
     const length = bytes.end - bytes.start;
     this.#reserve(length);
@@ -101,7 +101,7 @@ export class ByteWriter {
     this.#length += length;
   }
 
-  /** Nearly every name: saves the encoder's fixed cost. */
+  /** A fast path for nearly every name, which avoids the encoder's fixed cost. */
   #shortAscii(value: string): boolean {
     this.#reserve(value.length + 1);
     let at = this.#length;
@@ -130,7 +130,7 @@ export class ByteWriter {
   }
 }
 
-/** How many bytes `whole` makes of a number below 2^31. */
+/** How many bytes `whole` writes for a number below 2^31. */
 function wholeBytes(value: number): number {
   let bytes = 1;
   for (let rest = value; rest >= 0x80; rest >>>= 7) bytes += 1;
@@ -148,8 +148,8 @@ function plainBytes({ buffer, byteOffset, byteLength }: Buffer): Uint8Array {
 const BITS_28 = 2 ** 28;
 
 /**
- * Writes a whole number from 0 to 2^53 - 1 at this place: seven bits a byte, the lowest first, all but the last byte with their highest
- * bit set. That takes up to eight bytes, for which there must be room. Returns where it ends.
+ * Writes a whole number from 0 to 2^53 - 1 as a varint: seven bits a byte, the lowest first, with the high bit set in all but the last byte. There
+ * must be room for up to eight bytes. Returns the end offset.
  */
 export function putWhole(bytes: Uint8Array, at: number, value: number): number {
   if (value < BITS_28) return putSmall(bytes, at, value);
@@ -175,10 +175,10 @@ function putSmall(bytes: Uint8Array, at: number, value: number): number {
 }
 
 const utf8 = new TextEncoder();
-/** Up to here, bytes are copied faster by hand than by a call that needs views of them. */
+/** Up to this length, a loop copies bytes faster than a call that needs views of them. */
 export const SHORT_BYTES = 512;
 
-/** Bytes that lie among others, from `start` to before `end`. Good as long as those others stay as they are. */
+/** A range of a larger buffer, from `start` to `end` (exclusive). Valid as long as that buffer is unchanged. */
 export interface BytesInPlace {
   readonly view: DataView;
   readonly start: number;
@@ -188,7 +188,7 @@ export interface BytesInPlace {
 /** A text as valid UTF-8 inside a larger buffer. A text that is only moved never has to become a string. */
 export type TextInPlace = BytesInPlace;
 
-/** All of these bytes. */
+/** The range that covers a whole array. */
 const wholeInPlace = ({ buffer, byteOffset, byteLength }: Uint8Array): BytesInPlace => ({
   view: new DataView(buffer, byteOffset, byteLength),
   start: 0,
@@ -205,7 +205,7 @@ export const plainText = (text: string | TextInPlace): string =>
 export const viewed = ({ view, start, end }: BytesInPlace): Uint8Array =>
   new Uint8Array(view.buffer, view.byteOffset + start, end - start);
 
-/** Copies the bytes to this place by hand: `SHORT_BYTES` at most should be. */
+/** Copies the bytes to this offset in a loop. Meant for at most `SHORT_BYTES`. */
 export function putInPlace(to: DataView, at: number, { view, start, end }: BytesInPlace): void {
   const length = end - start;
   const words = length & ~3;

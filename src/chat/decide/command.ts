@@ -8,13 +8,13 @@ import type { Change } from '../state/change.ts';
 import { refused, type ChatResult, type Done, type Refusal } from '../state/result.ts';
 import { currentClient, loginThrough } from '../state/presence.ts';
 
-/** Who gives a command, and what its rule is told of them. */
+/** The kinds of caller of a command, each with the value that the command's rule receives. */
 interface Givers {
-  /** An account that is logged in. Others are told to log in first. */
+  /** An account that is logged in. Other callers get `not-logged-in`. */
   readonly account: Readonly<Account>;
   /** Any connection, logged in or not. */
   readonly anyone: Origin;
-  /** A connection that comes or goes. Such a command may be repeated without harm, so it is not numbered. */
+  /** A connection that opens or closes. Such a command is idempotent, so it is not numbered. */
   readonly connection: Origin;
   /** A node, for itself or for an operator. It names no connection. */
   readonly node: ConnectionRef;
@@ -22,7 +22,7 @@ interface Givers {
 
 type Giver = keyof Givers;
 
-/** Decides a command in this state. Only reads, and gives the same result on every replica. */
+/** Decides a command in this state. Only reads, and returns the same result on every replica. */
 export type Rule<By extends Giver, Body, Deed extends string = string> = (
   state: ChatState,
   by: Givers[By],
@@ -30,17 +30,17 @@ export type Rule<By extends Giver, Body, Deed extends string = string> = (
   from: Origin,
 ) => Decision<Deed>;
 
-/** What the log and the rules know of a command. */
+/** The part of a command's declaration that the log and the rules use. */
 interface Decided<By extends Giver, Fields extends Codecs, Deed extends string> {
   /** The command's code in the log. Never reused. */
   readonly code: number;
   /** The fields in the log, in their order there. */
   readonly fields: Fields;
   readonly by: By;
-  /** The version of the rules that began with `decide`. */
+  /** The first version of the rules that uses `decide`. */
   readonly since: number;
   readonly decide: Rule<By, ValuesOf<Fields>, Deed>;
-  /** Rules of earlier versions, each by the version that began with it. */
+  /** Earlier rules, keyed by the first version that used each. */
   readonly earlier?: Readonly<Record<number, Rule<By, ValuesOf<Fields>>>>;
   /** `line`: it adds a line to a conversation, and is refused while there is no space for one. */
   readonly needs?: 'line';
@@ -48,64 +48,64 @@ interface Decided<By extends Giver, Fields extends Codecs, Deed extends string> 
   readonly newer?: Newer<ValuesOf<Fields>> | readonly Newer<ValuesOf<Fields>>[];
 }
 
-/** Words or fields of a command that is older than they are. */
+/** Words or fields that were added to an existing command. */
 export interface Newer<Body> {
-  /** The version of the rules that began with them. Before it, a command with them is unreadable. */
+  /** The version of the rules that introduced them. Before it, a command with them is unreadable. */
   readonly since: number;
-  /** Whether a command has it, in the log or as it was typed. */
+  /** Whether a command uses them, in the log or as it was typed. */
   readonly isIn: (body: Body) => boolean;
-  /** What a node does with such a command until then, as nodes did before: it refuses it with this sentence, or takes the command without them. */
+  /** How a node handles such a command before that version, matching older nodes. It either refuses with this text, or strips the additions. */
   readonly until: string | ((typed: Body) => Body | string);
-  /** A row of `help` about it. */
+  /** A row of `help` that describes the addition. */
   readonly row?: { readonly line: string; readonly help: string };
 }
 
-/** What `help` says of a command. `besides`: the line of another command, whose help names this one, too. Null: only programs need it. */
+/** A command's text in `help`. `besides`: the line of another command, whose help covers this one too. Null: only programs use it, so it is not listed. */
 export type Help = string | { readonly besides: string } | null;
 
-/** What people and programs know of a command. */
+/** The part of a command's declaration that describes its protocol line, help and replies. */
 interface Spoken<Typed, Deed extends string> {
-  /** As it is typed, such as `invite|#room|name`. `declare/line.ts` has the signs for its parts. */
+  /** The line's template, such as `invite|#room|name`. `declare/line.ts` defines the placeholders. */
   readonly line: string;
-  /** Takes a line apart whose parts those signs cannot describe, or from which a node has yet to make the fields. */
+  /** A custom parser, for a line that the placeholders cannot describe, or from which a node still has to compute the fields. */
   readonly read?: LineReader<Typed>;
   readonly help: Help;
   /** Its slash command in `conclave chat`. Null for new commands, because that set is frozen, and for those that the client sends itself. */
   readonly terminal: Terminal;
-  /** The replies, by what was done. They may name `{subject}`, `{name}` and `{id}`. */
+  /** The reply templates, by action. They may contain `{subject}`, `{name}` and `{id}`. */
   readonly says?: Readonly<Record<Deed, string>>;
-  /** `account`: it is about the account, or the connection, and not about conversations. */
+  /** `account`: the command concerns the account or the connection, not conversations. */
   readonly about?: 'account';
-  /** It waits until all earlier commands of its connection are answered: always, or only if one may be logged in. */
+  /** The command waits until all earlier commands of its connection are answered, either always or only if the connection may be logged in. */
   readonly alone?: 'always' | 'if-logged-in';
-  /** If it succeeds, the cluster must be told of the connection's end. `login`: it ends an earlier login, too. */
+  /** After the command succeeds, the node must report the connection's end to the cluster. `login`: the command also ends an earlier login. */
   readonly binds?: 'login' | 'mail';
-  /** `false`: clients give it no number, as it may be repeated without harm. */
+  /** `false`: clients do not number the command, because it is idempotent. */
   readonly numbered?: false;
 }
 
 /** What the log holds of a command. */
 type BodyOf<Kind extends string, Fields extends Codecs> = { readonly kind: Kind } & ValuesOf<Fields>;
 
-/** A command that only the log and the rules know. */
+/** A command as the log and the rules see it, without a protocol line. */
 export interface Command<Body = unknown> {
   readonly kind: string;
   readonly code: number;
   readonly codec: Codec<Body>;
   readonly by: Giver;
   readonly needs: 'line' | null;
-  /** The first version of the rules that knows it. */
+  /** The first version of the rules that supports it. */
   readonly since: number;
-  /** Each rule by the version that began with it. */
+  /** Its rules, keyed by the first version that used each. */
   readonly rules: ReadonlyMap<number, Rule<Giver, Body>>;
   readonly newer: readonly Newer<Body>[];
 }
 
-/** One that people or programs give, too. `Request`: what they typed. */
+/** A command that clients can send as a protocol line. `Request` is the parsed line. */
 export interface SpokenCommand<Body = unknown, Request = unknown> extends Command<Body> {
   readonly spoken: {
     readonly line: string;
-    /** Gives the request without its kind. */
+    /** Parses the line into the request, without its kind. */
     readonly read: LineReader<Request>;
     readonly help: Help;
     readonly terminal: Terminal;
@@ -114,12 +114,12 @@ export interface SpokenCommand<Body = unknown, Request = unknown> extends Comman
     readonly alone: 'always' | 'if-logged-in' | 'never';
     readonly binds: 'login' | 'mail' | 'nothing';
     readonly isNumbered: boolean;
-    /** The field for the text with which the line ends. In it, devices write with a backslash what a line cannot hold. */
+    /** The field for the text that ends the line. In that text, devices use backslash escapes for characters that a line cannot hold. */
     readonly textField: string | null;
   };
 }
 
-/** Declares a command that only nodes give, or that a node makes of another command's line. */
+/** Declares a command that only nodes submit, or that a node derives from another command's line. */
 export function internalCommand<const Kind extends string, By extends Giver, Fields extends Codecs>(
   kind: Kind,
   { code, fields, by, since, decide, earlier = {}, needs, newer = [] }: Decided<By, Fields, never>,
@@ -170,7 +170,7 @@ export function command<
   };
 }
 
-/** For a line with one part per field of the command. */
+/** The default parser, for a line with one part per field of the command. */
 function readerFor(kind: string, line: string, fields: Codecs): LineReader<object> {
   const missing = Object.keys(fields).filter((field) => !fieldsIn(line).includes(field));
   if (missing.length > 0)
@@ -178,7 +178,7 @@ function readerFor(kind: string, line: string, fields: Codecs): LineReader<objec
   return lineReader(line);
 }
 
-/** The outcome of a command: its result, and the changes in the order in which they are made. `Deed`: what may have been done. */
+/** The outcome of a command: its result, and the changes in the order in which they are made. `Deed`: the possible actions of a `done` result. */
 export interface Decision<Deed extends string = string> {
   readonly result: ResultOf<Deed>;
   readonly changes: readonly Change[];
@@ -189,16 +189,16 @@ type ResultOf<Deed extends string> = Exclude<ChatResult, Done> | Done<Deed>;
 /** A client's number for a command (protocol part 2), which makes the command take effect exactly once. */
 export interface ClientRequest {
   readonly number: number;
-  /** HMAC-SHA256 of the command's line under the clientId, 32 hex digits: the same number for another command is a conflict. */
+  /** HMAC-SHA256 of the command's line under the clientId, as 32 hex digits. It detects a number that is reused for another command. */
   readonly fingerprint: string;
 }
 
-/** Where a command comes from, as the state knows it. */
+/** The connection, client and login that a command comes from. */
 export interface Origin {
   readonly at: ConnectionRef;
-  /** Undefined until it has logged in, collected or said hello. */
+  /** Undefined until the connection has logged in, collected mail or sent `hello`. */
   readonly connection: Readonly<Connection> | undefined;
-  /** The client whose connection it is, if it still is. */
+  /** The connection's client, unless the client has moved or was forgotten. */
   readonly client: Readonly<Client> | undefined;
   /** The account that it, or its client, is logged in as. */
   readonly login: AccountIndex | null;
@@ -217,7 +217,7 @@ export const changeNothing = <Deed extends string = never>(result: ResultOf<Deed
 export const refuse = (why: Refusal, subject: string, limit = 0): Decision<never> =>
   changeNothing(refused(why, subject, limit));
 
-/** The command is carried out. The reply, among what the command `says`, may name `subject`, `name` and `id`. */
+/** A successful decision. `deed` selects the reply template in the command's `says`, which may use `subject`, `name` and `id`. */
 export const done = <const Deed extends string>(
   deed: Deed,
   { subject, name = '', id = 0, wallTimeMs = 0 }: Omit<Partial<Done>, 'kind' | 'deed'> & { subject: string },
@@ -242,16 +242,16 @@ export const mayUse = (
 
 /** What a person types for a command in `conclave chat`. */
 export interface TerminalForm<Action = TerminalAction> {
-  /** Such as `/invite NAME`. Capitals stand for what is typed there, and brackets for what may be left out. */
+  /** Such as `/invite NAME`. Capitals are placeholders, and brackets mark optional parts. */
   readonly typed: string;
-  /** What is sent, such as `invite|ROOM|NAME`, with the signs of `client/terminal/typed-line.ts` in capitals. */
+  /** The line that is sent, such as `invite|ROOM|NAME`. Capitals are the placeholders of `client/terminal/typed-line.ts`. */
   readonly line: string;
   /** What the terminal client does with the line. Missing: it sends it, and shows the reply. */
   readonly does?: Action;
   readonly help: string;
   /** The page of `/help` that explains it. */
   readonly page: HelpPage;
-  /** The version of the rules that began with it, if its command is older. */
+  /** The version of the rules that introduced this form, if its command is older. */
   readonly since?: number;
 }
 
@@ -262,11 +262,11 @@ export type TerminalAction =
   | 'login'
   /** Ask a person to confirm. */
   | 'delete'
-  /** Talk to this person or in this room from now on, and send the text, if there is one. */
+  /** Switch to this person or room, and send the text, if there is one. */
   | 'talk'
-  /** Send the line, and talk in the room from now on. */
+  /** Send the line, and switch to the room. */
   | 'enter'
-  /** Go on where the last page ended. */
+  /** Continue where the last page ended. */
   | 'history'
   /** Change the last message that was typed here. */
   | 'rewrite'

@@ -1,4 +1,4 @@
-/* A deleted account leaves its rooms. */
+/* Removes a deleted account from its rooms, in bounded steps. */
 
 import { VERSION_WITH_DEPARTURES } from '../newest-rules.ts';
 import type { Change } from '../state/change.ts';

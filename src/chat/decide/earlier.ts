@@ -15,7 +15,7 @@ interface Send {
   readonly text: string | TextInPlace;
 }
 
-/** Version 1: a message goes to its recipient, and is forgotten when it has arrived. */
+/** Version 1 of the rules: a message is sent to its recipient, and removed once it has arrived. */
 export function keepInMailbox(
   state: ChatState,
   sender: Readonly<Account>,
@@ -56,7 +56,7 @@ export function keepInMailbox(
   };
 }
 
-/** Versions 1 and 2: no account can be banned. */
+/** A login under versions 1 and 2 of the rules, in which no account can be banned. */
 export const logInWithoutPerson = (
   state: ChatState,
   from: Origin,

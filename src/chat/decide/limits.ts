@@ -13,12 +13,12 @@ const RESERVE = 1 / 8;
 /** How far the state may exceed a limit while there is history, which is removed as soon as something new is stored. */
 const UNTIL_HISTORY_HAS_GONE = 1 / 16;
 
-/** Why nothing new is stored: the state has reached its bytes. Null if there is space. */
+/** The refusal if the state has reached its byte limit; null if there is space. */
 export function noSpace(state: ChatState): Decision<never> | null {
   return isBelow(state, state.limitedBytes, state.limits.stateBytes) ? null : fullOfBytes(state);
 }
 
-/** Why no line can be stored. Null if one can. */
+/** The refusal if no further line can be stored; null if one can. */
 export function noSpaceForLine(state: ChatState): Decision<never> | null {
   const limit = state.limits.storedMessages;
   if (!isBelow(state, state.messages.live, limit))
@@ -32,7 +32,7 @@ function isBelow({ conversations }: ChatState, count: number, limit: number): bo
   return count < limit || (history.messages > 0 && count < limit * (1 + UNTIL_HISTORY_HAS_GONE));
 }
 
-/** Why nothing more is stored that makes the state larger, not even a result to remember. Null if there is space. */
+/** The refusal if the reserve is used up too, so that not even a result can be remembered; null if there is space. */
 export function noReserve(state: ChatState): Decision<never> | null {
   return state.limitedBytes < state.limits.stateBytes * (1 + RESERVE) ? null : fullOfBytes(state);
 }
@@ -41,7 +41,7 @@ export function noReserve(state: ChatState): Decision<never> | null {
 export const freesSpace = (changes: readonly Change[]): boolean =>
   changes.some(({ kind }) => kind === 'deliver' || kind === 'delete-account' || kind === 'receive');
 
-/** Says that the state has reached its bytes, and that nothing was decided: the number of such a command stays free. */
+/** Whether the result reports that the byte limit is reached. Nothing was decided then, so the command's number stays free. */
 export const isFullOfBytes = (result: ChatResult): boolean =>
   result.kind === 'full' && result.what === 'bytes';
 
@@ -91,7 +91,7 @@ function overMail(state: ChatState, sender: AccountIndex, to: AccountIndex): Dec
     : null;
 }
 
-/** Why the account may not own another room; null if it may. `also`: how many rooms the same command creates already. */
+/** The refusal if the account may not own another room; null if it may. `also`: how many rooms the same command already creates. */
 export function overRooms(
   state: ChatState,
   by: AccountIndex,
@@ -110,12 +110,12 @@ export function overRooms(
     : null;
 }
 
-/** Talks count against limits of their own, which are so many times those for rooms. */
+/** Group conversations have their own limits, which are this multiple of the limits for rooms. */
 export const TALKS_FOR_A_ROOM = 10;
 
 /**
- * Why the account may not begin another talk; null if it may. Those count that it has begun, and not those that others have put it into; also after it has left
- * them, or it could fill all places.
+ * The refusal if the account may not create another group conversation; null if it may. Only those that it created count, not those that others added
+ * it to. They still count after it has left them, or it could use up the cluster's limit.
  */
 export function overTalks({ conversations, rules }: ChatState, by: AccountIndex): Decision<never> | null {
   const limit = TALKS_FOR_A_ROOM * conversations.limits.rooms;

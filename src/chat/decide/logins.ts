@@ -26,7 +26,7 @@ export function loginChanges(state: ChatState, from: Origin, account: AccountInd
   return changes;
 }
 
-/** The same for a device. It does not end other logins. */
+/** The changes that log a device in. Unlike a session, a device login does not end other logins. */
 function deviceLoginChanges(
   state: ChatState,
   from: Origin,
@@ -39,7 +39,10 @@ function deviceLoginChanges(
   return changes;
 }
 
-/** A login whose password or code was right: unless the account is banned, or must choose a password first. `app`: by which app password. */
+/**
+ * Decides a login whose password or code was correct. It is refused if the account is a webhook or banned, must choose a password first, or has an
+ * expired single sign-on. `app` names the app password, if one was used.
+ */
 export function logIn(
   state: ChatState,
   from: Origin,
@@ -64,15 +67,15 @@ export function logIn(
 
 const appOf = ({ client, connection }: Origin): string => (client ?? connection)?.app ?? '';
 
-/** What a login may do depends on how it was last proven, also if it is the same account's. New ones are by no app password. */
+/** Records which app password, if any, a login used. Its rights depend on the latest proof, even for the same account. A new login starts with none. */
 export const proveBy = (from: Origin, account: AccountIndex, app: string): readonly Change[] =>
   app === (from.login === account ? appOf(from) : '') ? [] : [{ kind: 'set-app', at: from.at, app }];
 
-/** Refuses what changes who may log in to an account, if it comes from a program with an app password; null: it does not. */
+/** Refuses a change to an account's credentials if the caller logged in with an app password; otherwise returns null. */
 export const refuseApp = (from: Origin): Decision<never> | null =>
   appOf(from) === '' ? null : refuse('only-logs-in', appOf(from));
 
-/** Ends an app password, and the logins by it. */
+/** Revokes an app password, and ends the logins that used it. */
 export function endApp(
   state: ChatState,
   { index, session, devices }: Readonly<Account>,
@@ -131,7 +134,7 @@ export const loginProof: Codec<LoginProof> = {
   },
 };
 
-/** The node checked the password against its own replica: the check counts only if the credential is still the same. */
+/** Evaluates the password check that a node made against its own replica. The check counts only if the credential has not changed since. */
 export function judge(account: Readonly<Account>, proof: LoginProof): 'proven' | 'refused' | 'not-checked' {
   if (account.passwordHash === null) return 'proven';
   if (proof.kind === 'none') return 'not-checked';
@@ -146,7 +149,7 @@ export interface NewAccount {
   readonly passwordHash: string | null;
 }
 
-/** A new account, and what is known of the person who has it. */
+/** Creates an account together with its `Person` record. */
 export function createPerson(state: ChatState, from: Origin, account: NewAccount): Decision<never> {
   const { result, changes } = createAccount(state, from, account);
   if (result.kind !== 'created') return { result, changes };
@@ -155,7 +158,7 @@ export function createPerson(state: ChatState, from: Origin, account: NewAccount
   return { result, changes: [...changes, { kind: 'set-person', person }] };
 }
 
-/** By what a new account is shown, as others say: by no name of somebody who is there. */
+/** The display name for a new account, as supplied from outside. Empty if it matches the name or ID of an existing account. */
 export const displayNameFor = (state: ChatState, wanted: string): string =>
   accountCalled(state, wanted) === undefined ? wanted : '';
 
@@ -186,7 +189,7 @@ export function createAccount(
   };
 }
 
-/** The changes that end an account's logins on all devices except the one that sent the command, its one-time login code, its app passwords, and its push notices. */
+/** The changes that end an account's logins, except the one that sent the command. They also revoke its login code, app passwords and push subscriptions. */
 export function endLogins(
   { index, session, devices }: Readonly<Account>,
   because: LoggedOutBecause,
@@ -204,7 +207,7 @@ export function endLogins(
   return changes;
 }
 
-/** Ends the account's logins and push notices, and nothing by which its owner logs in. Empty if there are none. */
+/** The changes that end the account's logins and push subscriptions, but keep its credentials. Empty if there is nothing to end. */
 export function logOut(
   { subscriptionsOf }: ChatState,
   { index, session, devices }: Readonly<Account>,
@@ -222,8 +225,8 @@ const isOf = (session: Session, { client, at }: Origin): boolean =>
 type ByAccountId = (state: ChatState, from: Origin, body: { readonly id: string }) => Decision<never>;
 
 /**
- * The same rule, unless an operator has closed the account. An account without a password needs no login, which would be refused. Up to version 3 of the rules, nodes
- * refuse this by themselves.
+ * Wraps a rule so that it refuses banned accounts without a password. Such an account needs no login, which is where a ban is otherwise enforced. Up
+ * to version 3 of the rules, the nodes make this check themselves.
  */
 export const unlessBanned =
   (rule: ByAccountId): ByAccountId =>

@@ -12,8 +12,8 @@ import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
 import { mayReadByRules } from './earlier.ts';
 
 /**
- * Adds a line to a room, or to the conversation with a person, where only devices get it. `to`: `#room`, or the name or ID of an account. A line of the kind `room`
- * reads as its text behind the name of its sender, in every client.
+ * Adds a line to a room, or to a direct conversation, where only devices receive it. `to` is `#room`, or the name or ID of an account. Every client
+ * shows a line of the kind `room` as the sender's name followed by the text.
  */
 export function tellIn<const Deed extends string>(
   state: ChatState,
@@ -57,7 +57,7 @@ interface Rewriting<Deed extends string> {
   readonly text: string;
 }
 
-/** The sender changes or deletes the text of a message. */
+/** Edits or deletes the text of one of the caller's own messages. */
 export function rewrite<const Deed extends string>(
   state: ChatState,
   by: Readonly<Account>,
@@ -93,7 +93,7 @@ export function rewrite<const Deed extends string>(
   return done(deed, { subject: `${id}`, id: messageId(state.nextMessage), wallTimeMs }, changes);
 }
 
-/** Blocks a person, or no longer. */
+/** Blocks or unblocks a person. */
 export function setBlock<const Deed extends 'blocked' | 'unblocked'>(
   state: ChatState,
   by: Readonly<Account>,
@@ -125,7 +125,10 @@ export function setBlock<const Deed extends 'blocked' | 'unblocked'>(
   return done(deed, { subject: person.name }, [{ kind: 'set-blocks', account: by.index, blocks }]);
 }
 
-/** From version 6 of the rules on, no block is forgotten while it hides a message. An account has at most this many times the limit of active ones. */
+/**
+ * From version 6 of the rules on, a block is kept while it hides a message. Active and ended blocks together are limited to this multiple of the
+ * limit for active ones.
+ */
 const KEPT_FOR_ACTIVE = 10;
 
 /** Active blocks, and the newest ended ones that still hide messages. */
@@ -142,7 +145,7 @@ function worthKeeping(state: ChatState, blocks: readonly Block[], limit: number)
   return blocks.filter((it) => it.upTo === null || kept.has(it));
 }
 
-/** What is pinned stays longer than the rest of history. Ascending. */
+/** The pinned messages that have outlived the history around them, ascending. */
 function forgottenPins({ pins, conversations }: ChatState): readonly MessageId[] {
   const ids: MessageId[] = [];
   for (const { messages } of pins.values())

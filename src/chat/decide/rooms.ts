@@ -12,7 +12,7 @@ import { knowsRoom, shownNow } from '../state/conversation-tables.ts';
 import { Hook, NO_PASSWORD, botOf, isHookName } from '../state/settings-and-hooks.ts';
 import { TALKS_FOR_A_ROOM, noSpace } from './limits.ts';
 
-/* What the rules of several commands about rooms have in common. */
+/* Helpers that the rules of several room commands share. */
 
 type Someone = Readonly<Account>;
 
@@ -32,7 +32,7 @@ export const roomLine = (
   line: { kind, sender: by.index, from: by.name, about: 0, text },
 });
 
-/** A new member's place begins with the line about their joining. `linesBefore`: how many lines the same command adds before it. */
+/** The change that makes an account a member, as of the line that records the join. `linesBefore`: how many lines the same command adds before it. */
 export const takesPlace = (
   state: ChatState,
   room: Room['index'],
@@ -60,8 +60,8 @@ export const takesPlace = (
 };
 
 /**
- * The member who leaves is told, too. The room passes to its longest-standing operator, or else to its longest-standing member. A room with only webhook bots
- * left ends.
+ * The changes for a member who leaves. That member also receives the line about it. If the owner leaves, the room passes to its longest-standing
+ * operator, or else to its longest-standing member. A room with only webhook bots left ends.
  */
 export function leaving(
   state: ChatState,
@@ -82,14 +82,14 @@ export function leaving(
   return changes;
 }
 
-/** What changes when a webhook ends. `by`: the name of who ended it. */
+/** The changes that delete a webhook. `by` is the name of whoever deleted it. */
 const endingHook = (
   room: Readonly<Room>,
   bot: Pick<Account, 'index' | 'name'>,
   by: string,
 ): readonly Change[] => [roomLine(room.index, bot, 'left', by), { kind: 'end-hook', bot: bot.index }];
 
-/** What changes when a member is put out of a room. A webhook ends with the place of its bot. */
+/** The changes that remove a member from a room. Removing a webhook's bot deletes the webhook. */
 export const puttingOut = (
   state: ChatState,
   room: Readonly<Room>,
@@ -113,7 +113,7 @@ export const puttingOut = (
 export const onlyPosts = (state: ChatState, { index, name }: Someone): Decision<never> | null =>
   state.hooks.has(index) ? refuse('only-posts', name) : null;
 
-/** A deleted account holds a room only if no user is left, so that it can pass it to one who joins before it has gone. */
+/** The next owner of the room. A deleted account is chosen only if no user is left, so that it can pass the room to a user who joins before it has left. */
 function heirOf(state: ChatState, room: Readonly<Room>): AccountIndex | null {
   const isDeleted = (account: AccountIndex): boolean => state.people.departures.has(account);
   return (
@@ -123,7 +123,7 @@ function heirOf(state: ChatState, room: Readonly<Room>): AccountIndex | null {
   );
 }
 
-/** Never the owner, or a webhook. */
+/** The longest-standing member that qualifies, excluding the owner and webhook bots. */
 function longestThere(
   state: ChatState,
   room: Readonly<Room>,
@@ -156,7 +156,7 @@ export function roomToWriteIn(state: ChatState, by: Someone, name: string): Read
   return 'result' in room ? room : (silenced(room, by) ?? room);
 }
 
-/** Why a member may not write in the room; null if they may. */
+/** The refusal if a member may not write in the room; null if they may. */
 export function silenced(room: Readonly<Room>, { index }: Pick<Account, 'index'>): Decision<never> | null {
   if (room.writes === 'all') return null;
   if (room.writes === 'nobody') return refuse('nobody-writes', room.name);
@@ -179,14 +179,14 @@ export function memberForOwner(
   return onlyPosts(state, person) ?? { room, person };
 }
 
-/** Why the account cannot be in another room, or in another talk; null if it can. */
+/** The refusal if the account cannot be in another room, or in another group conversation; null if it can. */
 export function tooManyRooms(
   state: ChatState,
   by: Someone,
   room: string,
   of: 'rooms' | 'talks' = 'rooms',
 ): Decision<never> | null {
-  // From version 6 on, only the talks that the account began count: otherwise others could use up its places.
+  // From version 6 on, only the group conversations that the account created count. Otherwise others could use up its limit.
   if (of === 'talks' && state.rules >= VERSION_WITH_COMMENTS) return null;
   const { roomsOfAccount } = state.conversations.limits;
   const limit = of === 'rooms' ? roomsOfAccount : TALKS_FOR_A_ROOM * roomsOfAccount;
@@ -194,7 +194,7 @@ export function tooManyRooms(
   return refuse(of === 'rooms' ? 'too-many-rooms-of-yours' : 'too-many-talks-of-yours', room, limit);
 }
 
-/** A command about a room is carried out. Its result names the line that the changes add to a conversation, if they add one. */
+/** A successful decision of a room command. Its result holds the ID and time of the line that the changes add, if they add one. */
 export function doneInRoom<const Deed extends string>(
   state: ChatState,
   latestMs: number,
@@ -222,13 +222,13 @@ export function roomOfOperator(
   return 'result' in room || isOperatorOf(room, by.index) ? room : forOthers(room, 'not-an-operator');
 }
 
-/** Refuses what the account is not the one to do. In a talk, nobody is. */
+/** Refuses an action that needs a room operator or the owner. In a group conversation, nobody has these rights. */
 export const forOthers = (
   { talk, name }: Readonly<Room>,
   why: 'not-an-operator' | 'not-the-owner',
 ): Decision<never> => refuse(talk === null ? why : 'talk-stays', name);
 
-/** Why the account may not put this person out of the room; null if it may. */
+/** The refusal if the account may not remove this person from the room; null if it may. */
 export function keepsPlace(room: Readonly<Room>, by: Someone, person: Someone): Decision<never> | null {
   if (!isOperatorOf(room, by.index)) return forOthers(room, 'not-an-operator');
   if (room.owner === person.index) return refuse('owns-the-room', person.name);
@@ -278,19 +278,19 @@ interface Named {
   readonly target?: Named;
 }
 
-/** The name as it was typed: the room's own spelling would reveal that it exists. */
+/** The room's name as it was typed, because its stored spelling would reveal that it exists. */
 const roomIn = ({ room, to, conversation, target }: Named): string | null =>
   room ?? to ?? conversation ?? target?.to ?? null;
 
 const MAX_HOOKS = 10;
 
-/** Who makes a webhook or ends it: an account, or, with the index 0, an operator of the cluster. */
+/** The account that creates or deletes a webhook. The index 0 stands for an operator of the cluster. */
 interface Maker {
   readonly index: AccountIndex | 0;
   readonly name: string;
 }
 
-/** Makes a webhook, or gives an existing one a new code, which invalidates the old one. */
+/** Creates a webhook, or gives an existing one a new code, which invalidates the old one. */
 export function makeHook(
   state: ChatState,
   room: Readonly<Room>,
@@ -337,7 +337,7 @@ function noRoomFor(state: ChatState, room: Readonly<Room>, bot: string): Decisio
     : noSpace(state);
 }
 
-/** Ends a webhook. */
+/** Deletes a webhook. */
 export function unmakeHook(
   state: ChatState,
   room: Readonly<Room>,

@@ -1,16 +1,16 @@
-/** The caller knows its type. */
+/** A compiled function. The caller casts it to its real type. */
 type AnyFunction = (...args: readonly never[]) => unknown;
 
 /**
- * A function made from source text, for what is done with each field of a command or a record.
+ * Compiles a function from source text, such as one that writes each field of a command or a record.
  *
- * A loop over the fields would take a quarter more time, because V8 only inlines calls that always reach the same function. The source text comes from
- * declarations in the code, never from outside. Compile these functions when the program starts.
+ * A loop over the fields would take a quarter more time, because V8 only inlines calls that always reach the same function. The source text comes
+ * from declarations in the code, never from outside. Compile these functions when the program starts.
  */
 export class Source {
   readonly #values: unknown[] = [];
 
-  /** The name of this value in the text. */
+  /** Captures a value, and returns the identifier by which the source text refers to it. */
   name(value: unknown): string {
     return `$${this.#values.push(value) - 1}`;
   }

@@ -10,27 +10,27 @@ import type {
 } from '../ids.ts';
 import type { FactDigest } from './state-hash.ts';
 
-/** How a value lies in the log and in snapshots. */
+/** How a value is encoded in the log and in snapshots. */
 export interface Codec<Value> {
   readonly write: (writer: ByteWriter, value: Value) => void;
   /** Throws an `UnreadableBytesError`. */
   readonly read: (reader: ByteReader) => Value;
 }
 
-/** What stored things and commands are made of. The bytes and hashes of a field that was released never change. */
+/** A codec that can also hash its value. Records and commands consist of fields. The bytes and hashes of a released field never change. */
 export interface Field<Value> extends Codec<Value> {
   /** Mixes the value into the state's hash. */
   readonly hash: (digest: FactDigest, value: Value) => void;
 }
 
-/** A field that every new record begins with. */
+/** A field that has an initial value in new records. */
 export interface Begun<Value> extends Field<Value> {
   readonly begin: () => Value;
-  /** For what is changed in place: a record and its copy must not share it. */
+  /** Copies a value that is mutated in place, which a record and its copy must not share. */
   readonly copy?: (value: Value) => Value;
 }
 
-/** The type of what such a field holds. */
+/** The value type of a field or codec. */
 export type ValueOf<F> = F extends { readonly read: (reader: ByteReader) => infer Value } ? Value : never;
 
 /** Writes or hashes nothing. */
@@ -65,10 +65,10 @@ export const text: Field<string> = {
   hash: (digest, value) => digest.text(value),
 };
 
-/** The same bytes as `text`, read faster: for names and other short texts that come again and again. */
+/** The same bytes as `text`, but read through a cache. For names and other short texts that repeat. */
 export const name: Field<string> = { ...text, read: (reader) => reader.name() };
 
-/** The same bytes as `text`, left where they lie when they are read. */
+/** The same bytes as `text`, but read without copying or decoding. */
 export const textInPlace: Field<string | TextInPlace> = {
   write: (writer, value) => writer.text(plainText(value)),
   read: (reader) => reader.textInPlace(),
@@ -82,7 +82,7 @@ export const digest: Field<string> = {
   hash: (into, value) => into.text(value),
 };
 
-/** Takes no bytes: what is always the same, such as the `kind` of a command. */
+/** A fixed value that takes no bytes, such as the `kind` of a command. */
 export const constant = <const Value>(value: Value): Begun<Value> => ({
   write: nothing,
   read: () => value,
@@ -90,14 +90,14 @@ export const constant = <const Value>(value: Value): Begun<Value> => ({
   begin: () => value,
 });
 
-/** One of these words, written as its place in the list: new words go to the end. */
+/** One of these words, written as its index in the list. Append new words at the end. */
 export const word = <const Word extends string>(...words: readonly Word[]): Field<Word> => ({
   write: (writer, value) => writer.byte(words.indexOf(value)),
   read: (reader) => wordAt(words, reader.byte()),
   hash: (digest, value) => digest.text(value),
 });
 
-/** One of these words, or null, which comes before them. */
+/** One of these words, or null. Null is written as 0, and a word as its index plus 1. */
 export const wordOrNone = <const Word extends string>(...words: readonly Word[]): Field<Word | null> => ({
   ...optional(text as unknown as Field<Word>),
   write: (writer, value) => writer.byte(value === null ? 0 : words.indexOf(value) + 1),
@@ -133,7 +133,7 @@ export const list = <Value>(field: Field<Value>): Field<readonly Value[]> => ({
     writer.whole(values.length);
     for (const value of values) field.write(writer, value);
   },
-  // The array grows with the values that are really there, whatever the number claims.
+  // The array is not preallocated, because the stored count may be wrong.
   read: (reader) => {
     const values: Value[] = [];
     for (let left = reader.whole(); left > 0; left--) values.push(field.read(reader));
@@ -145,13 +145,13 @@ export const list = <Value>(field: Field<Value>): Field<readonly Value[]> => ({
   },
 });
 
-/** A value in a list that takes this many bytes of memory besides the letters of its texts. */
+/** Adds `bytes` to the memory estimate for each value, besides the characters of its texts. For list elements. */
 export const taking = <Value>(bytes: number, field: Field<Value>): Field<Value> => ({
   ...field,
   hash: (digest, value) => field.hash(digest.takes(bytes), value),
 });
 
-/** The same field, for a brand of its type. */
+/** Casts a field to a branded form of its type. */
 export const branded = <Brand extends Base, Base>(field: Field<Base>): Field<Brand> =>
   field as unknown as Field<Brand>;
 

@@ -26,14 +26,14 @@ type AddedIn<F> = {
   [Name in keyof F]: F[Name] extends { readonly unset: undefined } ? Name : never;
 }[keyof F];
 
-/** A field that came with a later release than the others of its group. */
+/** A field that was added in a later release than the others of its group. */
 export interface Later<Value> extends Field<Value> {
   readonly unset: Value;
 }
 
 /**
- * A field that older data does not have. While it has the value `unset` it is in no snapshot, and not in the hash: both stay as they were.
- * Later fields stand last in their group, which must stand last in its item. New ones go to the end, for their places are their codes.
+ * A field that older data does not have. While it has the value `unset`, it is omitted from snapshots and from the hash, so both stay as they were.
+ * Later fields must come last in their group, and the group last in its item. Append new ones at the end, because their position is their code.
  */
 export const later = <Value>(
   unset: Value & (string | number | boolean | null),
@@ -48,12 +48,12 @@ export const added = <Value>(
   unset: undefined,
 });
 
-/** The code of a group's first later field. It must differ from what a pass of 0.3.0 begins with, which stands in the same place. */
+/** The code of a group's first later field. It must differ from the first byte of a login code (`pass`) of 0.3.0, which can be at the same position. */
 export const FIRST_LATER = 2;
 
 const isLater = (field: AnyCodec): field is AnyCodec & Later<unknown> => 'unset' in field;
 
-/** Reads and writes objects: their fields one after the other, in this order. `label` names the functions in stack traces. */
+/** A codec for objects that reads and writes their fields in this order. `label` names the functions in stack traces. */
 export function codecOf<F extends Codecs>(label: string, fields: F): Codec<ValuesOf<F>> {
   return {
     write: perField(label, fields, 'write') as Codec<ValuesOf<F>>['write'],
@@ -61,7 +61,7 @@ export function codecOf<F extends Codecs>(label: string, fields: F): Codec<Value
   };
 }
 
-/** Several fields as one. `hashed`: the order in which they are hashed, where a release has fixed another one. */
+/** Combines several fields into one. `hashed` is the order in which they are hashed, if a release has fixed one that differs from the declared order. */
 export function group<F extends Fields>(
   label: string,
   fields: F,
@@ -73,7 +73,7 @@ export function group<F extends Fields>(
   };
 }
 
-/** The same fields in this order. Throws if it leaves one out. */
+/** Sorts the fields into the order of `names`. Throws if `names` omits a hashed field. */
 function inOrder(fields: Fields, names: readonly string[] = Object.keys(fields)): Codecs {
   const missing = Object.keys(fields).filter(
     (name) => fields[name]?.hash !== nothing && !names.includes(name),
@@ -93,13 +93,13 @@ function withCodes(fields: Codecs): readonly (readonly [name: string, field: Any
   });
 }
 
-/** `(into, it) => { write0(into, it.name0); write1(into, it.name1); … }`, or the same with `hash`. */
+/** Compiles `(into, it) => { write0(into, it.name0); write1(into, it.name1); … }`, or its equivalent for `hash`. */
 export function perField(label: string, fields: Codecs, method: 'write' | 'hash'): unknown {
   const source = new Source();
   return source.compiled(`${method}_${label}`, `(into, it) { ${linesOf(fields, method, source)} }`);
 }
 
-/** The body of such a function. */
+/** The statements that write or hash each field. */
 function linesOf(fields: Codecs, method: 'write' | 'hash', source: Source): string {
   const put = method === 'write' ? 'byte' : 'whole';
   const lines = withCodes(fields).map(([name, field, code]) => {
@@ -130,7 +130,7 @@ function readerOf(label: string, fields: Codecs): unknown {
     if (name === undefined || field === undefined)
       throw new UnreadableBytesError(`There is no field with the code ${code}.`);
     const value = field.read(reader);
-    // Nothing writes it, and programs that are older than the field could not read it.
+    // No writer emits an unset field, and releases older than the field could not read it.
     if (value === field.unset) throw new UnreadableBytesError(`The field ${name} is there, and is not set.`);
     into[name] = value;
   };
@@ -142,8 +142,8 @@ function readerOf(label: string, fields: Codecs): unknown {
 type OneOf<Kinds> = { [Kind in keyof Kinds]: { readonly kind: Kind } & ValuesOf<Kinds[Kind]> }[keyof Kinds];
 
 /**
- * One of several kinds of object: its place in this list, and then its fields. New ones go to the end. `hashed`: the order in which the fields of a kind are
- * hashed, where a release has fixed another one.
+ * A tagged union, written as the index of its kind followed by that kind's fields. Append new kinds at the end. `hashed` is the order in which a
+ * kind's fields are hashed, if a release has fixed one that differs from the declared order.
  */
 export function oneOf<const Kinds extends Readonly<Record<string, Fields>>>(
   label: string,

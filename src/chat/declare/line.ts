@@ -5,7 +5,7 @@ import { echo } from '../text/visible-text.ts';
 /** What is wrong with a line, in words for the person who typed it. */
 export interface Fault {
   readonly fault: string;
-  /** It speaks of what a later version of the rules brings. Until then, people are told what they were told before. */
+  /** Set if the text mentions a feature of a later version of the rules. Before that version, users get the earlier text. */
   readonly newer?: Later;
 }
 
@@ -14,7 +14,7 @@ interface Later {
   readonly until: string;
 }
 
-/** Takes apart what stands behind the first `|` of a line; null: there is no `|`. */
+/** Parses the text after the first `|` of a line. `rest` is null if there is no `|`. */
 export type LineReader<Typed> = (rest: string | null) => Typed | Fault;
 
 export const fault = (why: string, newer?: Later): Fault =>
@@ -26,7 +26,7 @@ export const isFault = (it: object): it is Fault => 'fault' in it;
 interface Part {
   /** The field that it fills. */
   readonly field: string;
-  /** What it is called when it is missing. */
+  /** Its name in error messages. */
   readonly what: string;
   /** `rest`: everything up to the end of the line, as it is. */
   readonly extent: 'up-to-bar' | 'rest';
@@ -38,7 +38,7 @@ const WHOLE = /^[1-9][0-9]{0,15}$/;
 
 const filled = (typed: string): string | undefined => (typed === '' ? undefined : typed);
 
-/** The signs that stand for the parts of a line in a declaration, such as `invite|#room|name`. */
+/** The placeholders for the parts of a line in a declaration, such as `invite|#room|name`. */
 const PARTS: Readonly<Record<string, Part>> = {
   /** The `#` may be left out. */
   '#room': {
@@ -82,10 +82,10 @@ const partsOf = (line: string): readonly Part[] =>
       return part;
     });
 
-/** The fields that such a line fills. */
+/** The fields that a line template fills. */
 export const fieldsIn = (line: string): readonly string[] => partsOf(line).map(({ field }) => field);
 
-/** Reads lines of the form that a declaration shows, such as `invite|#room|name`. What follows the last part is ignored. */
+/** Builds a parser from a line template, such as `invite|#room|name`. Anything after the last part is ignored. */
 export function lineReader(line: string): LineReader<Readonly<Record<string, unknown>>> {
   const parts = partsOf(line);
   if (parts.length === 0)
@@ -110,7 +110,7 @@ const wrongPart = (typed: string, what: string, line: string): string =>
     ? `${what} is missing, as in ${line}`
     : `"${echo(typed)}" is not ${what.replace(/^the (?=account|emoji)/, 'an ')}, as in ${line}`;
 
-/** The field up to the first `|`, without spaces around it, and the rest of the line as it is; an empty rest is none. */
+/** Splits at the first `|` into the trimmed field and the unchanged rest. An empty rest becomes null. */
 export const firstField = (rest: string | null): readonly [string, string | null] => {
   if (rest === null) return ['', null];
   const bar = rest.indexOf('|');

@@ -9,7 +9,7 @@ export const initially = <Value>(value: Value, field: Field<Value>): Begun<Value
   begin: () => value,
 });
 
-/** In neither the item nor the fact of its record, because it is derived, or stored as separate items. */
+/** A field that is in neither the snapshot item nor the fact of its record, because it is derived, or stored as separate items. */
 export const apart = <Value>(begin: () => Value, copy?: (value: Value) => Value): Begun<Value> => ({
   write: nothing,
   read: begin,
@@ -18,19 +18,19 @@ export const apart = <Value>(begin: () => Value, copy?: (value: Value) => Value)
   ...(copy !== undefined && { copy }),
 });
 
-/** In the fact of its record, but not in its item, because another item holds it. */
+/** A field that is in the fact of its record, but not in its snapshot item, because another item holds it. */
 export const writtenApart = <Value>(value: Value, hash: Field<Value>['hash']): Begun<Value> => ({
   ...apart(() => value),
   hash,
 });
 
-/** In the item of its record, but not in its fact, because it changes often and has a fact of its own. */
+/** A field that is in the snapshot item of its record, but not in its fact, because it changes often and has a fact of its own. */
 export const hashedApart = <Value>(value: Value, field: Field<Value>): Begun<Value> => ({
   ...initially(value, field),
   hash: nothing,
 });
 
-/** What a new record must be given. */
+/** The fields that `create` requires, which are those without an initial value. */
 type Given<F> = ValuesOf<{
   [
     Name in keyof F as F[Name] extends { readonly begin: unknown } | { readonly unset: unknown }
@@ -39,18 +39,18 @@ type Given<F> = ValuesOf<{
   ]: F[Name];
 }>;
 
-/** A kind of thing that the state stores. */
+/** A record type of the state, with its codec, constructor, copy function and fact. */
 export interface Stored<Value, New = Value> extends Codec<Value> {
   /** Its code in snapshots. */
   readonly item: number;
   readonly create: (given: New) => Value;
   /** A copy that can be changed while the old one stays as it is. */
   readonly copy: (it: Readonly<Value>) => Value;
-  /** What it adds to the state's hash and size. Add or remove it at once: the object is reused. */
+  /** The record's contribution to the state's hash and size. Use it immediately, because the object is reused. */
   readonly fact: (it: Readonly<Value>) => Fact;
 }
 
-/** The type of such a thing. `Fixed`: the fields that never change. */
+/** The mutable value type of a record. `Fixed`: the fields that never change. */
 export type Of<Kind, Fixed extends PropertyKey = never> =
   Kind extends Codec<infer Value>
     ? { readonly [Name in keyof Value & Fixed]: Value[Name] } & {
@@ -62,14 +62,14 @@ interface Codes {
   readonly item: number;
   /** The code of its fact in the state's hash. */
   readonly fact: number;
-  /** What it takes in memory besides the letters of its texts, nearly. */
+  /** Its approximate memory use, besides the characters of its texts. */
   readonly bytes: number;
 }
 
 const scratch = new FactDigest();
 const labels = new Map<string, string>();
 
-/** Throws if another kind has this code. Codes never change, and two kinds with the same code would be confused. */
+/** Reserves a code. Throws if another kind has it. Codes never change, and two kinds with the same code would be confused. */
 export function claim(what: 'item' | 'fact', code: number, label: string): void {
   const other = labels.get(`${what} ${code}`);
   if (other !== undefined) throw new Error(`${other} and ${label} have the same ${what}: ${code}.`);
@@ -77,8 +77,8 @@ export function claim(what: 'item' | 'fact', code: number, label: string): void 
 }
 
 /**
- * Declares a thing that the state stores: its type, snapshot item, hash, and how it is made and copied, all from its fields. `hashed`: the order
- * of the hash, where a release has fixed another one than that of the item.
+ * Declares a record of the state. Its type, snapshot item, hash, `create` and `copy` all derive from its fields. `hashed` is the order in which the
+ * fields are hashed, if a release has fixed one that differs from the item's.
  */
 export function record<F extends Fields>(
   label: string,
@@ -98,7 +98,10 @@ export function record<F extends Fields>(
   };
 }
 
-/** A fact of these values, in this order. `bytes`: what it takes in memory besides the letters of its texts, nearly. */
+/**
+ * Compiles a function that hashes these values, in this order, into a fact. `bytes` is the fact's approximate memory use, besides the characters of
+ * its texts.
+ */
 export function factOf<const F extends readonly Pick<Field<never>, 'hash'>[]>(
   label: string,
   { fact, bytes }: Omit<Codes, 'item'>,
@@ -120,8 +123,8 @@ type HashedBy<F extends readonly unknown[]> = {
 };
 
 /**
- * Makes new records or copies. Both name the fields in the same order as `read`: V8 gives a spread record another hidden class, and code optimized for one
- * class would meet two after every snapshot.
+ * Compiles `create` or `copy`. Both list the fields in the same order as `read`. V8 would give a spread record another hidden class, and code
+ * optimized for one class would meet two after every snapshot.
  */
 function maker(label: string, fields: Fields, what: 'create' | 'copy'): unknown {
   const source = new Source();

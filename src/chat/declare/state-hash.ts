@@ -4,7 +4,7 @@ import type { BytesInPlace } from '../bytes/byte-writer.ts';
 export interface Fact {
   readonly low: number;
   readonly high: number;
-  /** What it takes in memory, nearly. */
+  /** Its approximate memory use. */
   readonly bytes: number;
 }
 
@@ -20,15 +20,15 @@ function growScratch(bytes: number): void {
 }
 
 /**
- * One fact, mixed into 64 bits as two 32-bit lanes. Used as a scratch pad: begin, mix in the fields, give it to a
- * `StateHash`. Two facts of different kinds or fields differ in what is mixed in, lengths included.
+ * Hashes one fact into 64 bits, as two 32-bit lanes. The object is reused. Call `begin`, mix in the fields, and pass it to a `StateHash`. Facts of
+ * different kinds or fields always mix in different input, because lengths are included.
  */
 export class FactDigest implements Fact {
   #a = 0;
   #b = 0;
   #bytes = 0;
 
-  /** `bytes`: what the fact takes in memory, besides the letters of its texts. */
+  /** Starts a new fact. `bytes` is its memory use, besides the characters of its texts. */
   begin(kind: number, bytes: number): this {
     this.#bytes = bytes;
     this.#a = Math.imul(kind + 1, 0x9e3779b1) ^ 0xdeadbeef;
@@ -51,7 +51,7 @@ export class FactDigest implements Fact {
     return this;
   }
 
-  /** The same as `whole` for each value, several times as fast for a long list. */
+  /** Equivalent to calling `whole` for each value, but several times as fast for a long list. */
   wholes(values: readonly number[]): this {
     let a = this.#a;
     let b = this.#b;
@@ -85,9 +85,9 @@ export class FactDigest implements Fact {
     }
     this.#a = a;
     this.#b = b;
-    // A text takes two bytes a letter as soon as one of them needs two.
+    // A string takes two bytes per character as soon as one character needs two.
     this.#bytes += seen > 0xff ? 2 * value.length : value.length;
-    // The multiplications carry upwards only: without this, a text's end would hardly reach the low bits.
+    // Multiplications only carry upwards. Without this step, a text's end would hardly reach the low bits.
     return this.whole(0);
   }
 
@@ -104,7 +104,7 @@ export class FactDigest implements Fact {
         ((value[i + 3] ?? 0) << 24);
       a = Math.imul(a ^ word, 0x9e3779b1);
       b = Math.imul(b ^ word, 0x5f356495);
-      // A multiplication carries upwards only: two words that differ in their highest bit would cancel out.
+      // Multiplications only carry upwards. Without the shifts, two words that differ in their highest bit would cancel out.
       a ^= a >>> 15;
       b ^= b >>> 13;
     }
@@ -115,8 +115,8 @@ export class FactDigest implements Fact {
   }
 
   /**
-   * The same of bytes that are put together here: the first `head` of them stand at `start` already, the others are copied behind them while they
-   * are mixed in: one pass instead of two. Up to the next multiple of four, what is behind must be zero.
+   * Like `raw`, but assembles the bytes in `to` while hashing them, which saves a pass. The first `head` bytes are already at `start`, and the rest
+   * is copied behind them. The padding up to the next multiple of four must be zero.
    */
   rawCopied(to: DataView, start: number, head: number, { view, start: first, end }: BytesInPlace): this {
     const length = head + end - first;
@@ -149,7 +149,7 @@ export class FactDigest implements Fact {
     this.#b = b;
   }
 
-  /** The same, and copies them. */
+  /** Mixes in 32-bit words like `#words`, and also copies them to `to`. */
   #copiedWords(to: DataView, at: number, view: DataView, from: number, length: number): void {
     let a = this.#a;
     let b = this.#b;
@@ -165,7 +165,7 @@ export class FactDigest implements Fact {
     this.#b = b;
   }
 
-  /** Four bytes at a time: reading a string's characters one by one would cost more than all the rest of a message. */
+  /** Hashes four bytes at a time, because reading a string's characters one by one would cost more than all the rest of a message. */
   #longText(value: string): this {
     if (value.length * 3 > scratch.length) growScratch(value.length * 3);
     const { written } = utf8.encodeInto(value, scratch);
@@ -177,7 +177,7 @@ export class FactDigest implements Fact {
       const word = scratchWords.getInt32(i * 4, true);
       a = Math.imul(a ^ word, 0x9e3779b1);
       b = Math.imul(b ^ word, 0x5f356495);
-      // The multiplications carry upwards only: this lets the high bits of a word act on the low ones.
+      // Multiplications only carry upwards. The shifts let the high bits of a word affect the low ones.
       a ^= a >>> 15;
       b ^= b >>> 13;
     }
@@ -193,7 +193,7 @@ export class FactDigest implements Fact {
     return this;
   }
 
-  /** A text or nothing; nothing differs from the empty text. */
+  /** A text or null. Null hashes differently from the empty text. */
   optionalText(value: string | null): this {
     return value === null ? this.whole(0) : this.whole(1).text(value);
   }
@@ -212,8 +212,8 @@ export class FactDigest implements Fact {
 }
 
 /**
- * The hash of a set of facts: their sum, lane by lane, so that it can be kept while facts come and go in any order. Beside
- * it the sum of their bytes.
+ * The hash of a set of facts. It is their sum, lane by lane, so it can be updated as facts are added and removed in any order. The class also sums
+ * their bytes.
  */
 export class StateHash {
   #low = 0;

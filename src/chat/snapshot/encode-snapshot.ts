@@ -24,7 +24,7 @@ import { signed } from '../declare/field.ts';
 import { Pair, Room, block, place } from '../state/conversation.ts';
 import { ConversationScalars, Hour, type FrozenConversations } from '../state/conversation-tables.ts';
 
-/** The pieces of a state, each made when it is asked for, and good until the next one is. The state must stay as it is meanwhile. */
+/** Encodes a frozen state into snapshot pieces on demand. Each piece is valid until the next is requested. The state must not change meanwhile. */
 export function* snapshotPieces(state: FrozenState): Generator<Uint8Array, undefined> {
   const writer = new ByteWriter();
   const filler = new PieceFiller();
@@ -98,7 +98,7 @@ function* writtenItems(state: FrozenState, writer: ByteWriter): Generator<void> 
   yield;
 }
 
-/** Many in an item, as they are stored. */
+/** Writes the stored records of the messages unchanged, many per item. */
 function* writtenMessages(messages: FrozenMessages, writer: ByteWriter): Generator<void> {
   beginItem(writer, ITEM.records);
   for (const run of messages.runs()) {
@@ -110,7 +110,7 @@ function* writtenMessages(messages: FrozenMessages, writer: ByteWriter): Generat
   if (writer.writtenBytes > 1) yield;
 }
 
-/** Many in an item. */
+/** Writes message IDs, many per item. */
 function* writtenIds(
   kind: number,
   lists: readonly (readonly MessageId[])[],
@@ -150,7 +150,7 @@ function writeHead(
   writer.text(hash);
 }
 
-/** Writes what a snapshot says of conversations, one item after the other into the same writer. */
+/** Writes the conversation items, one after the other into the same writer. */
 function* writtenConversations(it: FrozenConversations, writer: ByteWriter): Generator<void> {
   const begin = (kind: number): void => {
     writer.clear();
@@ -195,12 +195,12 @@ function* writtenConversations(it: FrozenConversations, writer: ByteWriter): Gen
   }
 }
 
-/** Strings items together and cuts the result into pieces. There is one piece, filled again and again: new memory costs more than filling it. */
+/** Concatenates items and cuts the result into pieces. One buffer is reused for all pieces, because allocating costs more than filling. */
 class PieceFiller {
   readonly #piece = new Uint8Array(PIECE_BYTES);
   #at = 0;
 
-  /** Adds the item's bytes. Gives each piece that is full: it is good until the next is asked for. */
+  /** Appends an item. Yields each full piece, which is valid until the next is requested. */
   *add(item: Uint8Array): Generator<Uint8Array> {
     let length = item.length;
     while (length >= 0x80) {
@@ -227,7 +227,7 @@ class PieceFiller {
     return this.#isFull();
   }
 
-  /** If it is, the next bytes are the first of the next piece. */
+  /** Returns whether the piece is full, and if so, starts the next one. */
   #isFull(): boolean {
     if (this.#at < PIECE_BYTES) return false;
     this.#at = 0;

@@ -20,7 +20,7 @@ import { chatResult, type ChatResult } from '../state/result.ts';
 import type { ClientKey, ConnectionNumber, MessageId, NodeId } from '../ids.ts';
 import { inFlightEntry } from '../state/containers/message-lists.ts';
 
-/** Accounts and their mailboxes, from the items of a snapshot. */
+/** Restores accounts and their mailboxes from the items of a snapshot. */
 export class AccountBuilder {
   readonly #state: ChatState;
   readonly #mail: MailPlacer;
@@ -57,7 +57,7 @@ export class AccountBuilder {
     let last = mailbox.last ?? 0;
     do {
       const id = message.read(reader);
-      // Up to 0.4.1, mail could get in here that had come after the moment that the snapshot shows.
+      // Up to 0.4.1, a snapshot's mailbox could list messages that arrived after the state was frozen.
       if (id > this.#state.messages.length) continue;
       this.#mail.place(id);
       if (id <= last) throw new SnapshotError(`a mailbox is out of order at message ${id}`);
@@ -76,7 +76,7 @@ interface Holding {
   readonly messages: MessageId[];
 }
 
-/** Clients, their results and what these hold, from the items of a snapshot. */
+/** Restores clients, their results and the messages that these hold from the items of a snapshot. */
 export class ClientBuilder {
   readonly #state: ChatState;
   readonly #mail: MailPlacer;
@@ -152,7 +152,7 @@ export class ClientBuilder {
     } while (reader.leftBytes > 0);
   }
 
-  /** The client, or the result, that was read last is whole. */
+  /** Finishes the client, or the result, that was read last. */
   finishClient(): void {
     this.#finishResult();
     if (this.#login === null || this.#client === null) return;
@@ -180,7 +180,7 @@ export class ClientBuilder {
   }
 }
 
-/** Connections and what is in flight to them, from the items of a snapshot. */
+/** Restores connections and their in-flight messages from the items of a snapshot. */
 export class ConnectionBuilder {
   readonly #state: ChatState;
   readonly #mail: MailPlacer;
@@ -242,7 +242,7 @@ export class ConnectionBuilder {
     return ref;
   }
 
-  /** The connection names its client; here the client learns its connection. */
+  /** Links the client back to the connection that names it. */
   #takeClient(key: ClientKey, ref: ConnectionRef): void {
     const client = this.#state.clients.get(key);
     if (client === undefined || client.connection !== null) {
@@ -254,7 +254,7 @@ export class ConnectionBuilder {
   }
 }
 
-/** Logs the account in where the snapshot says so: at one client or connection only. */
+/** Sets the account's session. Throws if the snapshot logs it in at more than one client or connection. */
 function logIn(state: ChatState, account: Account, session: Session): void {
   if (account.session !== null) throw new SnapshotError(`account ${account.index} is logged in twice`);
   state.alterAccount(account.index, (it) => {

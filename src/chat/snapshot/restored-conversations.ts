@@ -24,7 +24,7 @@ import { nowUnread } from '../state/change-lines.ts';
 import { avalanche } from '../declare/state-hash.ts';
 import { nameKey } from '../state/people.ts';
 
-/** Conversations, and which messages are theirs, from the items of a snapshot. */
+/** Restores conversations, and the lists of their lines, from the items of a snapshot. */
 export class ConversationBuilder {
   readonly margins: RestoredMargins;
   readonly #state: ChatState;
@@ -102,7 +102,7 @@ export class ConversationBuilder {
     this.#state.hash.add(deviceFact(client.key, client.receivedUpTo));
   }
 
-  /** A message was read. It says which conversation it belongs to, if any. */
+  /** Adds a restored message to the conversation that it names, if any. */
   message(id: MessageId, line: CheckedLine | null): void {
     const { firstLine, lines } = this.#state.conversations;
     if ((line === null) !== (firstLine === 0 || id < firstLine))
@@ -119,7 +119,7 @@ export class ConversationBuilder {
     else before.push(id);
   }
 
-  /** Everything was read: makes what is derived. Yields about every millisecond. */
+  /** Builds the derived data once all items have been read. Yields about every millisecond. */
   *derive(): Generator<undefined, void> {
     const state = this.#state;
     const { conversations } = state;
@@ -142,7 +142,7 @@ export class ConversationBuilder {
     }
   }
 
-  /** Margins and pins stand before the messages that they are about. */
+  /** Checks that metadata and pins refer to stored messages. They precede the messages in a snapshot, so this cannot be checked earlier. */
   *#deriveMargins(): Generator<undefined, void> {
     const state = this.#state;
     const missing = yield* this.margins.finish();
@@ -178,7 +178,7 @@ function isLiving(state: ChatState, it: Readonly<Conversation>): boolean {
   return [it.first, it.second].some(({ account }) => state.accounts.get(account) !== undefined);
 }
 
-/** In IDs that are passed over. A line may have to be read from the disk. */
+/** Units of work, where skipping one ID costs 1. A line costs more, because it may have to be read from the disk. */
 const WORK_OF_A_LINE = 100;
 const WORK_OF_A_STEP = 20_000;
 
@@ -186,10 +186,10 @@ const WORK_OF_A_STEP = 20_000;
 export class MailPlacer {
   readonly #state: ChatState;
   readonly #conversations: ConversationBuilder;
-  /** How many messages are of no conversation, and for how many of these a place has been found. */
+  /** How many messages belong to no conversation, and for how many of these a place has been found. */
   #stored = 0;
   #placed = 0;
-  /** Sums over the IDs of all messages, and of all places: in any order the same for the same IDs. */
+  /** Order-independent checksums over the IDs of the stored messages, and over the IDs that have a place. */
   #storedIds = 0;
   #placedIds = 0;
   /** The range of the lines that have a place. */
@@ -214,7 +214,7 @@ export class MailPlacer {
     });
   }
 
-  /** This message has a place: in a mailbox, on its way to a connection, or held by a result. */
+  /** Records that this message has a place, which is a mailbox, a connection's in-flight queue, or a result that holds it. */
   place(id: MessageId): void {
     const { firstLine } = this.#state.conversations;
     if (firstLine !== 0 && id >= firstLine) {
@@ -226,8 +226,8 @@ export class MailPlacer {
   }
 
   /**
-   * Throws unless there is one place for each message that is of no conversation. The sums show that the IDs are the same. Looking up every message would
-   * take longer than everything else.
+   * Throws unless each message outside a conversation has exactly one place. The checksums show that the IDs match. Looking up every message would
+   * take longer than the rest of the restore.
    */
   checkPlaces(): void {
     if (this.#stored !== this.#placed)
@@ -237,7 +237,7 @@ export class MailPlacer {
   }
 
   /**
-   * Counts the lines that have a place as unread instead of as history. Goes by ID, because the order of the mailboxes would read each page of the history
+   * Counts the lines that have a place as unread instead of as history. Iterates by ID, because mailbox order would read each page of the history
    * file many times.
    */
   *countUnread(): Generator<undefined, void> {
@@ -258,21 +258,21 @@ export class MailPlacer {
     }
   }
 
-  /** The account with this index, to be changed at once. */
+  /** The writable account with this index. Use it immediately. */
   owner(index: number): Account {
     const account = this.#state.accounts.write(accountIndex(index));
     if (account === undefined) throw new SnapshotError(`it names account ${index}, which is not in it`);
     return account;
   }
 
-  /** The same text. If it is an account's name, the account's own string, so that it is in memory once. */
+  /** Interns a text. If it is an account's name, returns the account's own string, so that it is in memory only once. */
   sharedName(text: string): string {
     const index = this.#state.accountByNameKey.get(nameKey(text));
     const name = index === undefined ? undefined : this.#state.accounts.get(index)?.name;
     return name === text ? name : text;
   }
 
-  /** A message of a conversation has not been received by the owner of this place yet. */
+  /** Marks a line as not yet received by its recipient. */
   #placeLine(id: MessageId): void {
     if (!this.#state.messages.beginWaiting(id))
       throw new SnapshotError(`message ${id} is not in it, or has two places`);

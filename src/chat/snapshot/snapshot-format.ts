@@ -4,52 +4,53 @@ import { PeopleScalars } from '../state/people.ts';
 import { Account, Client, Connection } from '../state/records.ts';
 
 /**
- * A snapshot is a stream of items, cut into pieces of 32 KiB without regard to where an item ends. An item is its length
- * in bytes and then its bytes: a kind, and the fields of that kind. What can be derived from other items is not in it
- * (sessions, indexes, counts), so that a snapshot can hardly contradict itself. In this order:
+ * A snapshot is a stream of items, cut into pieces of 32 KiB regardless of item boundaries. An item is its length in bytes,
+ * a kind, and the fields of that kind. Derived data (sessions, indexes, counts) is left out, so that a snapshot can hardly
+ * contradict itself. The items come in this order:
  *
  *     head                             format, rules, limits, counters, hash
  *     account*
  *     (conversations clock* hour* blocks* (pair | room place*)*)?    from format 4 on
  *     (people record*)?                                              from format 5 on; records: those of `StoredTables`
- *     records*                         all messages that are stored, many in an item, in no particular order, as they lie in memory (`state/message-memory.ts`)
+ *     records*                         all stored messages, many per item, unordered, in their memory layout (`state/message-slab.ts`)
  *     (mailbox kept*)*                 kept, held: IDs, many in an item
  *     (client device? (result held*)*)*    held: what a `collected` result carries
  *     (node (connection inFlight*)*)*
  *     end
  *
- * The head's hash is that of the state as it was frozen: what is rebuilt must have the same. A message counts in it with the digest that its record bears: the checksums of the pieces cover its text.
+ * The head holds the hash of the frozen state, which the restored state must match. A message enters that hash with the digest
+ * stored in its record. Its text is covered by the checksums of the pieces.
  */
 export const FORMAT = 3;
 
-/** The same with conversations: written by a state that has them. Which messages are theirs, the messages say. */
+/** The format of a state that has conversations. Each message records which conversation it belongs to. */
 export const WITH_CONVERSATIONS = 4;
 
-/** The same with people: written by a state that knows of them. */
+/** The format of a state that also has `Person` records. */
 export const WITH_PEOPLE = 5;
 
-/** The same with margins and what came with them: written by a state that goes by the rules that know them. */
+/** The format that adds message metadata, and the other records of the same version of the rules. */
 export const WITH_MARGINS = 6;
 /** The version of the rules that introduced these items. */
 export const FIRST_WITH_MARGINS = 4;
 
-/** The same with talks, app passwords, company logins and mail, and with what imports and operators of rooms store. */
+/** The format that adds group conversations, app passwords, single sign-on, email, and the data of imports and room operators. */
 export const WITH_APPS = 7;
 export const FIRST_WITH_APPS = 5;
 
-/** The same with flags on lines, and the records and fields of version 6 of the rules. */
+/** The format that adds flags on lines, and the records and fields of version 6 of the rules. */
 export const WITH_FLAGS = 8;
 
-/** Half of what a piece may be: it is made, and taken in, in a millisecond or two. */
+/** Half of the maximum size of a piece, so that writing or reading one takes a millisecond or two. */
 export const PIECE_BYTES = 32 * 1_024;
 
-/** An item of many messages or IDs ends when it has so many bytes. */
+/** An item of many messages or IDs ends once it reaches this size. */
 export const GATHERED_BYTES = 8 * 1_024;
 
 /** Far longer than any real item. A longer one is damage, and is refused at once. */
 const MAX_ITEM_BYTES = 16 * 1_024 * 1_024;
 
-/** 12 was something else before format 3. */
+/** The item codes. Code 12 had another meaning before format 3. */
 export const ITEM = {
   head: 1,
   account: Account.item,
@@ -84,20 +85,20 @@ export class SnapshotError extends Error {
   }
 }
 
-/** An item lies in these bytes, from `start` to before `end`; it is good until the call returns. */
+/** Receives one item, from `start` to `end` (exclusive). The bytes are valid until the call returns. */
 type ItemVisitor = (bytes: Uint8Array, start: number, end: number) => void;
 
 const FIRST_CAPACITY = 64 * 1_024;
 
-/** Finds the items in pieces that were cut anywhere. */
+/** Reassembles items from pieces that were cut at arbitrary offsets. */
 export class ItemSplitter {
   readonly #visit: ItemVisitor;
   /** The beginning of an incomplete item, with its length. The buffer is reused, to spare the garbage collector. */
   #held = new Uint8Array(FIRST_CAPACITY);
   #heldBytes = 0;
-  /** How many bytes of it there must be before it is worth looking again. */
+  /** How many bytes must be held before the item is examined again. */
   #neededBytes = 0;
-  /** Where the item begins whose length was read last. */
+  /** The start offset of the item whose length was read last. */
   #start = 0;
 
   /** `visit`: called with each item, in order, as soon as it is complete. */
@@ -105,12 +106,12 @@ export class ItemSplitter {
     this.#visit = visit;
   }
 
-  /** Nothing of an item is left over. */
+  /** Whether no incomplete item is held. */
   get isEmpty(): boolean {
     return this.#heldBytes === 0;
   }
 
-  /** Throws a `SnapshotError` for a length that cannot be, and what the visitor throws. */
+  /** Throws a `SnapshotError` for an impossible length, and passes on what the visitor throws. */
   add(piece: Uint8Array): void {
     let at = this.#completeCut(piece);
     while (at < piece.length) {
@@ -125,7 +126,7 @@ export class ItemSplitter {
     }
   }
 
-  /** Takes what is missing of an item that the last piece cut off. Returns where the next one begins. */
+  /** Completes the item that the previous piece cut off. Returns the offset of the next item. */
   #completeCut(piece: Uint8Array): number {
     let at = 0;
     while (this.#heldBytes > 0 && at < piece.length) {
@@ -146,7 +147,7 @@ export class ItemSplitter {
     } else this.#neededBytes = end ?? bytes + 1;
   }
 
-  /** Takes a copy. Room doubles with what is really there, whatever a length claims. */
+  /** Appends a copy to the held bytes. The buffer grows with the bytes received, not with the length that the item claims. */
   #hold(part: Uint8Array): void {
     const bytes = this.#heldBytes + part.length;
     if (bytes > this.#held.length) {
@@ -158,7 +159,7 @@ export class ItemSplitter {
     this.#heldBytes = bytes;
   }
 
-  /** Reads the length that stands here, and notes where the item begins. Returns where it ends; null if the length is not whole. */
+  /** Reads the length prefix at `at`, and sets `#start`. Returns the item's end offset; null if the prefix is incomplete. */
   #endOf(bytes: Uint8Array, at: number, end: number): number | null {
     let length = 0;
     for (let i = 0; i < 4; i++) {

@@ -19,7 +19,7 @@ import {
   Person,
 } from '../state/people.ts';
 
-/** Builds a state aside from the pieces of a snapshot. All the work is done in small steps; `finish` only puts it in place. */
+/** Builds a new state from the pieces of a snapshot, next to the live one. All the work is done in small steps; `finish` only swaps it in. */
 export class SnapshotRestore implements StateRestore {
   readonly #splitter: ItemSplitter;
   readonly #install: (state: ChatState) => void;
@@ -98,7 +98,7 @@ const SECTION: Readonly<Record<number, number>> = {
 const RECORDS = 3;
 const LAST_SECTION = 8;
 
-/** Makes a state of the items of a snapshot, with everything that is derived from them. Throws for contradictions. */
+/** Builds a state from the items of a snapshot, with everything that is derived from them. Throws if they are inconsistent. */
 class StateBuilder {
   readonly #state: ChatState;
   readonly #reader = new ByteReader();
@@ -122,7 +122,7 @@ class StateBuilder {
     this.#connections = new ConnectionBuilder(this.#state, this.#mail);
   }
 
-  /** Takes the next item, which lies in these bytes from `start` to before `end`. Throws a `SnapshotError`, an `UnreadableBytesError`, or what `checkRules` throws. */
+  /** Reads the next item, from `start` to `end` (exclusive). Throws a `SnapshotError`, an `UnreadableBytesError`, or what `checkRules` throws. */
   add(bytes: Uint8Array, start: number, end: number): void {
     const reader = this.#reader;
     reader.open(bytes, start, end);
@@ -190,7 +190,7 @@ class StateBuilder {
         this.#connections.inFlight(reader);
         break;
       case ITEM.end:
-        // The item has no fields; its presence says everything.
+        // This item has no fields.
         break;
       default:
         readRecord(this.#state, kind, reader);
@@ -198,7 +198,7 @@ class StateBuilder {
     reader.end();
   }
 
-  /** Builds what needs all items. Yields about every millisecond. Throws a `SnapshotError` if items are missing. */
+  /** Builds the derived data that depends on all items. Yields about every millisecond. Throws a `SnapshotError` if items are missing. */
   *derive(): Generator<undefined, void> {
     if (this.#section !== LAST_SECTION) throw new SnapshotError('its end is missing');
     this.#mail.checkPlaces();
@@ -256,7 +256,7 @@ class StateBuilder {
   }
 }
 
-/** What there is once for all people, from its item. */
+/** Reads the `PeopleScalars` item. */
 function readPeople({ people, messages, conversations }: ChatState, reader: ByteReader): void {
   if (people.countedFrom !== 0) throw new SnapshotError('its people begin twice');
   Object.assign(people, PeopleScalars.read(reader));
@@ -265,7 +265,7 @@ function readPeople({ people, messages, conversations }: ChatState, reader: Byte
     throw new SnapshotError('its people begin at a message that cannot be');
 }
 
-/** Whether a record can be, given the rest of the state: by the codes of its item. Records that stand alone need no check. */
+/** Checks that a record is consistent with the rest of the state, by item code. Records that refer to nothing else need no check. */
 const CAN_BE: Readonly<Record<number, (state: ChatState, record: never) => boolean>> = {
   [Person.item]: ({ accounts }, { account }: Person) => accounts.get(account) !== undefined,
   [AppPassword.item]: ({ accounts }, { account }: AppPassword) => accounts.get(account) !== undefined,

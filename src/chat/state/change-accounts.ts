@@ -60,10 +60,10 @@ export function deleteAccount(state: ChatState, index: AccountIndex, by: Connect
   setPicture(state, index, null);
 }
 
-/** No connection asked for it. */
+/** A placeholder for deletions that no connection requested. */
 const NOBODY = { node: nodeId('-'), number: connectionNumber(0) };
 
-/** Ends the webhook, and deletes the account of its bot. */
+/** Deletes the webhook and the account of its bot. */
 export function endHook(state: ChatState, bot: AccountIndex): void {
   if (!state.hooks.has(bot)) return;
   for (const index of state.conversations.of(bot).slice())
@@ -139,7 +139,7 @@ export function endConnection(state: ChatState, at: ConnectionRef): void {
   removeConnection(state, at);
 }
 
-/** The client's connection is over: it is idle from now on. */
+/** Marks the client as idle after its connection has ended. */
 function detachClient(state: ChatState, key: ClientKey): void {
   state.clientUses += 1;
   state.alterClient(key, (it) => {
@@ -189,7 +189,7 @@ export function createClient(state: ChatState, key: ClientKey): void {
   state.hash.add(Client.fact(client));
 }
 
-/** The client, its login and what it has not acknowledged move to this connection. */
+/** Moves the client, its login and its unacknowledged messages to this connection. */
 export function moveClient(state: ChatState, key: ClientKey, to: ConnectionRef): void {
   const from = state.clients.get(key)?.connection ?? null;
   state.clientUses += 1;
@@ -218,7 +218,7 @@ export function moveClient(state: ChatState, key: ClientKey, to: ConnectionRef):
   flushMailbox(state, client.account, to, 'push');
 }
 
-/** Removes everything about the client but its connection, which is told. */
+/** Removes everything about the client. Its connection stays, and is marked as `forgotten`. */
 export function forgetClient(state: ChatState, key: ClientKey): void {
   const client = state.clients.get(key);
   if (client === undefined) return;
@@ -237,8 +237,8 @@ export function forgetClient(state: ChatState, key: ClientKey): void {
 }
 
 /**
- * Removes everything about the client but its connection, and the fact that it existed: all its numbers are used up. This counts as a use, so that the client
- * that was forgotten last is remembered longest.
+ * Forgets the client, but leaves a tombstone in which all request numbers are used up. Its connection stays. This counts as a use, so that the newest
+ * tombstone is evicted last.
  */
 export function expireClient(state: ChatState, key: ClientKey): void {
   forgetClient(state, key);
@@ -275,7 +275,7 @@ export function remember(state: ChatState, key: ClientKey, number: number, remem
   state.hash.add(resultFact(key, number, remembered));
 }
 
-/** From now on the connection belongs to an unknown client. */
+/** Marks the connection as belonging to an unknown client. */
 export function markExpired(state: ChatState, at: ConnectionRef): void {
   state.alterConnection(at, (it) => {
     it.standing = { kind: 'expired' };
@@ -289,14 +289,14 @@ function leaveConnection(state: ChatState, at: ConnectionRef, as: 'replaced' | '
   returnPushes(state, at);
 }
 
-/** A device is a client with one number: up to which message it has received everything of its account. */
+/** Turns a client into a device by giving it a position, which is the ID up to which it has received all of its account's lines. */
 export function makeDevice(state: ChatState, key: ClientKey): void {
   setReceived(state, key, messageId(0));
 }
 
 /**
- * Ends no other login. The device begins before the account's oldest unreceived message, or continues from its position if it was last logged in to the same
- * account. `after`: how far another device of the same client has read, for a new device; 0: nothing.
+ * Logs a device in, without ending any other login. The device starts before the account's oldest unreceived message, or resumes from its position if
+ * it was last logged in to the same account. `after` is, for a new device, how far another device of the same client has read; 0: nothing.
  */
 export function beginDeviceLogin(
   state: ChatState,
@@ -336,7 +336,7 @@ export function endDeviceLogin(state: ChatState, key: ClientKey, because: Logged
   touchDevice(state, key);
 }
 
-/** What a device has received leaves the mailbox, too. Its position never goes back. */
+/** Advances a device's position, which never goes back. The received messages also leave the mailbox. */
 export function receive(state: ChatState, key: ClientKey, upTo: MessageId): void {
   const client = state.clients.get(key);
   const account = client?.account ?? null;
@@ -345,7 +345,7 @@ export function receive(state: ChatState, key: ClientKey, upTo: MessageId): void
   receiveKept(state, account, upTo);
 }
 
-/** The device is forgotten, and its position with it. */
+/** Logs the device out, and drops its position. */
 function forgetDevice(state: ChatState, key: ClientKey): void {
   endDeviceLogin(state, key, null);
   setReceived(state, key, null);
@@ -364,7 +364,7 @@ function touchDevice(state: ChatState, key: ClientKey): void {
   if (at !== null) state.touch(at);
 }
 
-/** Ends all push subscriptions of the account. */
+/** Deletes all push subscriptions of the account. */
 export function dropSubscriptions(
   { subscriptions, subscriptionsOf }: ChatState,
   account: AccountIndex,
@@ -372,13 +372,13 @@ export function dropSubscriptions(
   for (const { address } of subscriptionsOf.of(account)) subscriptions.delete(address);
 }
 
-/** Logins that were checked before are checked again, so that a node which has not heard of it yet refuses nobody. */
+/** Adds an app password. The new credential version makes earlier password checks run again, so a lagging node refuses no valid login. */
 export function makeApp(state: ChatState, app: AppPassword): void {
   state.apps.set(app);
   state.alterAccount(app.account, (it) => void (it.credentialVersion += 1));
 }
 
-/** Ends all app passwords of the account. */
+/** Revokes all app passwords of the account. */
 export function dropApps({ apps, appsOf }: ChatState, account: AccountIndex): void {
   for (const app of appsOf.of(account)) apps.delete(appKey(app));
 }

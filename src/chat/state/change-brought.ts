@@ -10,15 +10,15 @@ import type { LineKind } from './message-codec.ts';
 import { touchDevices } from './presence.ts';
 import { unpin } from './retention.ts';
 
-/** A line that was written elsewhere, with all that belongs to it. */
+/** A line from an export, with its reactions, file and pin. */
 export interface BroughtLine {
   readonly kind: Extract<LineKind, 'text' | 'edited' | 'notice'>;
-  /** 0: somebody who has no account here. */
+  /** 0: the author has no account here. */
   readonly sender: AccountIndex;
   readonly from: string;
-  /** Later than that of the line before. */
+  /** Must be later than the time of the previous line. */
   readonly wallTimeMs: number;
-  /** When the line was written that it answers; 0: it answers none. */
+  /** The time of the line that this one replies to; 0: it is not a reply. */
   readonly answersMs: number;
   readonly text: string | TextInPlace;
   readonly reactions: readonly Reaction[];
@@ -26,7 +26,7 @@ export interface BroughtLine {
   readonly isPinned: boolean;
 }
 
-/** Adds lines with times of their own behind all others. Nobody is told, and who had read everything still has. */
+/** Appends imported lines with their original times. Nobody is notified, and a read mark at the end of the conversation stays at the end. */
 export function bringLines(
   state: ChatState,
   index: ConversationIndex,
@@ -55,13 +55,13 @@ export function bringLines(
   }
   noteHour(state, first);
   if (pinned.length > 0) setPins(state, index, pinned);
-  // Pins cost every later line something, and stay for ever.
+  // Each pin adds a cost to every later line, and pins never expire.
   for (const id of pinned.slice(0, -MAX_PINS)) unpin(state, index, id);
   shorten(state, index, limits.historyLines, 2 * brought.length);
   showFrom(state, index, before, messageId(state.messages.length));
 }
 
-/** Adds lines behind those that were written here, like new ones: with the present time, and unread. `lateMs` keeps the original time of the last. */
+/** Appends imported lines after those that were written here, as new unread lines with the current time. `lateMs` keeps the original time of the last. */
 export function appendLateLines(
   state: ChatState,
   index: ConversationIndex,
@@ -88,23 +88,23 @@ export function appendLateLines(
   else if (it !== undefined) for (const { account } of [it.first, it.second]) touchDevices(state, account);
 }
 
-/** The account no longer reads the room, so its devices are told to ask for their rooms again. */
+/** Removes the account from the room, and prompts its devices to reload their rooms. */
 export function revokePlace(state: ChatState, room: ConversationIndex, account: AccountIndex): void {
   setPlace(state, room, account, null);
   state.news.renamed(account);
 }
 
-/** What is said of people and rooms, and not by them. */
+/** The kinds of line that record events, as opposed to messages. */
 const NEWS: ReadonlySet<LineKind> = new Set(['joined', 'left', 'topic', 'owner', 'room']);
 const MAX_NEWS = 256;
 
-/** Where an import goes on in a conversation that it has brought. */
+/** The point at which an import resumes in a conversation that it created. */
 export interface BroughtEnd {
-  /** When the last line was written that came; 0: there is none any more. */
+  /** The time of the last imported line; 0: none is stored any more. */
   readonly broughtMs: number;
-  /** When the last line was written. The same, unless somebody has written here since: that people joined, left and the like does not count. */
+  /** The time of the last line. It equals `broughtMs` unless somebody has written here since. Events such as joins do not count. */
   readonly lastMs: number;
-  /** The lines that do not count. */
+  /** The event lines that were ignored for `lastMs`. */
   readonly news: readonly MessageId[];
 }
 
@@ -121,7 +121,7 @@ export function broughtEnd({ conversations, messages }: ChatState, index: Conver
     : { broughtMs, lastMs: conversations.lines.latestMs(index), news: [] };
 }
 
-/** Ends what an import has brought: a room at once, a conversation of two with its last line. Removes up to `most` lines of that. */
+/** Removes an imported conversation. A room ends at once. A direct conversation loses up to `most` lines per call, and ends with its last line. */
 export function endBrought(state: ChatState, index: ConversationIndex, most: number): void {
   const it = state.conversations.table.get(index);
   if (it?.kind === 'pair') {
@@ -153,7 +153,7 @@ export function firstLineSince(state: ChatState, index: ConversationIndex, wallT
   return lines.after(high - 1, 1)[0] ?? state.messages.length + 1;
 }
 
-/** Devices begin behind what was brought. Read marks that were at the end move there. */
+/** Makes devices start after the imported lines. Read marks that were at the old end move to the new end. */
 function showFrom(state: ChatState, index: ConversationIndex, before: number, last: MessageId): void {
   const moved = (side: Side): Side => (side.readUpTo >= before ? { ...side, readUpTo: last } : side);
   alterConversation(state, index, (it) => {

@@ -59,7 +59,7 @@ function addPairLine(
   return id;
 }
 
-/** `origin`: where an import has it from. */
+/** Creates the direct conversation of two accounts. `origin` identifies it in the export, if it is imported. */
 export function openPair(state: ChatState, a: AccountIndex, b: AccountIndex, origin = ''): ConversationIndex {
   const { conversations } = state;
   const [low, high] = a < b ? [a, b] : [b, a];
@@ -79,7 +79,7 @@ const newSide = (state: ChatState, account: AccountIndex): Side => ({
   readUpTo: messageId(0),
 });
 
-/** The read mark never goes back. If it moves, or the account has `seen` the conversation, nothing below it is unread any more. */
+/** Advances the read mark, which never goes back. If it moves, or the account has `seen` the conversation, a manual unread mark is cleared. */
 export function markRead(
   state: ChatState,
   account: AccountIndex,
@@ -97,7 +97,7 @@ export function markRead(
   if (moves || state.conversations.table.get(index)?.kind === 'pair') state.news.marks(account, index);
 }
 
-/** From this message on, the texts of others are unread again. */
+/** Marks the texts of others as unread again, from this message on. */
 export function markUnread(
   state: ChatState,
   account: AccountIndex,
@@ -107,7 +107,7 @@ export function markUnread(
   const before = marksIn(state.conversations.table.get(index), account);
   if (before === null || before.unreadFrom === from) return;
   setMarks(state, index, account, { ...before, unreadFrom: from });
-  // Clients that do not know of it would take a read mark for the whole truth.
+  // Prompts a reload, because clients that do not support unread marks would rely on the read mark alone.
   state.news.renamed(account);
 }
 
@@ -156,7 +156,7 @@ export function leavePairs(state: ChatState, account: AccountIndex): void {
   }
 }
 
-/** The room with the next index. It has no members yet. */
+/** Creates the room with the next index. It has no members yet. */
 export function foundRoom(state: ChatState, founded: NewRoom): void {
   const { conversations, hash } = state;
   const room = Object.assign(Room.create({ ...founded, index: conversations.next }), founded);
@@ -173,14 +173,14 @@ export function say(state: ChatState, room: ConversationIndex, line: NewLine): v
   state.roomsWithNews.add(room);
 }
 
-/** The name above lines of operators of the cluster. */
+/** The sender name shown on lines from operators of the cluster. */
 const OPERATOR = 'an operator';
 
-/** Adds a line that is nobody's, and has the devices of everybody there ask anew what is unread. */
+/** Adds a line without a sending account, and prompts the participants' devices to reload their unread counts. */
 export function sayCleared(state: ChatState, index: ConversationIndex, text: string): void {
   const { conversations, presence, news } = state;
   const it = conversations.table.get(index);
-  // Nobody reads a room that an import still brings, which goes on behind its last line.
+  // Nobody reads a room that is still being imported, and the import resumes after its last line.
   if (it === undefined || conversations.ended.includes(index) || (it.kind === 'room' && isComing(it))) return;
   const line = { kind: 'clearing', sender: accountIndex(0), from: OPERATOR, about: 0, text } as const;
   if (it.kind === 'room') say(state, index, line);
@@ -232,7 +232,7 @@ export function setTopic(state: ChatState, index: ConversationIndex, topic: stri
   });
 }
 
-/** The devices of its members are told to ask again: older ones do not read the line about it. */
+/** Changes a room's settings. Its members' devices are prompted to reload, because older ones do not understand the line about the change. */
 export function setRoom(state: ChatState, index: ConversationIndex, to: RoomSettings): void {
   const { conversations, presence, news } = state;
   const before = conversations.table.get(index);
@@ -243,7 +243,7 @@ export function setRoom(state: ChatState, index: ConversationIndex, to: RoomSett
   for (const account of presence.inRoom(index)) news.renamed(account);
 }
 
-/** Members may go on reading what they can read now, whatever the room shows to newcomers. */
+/** Stores in each member's place what they can read now, so that a change of the room's history visibility does not take it away. */
 export function keepReading(state: ChatState, index: ConversationIndex): void {
   const room = state.conversations.table.write(index);
   if (room?.kind !== 'room') return;
@@ -259,7 +259,7 @@ export function keepReading(state: ChatState, index: ConversationIndex): void {
   }
 }
 
-/** Invitations and bans end, too. */
+/** Ends a room that has no members, together with its invitations and bans. */
 function closeRoom(state: ChatState, index: ConversationIndex): void {
   const room = state.conversations.table.write(index);
   if (room?.kind !== 'room') return;

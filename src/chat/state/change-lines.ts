@@ -16,7 +16,7 @@ import type { LineHead, LineKind } from './message-codec.ts';
 
 const HOUR_MS = 3_600_000;
 
-/** Shared by all lines, as it is written at once. */
+/** One object is reused for all lines, because it is written out immediately. */
 const head: { -readonly [Key in keyof LineHead]: LineHead[Key] } = {
   kind: 'text',
   conversation: conversationIndex(0),
@@ -37,7 +37,7 @@ export interface NewLine {
   readonly flags?: number;
 }
 
-/** The time of a line that is said now: cluster time as it is shown to people, and later than the line before. */
+/** The time of a new line. It is cluster time converted to wall-clock time, and always later than the previous line. */
 export const timeOfLine = (
   { conversations, atMs }: ChatState,
   latestMs: number,
@@ -93,7 +93,7 @@ export function shorten(
   return 'short-enough';
 }
 
-/** The kind of a message after an edit. A notice stays one, so that no program answers it. */
+/** The kind of a message after an edit. A notice stays a notice, so that no bot replies to it. */
 export type Rewritten = 'edited' | 'deleted' | 'notice';
 
 /** Changes a stored line. */
@@ -166,7 +166,7 @@ export function endConversation(state: ChatState, index: ConversationIndex): voi
   conversations.unindex(conversation);
   const { ended } = conversations;
   conversations.ended = ended.toSpliced(placeAbove(ended, 0, ended.length, index), 0, index);
-  // Whoever loads a snapshot would take the room for one that still comes.
+  // Clears the origin, or a restore would mistake the room for one that is still being imported.
   if (conversation.origin !== '')
     alterConversation(state, index, (it) => {
       it.origin = '';
@@ -185,7 +185,7 @@ export function alterConversation(
   state.hash.add(conversationFact(conversation));
 }
 
-/** Lets retention convert days to message IDs. */
+/** Records the first message of the current hour, so that retention can convert days to message IDs. */
 export function noteHour({ conversations, hash, atMs }: ChatState, first: MessageId): void {
   const hour = Math.floor(atMs / HOUR_MS);
   const last = conversations.hours.at(-1);
@@ -195,10 +195,10 @@ export function noteHour({ conversations, hash, atMs }: ChatState, first: Messag
   hash.add(Hour.fact(entry));
 }
 
-/** Counts an unread message for its sender. */
+/** Counts an unread message against its sender's quota. */
 export const nowUnread = (state: ChatState, id: MessageId): void => count(state, id, 'begin');
 
-/** The same for the message that was stored last, whose fields are at hand. */
+/** Like `nowUnread`, for the message that was just stored, whose fields the caller already has. */
 export function sentUnread(
   { people, messages }: ChatState,
   sender: AccountIndex,
@@ -209,7 +209,7 @@ export function sentUnread(
   people.shares.begin(sender, recipient, conversation, messages.latestBytes);
 }
 
-/** This recipient is about to have read it. */
+/** Stops counting a message against its sender's quota, because this recipient is receiving it. */
 export function readBy(
   { people, messages }: ChatState,
   recipient: AccountIndex,
@@ -220,7 +220,7 @@ export function readBy(
   people.shares.end(sender, recipient, conversation, messages.factOf(id)?.bytes ?? 0);
 }
 
-/** It is about to be read or removed. Call this before the message changes. */
+/** Stops counting a message against its sender's quota. Call this before the message is changed or removed. */
 export const noLongerUnread = (state: ChatState, id: MessageId): void => count(state, id, 'end');
 
 function count({ people, messages, conversations }: ChatState, id: MessageId, what: 'begin' | 'end'): void {

@@ -28,7 +28,7 @@ export interface NewMail {
   readonly pushTo: ConnectionRef | null;
 }
 
-/** Moves messages that were not received yet. Each is in exactly one place: in a mailbox, in flight to a connection, or held by a result. */
+/* The functions below move messages that were not received yet. Each is in exactly one place: in a mailbox, in flight to a connection, or held by a result. */
 
 export function storeMessage(state: ChatState, { account, from, wallTimeMs, text, pushTo }: NewMail): void {
   const id = state.nextMessage;
@@ -51,7 +51,7 @@ export function deliverNew(
   state.hash.add(keptFact(account, id));
 }
 
-/** The whole mailbox goes in flight to a connection. */
+/** Puts the whole mailbox in flight to a connection. */
 export function flushMailbox(
   state: ChatState,
   account: AccountIndex,
@@ -61,7 +61,7 @@ export function flushMailbox(
   putInFlight(state, account, takeMailbox(state, account), to, by);
 }
 
-/** The whole mailbox is held for the client's numbered command. */
+/** Holds the whole mailbox for the client's numbered command. */
 export function holdMailbox(
   state: ChatState,
   account: AccountIndex,
@@ -77,7 +77,7 @@ export function holdMailbox(
   owner.outstanding += held.messages.length;
 }
 
-/** Messages in flight to the connection, up to an ordinal, were delivered. `by`: only those that were pushed, or only those that were collected. */
+/** Marks the messages in flight to the connection, up to an ordinal, as delivered. `by` selects pushed ones, collected ones or both. */
 export function deliver(
   state: ChatState,
   at: ConnectionRef,
@@ -98,32 +98,32 @@ export function deliver(
   for (const entry of queue.extract(isMeant)) landed(state, at, entry);
 }
 
-/** Messages in flight to this connection for one account were read. */
+/** Marks all of one account's messages in flight to this connection as delivered. */
 export function deliverAllOf(state: ChatState, account: AccountIndex, at: ConnectionRef): void {
   const connection = state.writeConnection(at);
   if (connection === undefined) return;
   for (const entry of connection.inFlight.extract((it) => it.account === account)) landed(state, at, entry);
 }
 
-/** Messages that a client held under a number were delivered. */
+/** Marks the messages that a client held under a number as delivered. */
 export function deliverHeld(state: ChatState, client: ClientKey, number: number): void {
   const held = takeHeld(state, client, number);
   if (held === undefined) return;
   for (const message of held.messages) discard(state, held.account, message);
 }
 
-/** Messages that a client held under a number go back to the mailbox. */
+/** Returns the messages that a client held under a number to the mailbox. */
 export function returnHeld(state: ChatState, client: ClientKey, number: number): void {
   const held = takeHeld(state, client, number);
   if (held !== undefined) putBack(state, held.account, held.messages);
 }
 
-/** Messages that were pushed to a connection and not delivered go back to the mailboxes. */
+/** Returns the messages that were pushed to a connection, but not delivered, to their mailboxes. */
 export function returnPushes(state: ChatState, at: ConnectionRef): void {
   returnEntries(state, at, (entry) => entry.by === 'push');
 }
 
-/** All messages in flight to a connection go back to the mailboxes. */
+/** Returns all messages in flight to a connection to their mailboxes. */
 export function returnAll(state: ChatState, at: ConnectionRef): void {
   returnEntries(state, at, () => true);
 }
@@ -143,8 +143,8 @@ function returnEntries(state: ChatState, at: ConnectionRef, wanted: (entry: InFl
 }
 
 /**
- * Puts outstanding messages back into the mailbox, in their old order, except those that a device has received meanwhile. If a program is online for the
- * account, they are pushed to it at once.
+ * Puts outstanding messages back into the mailbox, in their old order, except those that a device has received meanwhile. If the account's session is
+ * a connected client, they are pushed to it at once.
  */
 function putBack(state: ChatState, index: AccountIndex, ids: readonly MessageId[]): void {
   const account = state.accounts.write(index);
@@ -206,20 +206,20 @@ function takeHeld(state: ChatState, client: ClientKey, number: number) {
   return held;
 }
 
-/** A message in flight has reached its connection's socket or program. */
+/** Completes the delivery of an in-flight message that has reached its connection's socket or client. */
 function landed(state: ChatState, at: ConnectionRef, entry: InFlightEntry): void {
   state.hash.remove(inFlightFact(at, entry));
   discard(state, entry.account, entry.message);
 }
 
-/** An outstanding message has been received. */
+/** Marks an outstanding message as received. */
 function discard(state: ChatState, account: AccountIndex, id: MessageId): void {
   const owner = state.accounts.write(account);
   if (owner !== undefined) owner.outstanding -= 1;
   received(state, account, id);
 }
 
-/** Everything up to this message has been received by a device: it leaves the mailbox. */
+/** Removes the messages up to this one from the mailbox, because a device has received them. */
 export function receiveKept(state: ChatState, account: AccountIndex, upTo: MessageId): void {
   const mailbox = state.accounts.write(account)?.mailbox;
   for (let id = mailbox?.first; id !== undefined && id <= upTo; id = mailbox?.first) {
@@ -229,7 +229,7 @@ export function receiveKept(state: ChatState, account: AccountIndex, upTo: Messa
   }
 }
 
-/** A message leaves the mailbox unread, if it is there. */
+/** Removes an unread message from the mailbox, if it is there. */
 export function takeBack(state: ChatState, account: AccountIndex, id: MessageId): void {
   const mailbox = state.accounts.write(account)?.mailbox;
   const size = mailbox?.size;
@@ -239,7 +239,7 @@ export function takeBack(state: ChatState, account: AccountIndex, id: MessageId)
   received(state, account, id);
 }
 
-/** Messages of a conversation stay there. Others are removed. */
+/** Handles a received message. It stays stored if it belongs to a conversation, and is removed otherwise. */
 function received(state: ChatState, by: AccountIndex, id: MessageId): void {
   const { firstLine } = state.conversations;
   if (firstLine !== 0 && id >= firstLine) {
@@ -276,7 +276,7 @@ export interface KeptMail {
 
 /** Removes the message from its mailbox and conversation, unless it was read meanwhile. */
 export function dropMail(state: ChatState, account: AccountIndex, id: MessageId): void {
-  // One that was sent before there were conversations is stored for the mailbox alone.
+  // A message from before conversations existed is stored only for the mailbox.
   if (!state.messages.isWaiting(id)) return takeBack(state, account, id);
   const mailbox = state.accounts.write(account)?.mailbox;
   if (mailbox?.has(id) !== true) return;
@@ -300,7 +300,7 @@ function connectionsWith({ nodes }: ChatState, account: AccountIndex): readonly 
   return found;
 }
 
-/** Clients whose results hold mail of this account, with the numbers of these. */
+/** The clients whose results hold mail of this account, each with the request number. */
 function holdersOf({ clients }: ChatState, account: AccountIndex): readonly (readonly [ClientKey, number])[] {
   const found: (readonly [ClientKey, number])[] = [];
   for (const { key, held } of clients.values())

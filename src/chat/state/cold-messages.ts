@@ -30,7 +30,7 @@ export type PrepareSearch = (slab: Uint8Array, done: (searchTexts: Uint8Array | 
 /** The lines of a shortlist that are in one cold slab. */
 interface SlabLines {
   count: number;
-  /** The places of the messages that contain the word; null if they are not known. */
+  /** The offsets of the messages that contain the word; null if they are not known. */
   matches: ReadonlySet<number> | null;
 }
 

@@ -5,7 +5,7 @@ import { PendingReads, type ColdBytes, type ColdWindow } from '../../base/cold-s
 /** The view needs bytes that are being read. */
 export class CacheMiss {
   readonly reads = new PendingReads();
-  /** The cached reads before it: how far the view got. */
+  /** The number of cached reads before the miss, which shows how far the view got. */
   hits = 0;
 }
 

@@ -12,7 +12,7 @@ import { NO_MAIL, type Mail, type Message } from './result.ts';
 import type { MessageStore } from './message-store.ts';
 import type { Held } from './records.ts';
 
-/** Kinds by their codes. New ones go to the end. Clients skip lines of a kind that they do not know. */
+/** The kinds of line, indexed by their stored code. Append new ones at the end. Clients skip lines of an unknown kind. */
 export const LINE_KINDS = [
   'text',
   /** An edited text, as it reads now. */
@@ -26,17 +26,20 @@ export const LINE_KINDS = [
   'topic',
   /** The text is the new owner's name. */
   'owner',
-  /** The message that it is about reads like this now. */
+  /** Announces an edit of the message in `about`. */
   'edit',
-  /** The message that it is about is deleted. */
+  /** Announces the deletion of the message in `about`. */
   'deletion',
   /** The other person is invited to the room that the text names. */
   'invitation',
   /** The other person was removed from the room that the text names. */
   'removal',
-  /** The room was changed. The text says how, as it goes on behind the name of who did it. */
+  /** The room was changed. The text describes how, as a phrase that follows the sender's name. */
   'room',
-  /** An operator of the cluster removed messages. The text says whose and which, as it goes on behind `an operator`. The sender is nobody, so no block hides it. */
+  /**
+   * An operator of the cluster removed messages. The text describes which, as a phrase that follows `an operator`. There is no sender, so no block
+   * hides it.
+   */
   'clearing',
 ] as const;
 
@@ -46,7 +49,7 @@ export type LineKind = (typeof LINE_KINDS)[number];
 export const FLAG = {
   /** A reply that stays in its thread. */
   thread: 0x40,
-  /** A further file of the message that the line before belongs to. */
+  /** A further file of the same message as the previous line. */
   continued: 0x80,
 } as const;
 const FLAGS = FLAG.thread | FLAG.continued;
@@ -56,19 +59,19 @@ export interface LineHead {
   readonly kind: LineKind;
   readonly conversation: ConversationIndex;
   readonly sender: AccountIndex;
-  /** The message that it is about; 0: none. */
+  /** The message that this line refers to; 0: none. */
   readonly about: MessageId | 0;
   /** Bits of `FLAG`. */
   readonly flags: number;
 }
 
-/** The first bytes of such a message. Older messages begin with the length of a name, which is never written like this. */
+/** The first bytes of a message with a head. Older messages begin with the length of a name, which is never encoded like this. */
 const MARK = [0x80, 0x00] as const;
 
 const isLine = ({ view, start, end }: BytesInPlace): boolean =>
   end - start > MARK.length && view.getUint8(start) === MARK[0] && view.getUint8(start + 1) === MARK[1];
 
-/** Writes the head at this place, and gives where it ends. Takes 27 bytes at most. */
+/** Writes the head at this offset, and returns its end offset. Takes 27 bytes at most. */
 export function putLineHead(bytes: Uint8Array, start: number, head: LineHead): number {
   bytes[start] = MARK[0];
   bytes[start + 1] = MARK[1];
@@ -90,11 +93,11 @@ function readLineHead(reader: ByteReader): LineHead {
   return { kind, conversation, sender, about: messageId(reader.whole()), flags: code & FLAGS };
 }
 
-/** Both are synchronous, and their results are used at once, so they are shared. */
+/** The writer and reader are shared, because all uses are synchronous and their results are used immediately. */
 const writer = new ByteWriter();
 const reader = new ByteReader();
 
-/** A message without its ID as bytes, good until the next call. */
+/** Encodes a message without its ID. The bytes are valid until the next call. */
 export function encodeMessage({ from, wallTimeMs, text }: Omit<Message, 'id'>): Uint8Array {
   writer.clear();
   writer.text(from);
@@ -103,15 +106,15 @@ export function encodeMessage({ from, wallTimeMs, text }: Omit<Message, 'id'>): 
   return writer.view();
 }
 
-/** The part of a line that its conversation must know. */
+/** The fields of a line that its conversation's index needs. */
 export interface CheckedLine {
   readonly conversation: ConversationIndex;
   readonly wallTimeMs: number;
 }
 
 /**
- * Throws an `UnreadableBytesError` unless the bytes have the parts of a message, whatever its texts are. Gives null for one that
- * belongs to no conversation.
+ * Checks the structure of a message, but not the content of its texts. Throws an `UnreadableBytesError` if it is malformed. Returns null for a
+ * message that belongs to no conversation.
  */
 export function checkMessage(bytes: BytesInPlace): CheckedLine | null {
   const head = openMessage(bytes);
@@ -122,10 +125,10 @@ export function checkMessage(bytes: BytesInPlace): CheckedLine | null {
   return head === null ? null : { conversation: head.conversation, wallTimeMs };
 }
 
-/** A message of a conversation, with all that it is. */
+/** A fully decoded message of a conversation. */
 export interface StoredLine extends LineHead, Message {}
 
-/** The line with this ID and these bytes; null for a message of no conversation. Throws where `decodeMessage` does. */
+/** Decodes a line; null for a message outside any conversation. Throws where `decodeMessage` does. */
 export function decodeLine(id: MessageId, bytes: BytesInPlace): StoredLine | null {
   if (!isLine(bytes)) return null;
   reader.open(bytes.view, bytes.start, bytes.end);
@@ -135,22 +138,22 @@ export function decodeLine(id: MessageId, bytes: BytesInPlace): StoredLine | nul
   return { id, kind, conversation, sender, about, flags, from, wallTimeMs, text: reader.storedText() };
 }
 
-/** Only its head; null for a message of no conversation. */
+/** Decodes only the head of a line; null for a message outside any conversation. */
 export function decodeLineHead({ view, start, end }: BytesInPlace): LineHead | null {
   if (!isLine({ view, start, end })) return null;
   reader.open(view, start, end);
   return readLineHead(reader);
 }
 
-/** Begins to read a message, and passes over the head that it may have. */
+/** Opens the shared reader on a message, and reads its head if it has one. */
 function openMessage(bytes: BytesInPlace): LineHead | null {
   reader.open(bytes.view, bytes.start, bytes.end);
   return isLine(bytes) ? readLineHead(reader) : null;
 }
 
 /**
- * The message with this ID and these bytes. Throws an `UnreadableBytesError` where `checkMessage` would, and for nothing else: messages are decoded while
- * commands are applied, and a flipped bit in a text must not stop a node, now and at each start.
+ * Decodes a message. Throws an `UnreadableBytesError` only where `checkMessage` would. Messages are decoded while commands are applied, so a flipped
+ * bit in a text must not stop a node, now and at each restart.
  */
 export function decodeMessage(id: MessageId, bytes: BytesInPlace): Message {
   openMessage(bytes);
@@ -161,7 +164,7 @@ export function decodeMessage(id: MessageId, bytes: BytesInPlace): Message {
   return { id, from, wallTimeMs, text };
 }
 
-/** Only its text. */
+/** Decodes only the text of a message. */
 export function decodeText(bytes: BytesInPlace): string {
   openMessage(bytes);
   reader.skipText();

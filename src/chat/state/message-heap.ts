@@ -8,7 +8,7 @@ const WASTE_BYTES = 8 * 1_024 * 1_024;
 
 const MAX_SPARE = 16;
 
-/** The slabs at one moment. What they held then stays in them. */
+/** The slabs at one moment. The bytes that they held then never change. */
 export type FrozenSlabs = readonly (MessageSlab | undefined)[];
 
 /** The slabs that hold the messages, numbered from 1. The newest is written to. Old ones move to the cold store, if there is one. */
@@ -26,7 +26,7 @@ export class MessageHeap {
   readonly #warm = new Set<number>();
   #warmBytes = 0;
   #coldSlabs = 0;
-  /** The memory of slabs that are on disk now. To reuse it saves about as much as the write has cost. */
+  /** The memory of slabs that have moved to disk. Reusing it saves about as much time as the write cost. */
   readonly #spare: Uint8Array[] = [];
   readonly #keepSpare = (memory: Uint8Array): void => {
     if (memory.length === this.#cold?.slabBytes && this.#spare.length < MAX_SPARE) this.#spare.push(memory);
@@ -41,7 +41,7 @@ export class MessageHeap {
     return this.#coldSlabs > 0;
   }
 
-  /** All slabs by their numbers, to be read at once. */
+  /** All slabs by their numbers. Use the array immediately. */
   get slabs(): FrozenSlabs {
     return this.#slabs;
   }
@@ -56,7 +56,7 @@ export class MessageHeap {
     return this.#newest;
   }
 
-  /** The slab to write the next message to, of at most so many bytes. */
+  /** The slab for the next message, with room for `length` bytes. */
   slabFor(length: number): MessageSlab {
     const record = recordBytes(length);
     if (!this.#slab.hasRoomFor(record)) this.#open(Math.max(this.#cold?.slabBytes ?? SLAB_BYTES, record));
@@ -67,7 +67,7 @@ export class MessageHeap {
     return this.#slabs[number];
   }
 
-  /** Frees the message at this place. A slab is freed with its last message. */
+  /** Frees the message at this offset of a slab. A slab is freed with its last message. */
   discard(number: number, at: number): void {
     const slab = this.#slabs[number];
     if (slab === undefined) return;
@@ -99,8 +99,8 @@ export class MessageHeap {
   }
 
   /**
-   * Puts a slab into the cold store, without the contents of its removed messages. The others keep their places, so the index does not change. Frozen versions
-   * keep the old slab.
+   * Puts a slab into the cold store, without the contents of its removed messages. The others keep their offsets, so the index does not change.
+   * Frozen versions keep the old slab.
    * @param loaded the slab with this number, in memory.
    */
   store(number: number, loaded: MessageSlab): void {

@@ -1,19 +1,19 @@
 import { messageId, type MessageId } from '../ids.ts';
 import { CowMap, type FrozenMap } from './containers/copy-on-write.ts';
 
-/** Messages in a page. Few, because one old message keeps its whole page in memory. */
+/** Messages per page. Few, because one old message keeps its whole page in memory. */
 const PAGE = 64;
-/** A place is below this. */
+/** The exclusive upper bound of an offset within a slab. */
 const PLACES = 2 ** 32;
 /**
- * What an empty page begins as. V8 keeps the half as a double, and then the whole list and its copies: they are bytes to the collector, and cost a
- * sixth of what a typed array of this size does, which has memory of its own.
+ * The template of an empty page. The 0.5 makes V8 store the array and its copies as doubles, which the garbage collector treats as plain bytes. Such
+ * an array costs a sixth of a typed array of this size, which has memory of its own.
  */
 const EMPTY: readonly Spot[] = Array.from({ length: PAGE }, () => 0.5).fill(0);
 
 /**
- * Where a message lies: the number of its slab, and in the lower 32 bits its place there. Places are multiples of four, so there is room for a mark: a
- * message of a conversation that was not received yet. 0: it is not stored.
+ * A message's location: its slab number in the upper bits, and its offset in the lower 32 bits. Offsets are multiples of four, which leaves room for
+ * the `WAITING` bit. That bit marks a line that was not received yet. 0: the message is not stored.
  */
 type Spot = number;
 
@@ -24,7 +24,7 @@ export const slabOf = (spot: Spot): number => (spot / PLACES) | 0;
 export const placeOf = (spot: Spot): number => ((spot >>> 0) & ~3) >>> 0;
 export const isWaiting = (spot: Spot): boolean => ((spot >>> 0) & WAITING) !== 0;
 
-/** Where up to 64 messages with consecutive IDs lie. */
+/** The locations of up to 64 messages with consecutive IDs. */
 class IndexPage {
   /** The version of the index in which this page was made. An older one may be shared with a frozen version. */
   readonly version: number;
@@ -44,10 +44,10 @@ type FrozenPages = FrozenMap<number, Pick<IndexPage, 'firstId' | 'spots'>>;
 const pageOf = (id: MessageId): number => Math.floor((id - 1) / PAGE);
 const slotOf = (id: MessageId): number => (id - 1) % PAGE;
 
-/** Where each stored message lies, by its ID. A page with nothing left in it is let go. */
+/** Maps each stored message's ID to its location. Empty pages are freed. */
 export class MessageIndex {
   readonly #pages = new CowMap<number, IndexPage>();
-  /** The page that a message was added to last: the next one is nearly always added there, too. */
+  /** The page of the last added message, cached because the next one nearly always goes there too. */
   #latest: IndexPage | null = null;
   #version = 0;
   /** How many missing pages were skipped in a row, and the last of them. */
@@ -62,13 +62,13 @@ export class MessageIndex {
     return this.#pages.get(pageOf(id))?.spots[slotOf(id)] ?? 0;
   }
 
-  /** Whether this is where the message lies, and it is stored. */
+  /** Whether the message is stored at this location. */
   liesAt(id: MessageId, slab: number, at: number): boolean {
     const spot = this.find(id);
     return spot !== 0 && slabOf(spot) === slab && placeOf(spot) === at;
   }
 
-  /** Notes where a message lies that was not stored. A frozen version that shares the page looks at no such place. */
+  /** Records the location of a new message. The page is not copied, because a frozen version that shares it never reads that slot. */
   add(id: MessageId, slab: number, at: number, state: 'waiting' | 'received' = 'received'): void {
     let page = this.#latest;
     if (page === null || id < page.firstId || id >= page.firstId + PAGE)
@@ -78,7 +78,7 @@ export class MessageIndex {
     page.live += 1;
   }
 
-  /** Notes that a stored message lies elsewhere now. */
+  /** Records the new location of a stored message. */
   move(id: MessageId, slab: number, at: number): void {
     const page = this.#writable(id);
     if (page === undefined) return;
@@ -86,7 +86,7 @@ export class MessageIndex {
     page.spots[slotOf(id)] = spotOf(slab, at) + mark;
   }
 
-  /** Marks whether a stored message was not received yet. */
+  /** Marks a stored message as waiting or as received. */
   mark(id: MessageId, state: 'waiting' | 'received'): void {
     const page = this.#writable(id);
     const spot = page?.spots[slotOf(id)] ?? 0;
@@ -94,7 +94,7 @@ export class MessageIndex {
     page.spots[slotOf(id)] = spotOf(slabOf(spot), placeOf(spot)) + (state === 'waiting' ? WAITING : 0);
   }
 
-  /** Marks a stored message as not received, and returns its place; 0 if it is not stored, or is marked already. */
+  /** Marks a stored message as not received, and returns its location; 0 if it is not stored, or is marked already. */
   beginWaiting(id: MessageId): Spot {
     const page = this.#writable(id);
     const spot = page?.spots[slotOf(id)] ?? 0;
@@ -103,18 +103,18 @@ export class MessageIndex {
     return spot;
   }
 
-  /** This ID, or the first one of a later page if its own page is gone: nothing between them is stored. */
+  /** Skips freed pages. Returns this ID, or the first ID of a later page if its own page is gone. Nothing in between is stored. */
   passGone(id: MessageId): MessageId {
     const page = pageOf(id);
     if (this.#pages.has(page)) return id;
     this.#passed = page === this.#lastPassed + 1 ? this.#passed + 1 : 0;
     this.#lastPassed = page;
-    // A long gap, as a cluster has that began with a backup, is crossed in one step. To look at all pages then takes no longer than what was done.
+    // A long gap, as in a cluster restored from a backup, is crossed in one step. By then, scanning all pages costs no more than the skips so far.
     const next = this.#passed > this.#pages.size ? Math.max(page + 1, this.#pageAfter(page) - 1) : page + 1;
     return messageId(next * PAGE + 1);
   }
 
-  /** How many messages are stored from one ID to below another. IDs have gaps, so it looks at all pages. */
+  /** How many messages are stored from `from` to `below` (exclusive). IDs have gaps, so it scans all pages. */
   countBetween(from: number, below: number): number {
     let count = 0;
     for (const { firstId, live, spots } of from < below ? this.#pages.values() : []) {
@@ -135,7 +135,7 @@ export class MessageIndex {
     return newest === null ? 0 : messageId(newest.firstId + newest.spots.findLastIndex((spot) => spot !== 0));
   }
 
-  /** A stored message is no longer one. `last`: the highest ID that there ever was; a page that may still be added to stays. */
+  /** Removes a message. `last` is the highest ID ever assigned. An empty page stays if new messages may still be added to it. */
   remove(id: MessageId, last: number): void {
     const page = this.#writable(id);
     if (page === undefined) return;
@@ -146,12 +146,12 @@ export class MessageIndex {
     this.#latest = null;
   }
 
-  /** Of an empty index: there were so many messages. If the next one belongs to a page that has begun, there is that page. */
+  /** Sets up an empty index as if `length` messages had been added and removed. Creates the last page if it is only partly used. */
   extendTo(length: number): void {
     if (length % PAGE !== 0) this.#openPage(messageId(length));
   }
 
-  /** So many messages count as given out, up to this ID; the last one was `from`. A page that is not added to any more goes if it is empty. */
+  /** Treats the IDs up to `to` as assigned. `from` is the last ID so far. Its page is freed if it is empty. */
   skip(from: number, to: number): void {
     const page = this.#pages.get(pageOf(messageId(from)));
     if (page?.live === 0) this.#pages.delete(pageOf(messageId(from)));
@@ -164,7 +164,7 @@ export class MessageIndex {
     return new FrozenIndex(this.#pages.freeze());
   }
 
-  /** The first page behind this one that is there; Infinity if none is. */
+  /** The first existing page after this one; Infinity if there is none. */
   #pageAfter(page: number): number {
     let next = Infinity;
     for (const { firstId } of this.#pages.values()) {
@@ -191,10 +191,10 @@ export class MessageIndex {
   }
 }
 
-/** A version of a `MessageIndex` that no longer changes, but for messages that were stored later. */
+/** A frozen version of a `MessageIndex`. It never changes, except that shared pages may gain entries for later messages. */
 export class FrozenIndex {
   readonly #pages: FrozenPages;
-  /** The page that was looked at last: messages that lie side by side have IDs that do, too. */
+  /** The last page that was read, cached because adjacent records have adjacent IDs. */
   #seen: Pick<IndexPage, 'firstId' | 'spots'> | undefined;
 
   constructor(pages: FrozenPages) {
@@ -205,7 +205,7 @@ export class FrozenIndex {
     return this.#pages.size;
   }
 
-  /** Whether this is where the message lies, and it is stored. */
+  /** Whether the message is stored at this location. */
   liesAt(id: MessageId, slab: number, at: number): boolean {
     const spot = this.find(id);
     return spot !== 0 && slabOf(spot) === slab && placeOf(spot) === at;

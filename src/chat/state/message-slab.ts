@@ -15,7 +15,7 @@ import { putLineHead, type LineHead } from './message-codec.ts';
 import { messageFactBytes, messageFactCopied } from './records.ts';
 import type { Fact, FactDigest } from '../declare/state-hash.ts';
 
-/** Before a message's bytes: its ID (f64), the two lanes of its fact (i32), the number of its bytes (u32). */
+/** The header before a message's bytes holds its ID (f64), the two lanes of its fact (i32), and its length in bytes (u32). */
 const HEAD_BYTES = 20;
 const AT_LOW = 8;
 const AT_HIGH = 12;
@@ -26,7 +26,7 @@ const NO_BYTES = new DataView(NOTHING.buffer);
 const utf8 = new TextEncoder();
 const found = { low: 0, high: 0, bytes: 0 };
 
-/** A message's ID, and where its bytes lie. One object serves many messages, one after the other. */
+/** A message's ID and the range of its bytes. One object is reused for many messages. */
 export interface SlabRecord {
   id: MessageId;
   view: DataView;
@@ -36,10 +36,10 @@ export interface SlabRecord {
 
 export const newSlabRecord = (): SlabRecord => ({ id: messageId(0), view: NO_BYTES, start: 0, end: 0 });
 
-/** What a record of so many bytes takes, rounded up to a multiple of four. */
+/** The size of the record for a message of this length, rounded up to a multiple of four. */
 export const recordBytes = (length: number): number => HEAD_BYTES + ((length + 3) & ~3);
 
-/** Reads the record that lies here. Gives where the next one begins. Throws an `UnreadableBytesError` if it does not end before `end`. */
+/** Reads the record at this offset, and returns the offset of the next. Throws an `UnreadableBytesError` if it extends past `end`. */
 export function readRecord(view: DataView, at: number, end: number, into: SlabRecord): number {
   const room = end - at - HEAD_BYTES;
   const length = room < 0 ? 0 : view.getUint32(at + AT_LENGTH, true);
@@ -72,7 +72,7 @@ export class MessageSlab {
   #cold: ColdBytes | null = null;
   #end: number;
   #liveBytes: number;
-  /** The bytes of removed messages whose contents are overwritten with zeros. */
+  /** The size of the removed records whose contents have been overwritten with zeros. */
   #erasedBytes = 0;
   /** Whether a reader may keep a view of `#bytes`, so that they must never be reused. */
   #isLent = false;
@@ -93,7 +93,7 @@ export class MessageSlab {
     return new MessageSlab(used ?? uncountedBytes(size), 0, 0);
   }
 
-  /** Where its bytes are; null: in memory. */
+  /** The slab's bytes in the cold store; null while it is in memory. */
   get cold(): ColdBytes | null {
     return this.#cold;
   }
@@ -117,7 +117,7 @@ export class MessageSlab {
     return this.#end + record <= this.#bytes.length;
   }
 
-  /** Writes a message, with a head if it belongs to a conversation. Gives its fact, to be used at once; it lies at what was `usedBytes`. */
+  /** Appends a message at offset `usedBytes`, with a head if it belongs to a conversation. Returns its fact, which must be used immediately. */
   write(
     id: MessageId,
     head: LineHead | null,
@@ -133,7 +133,7 @@ export class MessageSlab {
     return this.#finish(id, at - start, text);
   }
 
-  /** Takes records over that lie one behind the other, as they are. The first one lies at what was `usedBytes`. */
+  /** Appends consecutive records unchanged, starting at offset `usedBytes`. */
   append(records: BytesInPlace): void {
     const bytes = records.end - records.start;
     if (bytes > SHORT_BYTES) copyToUncounted(viewed(records), this.#bytes, this.#end);
@@ -142,19 +142,19 @@ export class MessageSlab {
     this.#liveBytes += bytes;
   }
 
-  /** Counts the record that lies here as waste. */
+  /** Counts the record at this offset as waste. */
   discard(at: number): void {
     this.#liveBytes -= recordBytes(this.#lengthAt(at));
   }
 
-  /** The fact of the message that lies here, to be used at once. */
+  /** The fact of the message at this offset. Use it immediately. */
   fact(at: number): Fact {
     if (this.#cold === null) return factAt(this.#view, at);
     const { view, start } = windowOf(this.#cold, at, HEAD_BYTES);
     return factAt(view, start);
   }
 
-  /** The bytes of the message that lies here, to be used at once. */
+  /** The bytes of the message at this offset. Use them immediately. */
   bytesAt(at: number): BytesInPlace {
     const length = this.#lengthAt(at);
     if (this.#cold === null)
@@ -163,7 +163,7 @@ export class MessageSlab {
     return { view, start, end: start + length };
   }
 
-  /** Starts to read the message that lies here, unless it is cached. Its length is in its head, so a long message takes two rounds. */
+  /** Starts to read the message at this offset, unless it is cached. Its length is in its header, so a long message takes two rounds. */
   prefetch(at: number, pending: PendingReads): void {
     if (this.#cold?.prefetch(at, HEAD_BYTES, pending) === true)
       this.#cold.prefetch(at + HEAD_BYTES, this.#lengthAt(at), pending);
@@ -198,7 +198,7 @@ export class MessageSlab {
     else this.#cold.readAll((bytes) => done(this.#copyWith(bytes)));
   }
 
-  /** A copy in which only the lengths of removed records are left. Their ID reads as 0. */
+  /** A copy in which removed records are zeroed except for their lengths. Their ID reads as 0. */
   erased(isStored: (id: MessageId, at: number) => boolean): MessageSlab {
     const bytes = new Uint8Array(this.#end);
     copyFromUncounted(this.#bytes.subarray(0, this.#end), bytes, 0);
@@ -212,12 +212,12 @@ export class MessageSlab {
     return copy;
   }
 
-  /** Reads the record that lies here, of a removed message too. Gives where the next one lies. */
+  /** Reads the record at this offset, even of a removed message. Returns the offset of the next. */
   read(at: number, into: SlabRecord): number {
     return readRecord(this.#view, at, this.#end, into);
   }
 
-  /** All records from one place to another, not copied. */
+  /** The records between two offsets, not copied. */
   part(start: number, end: number): BytesInPlace {
     return { view: this.#view, start, end };
   }
@@ -232,7 +232,7 @@ export class MessageSlab {
     return lengthAt(view, start);
   }
 
-  /** Puts the rest of a message behind the `head` bytes of it that were written, and closes its record. */
+  /** Copies the rest of a message behind its first `head` bytes, which are already written, and fills in the record's header. */
   #finish(id: MessageId, head: number, rest: BytesInPlace): FactDigest {
     const at = this.#end;
     const length = head + rest.end - rest.start;

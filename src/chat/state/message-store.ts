@@ -15,19 +15,19 @@ import { MessageIndex, isWaiting, placeOf, slabOf, type FrozenIndex } from './me
 import { newSlabRecord, readRecord, type MessageSlab, type SlabRecord } from './message-slab.ts';
 import type { Fact } from '../declare/state-hash.ts';
 
-/** Records are read together up to about so many bytes. */
+/** The approximate maximum size of a run of records that are read together. */
 const RUN_BYTES = 8 * 1_024;
 /** How many cold slabs a snapshot reads ahead. */
 const SLABS_AHEAD = 8;
-/** What a page of the index takes in memory at most, besides its messages. Commands are decided by it, so only new rules may change it. */
+/** The maximum memory of an index page, besides its messages. Decisions depend on it, so only new rules may change it. */
 const PAGE_BYTES = 1_500;
-/** What a message takes at most besides the bytes of its text, and three for each letter of its sender's name. */
+/** The maximum overhead of a message, besides its text and three bytes per character of its sender's name. */
 const MAX_BYTES = 64;
 
 /**
- * All stored messages, under their IDs, which grow by one with each. They lie as bytes in large slabs outside of the heap, with an
- * index above them: a million messages are no work for the garbage collector. Freezing takes the same short time for any number; of
- * the index, a page is copied before its first change after that, and of the messages nothing.
+ * All stored messages, by their sequential IDs. They are stored as bytes in large slabs outside the JavaScript heap, with an index on top, so a
+ * million messages do not burden the garbage collector. Freezing takes the same short time for any number of messages. After a freeze, an index page
+ * is copied before its first change, and messages are never copied.
  */
 export class MessageStore {
   readonly #index = new MessageIndex();
@@ -54,12 +54,12 @@ export class MessageStore {
     return this.#live;
   }
 
-  /** What its index takes in memory. The same for any two stores with the same messages. */
+  /** The memory of the index. It is equal for any two stores with the same messages. */
   get chunkBytes(): number {
     return this.#index.pages * PAGE_BYTES;
   }
 
-  /** What its messages take in memory and in the cold store on this replica, those included that were removed and have not been let go. */
+  /** The size of the messages in memory and in the cold store on this replica, including removed ones that have not been freed yet. */
   get heapBytes(): number {
     return this.#heap.bytes;
   }
@@ -69,13 +69,13 @@ export class MessageStore {
     return bytes === undefined ? undefined : decodeMessage(id, bytes);
   }
 
-  /** The bytes of a stored message, as `encodeMessage` gives them, where they lie. To be used at once. */
+  /** The bytes of a stored message in the format of `encodeMessage`, not copied. Use them immediately. */
   bytesOf(id: MessageId): BytesInPlace | undefined {
     const spot = this.#index.find(id);
     return this.#heap.at(slabOf(spot))?.bytesAt(placeOf(spot));
   }
 
-  /** Like `bytesOf`, but the bytes stay as they are, whatever becomes of the message. */
+  /** Like `bytesOf`, but the bytes stay valid even if the message is changed or removed. */
   bytesToKeep(id: MessageId): BytesInPlace | undefined {
     const spot = this.#index.find(id);
     return this.#heap.at(slabOf(spot))?.bytesToKeep(placeOf(spot));
@@ -85,13 +85,13 @@ export class MessageStore {
     return this.#index.find(id) !== 0;
   }
 
-  /** The message with this ID as its conversation has it; undefined if it is not stored, or belongs to none. */
+  /** The message with this ID as a line of its conversation; undefined if it is not stored, or belongs to none. */
   line(id: MessageId): StoredLine | undefined {
     const bytes = this.bytesOf(id);
     return bytes === undefined ? undefined : (decodeLine(id, bytes) ?? undefined);
   }
 
-  /** Only its head. */
+  /** Like `line`, but decodes only the head. */
   lineHead(id: MessageId): LineHead | undefined {
     const bytes = this.bytesOf(id);
     return bytes === undefined ? undefined : (decodeLineHead(bytes) ?? undefined);
@@ -102,7 +102,7 @@ export class MessageStore {
     return isWaiting(this.#index.find(id));
   }
 
-  /** Marks whether a stored message of a conversation was not received yet. */
+  /** Marks a stored line as waiting or as received. */
   mark(id: MessageId, state: 'waiting' | 'received'): void {
     this.#index.mark(id, state);
   }
@@ -117,12 +117,12 @@ export class MessageStore {
     return this.#index.passGone(id);
   }
 
-  /** Stores the next message, whose ID is one above the last. Gives its fact, to be used at once. */
+  /** Stores a message under the next ID. Returns its fact, which must be used immediately. */
   append(from: string, wallTimeMs: number, text: TextInPlace): Fact {
     return this.#append(null, from, wallTimeMs, text, 'received');
   }
 
-  /** The same for a message that belongs to a conversation. */
+  /** Like `append`, for a message that belongs to a conversation. */
   appendLine(
     head: LineHead,
     from: string,
@@ -138,13 +138,13 @@ export class MessageStore {
     return this.#latestBytes;
   }
 
-  /** The fact that a stored message is, to be used at once. */
+  /** The fact of a stored message. Use it immediately. */
   factOf(id: MessageId): Fact | undefined {
     const spot = this.#index.find(id);
     return this.#heap.at(slabOf(spot))?.fact(placeOf(spot));
   }
 
-  /** Writes a stored message anew, under its ID. Gives its new fact, to be used at once. */
+  /** Replaces a stored message, keeping its ID. Returns its new fact, which must be used immediately. */
   rewrite({ id, from, wallTimeMs, ...head }: Omit<StoredLine, 'text'>, text: TextInPlace): Fact {
     const spot = this.#index.find(id);
     const slab = this.#roomFor(from, text);
@@ -154,13 +154,13 @@ export class MessageStore {
     return fact;
   }
 
-  /** Of an empty store: there were so many messages, and those that are still stored follow by `fillRun`. */
+  /** Prepares an empty store for a restore. `length` is the number of messages ever stored; `fillRun` then adds those that still exist. */
   extendTo(length: number): void {
     this.#length = length;
     this.#index.extendTo(length);
   }
 
-  /** How many messages are stored from one ID to below another. */
+  /** How many messages are stored from `from` to `below` (exclusive). */
   countBetween(from: number, below: number): number {
     return this.#index.countBetween(from, below);
   }
@@ -170,15 +170,15 @@ export class MessageStore {
     return this.#index.newest;
   }
 
-  /** The next message has an ID that is higher by so many. */
+  /** Skips this many IDs. */
   skip(count: number): void {
     this.#index.skip(this.#length, this.#length + count);
     this.#length += count;
   }
 
   /**
-   * Stores messages whose records lie one behind the other, as `FrozenMessages.runs` gave them. Each is shown to `accept` before it is stored, with its fact,
-   * to be used at once. What `accept` throws, or an `UnreadableBytesError` for what are no records, leaves the store unusable.
+   * Stores consecutive records, as `FrozenMessages.runs` returns them. Calls `accept` with each record and its fact before storing it; both must be
+   * used immediately. An error from `accept`, or an `UnreadableBytesError` for malformed records, leaves the store unusable.
    */
   fillRun(records: BytesInPlace, accept: (record: Readonly<SlabRecord>, fact: Fact) => void): void {
     const slab = this.#heap.slabFor(records.end - records.start);
@@ -247,7 +247,7 @@ export class MessageStore {
       if (!this.#index.liesAt(id, number, at)) continue;
       const to = this.#heap.slabFor(end - start);
       this.#index.move(id, this.#heap.newest, to.usedBytes);
-      // With its digest: the state's hash holds that one.
+      // The record is copied with its digest, because the state's hash includes that digest.
       to.append(slab.part(at, next));
       this.#heap.discard(number, at);
     }
@@ -271,8 +271,8 @@ export class FrozenMessages {
   }
 
   /**
-   * The records of all messages as they lie in memory, not copied, many at a time: any other order would look for each on a page of its own.
-   * Good until the next ones are asked for.
+   * The records of all messages in storage order, in runs and without copying. Any other order would touch a different page for each message. A run
+   * is valid until the next is requested.
    */
   *runs(): Generator<BytesInPlace> {
     const reader = new RunReader(this.#index, this.#slabs, this.length);
@@ -289,7 +289,7 @@ export class FrozenMessages {
     for (const record of this.records()) yield decodeMessage(record.id, record);
   }
 
-  /** The same as they are stored. One object serves all, one after the other. */
+  /** The raw records of all messages, in storage order. One object is reused for all of them. */
   *records(): Generator<Readonly<SlabRecord>> {
     const record = newSlabRecord();
     for (const { view, start, end } of this.runs())
@@ -300,7 +300,7 @@ export class FrozenMessages {
   }
 }
 
-/** Finds the records of stored messages that lie one behind the other. */
+/** Finds runs of consecutive records whose messages are still stored. */
 class RunReader {
   readonly #index: FrozenIndex;
   readonly #slabs: FrozenSlabs;
@@ -318,7 +318,7 @@ class RunReader {
     this.#length = length;
   }
 
-  /** The next records that lie together, at least one; null behind the last one. */
+  /** The next run of at least one record; null after the last. */
   next(): BytesInPlace | null {
     for (; this.#number < this.#slabs.length; this.#advance()) {
       const slab = this.#slab;
@@ -331,7 +331,7 @@ class RunReader {
     return null;
   }
 
-  /** Goes on to the next slab. Blocks on the disk only if the read ahead has not finished. */
+  /** Advances to the next slab. Blocks on the disk only if the read-ahead has not finished. */
   #advance(): void {
     const number = (this.#number += 1);
     const loaded = this.#ahead.get(number);
@@ -345,7 +345,7 @@ class RunReader {
     slab.load((it) => (later > this.#number ? this.#ahead.set(later, it) : this.#ahead.delete(later)));
   }
 
-  /** Goes on to the first record that is not such, or that begins at `end` or behind it. */
+  /** Skips records of the given kind, and stops at the first that begins at or after `end`. */
   #skip(slab: MessageSlab, which: 'stored' | 'removed', end: number): void {
     const record = this.#record;
     while (this.#at < Math.min(end, slab.usedBytes)) {

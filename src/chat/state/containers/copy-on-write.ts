@@ -9,8 +9,8 @@ interface Shard<K, V> {
 type Shards<K, V> = readonly (Shard<K, V> | undefined)[];
 
 /**
- * A map that can be frozen in the time of its shards, not of its entries: the frozen version shares the shards,
- * and a shard is copied before its first change after that. Order of iteration means nothing.
+ * A copy-on-write map. Freezing takes time in proportion to its shards, not its entries. The frozen version shares the shards, and a shard is copied
+ * before its first change after that. The order of iteration is unspecified.
  */
 export class CowMap<K extends string | number, V> {
   readonly #shards: (Shard<K, V> | undefined)[] = Array.from({ length: SHARDS }, () => undefined);
@@ -22,7 +22,7 @@ export class CowMap<K extends string | number, V> {
   }
 
   get(key: K): V | undefined {
-    // Many of these maps are mostly empty, and looked into with each message.
+    // Many of these maps are usually empty, and are queried for each message.
     return this.#size === 0 ? undefined : this.#shards[shardOf(key)]?.entries.get(key);
   }
 
@@ -96,7 +96,7 @@ function shardOf(key: string | number): number {
 
 /** What a table holds: an object that is changed in place, as long as no frozen version can see it. */
 interface TableRecord {
-  /** The version of the table in which this object was made. Written by the table only, and no part of the state. */
+  /** The version of the table in which this object was made. Written only by the table, and not part of the state. */
   version: number;
 }
 
@@ -105,7 +105,7 @@ export class RecordTable<K extends string | number, R extends TableRecord> {
   readonly #records = new CowMap<K, R>();
   readonly #copy: (record: Readonly<R>) => R;
   #version = 0;
-  /** The last lookup, as a command asks for the same record several times. */
+  /** Caches the last lookup, because a command reads the same record several times. */
   #lastKey: K | null = null;
   #last: R | undefined;
 
@@ -122,7 +122,7 @@ export class RecordTable<K extends string | number, R extends TableRecord> {
     return this.#find(key);
   }
 
-  /** The record, to be changed at once. Do not keep it. */
+  /** The record for writing. Change it immediately, and do not keep it. */
   write(key: K): R | undefined {
     const record = this.#find(key);
     if (record === undefined || record.version === this.#version) return record;
@@ -177,8 +177,8 @@ interface Chunk<T> {
 }
 
 /**
- * A list that grows at its end and whose items can be cleared, each keeping its place. Items are never changed. A chunk is freed when all its items are
- * cleared. Freezing takes the same short time for any length.
+ * An append-only list whose items can be cleared without shifting the others. Items are immutable. A chunk is freed when all its items are cleared.
+ * Freezing takes the same short time for any length.
  */
 export class ChunkedList<T> {
   readonly #chunks = new CowMap<number, Chunk<T>>();
@@ -196,12 +196,12 @@ export class ChunkedList<T> {
     return this.#live;
   }
 
-  /** What its chunks take in memory. The same for any two lists with the same items at the same places. */
+  /** The memory of its chunks. It is equal for any two lists with the same items at the same positions. */
   get chunkBytes(): number {
     return this.#chunks.size * CHUNK_BYTES;
   }
 
-  /** Appends an item; its place is the length before. */
+  /** Appends an item at position `length`. */
   append(item: T): void {
     const index = Math.floor(this.#length / CHUNK);
     let chunk = this.#chunks.get(index);
@@ -209,7 +209,7 @@ export class ChunkedList<T> {
       chunk = { version: this.#version, index, items: [], live: 0 };
       this.#chunks.set(index, chunk);
     }
-    // A frozen version may share this array: it looks no further than its own length.
+    // A frozen version may share this array, but never reads past its own length.
     chunk.items.push(item);
     chunk.live += 1;
     this.#length += 1;
@@ -220,7 +220,7 @@ export class ChunkedList<T> {
     return this.#chunks.get(Math.floor(place / CHUNK))?.items[place % CHUNK];
   }
 
-  /** Empties a place for good. */
+  /** Clears a position permanently. */
   clear(place: number): void {
     if (this.at(place) === undefined) return;
     const index = Math.floor(place / CHUNK);
@@ -232,13 +232,13 @@ export class ChunkedList<T> {
     if (chunk.live === 0 && chunk.items.length === CHUNK) this.#chunks.delete(index);
   }
 
-  /** Of an empty list: makes it one of this length whose items have all been cleared, for `fill` to put back those that have not. */
+  /** Prepares an empty list for a restore by extending it to this length with cleared items. `fill` then puts back the live ones. */
   extendTo(length: number): void {
     this.#length = length;
     if (length % CHUNK !== 0) this.#emptyChunk(Math.floor(length / CHUNK));
   }
 
-  /** Puts an item back at its place, below the length and empty. */
+  /** Restores an item at a position, which must be empty and below the length. */
   fill(place: number, item: T): void {
     const index = Math.floor(place / CHUNK);
     const chunk = this.#chunks.get(index) ?? this.#emptyChunk(index);
@@ -290,7 +290,7 @@ export class FrozenList<T> {
     return this.#chunks.get(Math.floor(place / CHUNK))?.items[place % CHUNK];
   }
 
-  /** What was not cleared, in no particular order. */
+  /** The items that were not cleared, in no particular order. */
   *values(): Generator<T> {
     for (const { index, items } of this.#chunks.values()) {
       const end = Math.min(items.length, this.length - index * CHUNK);

@@ -5,21 +5,21 @@ import { group } from '../../declare/group.ts';
 
 /** IDs in a chunk. A contiguous list would be copied whenever it outgrows its buffer, and lists of equal length would do so at the same time. */
 const CHUNK = 256;
-/** Most lists are empty: they share these, and they stay empty. */
+/** Most lists are empty, and share these two arrays, which always stay empty. */
 const NO_CHUNKS: readonly (readonly MessageId[])[] = [];
 const NO_TAIL: MessageId[] = [];
 
 /**
- * IDs of messages, ascending: those kept for one account, or the lines of one conversation. New ones come at the end, and old ones mostly go from the front.
- * A copy shares what is there with the one that it was made of, for each looks no further than its own size: whichever grows first goes on with the tail, the
- * other takes a new one.
+ * An ascending list of message IDs, such as a mailbox or the lines of a conversation. IDs are appended at the end, and mostly removed from the front.
+ * A copy shares its arrays with the original, because neither reads past its own size. Whichever grows first keeps the shared tail, and the other
+ * copies it.
  */
 export class IdList {
-  /** Never changed. */
+  /** The full chunks. Immutable. */
   #chunks = NO_CHUNKS;
-  /** How many IDs are gone at the beginning of the first chunk, or of the tail if that is all there is. */
+  /** How many IDs were removed from the start of the first chunk, or of the tail if there are no chunks. */
   #gone = 0;
-  /** What does not fill a chunk yet: as many of these as are its own. */
+  /** The IDs that do not fill a chunk yet. Only the first `#tailSize` belong to this list. */
   #tail = NO_TAIL;
   #tailSize = 0;
   #size = 0;
@@ -42,7 +42,7 @@ export class IdList {
   add(id: MessageId): void {
     if (this.#tail === NO_TAIL || this.#tail.length !== this.#tailSize)
       this.#tail = this.#tail.slice(0, this.#tailSize);
-    // Not pushed: that is a call where some lists have come to hold doubles.
+    // Avoids `push`, which becomes a real call once some lists hold doubles.
     this.#tail[this.#tailSize] = id;
     this.#tailSize += 1;
     this.#size += 1;
@@ -52,7 +52,7 @@ export class IdList {
     this.#tailSize = 0;
   }
 
-  /** Puts IDs back at their old places. Takes the time of those that are behind the first of them, and of a chunk. */
+  /** Inserts IDs in order. Takes time in proportion to the IDs after the first inserted one, plus one chunk. */
   putBack(ids: readonly MessageId[]): void {
     const sorted = ids.toSorted((a, b) => a - b);
     const [first = Infinity] = sorted;
@@ -62,12 +62,12 @@ export class IdList {
     for (const id of [...behind, ...sorted].sort((a, b) => a - b)) this.add(id);
   }
 
-  /** Empties it. */
+  /** Removes and returns all IDs. */
   takeAll(): readonly MessageId[] {
     return this.#takeFrom(0);
   }
 
-  /** Takes an ID out, if it is there. Quick for the first one. */
+  /** Removes an ID, if it is there. Fast for the first one. */
   remove(id: MessageId): void {
     if (id === this.first) this.#removeFirst();
     else this.#removeWithin(id);
@@ -115,7 +115,7 @@ export class IdList {
     return copy;
   }
 
-  /** All of them, in their order, as lists of some hundred, which never change: a snapshot reads them while a copy of this one grows. */
+  /** All IDs in order, as immutable arrays of a few hundred. A snapshot can read them while a copy of this list grows. */
   get lists(): readonly (readonly MessageId[])[] {
     return Array.from({ length: this.#chunks.length + 1 }, (_, chunk) => {
       const { ids, start, end } = this.#part(chunk);
@@ -128,7 +128,7 @@ export class IdList {
     for (const ids of this.lists) yield* ids;
   }
 
-  /** Takes out all but so many whole chunks. */
+  /** Removes and returns everything after the first `whole` chunks. */
   #takeFrom(whole: number): readonly MessageId[] {
     const taken = this.lists.slice(whole).flat();
     this.#chunks = whole === 0 ? NO_CHUNKS : this.#chunks.slice(0, whole);
@@ -192,7 +192,7 @@ export class IdList {
   }
 }
 
-/** The place of the first ID above this one, from `start` to `end`. */
+/** The index of the first ID above this one between `start` and `end`, by binary search. */
 export function placeAbove(ids: readonly number[], start: number, end: number, id: number): number {
   let low = start;
   let high = end;
@@ -209,12 +209,12 @@ const BATCH = 4_096;
 const NO_LINES = new IdList();
 
 /**
- * Which lines each conversation has, and when its last one was said. All of it is derived from the messages. What every message needs lies close together
- * in memory; the lists, each somewhere else, are brought up to date many at a time.
+ * Indexes the lines of each conversation, and the time of its last line. Derived from the messages. The values that every message updates are in
+ * compact arrays. The lists are scattered in memory, so they are updated in batches.
  */
 export class LineIndex {
   readonly #lists: (IdList | undefined)[] = [];
-  /** Of each conversation: the time and ID of its last line, and how many lines it has. */
+  /** Per conversation, the time and ID of its last line, and its number of lines. */
   #latestMs = new Float64Array(BATCH);
   #lastIds = new Float64Array(BATCH);
   #sizes = new Uint32Array(BATCH);
@@ -247,7 +247,7 @@ export class LineIndex {
     return this.#sizes[conversation] ?? 0;
   }
 
-  /** The time of its last line; 0 if it has none. The next one is later. */
+  /** The time of its last line; 0 if it has none. The next line must be later. */
   latestMs(conversation: ConversationIndex): number {
     return this.#latestMs[conversation] ?? 0;
   }
@@ -286,7 +286,7 @@ export class LineIndex {
     this.#lastIds[conversation] = lines.last ?? 0;
   }
 
-  /** Its lines as they are now: to be read at once. */
+  /** The current list of its lines. Read it immediately. */
   of(conversation: ConversationIndex): IdList {
     this.#settle();
     return this.#lists[conversation] ?? NO_LINES;
@@ -302,7 +302,7 @@ export class LineIndex {
 export const inFlightEntry = group('inFlight', {
   ordinal: whole,
   by: word('push', 'collect'),
-  /** The account to whose mailbox it would go back. */
+  /** The account whose mailbox it returns to if it is not delivered. */
   account,
   message,
 });
@@ -314,7 +314,7 @@ const COMPACT_FROM = 64;
 /** What is in flight to one connection, ordinals ascending. Nearly always added to at the end and taken from the front. */
 export class InFlightQueue {
   #entries: InFlightEntry[];
-  /** Where the queue begins: what lies before it was taken already. */
+  /** The index of the first entry. Earlier ones were already removed. */
   #head = 0;
 
   constructor(entries: InFlightEntry[] = []) {
@@ -342,7 +342,7 @@ export class InFlightQueue {
     }
   }
 
-  /** Takes out all entries for which `wanted` says yes, in order. Takes the time of the whole queue. */
+  /** Removes and returns all entries that match `wanted`, in order. Scans the whole queue. */
   extract(wanted: (entry: InFlightEntry) => boolean): readonly InFlightEntry[] {
     const taken: InFlightEntry[] = [];
     const left: InFlightEntry[] = [];
@@ -352,7 +352,7 @@ export class InFlightQueue {
     return taken;
   }
 
-  /** Whether there are messages for this account. Takes the time of the whole queue. */
+  /** Whether there are messages for this account. Scans the whole queue. */
   isFor(account: AccountIndex): boolean {
     for (const entry of this) if (entry.account === account) return true;
     return false;

@@ -7,8 +7,8 @@ import { CowMap, type FrozenMap } from './copy-on-write.ts';
 type Key = string | number;
 
 /**
- * Records of one kind, each under a key that is one of its fields. They are never changed, but replaced. The table keeps the state's hash in
- * step, and snapshots write and read it as it is declared: a new table needs no other code for either.
+ * Immutable records of one kind, keyed by one of their fields. The table keeps the state's hash up to date, and snapshots write and read it from its
+ * declaration. A new table needs no other code for either.
  */
 class StoredTable<K extends Key, V> {
   readonly #kind: Stored<V, never>;
@@ -35,7 +35,7 @@ class StoredTable<K extends Key, V> {
     return this.#records.has(key);
   }
 
-  /** Finds records by another of their fields; null: this one is not to be found. To be asked for while the table is empty. */
+  /** Adds a secondary index. Records for which `fieldOf` returns null are not indexed. Call it while the table is empty. */
   indexedBy<By extends Key>(fieldOf: (record: V) => By | null): TableIndex<By, K, V> {
     const index = new TableIndex<By, K, V>(fieldOf, this.#keyOf, (key) => this.#records.get(key));
     this.#indexes.push(index);
@@ -53,7 +53,7 @@ class StoredTable<K extends Key, V> {
     return [...this.values()].sort(compare);
   }
 
-  /** Adds the record, or puts it in the place of the one with the same key. */
+  /** Adds the record, or replaces the one with the same key. */
   set(record: V): void {
     const key = this.#keyOf(record);
     const before = this.#records.get(key);
@@ -75,7 +75,7 @@ class StoredTable<K extends Key, V> {
     for (const index of this.#indexes) index.remove(record);
   }
 
-  /** Reads a record from its item in a snapshot and adds it. Gives null if there is one with its key. */
+  /** Reads a record from its item in a snapshot and adds it. Returns null if its key already exists. */
   read(reader: ByteReader): V | null {
     const record = this.#kind.read(reader);
     if (this.has(this.#keyOf(record))) return null;
@@ -119,7 +119,7 @@ class FrozenRecords<K extends Key, V> implements FrozenTable {
   }
 }
 
-/** All such tables of a state, by the codes of their items. */
+/** All `StoredTable`s of a state, by their item codes. */
 export class StoredTables {
   readonly #hash: StateHash;
   readonly #tables = new Map<number, Pick<StoredTable<Key, unknown>, 'read' | 'freeze'>>();
@@ -128,7 +128,7 @@ export class StoredTables {
     this.#hash = hash;
   }
 
-  /** The table of the records of this kind. `keyOf`: the field under which they are found. */
+  /** Creates the table for this kind of record. `keyOf` returns a record's key. */
   of<K extends Key, V>(kind: Stored<V, never>, keyOf: (record: V) => K): StoredTable<K, V> {
     const table = new StoredTable(kind, keyOf, this.#hash);
     this.#tables.set(kind.item, table);
@@ -145,13 +145,13 @@ export class StoredTables {
   }
 }
 
-/** The records of a table by a field that is not their key. Derived, and in step with the table. */
+/** A secondary index of a table. Derived, and updated by the table. */
 class TableIndex<By extends Key, K extends Key, V> {
   readonly #fieldOf: (record: V) => By | null;
   readonly #keyOf: (record: V) => K;
   readonly #get: (key: K) => V | undefined;
   readonly #keys = new Map<By, Set<K>>();
-  /** Grows whenever the field may have a value that it had not before. */
+  /** Increases whenever a value is newly added to the index. */
   version = 0;
 
   constructor(fieldOf: (record: V) => By | null, keyOf: (record: V) => K, get: (key: K) => V | undefined) {
@@ -170,7 +170,7 @@ class TableIndex<By extends Key, K extends Key, V> {
     return [...this.#keys.keys()];
   }
 
-  /** The records with this value, by their keys: the same order on every replica. */
+  /** The records with this value, sorted by key so that the order is the same on every replica. */
   of(field: By): readonly V[] {
     const keys = [...(this.#keys.get(field) ?? [])].sort((a, b) => (a < b ? -1 : 1));
     return keys.flatMap((key) => this.#get(key) ?? []);
