@@ -15,7 +15,7 @@ interface WholeNumber {
   readonly description: string;
 }
 
-/** A whole number with a range and a description; one sentence for every way to get it wrong. */
+/** A whole number with a range and a description. All invalid values get the same error message. */
 export function wholeNumber(field: WholeNumber): z.ZodInt {
   const rule = `must be a whole number from ${field.min} to ${field.max}`;
   const error = ({ input }: { readonly input?: unknown }): string =>
@@ -23,12 +23,12 @@ export function wholeNumber(field: WholeNumber): z.ZodInt {
   return z.int({ error }).min(field.min, { error }).max(field.max, { error }).describe(field.description);
 }
 
-/** The sentence for a key that takes one of a few words. */
+/** The error message for a key that takes one of a few words. */
 export function oneOf(words: readonly string[]): { readonly error: string } {
   return { error: `must be one of ${words.map((word) => `"${word}"`).join(', ')}` };
 }
 
-/** `host:port`, kept as text here: what it means is worked out when the file is resolved. */
+/** A `host:port` string. It is parsed later, when the file is resolved. */
 export function addressText(description: string): z.ZodString {
   const error = ({ input }: { readonly input?: unknown }): string => addressRule(input);
   return z
@@ -57,17 +57,17 @@ export function originText(description: string): z.ZodString {
 const KIB = 1_024;
 const MIB = 1_024 * KIB;
 
-/** More than an office behind one address needs, and few enough that others get in. */
+/** Enough for an office behind one address, but low enough to leave connections for others. */
 export const CONNECTIONS_PER_ADDRESS = 1_000;
 
-/** The defaults of a new cluster, with which memory is the only practical limit of history. Nodes of 0.5 refuse higher ones when they join. */
+/** The defaults of a new cluster, under which only memory limits the history in practice. Nodes of 0.5 reject higher values when they join. */
 export const KEEP_HISTORY = {
   historyDays: 36_500,
   historyLines: 1_000_000,
   storedMessages: 50_000_000,
 } as const;
 
-/** Limits of the chat state: what the founding entry of a new cluster is made of. */
+/** The limits of the chat state, which go into the first entry of a new cluster. */
 const stateLimits = {
   mailboxMessages: wholeNumber({
     min: 1,
@@ -107,7 +107,7 @@ const stateLimits = {
   }).default(35),
 };
 
-/** Limits of conversations: those of a new cluster, which `conclave limits` changes later. */
+/** The conversation limits of a new cluster. `conclave limits` changes them later. */
 const conversationLimits = {
   historyDays: wholeNumber({
     min: 1,
@@ -171,7 +171,7 @@ const nodeLimits = {
     description:
       'Bytes buffered for a slow client. Above this, its pushes and commands are paused. A client that reads nothing for two minutes is disconnected, and its mailbox is kept.',
   }).default(256 * KIB),
-  // Those from here on are fitted together when a node starts.
+  // The following limits depend on each other, and change only at startup.
   uncommittedBytes: wholeNumber({
     min: 64 * KIB,
     max: 1_024 * MIB,
@@ -200,14 +200,14 @@ const nodeLimits = {
   }).default(64 * MIB),
 };
 
-/** Both: those of the state (fixed when the cluster is founded) and those of a node. */
+/** All limits, both those for a new cluster's state and those of a node. */
 export const LimitsSchema = z
   .strictObject({ ...stateLimits, ...conversationLimits, ...nodeLimits })
   .describe('Limits. Those on the chat apply only to a new cluster. Those on a node can change later.');
 
 const MINUTE_MS = 60_000;
 
-/** Times of the cluster. All nodes should be given the same. */
+/** The cluster's timings, which should be the same on all nodes. */
 export const TimingsSchema = z
   .strictObject({
     tickMs: wholeNumber({
@@ -271,12 +271,12 @@ export class Networks {
   #known: readonly string[] = [];
   #list = new BlockList();
 
-  /** @param written the setting as it is now: another array when it has changed. */
+  /** @param written returns the current setting, as a new array after each change. */
   constructor(written: () => readonly string[]) {
     this.#written = written;
   }
 
-  /** False for a text that is no address. */
+  /** False for a text that is not an address. */
   has(address: string): boolean {
     const written = this.#written();
     if (written !== this.#known) {
@@ -302,7 +302,7 @@ export const StrangersSchema = z
       .describe(
         'Your proxies in front of the pipe ports, such as HAProxy for TLS. Each must use the PROXY protocol (send-proxy), so that limits and logs see client addresses.',
       ),
-    // Without a default: nodes of 0.3.0 that join a cluster take over its settings, and refuse a key that they do not know.
+    // No default, because joining nodes of 0.3.0 copy the cluster's settings and reject unknown keys.
     httpProxies: proxies
       .optional()
       .describe(

@@ -1,4 +1,4 @@
-/* Reads `cluster.config.json`. `cluster-schema.ts` and `limits-schema.ts` say what may stand in it. */
+/* Reads `cluster.config.json`. Its schema is in `cluster-schema.ts` and `limits-schema.ts`. */
 
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
@@ -24,19 +24,19 @@ import { makeFolder, replaceFile } from '../files/durable-files.ts';
 import { LimitsSchema, StrangersSchema, TimingsSchema } from './limits-schema.ts';
 
 const FILE_NAME = 'cluster.config.json';
-/** The configuration that comes with the program. */
+/** The configuration that ships with Conclave. */
 const OWN_FILE = programFile(FILE_NAME);
 
 /**
- * Which file is meant: the given one (`--config`), else the one that `CONCLAVE_CONFIG` names, else `cluster.config.json` of the given folder,
- * else the one that comes with the program. The path is absolute; whether there is such a file is not looked at.
+ * Returns the absolute path of the configuration file, which may not exist. The order of precedence is `--config`, `CONCLAVE_CONFIG`,
+ * `cluster.config.json` in the given folder, and the file that ships with Conclave.
  */
 export function configFilePath(
   given: string | undefined,
   folder: string,
   environment: NodeJS.ProcessEnv = process.env,
 ): string {
-  // An empty variable is how one is taken back.
+  // An empty variable counts as unset.
   const named = given ?? (environment['CONCLAVE_CONFIG'] || undefined);
   if (named !== undefined) return resolve(folder, named);
   const here = resolve(folder, FILE_NAME);
@@ -52,7 +52,7 @@ export function loadConfig(path: string): ClusterConfig {
   return resolveConfig(readText(file), file);
 }
 
-/** Checks and resolves the text of a configuration file. `file`, its absolute path, is where relative paths start from. */
+/** Validates and resolves the text of a configuration file. Relative paths are resolved from `file`, its absolute path. */
 export function resolveConfig(text: string, file: string): ClusterConfig {
   const parsed = parseJson(text, file);
   const checked = ClusterFileSchema.safeParse(parsed);
@@ -84,7 +84,7 @@ function resolved(data: ClusterFile, file: string): ClusterConfig {
   };
 }
 
-/** Where the secret, the certificate and its key lie, from the folder of the file that names them. */
+/** Resolves the paths of the secret, the certificate and its key, relative to the configuration file's folder. */
 function keyFiles(
   { secretFile, tls: { certFile, keyFile } }: Pick<ClusterFile, 'secretFile' | 'tls'>,
   file: string,
@@ -96,7 +96,7 @@ function keyFiles(
   };
 }
 
-/** A node with its addresses read. `key`: where in the file it stands. */
+/** Parses a node's addresses. `key` is the node's path in the file. */
 function resolveNode(node: ClusterFile['nodes'][number], key: string, file: string): NodeConfig {
   return {
     id: nodeId(node.id),
@@ -124,7 +124,7 @@ const ABOUT =
   "You can edit the settings. The cluster's log defines membership.";
 const CURE = 'Correct the file, or start this node with --join ADDRESS again to rewrite it.';
 
-/** Whatever a node goes by but its place in the cluster: what one that joins takes over from the others. */
+/** The settings that a joining node copies from the cluster. They exclude addresses and paths. */
 export const SettingsSchema = z.object({
   openAccounts: OpenAccountsSchema,
   timings: TimingsSchema.prefault({}),
@@ -144,7 +144,7 @@ const JoinedSchema = SettingsSchema.extend({
   tls: TlsSchema.prefault({}),
 }).strict();
 
-/** Where a node that joined keeps what it learned, so that its next start needs no `--join`. */
+/** The path of `joined.json`, where a node that joined saves its configuration, so that its next start needs no `--join`. */
 export function joinedFilePath(dataDir: string, node: NodeId): string {
   return join(dataDir, node, JOINED_FILE);
 }
@@ -155,11 +155,11 @@ interface Joining {
   /** The members and this node itself, if it was not one of them yet. */
   readonly nodes: readonly NodeConfig[];
   readonly settings: NodeSettings;
-  /** Where this machine has the secret of the cluster, and its certificate. */
+  /** The paths of the cluster's secret and the certificate on this machine. */
   readonly keys?: Pick<ClusterConfig, 'secretFile' | 'tls'>;
 }
 
-/** Keeps what was learned, on the disk when it returns. @returns the configuration that `loadJoined` gives from now on. */
+/** Writes `joined.json` durably. @returns the configuration that `loadJoined` will return. */
 export function keepJoined({ dataDir, self, nodes, settings, keys = {} }: Joining): ClusterConfig {
   const file = joinedFilePath(dataDir, self);
   const written = nodes.map(({ id, peer, client, http, publicUrl, clientTls, https, irc, ircTls }) => ({
@@ -181,7 +181,7 @@ export function keepJoined({ dataDir, self, nodes, settings, keys = {} }: Joinin
   return { file, dataDir, dataDirBy: 'file', nodes, ...settings, secretFile, tls, origin: 'joined', text };
 }
 
-/** Whether the node goes by what it kept when it joined, or is named by a file and has kept something all the same: it founds no cluster then. */
+/** Whether the node has joined a cluster, even if it now starts from a configuration file. Such a node never creates a cluster. */
 export function hasJoined(
   { origin, dataDir }: Pick<ClusterConfig, 'origin' | 'dataDir'>,
   node: NodeId,
@@ -190,7 +190,7 @@ export function hasJoined(
 }
 
 /**
- * What a node that joined has kept in its folder; null if it has not.
+ * Loads a node's `joined.json`; null if there is none.
  * @throws {ConfigError}
  */
 export function loadJoined(dataDir: string, node: NodeId): ClusterConfig | null {
@@ -210,7 +210,7 @@ export function resolveJoined(text: string, file: string, dataDir: string): Clus
 }
 
 /**
- * What a configuration would be if its file were read now. Where an option has said where data lie, that holds.
+ * Resolves new contents of a configuration's file. A data folder that did not come from the file is kept.
  * @throws {ConfigError}
  */
 export function readAgain(
@@ -223,7 +223,7 @@ export function readAgain(
   return dataDirBy === 'file' ? config : { ...config, dataDir, dataDirBy };
 }
 
-/** What another node may take over from this configuration. */
+/** The settings that another node may copy from this configuration. */
 export function settingsOf({
   openAccounts,
   timings,
@@ -235,7 +235,7 @@ export function settingsOf({
   return { openAccounts, timings, limits, strangers, log, storage };
 }
 
-/** The keys of a node that only files know, and that the other nodes pass on to clients. */
+/** The node keys that exist only in configuration files, and that other nodes pass on to clients. */
 export const ADVERTISED = ['publicUrl', 'https', 'clientTls'] as const;
 
 /** What `doctor` compares between nodes. Each of `ADVERTISED` has a value for each node. Nodes that join ignore those. */

@@ -1,4 +1,4 @@
-/* The settings that all nodes must agree on. From version 6 of the chat's rules on, the log has them, and their keys in the files have no effect. */
+/* The settings that all nodes must agree on. From version 6 of the chat rules, they are stored in the log, and their keys in the files have no effect. */
 
 import { parse } from 'jsonc-parser';
 import { z } from 'zod';
@@ -8,7 +8,7 @@ import type { ClusterConfig } from './cluster-config.ts';
 import { ClusterFileSchema, NODE_ID_PATTERN, NodeSchema, OpenAccountsSchema } from './cluster-schema.ts';
 import { LimitsSchema, StrangersSchema } from './limits-schema.ts';
 
-/** By name: the key in the file, such as `strangers.httpProxies`. A setting that is missing has its default. */
+/** Values by their key in the file, such as `strangers.httpProxies`. A missing setting has its default. */
 export type SharedValues = Readonly<Record<string, unknown>>;
 
 const ClientLimitsSchema = LimitsSchema.pick({
@@ -52,7 +52,7 @@ const defaultOf = (name: string): unknown => schemaOf(name)?.parse(undefined);
 export const valueText = (value: unknown): string =>
   value === undefined || value === null ? '' : [value].flat().map(String).join(',');
 
-/** The value that an operator means by this text. Null resets the setting. */
+/** Parses a value from the command line. An empty text returns null, which resets the setting. */
 export function valueOfText(name: string, text: string): unknown {
   if (text === '') return null;
   if (schemaOf(name)?.safeParse([]).success === true) return text.split(',').map((it) => it.trim());
@@ -74,7 +74,7 @@ export const validOnly = (values: SharedValues): SharedValues =>
 export const publicUrlIn = (shared: SharedValues, node: string): string | undefined =>
   (shared[`${node}.${PUBLIC_URL}`] ?? shared[PUBLIC_URL]) as string | undefined;
 
-/** The configuration with the shared settings in the place of its own. Null: the cluster has none yet. Pure. */
+/** Overrides a configuration with the shared settings. `shared` is null while the cluster has none. Pure. */
 export function withShared(config: ClusterConfig, shared: SharedValues | null): ClusterConfig {
   if (shared === null) return config;
   const all = withDefaults(shared);
@@ -110,7 +110,7 @@ function valuesIn({ nodes, openAccounts, strangers, limits }: ClusterConfig): re
 
 const isDefault = (name: string, value: unknown): boolean => valueText(value) === valueText(defaultOf(name));
 
-/** What a file has of the shared settings, where that is not the default. */
+/** The shared settings for which a file has a non-default value. */
 export const sharedIn = (config: ClusterConfig): SharedValues =>
   Object.fromEntries(valuesIn(config).filter(([name, value]) => !isDefault(name, value)));
 
@@ -142,7 +142,7 @@ export function ignoredIn(config: ClusterConfig, shared: SharedValues): readonly
   });
 }
 
-/** For a key whose value is not in force. @param where the file, or the nodes whose files have it. */
+/** The warning for a key that has no effect. @param where the file, or the nodes whose files have the key. */
 export const ignoredWords = ({ name, inFile, inForce }: IgnoredSetting, where: string): string =>
   `${name} in ${where} has no effect, because the cluster stores this setting (${inForce || 'not set'}). ` +
   `Remove it from the file. To apply its value, run npx --no conclave ${settingsArguments([[name, inFile]])}`;
@@ -165,7 +165,7 @@ export function reportWithShared(settings: object, written: ClusterConfig, share
   return { ...Object.fromEntries(own), shared, ignored: ignoredIn(written, shared) };
 }
 
-/** Why an operator cannot give a setting this value, as a sentence; null if they can. A value of null resets it. */
+/** Validates a setting's value, and returns an error message or null. A value of null resets the setting. */
 export function settingError(name: string, value: unknown): string | null {
   const schema = schemaOf(name);
   if (schema === undefined) return unknownSetting(name);

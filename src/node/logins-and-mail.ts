@@ -15,7 +15,7 @@ interface LoginsAndMailParts {
   readonly node: string;
   readonly views: ChatViews;
   readonly logger: Logger;
-  /** Cluster time, in milliseconds since 1970. */
+  /** The wall-clock time on which the nodes agree, in milliseconds since 1970. */
   readonly wallTimeMs: () => number;
   /** This node's URL for browsers; null while it is unknown. */
   readonly site: () => string | null;

@@ -9,7 +9,7 @@ import { DEFAULT_PIPE_OPTIONS, type PipeOptions } from '../transport/pipe/pipe-c
 import { inWords } from './in-words.ts';
 
 const STOP_PHASE_MS = 1_000;
-/** The most bytes of entries whose sending is deferred. More are worth a message of their own. */
+/** The most bytes of entries that are deferred for a follower that the majority does not need. */
 const PUT_OFF_BYTES = 16 * 1_024;
 /** How much of a snapshot is sent ahead of the follower's acknowledgments. */
 const SNAPSHOT_WINDOW_BYTES = 1_048_576;

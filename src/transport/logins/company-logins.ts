@@ -28,7 +28,7 @@ export interface LoginParts {
   /** This node's `publicUrl`. It is never taken from a request's headers. */
   readonly site: () => string | null;
   readonly client: Pick<ProviderClient, 'begin' | 'finish' | 'check'>;
-  /** Cluster time, in milliseconds since 1970. */
+  /** The wall-clock time on which the nodes agree, in milliseconds since 1970. */
   readonly nowMs: () => number;
   /** Logs a sign-in that failed or lost its address. */
   readonly warn?: (text: string) => void;

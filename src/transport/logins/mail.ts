@@ -20,7 +20,7 @@ export interface MailParts {
   /** This node's `publicUrl`. */
   readonly site: () => string | null;
   readonly mailer: Pick<Mailer, 'send'>;
-  /** Cluster time, in milliseconds since 1970. */
+  /** The wall-clock time on which the nodes agree, in milliseconds since 1970. */
   readonly nowMs: () => number;
   /** Logs a failed email. `waits` means that it will be retried. */
   readonly warn: (why: string, letter: 'waits' | 'lost') => void;

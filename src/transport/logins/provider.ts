@@ -68,7 +68,7 @@ export class ProviderClient {
 
   /**
    * @param ca the certificate authority to trust, in tests.
-   * @param wallTimeMs cluster time in milliseconds since 1970, because this node's clock may be wrong.
+   * @param wallTimeMs the time on which the nodes agree, in milliseconds since 1970, because this node's clock may be wrong.
    */
   constructor(
     ca?: string,
