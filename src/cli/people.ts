@@ -13,7 +13,7 @@ import type { AdminReply } from '../transport/http/admin-answers.ts';
 import type { Way } from '../keys/cluster-keys.ts';
 import { askHttp } from './ask-node.ts';
 
-/** Where HTTP has this person. */
+/** Returns the HTTP path of an account. */
 const pathOf = (name: string): string => `/people/${encodeURIComponent(name)}`;
 
 type ShownPerson = ReturnType<typeof shown>;
@@ -22,14 +22,14 @@ interface ListOptions extends ClusterOptions {
   readonly json?: boolean;
 }
 
-/** Programs get what is stored. */
+/** JSON output has the stored text unchanged. Other output is sanitized for a terminal. */
 const textsFor = ({ json }: ListOptions): 'for a terminal' | 'exact' =>
   json === true ? 'exact' : 'for a terminal';
 
 const PAGE = 1_000;
 const NUMBERS = new Set(['LOGINS', 'KEPT', 'UNREAD', 'LEFT', 'NO']);
 
-/** `conclave people list`: all accounts, or those whose names contain a text. Each page is printed as it comes. */
+/** `conclave people list`: prints all accounts, or those whose names contain a text. Each page is printed as it arrives. */
 export async function listPeople(name: string, options: ListOptions): Promise<number> {
   let after: number | null = 0;
   let isFirst = true;
@@ -48,7 +48,7 @@ export async function listPeople(name: string, options: ListOptions): Promise<nu
   return EXIT.ok;
 }
 
-/** `conclave people show`: all that is known of one account. */
+/** `conclave people show`: prints the details of one account. */
 export async function showPerson(name: string, options: ClusterOptions): Promise<number> {
   const person: ShownPerson = await read(options, pathOf(name));
   print(
@@ -59,7 +59,7 @@ export async function showPerson(name: string, options: ClusterOptions): Promise
   return EXIT.ok;
 }
 
-/** `conclave people journal`: what operators did, the newest last. */
+/** `conclave people journal`: prints the audit log of operator actions, newest last. */
 export async function showJournal(options: ListOptions): Promise<number> {
   const { journal } = await read<{ readonly journal: readonly Deed[] }>(
     options,
@@ -113,7 +113,7 @@ export async function showHooks(options: ListOptions): Promise<number> {
   return EXIT.ok;
 }
 
-/** `conclave people invitations`: those that are still good. */
+/** `conclave people invitations`: lists the valid invitations. */
 export async function showInvitations(options: ClusterOptions): Promise<number> {
   const { invitations } = await read<{
     readonly invitations: readonly {
@@ -149,10 +149,10 @@ function print(lines: readonly string[]): void {
   if (lines.length > 0) process.stdout.write(`${lines.join('\n')}\n`);
 }
 
-/** Webhooks that are not banned for a reason of their own. */
+/** Whether a webhook is off because all were turned off, by an operator or a restore, and not by an individual ban. */
 const isForAll = ({ ban }: WebhookSummary): boolean => ban === RESTORED || ban === WEBHOOKS_OFF;
 
-/** `conclave people hooks on` and `off`: a webhook is off while its bot is banned. @returns the exit code. */
+/** `conclave people hooks on` and `off`. A webhook is turned off by banning its bot. @returns the exit code. */
 export async function turnHooks(state: 'on' | 'off', options: ClusterOptions): Promise<number> {
   const { webhooks } = await read<{ readonly webhooks: readonly WebhookSummary[] }>(options, '/webhooks');
   const change =
@@ -183,10 +183,10 @@ export async function turnHooks(state: 'on' | 'off', options: ClusterOptions): P
   return EXIT.ok;
 }
 
-/** What was typed, by the names of the arguments and options. */
+/** The values of a command's arguments and options, by name. */
 export type Typed = Readonly<Record<string, string | undefined>>;
 
-/** Gives an order to the cluster. @returns the exit code. */
+/** Sends an order to the cluster, and prints the result. @returns the exit code. */
 export async function giveOrder(order: OrderKind, typed: Typed, options: ClusterOptions): Promise<number> {
   if (order.kind === 'export') return saveExport(typed['name'] ?? '', options);
   if (order.kind === 'registration' && typed['registration'] === undefined) return showRegistration(options);
@@ -194,7 +194,7 @@ export async function giveOrder(order: OrderKind, typed: Typed, options: Cluster
   return order.kind === 'clear' ? clearMail(request, typed, options) : tell(await ask(options, request));
 }
 
-/** A secret of another program, from a file of its own. */
+/** Reads an external service's secret from a file. */
 function secretIn(file: string): string {
   try {
     return readFileSync(file, 'utf8').trim();
@@ -203,7 +203,7 @@ function secretIn(file: string): string {
   }
 }
 
-/** The parts of the path, and all else in the body. */
+/** Builds an order's HTTP request. The typed values fill the path's parameters and the body. */
 function requestOf({ method, path, given = {} }: OrderKind, typed: Typed): AdminRequest {
   const body = Object.entries(given).map(([name, { type }]) => {
     const value = typed[type === 'secret' ? `${name}File` : name];
@@ -217,7 +217,7 @@ function requestOf({ method, path, given = {} }: OrderKind, typed: Typed): Admin
   };
 }
 
-/** One order removes a limited number of messages, so it is given until nothing is left. */
+/** Repeats the order until no messages are left, because each one removes only a limited number. */
 async function clearMail(
   request: AdminRequest,
   { name, mail }: Typed,
@@ -241,7 +241,7 @@ async function showRegistration(options: ClusterOptions): Promise<number> {
   return EXIT.ok;
 }
 
-/** Prints everything that the cluster has of one person, a JSON object a line, page by page: it may be more than fits into memory. */
+/** Prints all of one user's data, one JSON object per line. It is fetched in pages, because it may not fit into memory. */
 async function saveExport(name: string, options: ClusterOptions): Promise<number> {
   let after: number | null = 0;
   while (after !== null) {
@@ -257,7 +257,7 @@ async function saveExport(name: string, options: ClusterOptions): Promise<number
 
 const TIMEOUT_MS = 10_000;
 
-/** The HTTP addresses of all nodes that answer, the leader's first. */
+/** Returns the HTTP addresses of all nodes that respond, the leader's first. */
 export async function nodesToAsk(options: ClusterOptions, ways: readonly Way[]): Promise<readonly string[]> {
   const { answers, members } = await askCluster(options, ways);
   const first = whomToAsk(answers, members);
@@ -271,13 +271,10 @@ export async function nodesToAsk(options: ClusterOptions, ways: readonly Way[]):
   return nodes;
 }
 
-/** What a node answers that has done something about people. */
+/** A node's reply to a request about accounts. */
 type PeopleAnswer = AdminReply & { readonly count?: number } & Partial<ExportPage>;
 
-/**
- * Has something done about people. Any node can do it, but each takes orders only from where it trusts them, and may run an earlier program: so they are asked in
- * turn until one does.
- */
+/** Sends an order, which any node can run. Tries the nodes in turn, because a node may not trust this machine, or may run an older version. */
 export async function ask(options: ClusterOptions, request: AdminRequest): Promise<PeopleAnswer> {
   const ways = operatorWays(options);
   const [first = '', ...others] = await nodesToAsk(options, ways);
@@ -292,17 +289,17 @@ export async function ask(options: ClusterOptions, request: AdminRequest): Promi
 const EARLIER_PROGRAM =
   'The nodes run an older version that does not support this. Install this version on all machines, then run npx --no conclave upgrade.';
 
-/** A node of an earlier release has no such route. */
+/** Whether the route is missing, which means that the node runs an older version. */
 const isUnknown = ({ code }: { readonly code: string }): boolean => code === 'not-found';
 
-/** Prints what came of it. @returns the exit code: 0 if it was done, else 1. */
+/** Prints a reply's message. @returns the exit code: 0 on success, else 1. */
 export function tell({ code, message }: PeopleAnswer): number {
   if (code === 'done') say(message);
   else complain(`conclave: ${message}`);
   return code === 'done' ? EXIT.ok : EXIT.failed;
 }
 
-/** Reads something about people. Throws a `CliError` with what a node says if none tells it. */
+/** Sends a GET request with operator credentials, trying the nodes in turn. Throws a `CliError` with the last refusal if none serves it. */
 export async function read<Answer>(
   options: ClusterOptions,
   path: string,

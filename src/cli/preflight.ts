@@ -31,11 +31,10 @@ export interface StartOptions {
 }
 
 /**
- * The configuration for a command that was typed in this folder and starts these nodes, all of the configuration if none are named. Data lie where `--data`
- * or a configuration of the user's says. The configuration that comes with the program says nothing about the user's disk: with it they lie
- * in `data` of the current folder.
+ * Loads the configuration for a command that runs in `folder` and starts `nodes` (by default all). The data folder comes from `--data` or from the
+ * user's configuration. With the built-in configuration, it is `data` in the current folder.
  * @throws {ConfigError}
- * @throws {CliError} if an earlier release left data of these nodes in an installed package, and there are none here.
+ * @throws {CliError} if an older version left these nodes' data inside an installed package, and there is none here.
  */
 export function configToStart(
   options: StartOptions,
@@ -47,7 +46,7 @@ export function configToStart(
   if (options.data !== undefined) return { ...config, ...dataIn(options.data, folder) };
   const isNamed = options.config !== undefined || Boolean(process.env['CONCLAVE_CONFIG']);
   const isOwn = !isNamed && file === programFile('cluster.config.json');
-  // In a clone the data belong there, and a place that was written into the clone's own file is meant as it is.
+  // Keep the configured folder when running inside a clone, or if the clone's file was edited to point elsewhere.
   if (!isOwn || isWithin(folder, PROGRAM_FOLDER) || !isWithin(config.dataDir, PROGRAM_FOLDER)) return config;
   const here = resolve(folder, relative(PROGRAM_FOLDER, config.dataDir));
   return besideProgram(config, here, folder, nodes ?? config.nodes.map(({ id }) => id));
@@ -76,7 +75,7 @@ function dataIn(written: string, folder: string): Pick<ClusterConfig, 'dataDir' 
   };
 }
 
-/** Release 0.1.0 stored beside the program, wherever the command was typed: what lies there is not passed over. */
+/** Chooses between `here` and the data folder next to the program. Version 0.1.0 always stored data there, and such data must not be ignored. */
 function besideProgram(
   config: ClusterConfig,
   here: string,
@@ -96,15 +95,15 @@ function besideProgram(
   );
 }
 
-/** The id as it was typed, if a node can have it. @throws CliError that says what an id must be */
+/** Returns the id if it is valid. @throws CliError that describes a valid id */
 export function checkedNodeId(id: string): string {
   if (NODE_ID_PATTERN.test(id)) return id;
   throw new CliError(`invalid node id "${id}": it must be 1 to 16 of the characters a-z, 0-9 and -.`);
 }
 
 /**
- * Looks whether these nodes could start here: their data folders can be used and their ports are free.
- * @throws {ConfigError} that names the file and the key; {CliError} that names the option, if the node is in no configuration yet, or the nodes that run already.
+ * Checks that these nodes can start here, with usable data folders and free ports.
+ * @throws {ConfigError} with the file and the key; {CliError} for a bad option of a node that is not configured yet, or if the nodes already run.
  */
 export async function preflight(config: ClusterConfig, nodes: readonly NodeConfig[]): Promise<void> {
   for (const node of nodes) checkDataFolder(config, nodeDataDir(config, node.id));
@@ -121,7 +120,7 @@ export async function preflight(config: ClusterConfig, nodes: readonly NodeConfi
   }
 }
 
-/** The address is in use, and by these very nodes: then it is not the configuration that is wrong. */
+/** Returns a better error if an address is in use because these nodes are already running; else null. */
 async function ownNodes(error: unknown, nodes: readonly NodeConfig[]): Promise<CliError | null> {
   if (!(error instanceof ListenError) || error.code !== 'ADDRESS_IN_USE') return null;
   const running = await stillRunning(nodes);
@@ -129,7 +128,7 @@ async function ownNodes(error: unknown, nodes: readonly NodeConfig[]): Promise<C
   return new CliError(howToStop(running), { cause: error });
 }
 
-/** Adds the file and the key, or the option, to the news that one of a node's addresses cannot be listened on; leaves other errors as they are. */
+/** Adds the configuration file and key, or the option, to a `ListenError`. Other errors are returned unchanged. */
 export function withConfigKey(error: unknown, config: ClusterConfig, node: NodeConfig): unknown {
   if (!(error instanceof ListenError)) return error;
   const endpoint = ENDPOINTS.find((candidate) => {
@@ -138,7 +137,7 @@ export function withConfigKey(error: unknown, config: ClusterConfig, node: NodeC
   });
   if (endpoint === undefined) return error;
   const place = config.nodes.indexOf(node);
-  // A node that joins has said on the command line where it listens.
+  // A joining node's addresses come from the command line.
   if (place === -1) return new CliError(`--${endpoint} ${error.message}`, { cause: error });
   const key = `nodes[${place}].${endpoint}`;
   if (isBelowNodeModules(config.file)) {
@@ -151,7 +150,7 @@ export function withConfigKey(error: unknown, config: ClusterConfig, node: NodeC
   return new ConfigError({ file: config.file, key, what: error.message }, { cause: error });
 }
 
-/** Whether this machine has the address, under whatever name. */
+/** Whether the host resolves to an address of this machine. */
 export const canListenOn = (host: string): Promise<boolean> =>
   tryToListen({ host, port: 0 }).then(
     () => true,
@@ -164,7 +163,7 @@ export async function nodeOfThisMachine(nodes: readonly NodeConfig[]): Promise<N
   return nodes[areHere.indexOf(true)];
 }
 
-/** Changes nothing: of a folder that does not exist yet, the one in which it would be made is looked at. */
+/** Checks a data folder without changing anything. If it does not exist yet, checks its nearest existing ancestor. */
 function checkDataFolder(config: ClusterConfig, folder: string): void {
   const existing = nearestExisting(folder);
   const refuse = (what: string, cause?: unknown): never => {
@@ -205,7 +204,7 @@ function nearestExisting(path: string): string {
   return candidate;
 }
 
-/** False too for what cannot be looked at: then the folder above it tells why. */
+/** Also false if the path is inaccessible. The check of its parent then reports the reason. */
 function isThere(path: string): boolean {
   try {
     statSync(path);
@@ -215,7 +214,7 @@ function isThere(path: string): boolean {
   }
 }
 
-/** A node that answers, and its process. */
+/** A running node and its process. */
 interface StillRunning {
   readonly id: string;
   readonly pid: number;
@@ -223,7 +222,7 @@ interface StillRunning {
   readonly unit?: string;
 }
 
-/** Whether the host is surely this machine. Another name that leads here is not recognized; `canListenOn` does that, and takes a moment. */
+/** Whether the host is certainly this machine. DNS aliases are not recognized; the slower `canListenOn` handles those. */
 export function isThisMachine(host: string): boolean {
   const own = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
   const name = hostname().toLowerCase();
@@ -238,7 +237,7 @@ export function isThisMachine(host: string): boolean {
   );
 }
 
-/** Those of these nodes that run on this machine, however they were started. The process of another machine's node has a number that means something else here. */
+/** Returns those of the nodes that run on this machine, however they were started. Remote nodes are left out, because their PIDs are meaningless here. */
 export async function stillRunning(nodes: readonly NodeConfig[]): Promise<readonly StillRunning[]> {
   const answers = await Promise.all(
     nodes.map(async ({ id, peer, http }) => ((await canListenOn(peer.host)) ? askNode(id, http) : null)),
@@ -256,7 +255,7 @@ export async function stillRunning(nodes: readonly NodeConfig[]): Promise<readon
   );
 }
 
-/** `n2 is still running (process 20671), perhaps in another terminal. To stop it, press Ctrl-C there, or type: kill 20671` Pure. */
+/** Returns a message that lists the running nodes and how to stop them. Pure. */
 export function howToStop(running: readonly StillRunning[]): string {
   const names = inWords(running.map(({ id }) => id));
   const pids = running.map(({ pid }) => String(pid));
@@ -267,7 +266,7 @@ export function howToStop(running: readonly StillRunning[]): string {
   return `${names} ${isOne ? 'is' : 'are'} still running (process${isOne ? '' : 'es'} ${inWords(pids)}), perhaps in another terminal. To stop ${isOne ? 'it' : 'them'}, press Ctrl-C there, or run: kill ${pids.join(' ')}`;
 }
 
-/** Below the range from which most systems take the ports of outgoing connections: a port found here stays free. */
+/** The ports to try are below most systems' ephemeral range, so outgoing connections will not take them. */
 const LOWEST = 20_000;
 const HIGHEST = 32_000;
 const MAX_TRIES = 1_000;

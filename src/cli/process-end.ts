@@ -3,11 +3,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { performance } from 'node:perf_hooks';
 import { readFileSync, readlinkSync } from 'node:fs';
 
-/** How long a reader of what was printed may take for the rest, and the system for what it was asked. */
+/** How long to wait for output to be flushed, and again for pending system calls. */
 const TIMEOUT_MS = 1_000;
 const POLL_EVERY_MS = 20;
 
-/** What runs in a thread of the pool and may wait there for a disk or a name server. */
+/** Operations that run in the thread pool, where they may block on a disk or on DNS. */
 const THREADED: ReadonlySet<string> = new Set([
   'FSReqCallback',
   'FSReqPromise',
@@ -16,8 +16,8 @@ const THREADED: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Ends this process within about two seconds: writes out what was printed, as long as it is read, and exits with this code.
- * `process.exit` waits for the threads of the pool, for ever if a disk does not answer one of them; then SIGKILL ends the process.
+ * Flushes the output and exits with this code, within about two seconds. `process.exit` waits for the thread pool, and would hang forever on an
+ * unresponsive disk. In that case the process kills itself with SIGKILL.
  */
 export async function endProcess(exitCode: number): Promise<never> {
   await Promise.all([process.stdout, process.stderr].map((stream) => untilWritten(stream, TIMEOUT_MS)));
@@ -26,11 +26,11 @@ export async function endProcess(exitCode: number): Promise<never> {
   return new Promise(() => undefined);
 }
 
-/** Resolves when all that was written so far is out, or the reader has gone, and after this time in any case. */
+/** Resolves when the stream is flushed, its reader is gone, or the timeout expires. */
 async function untilWritten(stream: Writable, withinMs: number): Promise<void> {
   if (stream.writableLength === 0 || !stream.writable) return;
   const written = new Promise<void>((resolve) => {
-    // Writes are done in their order, and told of one by one even if they fail.
+    // Write callbacks run in order, even after errors, so this one runs last.
     stream.write('', () => resolve());
   });
   await Promise.race([written, sleep(withinMs)]);
@@ -45,15 +45,15 @@ async function threadsComeBack(): Promise<boolean> {
   return true;
 }
 
-/** What Node keeps of a terminal. It is not documented, and has been there since Node 0.x. */
+/** A terminal stream with Node.js's undocumented `_handle`, which has existed since 0.x. */
 interface TerminalStream extends Writable {
   readonly isTTY?: boolean;
   readonly _handle?: { setBlocking?(isBlocking: boolean): void };
 }
 
 /**
- * Writes to a terminal as to a pipe: what it does not take waits in the stream. Node waits for a terminal, with everything else that the process does: Ctrl-S,
- * or a connection to this machine that hangs, would stop a node at its next line.
+ * Makes writes to a terminal non-blocking, so that they are buffered as for a pipe. By default they block the whole process, and Ctrl-S or a hung SSH
+ * session would stop a node at its next log line.
  */
 export function writeWithoutWaiting(
   streams: readonly TerminalStream[] = [process.stdout, process.stderr],
@@ -63,23 +63,23 @@ export function writeWithoutWaiting(
 
 const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 /**
- * Signals that come this soon after the first are one wish: a single Ctrl-C reaches a process from the terminal, once
- * more from the npm that runs it, and as a SIGTERM from the parent that heard it too.
+ * Signals within this time of the first count as one request. A single Ctrl-C reaches a process from the terminal, again from npm, and as a SIGTERM
+ * from its parent.
  */
 const ONE_WISH_MS = 1_000;
 
 type StopSignal = (typeof STOP_SIGNALS)[number];
 
 interface StopHandlers {
-  /** The first wish: stop in good order. */
+  /** Called on the first stop request, for a clean shutdown. */
   stop(reason: StopSignal | 'the parent npm process exited'): void;
-  /** Asked again, a second or more later: stop at once. */
+  /** Called on another request a second or more later, to stop immediately. */
   stopNow(signal: StopSignal): void;
 }
 
 /**
- * Listens for whatever asks a process to stop: signals, but for the SIGHUP that `nohup` is to keep away, and the end of the npm that started it.
- * @param now milliseconds of a clock that never goes back.
+ * Listens for stop signals, and for the exit of the npm process that started this one. SIGHUP is ignored under `nohup`.
+ * @param now a monotonic clock, in milliseconds.
  * @returns a function that stops listening.
  */
 export function onStopSignals(
@@ -98,7 +98,7 @@ export function onStopSignals(
   };
   for (const signal of STOP_SIGNALS) process.on(signal, listener);
   const stopLooking = onNpmGone(() => {
-    // The hangup ends npm, which nohup cannot protect.
+    // A hangup kills npm even under nohup, and must not stop this process.
     if (firstAt !== null || hungUp) return;
     firstAt = now();
     handlers.stop('the parent npm process exited');
@@ -109,16 +109,16 @@ export function onStopSignals(
   };
 }
 
-/** Tells the nodes that `up` starts what only `up` itself can see. */
+/** Set by `up` for its nodes if it runs under `nohup`, which they cannot detect themselves. */
 export const HANGUP_VARIABLE = 'CONCLAVE_IGNORES_HANGUP';
 
 const ACCESS_MODE = 0o3;
 const WRITE_ONLY = 0o1;
 
 /**
- * Whether `nohup` has started this process, so that the end of the terminal must not end it. The system cannot be asked: Node has made SIGHUP deadly
- * again before any program runs. What `nohup` leaves behind tells: its name, which most shells put into `_`, and, where standard input was a terminal,
- * a `/dev/null` in its place that is open for writing only.
+ * Whether this process was started by `nohup`, and so must survive its terminal. The signal disposition cannot be queried, because Node.js resets
+ * SIGHUP at startup. Two traces of `nohup` are checked instead: its name in `$_`, which most shells set, and a write-only `/dev/null` that replaces a
+ * terminal on standard input.
  */
 export function isHangupIgnored(env: NodeJS.ProcessEnv = process.env): boolean {
   return env[HANGUP_VARIABLE] === '1' || /(^|\/)nohup$/.test(env['_'] ?? '') || isInputOfNohup();
@@ -141,9 +141,9 @@ const PACKAGE_MANAGER = /(^|\/)(npm|npx|pnpm|yarn)([ .-]|$)/;
 const BACKGROUND = /(^|[^&>])&([^&>]|$)/;
 
 /**
- * Calls back when npm, or the shell in which npm has started this process, has ended. npm hands SIGTERM to that shell alone, and many shells hand nothing
- * on: the program would live on unseen, with its ports and its folder. Whatever else has started this process may end as it likes.
- * @returns a function that stops looking.
+ * Calls back when the parent exits, if that is npm or the shell that npm started. npm forwards SIGTERM only to that shell, and many shells do not
+ * pass it on. This process would keep running unnoticed, holding its ports and its folder. The exit of any other parent is ignored.
+ * @returns a function that stops watching.
  */
 function onNpmGone(callback: () => void): () => void {
   const parent = process.ppid;
@@ -157,7 +157,7 @@ function onNpmGone(callback: () => void): () => void {
   return () => clearInterval(timer);
 }
 
-/** Whether a process with this command line is npm, or its shell, and waits for what it has started. Pure. */
+/** Whether this command line is that of npm, or of a shell that waits for its command. Pure. */
 export function isOfNpm([program = '', first = '', text = '']: readonly string[]): boolean {
   if (SHELL.test(program)) return first === '-c' && !BACKGROUND.test(text);
   return PACKAGE_MANAGER.test(program) || PACKAGE_MANAGER.test(first);
@@ -167,21 +167,22 @@ function commandLineOf(pid: number): readonly string[] {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
   } catch {
-    // Elsewhere the shell puts the program in its own place, and SIGTERM reaches it.
+    // On systems without /proc, the shell execs the program, so SIGTERM reaches it.
     return [];
   }
 }
 
 /**
- * What all steps of a stop in good order may take together: handing leadership over 1 s (3 where elections are slow), connections 2 s and 2 s more for those that take nothing, then
- * handing over if that failed, settling and saying farewell, 1 s each. Shorter than supervisors wait before they use force.
+ * The time limit for a clean shutdown, which is below the kill timeout of supervisors. Its steps take at most:
+ * - 1 s to transfer leadership (3 s where elections are slow)
+ * - 2 s to close connections, and 2 s more for those that do not read
+ * - 1 s each to retry the transfer, to settle, and to send the farewell
  */
 export const STOP_WITHIN_MS = 8_000;
 
 /**
- * Waits for a stop in good order, but not for ever: a disk that does not answer must not keep a node from ending. What was
- * acknowledged is durable in any case.
- * @throws what the stop throws.
+ * Waits for a clean shutdown, with a timeout, so that an unresponsive disk cannot keep a node from exiting. Acknowledged data is durable either way.
+ * @throws whatever the shutdown throws.
  */
 export async function stopInTime(
   stop: Promise<void>,

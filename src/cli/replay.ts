@@ -23,7 +23,7 @@ export interface ReplayOptions extends ClusterOptions {
 export interface Replay {
   readonly page: string;
   readonly title: string;
-  /** Nodes without a recording, and recordings with which the core disagrees. */
+  /** Warnings about nodes without a recording, and about recordings that the core did not reproduce. */
   readonly warnings: readonly string[];
   /** Steps that break a rule of Raft. */
   readonly violations: readonly string[];
@@ -78,11 +78,11 @@ async function printLinks(options: ClusterOptions): Promise<number> {
   return results.some((result) => 'link' in result) ? EXIT.ok : EXIT.failed;
 }
 
-/** The page for the running cluster. */
+/** Builds the replay page for the running cluster. */
 export const replayPage = async (options: ClusterOptions): Promise<string> =>
   replay(await fetchRecordings(options)).page;
 
-/** Throws `CliError` if the recordings hold neither an election nor a failure. */
+/** Replays the recordings, and builds the page. Throws `CliError` if they hold neither an election nor a failure. */
 export function replay({ recordings, missing }: Recordings): Replay {
   const replays = recordings.map(runAgain);
   const judgement = judge(replays);

@@ -42,7 +42,7 @@ interface RestoreOptions extends StartOptions {
 }
 
 /**
- * `conclave restore FILE`: founds a new cluster with the chat of a backup.
+ * `conclave restore FILE`: creates a new cluster from a backup.
  * @throws {CliError} if a data folder on this machine belongs to a cluster.
  */
 export async function restoreCommand(file: string, options: RestoreOptions): Promise<number> {
@@ -86,13 +86,13 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
   return EXIT.ok;
 }
 
-/** Operators' keys and the settings of nodes are in files of their own, so a restore does not touch them. */
+/** The reminder that is printed after a restore. It omits operator keys and node settings, which are in separate files that a restore does not touch. */
 const RIGHTS_OF_THE_BACKUP = [
   'Access rights are as of the backup. Before users connect, repeat any later changes:',
   '  bans, deleted accounts, password changes, sign-outs, removals from rooms, revoked invitations and webhooks, closed registration.',
 ];
 
-/** A node that has only waited for others has a folder, too. */
+/** Whether a folder has ever been part of a cluster. A node that only waited for others has a folder too. */
 function belongsToCluster({ path }: NodeFolder): boolean {
   const identity = readIdentity(new NodeDisk(path));
   return identity !== null && (identity.clusterId !== null || identity.forgotCluster);
@@ -100,13 +100,13 @@ function belongsToCluster({ path }: NodeFolder): boolean {
 
 export interface RecoverOptions extends StartOptions {
   readonly yes?: boolean;
-  /** Names of nodes, with commas between them, that are given up. */
+  /** The comma-separated nodes to abandon. */
   readonly without?: string;
 }
 
 /**
- * `conclave recover [ID]`: founds a new cluster with what one node still has. Without `--yes` it only says what that is, and what may be missing.
- * @throws {CliError} if the old cluster still works, or nothing is left here.
+ * `conclave recover [ID]`: creates a new cluster from one node's data. Without `--yes`, it only reports what that data holds and what may be missing.
+ * @throws {CliError} if the old cluster still works, or this machine has no data.
  */
 export async function recoverCommand(id: string | undefined, options: RecoverOptions): Promise<number> {
   const folder = process.cwd();
@@ -168,7 +168,7 @@ async function endsOf(folders: readonly NodeFolder[]): Promise<readonly FoundFol
   return found;
 }
 
-/** The named one, or the one with the most: a later term first, as Raft compares logs (§5.4.1). */
+/** Returns the named node's folder, or else the most up-to-date one, comparing logs as Raft does (§5.4.1). */
 function chosen(found: readonly FoundFolder[], id: string | undefined, config: ClusterConfig): FoundFolder {
   const [most] = found.toSorted((a, b) => (isBefore(a.end, b.end) ? 1 : -1));
   const folder = id === undefined ? most : found.find(({ node }) => node === id);
@@ -182,8 +182,8 @@ const isBefore = (a: FolderEnd, b: FolderEnd): boolean =>
   a.term === b.term ? a.index < b.index : a.term < b.term;
 
 /**
- * What was answered before the last entry was written is in the log before that entry. A leader that had been cut off may have written for an election
- * timeout longer while others took over.
+ * Reports up to when the data is complete. Everything acknowledged before the last entry was written precedes it in the log. The time is moved back,
+ * because a leader that was cut off may have kept writing for an election timeout while others took over.
  */
 function whatMayMiss({ atMs, problem }: FolderChat, { timings }: ClusterConfig): readonly string[] {
   const lost = problem === null ? [] : [`Anything later is lost from its disk: ${problem}`];
@@ -218,7 +218,7 @@ function whyToAgree(rivals: readonly Rival[]): readonly string[] {
   ];
 }
 
-/** Members that joined later, and are in no file here. */
+/** Returns the addresses of members that were not queried yet, because they joined later and are not in the local configuration. */
 const placesBeside = (asked: readonly NodeAnswer[], members: readonly ClusterMember[]): readonly Place[] =>
   members
     .filter(({ id }) => asked.every(({ node }) => node !== id))
@@ -227,7 +227,7 @@ const placesBeside = (asked: readonly NodeAnswer[], members: readonly ClusterMem
       return address === undefined ? [] : [{ id, http: address }];
     });
 
-/** A cluster with a leader needs no new beginning: its emptied nodes are taken in by themselves. */
+/** Fetches the nodes' status, and throws if there is a leader. Such a cluster needs no recovery, because it readmits emptied nodes by itself. */
 async function askOthers(places: readonly Place[], file: string | undefined): Promise<readonly NodeAnswer[]> {
   const { answers } = await askFrom(places, readerWays(file === undefined ? {} : { config: file }));
   const leader = answers.find((answer) => answer.kind === 'up' && answer.status.role === 'leader');
@@ -237,16 +237,16 @@ async function askOthers(places: readonly Place[], file: string | undefined): Pr
   );
 }
 
-/** A voter of the old cluster that may still have its data, and could go on with it beside a new one. */
+/** A voter of the old cluster that may still have its data, and so could keep the old cluster running next to the new one. */
 interface Rival {
   readonly node: NodeId;
-  /** What is known of it, as the end of a sentence that begins with its name. */
+  /** The node's state, as the end of a sentence that begins with its name. */
   readonly what: string;
 }
 
 /**
- * Who could go on with the old cluster, as far as can be told from here. Silence is no proof: a node that is only cut off from this machine may have a leader
- * and people who chat. `here`: nodes whose folders are on this machine, and not in use. Pure.
+ * Returns the voters that might continue the old cluster. Nodes that do not respond count too, because they may only be cut off from this machine and
+ * still serve users. `here` lists the nodes whose folders are on this machine and not in use. Pure.
  */
 export function rivalsOf(
   members: readonly ClusterMember[],
@@ -278,7 +278,7 @@ interface NodeFolder {
   readonly path: string;
 }
 
-/** Those that are there. */
+/** Returns the configured nodes' data folders that exist on this machine. */
 function foldersHere(config: ClusterConfig): readonly NodeFolder[] {
   return config.nodes
     .map(({ id }) => ({ node: id, path: nodeDataDir(config, id) }))
@@ -298,7 +298,7 @@ function assertUnused(folders: readonly NodeFolder[]): void {
   }
 }
 
-/** Gives a folder another name beside it, durably; returns that. Nothing is deleted. */
+/** Durably renames a folder to `PATH.old-N`, and returns the new path. Nothing is deleted. */
 function setFolderAside(path: string): string {
   for (let number = 1; ; number += 1) {
     const aside = `${path}.old-${number}`;
@@ -309,7 +309,7 @@ function setFolderAside(path: string): string {
   }
 }
 
-/** The node with which a cluster begins on this machine: the one that was named, or the first that the configuration has here. */
+/** Returns the first node of the new cluster: the named one, or else the first configured node on this machine. */
 function founderIn(config: ClusterConfig, named: string | undefined): NodeId {
   const nodes = config.nodes.map(({ id }) => id).join(', ');
   const node =
@@ -324,7 +324,7 @@ function founderIn(config: ClusterConfig, named: string | undefined): NodeId {
   throw new CliError(`${why}.`);
 }
 
-/** What to type next, so that the new cluster runs. */
+/** Returns the instructions for starting the new cluster. */
 function nextSteps(config: ClusterConfig, founder: NodeId): string {
   const others = config.nodes.filter(({ id }) => id !== founder);
   if (others.every(({ peer }) => isThisMachine(peer.host))) return 'Now start the nodes as usual.';

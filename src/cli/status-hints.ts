@@ -1,4 +1,4 @@
-/* The next step of a change that is under way: a new secret, a setting that needs a restart, an upgrade. */
+/* Hints about the next step of a change in progress: a new secret, a setting that needs a restart, an upgrade. */
 
 import { parseAddress } from '../config/address.ts';
 import { isLoopback } from '../transport/http/admin-guard.ts';
@@ -8,7 +8,7 @@ import type { KeysStatus, NodeStatus, WaitingSetting } from '../transport/http/n
 import { membersOf, type NodeAnswer } from './ask-node.ts';
 import { commandToRestart } from './output.ts';
 
-/** What the nodes' files of secrets say together: a change that can be ended is a hint, files that differ are a warning. Pure. */
+/** The result of comparing the nodes' secret files. A rotation that can be finished is a hint, and differing files are a warning. */
 interface KeysVerdict {
   readonly hints: readonly string[];
   readonly warnings: readonly string[];
@@ -18,7 +18,10 @@ const NOTHING: KeysVerdict = { hints: [], warnings: [] };
 const NO_SECRET =
   'the cluster has no secret, so traffic between nodes is not encrypted. To create one: npx --no conclave secret new';
 
-/** For nodes of release 0.3.0, which raise no alarm about it. Earlier releases do not know secrets: their operators are told after the upgrade. */
+/**
+ * Whether a node without a secret has remote peers, but does not warn about it. That is the case in 0.3.0. Earlier versions have no secrets, and warn
+ * once they are upgraded.
+ */
 const isElsewhere = ({ keys, members, alarms }: NodeStatus): boolean =>
   keys === null &&
   !alarms.some((alarm) => alarm.includes('conclave secret new')) &&
@@ -46,7 +49,7 @@ export function judgeKeys(up: readonly NodeStatus[]): KeysVerdict {
   };
 }
 
-/** The cluster takes up a secret, or another one than before. */
+/** Whether the cluster is introducing or rotating its secret. */
 const isChanging = ({ secrets, plainPeers }: KeysStatus): boolean => secrets > 1 || plainPeers === 'taken';
 
 function theyDiffer(files: ReadonlyMap<string, readonly string[]>): string {
@@ -57,7 +60,7 @@ function theyDiffer(files: ReadonlyMap<string, readonly string[]>): string {
   return `cluster.secret.json differs between machines (${[...files.values()].map((nodes) => inWords(nodes)).join('; ')}). Copy the newest to the others; running nodes reload it`;
 }
 
-/** Which way to copy the secret if nodes reject this command's key: from the majority to the others. Pure. */
+/** Suggests which way to copy the secret if nodes reject this command's key: from the majority to the others. Pure. */
 export function secretHints(answers: readonly NodeAnswer[]): readonly string[] {
   const rejecting = answers
     .filter((it) => it.kind === 'down' && it.isUnproved === true)
@@ -71,10 +74,10 @@ export function secretHints(answers: readonly NodeAnswer[]): readonly string[] {
     : [`copy cluster.secret.json from the machine of ${accepting[0]} to that of ${inWords(rejecting)}`];
 }
 
-/** How many settings are named before the rest is counted. */
+/** How many settings are listed by name. The rest are only counted. */
 const MAX_NAMED = 6;
 
-/** Which nodes take up at their next start what their files say, why, and what to type. Pure. */
+/** Lists the nodes that need a restart to apply changed settings, with the reason and the command. Pure. */
 export function restartHints(up: readonly NodeStatus[]): readonly string[] {
   const nodesBy = new Map<string, string[]>();
   for (const { node, waitingSettings = [], alarms } of up) {
@@ -110,11 +113,11 @@ function whyRestarted(waiting: readonly WaitingSetting[], node: string): string 
   ].join('; ');
 }
 
-/** How far an upgrade has come, and what is to be done next; nothing if no node reads more than is written. Pure. */
+/** Reports an upgrade's progress and its next step; empty if no node supports a newer format than the one in use. Pure. */
 export function upgradeHints(answers: readonly NodeAnswer[]): readonly string[] {
   const members = membersOf(answers);
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
-  // A node that has just started learns from its log what the cluster writes.
+  // Skip nodes that have just started, because they have yet to read the cluster's format from their log.
   const current = up.filter(({ incarnation }) => incarnation !== null);
   if (current.length === 0) return [];
   const written = Math.max(...current.map(({ versions }) => versions.writes));

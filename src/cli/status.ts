@@ -16,7 +16,7 @@ export interface StatusOptions extends ClusterOptions {
 }
 
 /**
- * `conclave status`: asks every node and prints what they say.
+ * `conclave status`: prints the status of every node.
  * @returns the exit code: 0 if there is a leader that a majority follows, else 1.
  */
 export async function statusCommand(options: StatusOptions): Promise<number> {
@@ -52,7 +52,7 @@ const HEADINGS = [
   'PID',
   'NOTE',
 ];
-/** Columns of numbers, which stand at the right. */
+/** The numeric columns, which are right-aligned. */
 const NUMBERS = new Set(['TERM', 'COMMIT', 'APPLIED', 'LAST', 'LAG', 'CONN', 'PID']);
 const HASH_LETTERS = 8;
 
@@ -95,7 +95,7 @@ function stateOf(
 }
 
 function cellsOf(answer: NodeAnswer, commit: number): readonly string[] {
-  // It may be well: it was told nothing, because it did not take the key.
+  // A node that rejected the key was never queried, so it may be healthy.
   const role = answer.kind === 'down' && answer.isUnproved === true ? 'unknown' : 'down';
   if (answer.kind === 'down') return [answer.node, role, ...HEADINGS.slice(3).map(() => '-'), answer.why];
   const { status } = answer;
@@ -133,26 +133,26 @@ function noteOf(status: NodeStatus): string {
     .join('; ');
 }
 
-/** What the answers of all nodes say about the cluster as a whole. */
+/** The health of the cluster, computed from the status of all nodes. */
 export interface Verdict {
-  /** Whether there is a leader that a majority follows, and something new can be written. */
+  /** Whether a majority follows a leader, and the cluster accepts writes. */
   readonly healthy: boolean;
   /** `leader n2, term 7, can lose 1 more node` */
   readonly line: string;
-  /** How many more nodes can be lost before the chat stops, or a file is lost with them. */
+  /** How many more nodes can fail without stopping the chat or losing a file. */
   readonly spare: number;
   readonly copies: Copies;
   readonly leader: string | null;
   readonly term: number | null;
-  /** How many of those that count in a majority follow the leader, itself included. */
+  /** How many voters follow the leader, including the leader. */
   readonly followers: number;
-  /** What an operator may want to know, a line each. */
+  /** Information for the operator, one line each. */
   readonly hints: readonly string[];
-  /** What an operator should look at, a sentence each. */
+  /** Problems for the operator to look at, one sentence each. */
   readonly warnings: readonly string[];
 }
 
-/** Judges the cluster by what its nodes answered. Pure. */
+/** Computes the cluster's health from the nodes' status. Pure. */
 export function judgeCluster(answers: readonly NodeAnswer[]): Verdict {
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
   const leader = leaderOf(up);
@@ -189,7 +189,7 @@ export function judgeCluster(answers: readonly NodeAnswer[]): Verdict {
   };
 }
 
-/** They may be well: a node that has not proved that it is one is not asked. */
+/** Returns a summary of the nodes that failed authentication, or null if none did. They were not queried, and may be healthy. */
 function lineOfUnproved(answers: readonly NodeAnswer[]): string | null {
   const nodes = answers.flatMap((answer) =>
     answer.kind === 'down' && answer.isUnproved === true ? [answer.node] : [],
@@ -198,13 +198,13 @@ function lineOfUnproved(answers: readonly NodeAnswer[]): string | null {
   return `${inWords(nodes)} rejected this command's key`;
 }
 
-/** What time it is, if not all clocks agree on it. */
+/** Returns a hint with the cluster time, if the nodes' clocks disagree. */
 function commonTime(up: readonly NodeStatus[]): readonly string[] {
   const judge = up.find(({ wrongClocks }) => wrongClocks.length > 0);
   return judge === undefined ? [] : [`the cluster's time, used for messages, is ${judge.time}`];
 }
 
-/** People write to two chats, and these can never be joined again. Null if there is one cluster at most. */
+/** Detects several clusters with a leader each, whose chats can never be merged. Returns advice, or null if there is at most one. */
 export function splitBetween(up: readonly NodeStatus[]): string | null {
   const leaders = new Map(
     up.filter(({ role }) => role === 'leader').map(({ clusterId, node }) => [clusterId, node]),
@@ -212,7 +212,7 @@ export function splitBetween(up: readonly NodeStatus[]): string | null {
   if (leaders.size < 2) return null;
   const nodesOf = (id: string | null): readonly string[] =>
     up.filter(({ clusterId }) => clusterId === id).map(({ node }) => node);
-  // Every machine must name the same one to keep, so the choice does not depend on load.
+  // Every machine must recommend keeping the same cluster, so the choice does not depend on load.
   const [kept = null, ...others] = [...leaders.keys()].toSorted(
     (a, b) => nodesOf(b).length - nodesOf(a).length || (String(a) < String(b) ? -1 : 1),
   );
@@ -224,7 +224,7 @@ export function splitBetween(up: readonly NodeStatus[]): string | null {
   return `there are ${leaders.size} clusters, led by ${inWords([...leaders.values()])}. Keep that of ${inWords(nodesOf(kept))}, and change nothing there. Back up the other (${backups.join('; ')}). Then, on the ${emptied.length === 1 ? 'machine' : 'machines'} of ${inWords(emptied)}, stop the node, move its data folder away, and start it`;
 }
 
-/** Of several that call themselves leader, the one of the highest term: the others have not heard of it yet. */
+/** Returns the leader with the highest term. Any other node that claims to lead has not seen that term yet. */
 function leaderOf(up: readonly NodeStatus[]): NodeStatus | null {
   const leaders = up.filter((status) => status.role === 'leader');
   return leaders.reduce<NodeStatus | null>(
@@ -233,18 +233,18 @@ function leaderOf(up: readonly NodeStatus[]): NodeStatus | null {
   );
 }
 
-/** Those whose votes count, by the log; by the configuration while no log says. */
+/** Returns the voters according to the log, or all queried nodes while the members are unknown. */
 function votersAmong(answers: readonly NodeAnswer[]): ReadonlySet<string> {
   const voters = membersOf(answers).filter(({ role }) => role === 'voter');
   return new Set(voters.length > 0 ? voters.map(({ id }) => id) : answers.map(({ node }) => node));
 }
 
-/** A node that recovers follows, but does not count. */
+/** Whether a node follows this leader. A recovering node does not count, although it replicates. */
 function follows(status: NodeStatus, leader: NodeStatus): boolean {
   return status.standing !== 'recovering' && status.term === leader.term && status.leader === leader.node;
 }
 
-/** Members that run, whether they vote or not. A node that has lost its folder has lost its files, too. */
+/** Checks the copies of uploaded files on all running members, including learners. A node that has lost its folder has no files. */
 function copiesAmong(answers: readonly NodeAnswer[]): Copies {
   const members = new Set(membersOf(answers).map(({ id }) => id));
   return judgeCopies(
@@ -256,7 +256,7 @@ function copiesAmong(answers: readonly NodeAnswer[]): Copies {
   );
 }
 
-/** Votes alone would let an operator take the last copy of a picture away. */
+/** Formats how many more nodes can be lost. File copies count as well as votes, so that an operator does not remove a file's last copy. */
 function whatMayBeLost(spareVotes: number, copies: Copies): string {
   const spare = Math.min(spareVotes, copies.spare ?? spareVotes);
   const loss =
@@ -264,7 +264,7 @@ function whatMayBeLost(spareVotes: number, copies: Copies): string {
   return isToldInLine(spareVotes, copies) ? `${loss}: ${lackingText(copies)}` : loss;
 }
 
-/** Whether files are why no more nodes can be lost, or one of the reasons. */
+/** Whether missing file copies limit how many nodes can be lost, in which case the summary line mentions them. */
 const isToldInLine = (spareVotes: number, { spare, lacking }: Copies): boolean =>
   lacking.length > 0 && spare !== null && (spare < spareVotes || (spare === 0 && spareVotes === 0));
 
@@ -278,7 +278,7 @@ const lostFiles = ({ lost }: Copies): readonly string[] =>
         `no node has ${filesText(lost)} attached to messages. If you have a backup, copy the contents of its .files folder into files/ in any node's data folder`,
       ];
 
-/** Why nothing new can be stored although there is a leader; null: it can. */
+/** Returns why the cluster accepts no writes although it has a leader; null if it does accept them. */
 function whyNotWritten(
   nodes: number,
   { node, term }: NodeStatus,
@@ -306,7 +306,7 @@ function lineWithoutLeader(voters: ReadonlySet<string>, running: readonly NodeSt
     return `no majority, ${up.length} of ${nodes} nodes up, need ${quorum} (missing: ${missing.join(', ')})`;
   }
   const stuck = up.filter((status) => status.waitingFor !== null);
-  // A node with an empty folder waits for those that know more.
+  // A node with an empty folder only waits for the others, so prefer another node's reason.
   const waiting = stuck.find(({ role }) => role !== 'starting') ?? stuck[0];
   const reason =
     waiting === undefined
@@ -338,7 +338,10 @@ const refusesFiles = ({ disk, diskFull }: NodeStatus): readonly string[] =>
         `pictures and files are refused, because the disk has only ${sizeWords(disk.freeBytes)} free and ${sizeWords(ROOM_FOR_THE_LOG)} are reserved for messages. Free up space`,
       ];
 
-/** Each sentence once, with the names of all who say it: nodes that share a file complain of it in the same words. */
+/**
+ * Collects the nodes' messages, and prefixes each distinct one with the nodes that report it. Nodes with the same configuration file report the same
+ * errors.
+ */
 export function saidBy(
   up: readonly NodeStatus[],
   sentencesOf: (status: NodeStatus) => readonly string[],
@@ -350,7 +353,7 @@ export function saidBy(
   return [...speakers].map(([sentence, nodes]) => `${inWords(nodes)}: ${sentence}`);
 }
 
-/** A node that is down is no riddle: its row says so. */
+/** Returns why this node cannot reach peers that are up. Peers that are down already show as such in the table. */
 function unreachedThoughUp({ unreached }: NodeStatus, up: readonly NodeStatus[]): readonly string[] {
   return unreached.filter(({ node }) => up.some((other) => other.node === node)).map(({ why }) => why);
 }
@@ -371,10 +374,10 @@ function differentClusters(up: readonly NodeStatus[]): readonly string[] {
   ];
 }
 
-/** Replicas that have applied the same log must be equal: if not, one of them is wrong, and nothing here can say which. */
+/** Warns if replicas differ at the same applied index. One of them is wrong, but this check cannot determine which. */
 function differentStates(up: readonly NodeStatus[]): readonly string[] {
   const byIndex = new Map<number, NodeStatus[]>();
-  // Only operators are told the hash, and a node that knows of no cluster yet has none to compare.
+  // The hash is only sent to operators, and a node without a cluster has none to compare.
   for (const status of up.filter(({ stateHash, clusterId }) => stateHash !== '' && clusterId !== null))
     byIndex.set(status.appliedIndex, [...(byIndex.get(status.appliedIndex) ?? []), status]);
   return [...byIndex]

@@ -44,8 +44,8 @@ const isReady = ({ standing, leader, incarnation }: NodeStatus): boolean =>
 const KEEP_ALIVES_PER_TIMEOUT = 4;
 
 /**
- * Sends keep-alives from the event loop, so that systemd restarts a node that hangs. Does nothing without `WatchdogSec=`. Call it before the node loads its
- * data: starting a process blocks the event loop longer as the heap grows, so one shell is started now and sends them all.
+ * Sends keep-alives from the event loop, so that systemd restarts a node that hangs. Does nothing without `WatchdogSec=`. Call it before the node
+ * loads its data, because spawning blocks the event loop longer as the heap grows. One shell is started now, and sends all keep-alives.
  * @returns a function that stops them.
  */
 export function feedWatchdog(logger: Pick<Logger, 'error'>): () => void {
@@ -67,7 +67,7 @@ export function feedWatchdog(logger: Pick<Logger, 'error'>): () => void {
   };
 }
 
-/** Priorities of syslog by the levels of the log, which are those of pino. */
+/** Maps pino's log levels to syslog priorities. */
 const PRIORITIES: Readonly<Record<number, number>> = { 10: 7, 20: 7, 30: 6, 40: 4, 50: 3, 60: 2 };
 
 /** The prefix from which the journal reads a line's priority, so that `journalctl -p warning` finds it. Empty if `fd` is not the journal. */

@@ -30,9 +30,9 @@ import type { ButtonsServer } from './buttons-server.ts';
 import { NodeControls, LinkTokens } from './node-controls.ts';
 
 /**
- * `conclave up`: runs all nodes as children of this process and tells their stories, until it is asked to stop.
+ * `conclave up`: runs all nodes as child processes and prints their logs, until it is asked to stop.
  * @returns the exit code: 0 after a stop, 1 if no node is left.
- * @throws {CliError} if so many nodes cannot start that no quorum is left.
+ * @throws {CliError} if so many nodes cannot start that no majority is left.
  */
 export async function upCommand(options: StartOptions): Promise<number> {
   writeWithoutWaiting();
@@ -40,7 +40,7 @@ export async function upCommand(options: StartOptions): Promise<number> {
   await preflight(config, config.nodes);
   // In a terminal, the routine lines of a start would push the summary off the screen.
   const startupLog = process.stdout.isTTY && config.log.level === 'info' ? 'warnings' : 'all';
-  // The nodes log the notices about a configuration's own folder.
+  // Nodes log the notices about a configured data folder themselves, unless those lines are hidden.
   if (config.dataDirBy !== 'file' || startupLog === 'warnings')
     for (const notice of config.notices ?? []) process.stdout.write(`${notice}\n`);
   const raised = raiseCluster({
@@ -69,13 +69,13 @@ const NUMBERS = ['one', 'two', 'three', 'four', 'five', 'six', 'seven'];
 
 interface RaiseOptions {
   readonly config: ClusterConfig;
-  /** The folder in which the person would type further commands. */
+  /** The folder in which the user would run further commands. */
   readonly folder: string;
   readonly paint: Colours;
   readonly write: (text: string) => void;
-  /** What is printed after the summary of the log that was held back. Default: all. */
+  /** Which of the held-back log lines are printed after the summary. Default: all. */
   readonly startupLog?: 'all' | 'warnings';
-  /** Another program in place of the node's, for tests. */
+  /** A script to run instead of Conclave, for tests. */
   readonly program?: string;
 }
 
@@ -83,7 +83,7 @@ export type Outcome =
   | { readonly kind: 'stopped' }
   /** All nodes have ended without being asked to. */
   | { readonly kind: 'none-left' }
-  /** A node said that it cannot run like this; too few others are left for a quorum, and they were stopped. */
+  /** A node could not start, which left no majority, so the others were stopped. */
   | { readonly kind: 'cannot-start'; readonly sentence: string };
 
 export interface RaisedCluster {
@@ -93,21 +93,21 @@ export interface RaisedCluster {
   kill(): void;
 }
 
-/** Starts all nodes and tells what becomes of them; brings none back. */
+/** Starts all nodes, and prints their logs and exits. Nodes are not restarted automatically. */
 export function raiseCluster(options: RaiseOptions): RaisedCluster {
   const cluster = new TerminalCluster(options);
   cluster.begin();
   return cluster;
 }
 
-/** The nodes as children of this process, and what the terminal is told of them. */
+/** Runs the nodes as child processes, and reports on them in the terminal. */
 class TerminalCluster implements RaisedCluster {
   readonly outcome: Promise<Outcome>;
   readonly #options: RaiseOptions;
   readonly #output: NodeOutput;
   readonly #cluster: LocalCluster;
   readonly #buttons: Buttons;
-  /** Ends the wait for the cluster to be ready. */
+  /** Aborts the wait for the cluster to be ready. */
   readonly #over = new AbortController();
   #ending: Outcome | null = null;
   #resolve: (outcome: Outcome) => void = () => undefined;
@@ -163,7 +163,7 @@ class TerminalCluster implements RaisedCluster {
     await this.#buttons.close();
     if (kind !== 'stopped') return;
     const { config, folder } = this.#options;
-    // One that was brought back in another terminal hears nothing of it.
+    // A node that was restarted in another terminal is not a child, and keeps running.
     const running = await stillRunning(config.nodes);
     this.#output.block(
       running.length > 0
@@ -180,7 +180,7 @@ class TerminalCluster implements RaisedCluster {
       this.#output.block(this.#banner(verdict.line, outsiders, page));
       this.#output.release(this.#options.startupLog);
     } catch {
-      // It ended before it was ready, and that has been told already.
+      // The cluster stopped before it was ready, which has already been reported.
     } finally {
       clearTimeout(timer);
     }
@@ -217,7 +217,7 @@ class TerminalCluster implements RaisedCluster {
     });
   }
 
-  /** What to do about a node that has ended: nothing here brings it back, and one that is no member is not to come back. */
+  /** Prints how to restart a node that has exited, or that it need not be restarted because it is not a member. */
   async #adviseAbout(node: NodeId): Promise<void> {
     const outsiders = await this.#cluster.outsiders();
     if (this.#ending !== null) return;
@@ -230,7 +230,7 @@ class TerminalCluster implements RaisedCluster {
     );
   }
 
-  /** One damaged folder must not keep a cluster down that can do without it. */
+  /** Reports a node that cannot start. The others are stopped only if they lack a majority, so one damaged folder does not keep the cluster down. */
   #cannotStart(ended: NodeProcess, sentence: string): void {
     const { nodes } = this.#options.config;
     const left = this.#cluster.processes.filter((process) => !process.isOver).length;
@@ -249,17 +249,17 @@ interface BannerFacts {
   readonly config: ClusterConfig;
   /** In the order of the configuration. */
   readonly nodes: readonly BannerNode[];
-  /** Those that were started, and do not belong to the cluster. */
+  /** The nodes that were started, but are not members. */
   readonly outsiders: readonly UnlistedNode[];
   /** `leader n2, term 7, can lose 1 more node` */
   readonly verdict: string;
-  /** Link to the cluster page, good once. */
+  /** The one-time link to the cluster page. */
   readonly clusterPage: string;
   /** The folder in which the commands would be typed. */
   readonly folder: string;
 }
 
-/** What one needs to know once the cluster is up: who leads, how to chat, how to kill a node, where data is stored. Pure. */
+/** Renders the startup summary: the leader, how to chat, how to kill a node, and where data is stored. Pure. */
 export function renderBanner(facts: BannerFacts, paint: Colours): string {
   const config = configArgument(facts.config, facts.folder);
   const data = shellPath(facts.config.dataDir, facts.folder);
@@ -292,7 +292,7 @@ export function renderBanner(facts: BannerFacts, paint: Colours): string {
   ].join('\n');
 }
 
-/** The line that brings a dead node back, to be typed in another terminal. */
+/** Returns the command that restarts a dead node in another terminal. */
 export function bringBackLine(config: ClusterConfig, node: string, folder: string): string {
   const data = config.dataDirBy === 'option' ? ` --data ${shellPath(config.dataDir, folder)}` : '';
   return inFolder(folder, `npx --no conclave node ${node}${configArgument(config, folder)}${data}`);
@@ -328,7 +328,7 @@ class NodeOutput {
   #held: (readonly [node: NodeId, line: string])[] | null = [];
   #passesWarnings = false;
 
-  /** @param write takes whole lines, their ends included. */
+  /** @param write is called with whole lines, including their newlines. */
   constructor(nodes: readonly NodeId[], paint: Colours, write: (text: string) => void) {
     this.#nodes = nodes;
     this.#paint = paint;
@@ -336,7 +336,7 @@ class NodeOutput {
     this.#width = Math.max(...nodes.map((node) => node.length));
   }
 
-  /** A line that a node has written, JSON or not. */
+  /** Prints or holds a line of a node's output, which need not be JSON. */
   nodeLine(node: NodeId, line: string): void {
     if (this.#held === null || (this.#passesWarnings && !isRoutine(line)))
       this.#write(`${this.#prefix(node)} ${formatLogLine(line, this.#paint)}\n`);
@@ -356,13 +356,13 @@ class NodeOutput {
     for (const [node, line] of held) if (which === 'all' || !isRoutine(line)) this.nodeLine(node, line);
   }
 
-  /** Something that is told about a node, not by it. */
+  /** Prints a message from `up` about a node. */
   aboutNode(node: NodeId, sentence: string): void {
     this.release();
     this.#write(`${this.#prefix(node)} ${this.#paint('bold', sentence)}\n`);
   }
 
-  /** A block of its own, between blank lines. */
+  /** Prints a text between blank lines. */
   block(text: string): void {
     this.#write(`\n${text}\n\n`);
   }
@@ -378,13 +378,13 @@ const SECRET_BYTES = 16;
 interface ButtonsOptions {
   readonly config: ClusterConfig;
   readonly cluster: LocalCluster;
-  /** Something was done to a node, as the end of a sentence that begins with its name. */
+  /** Reports an action on a node, as the end of a sentence that begins with its name. */
   readonly tell: (node: NodeId, what: string) => void;
-  /** A link was opened, which is good only once: here is the next. */
+  /** Called with a new link after the previous one-time link was used. */
   readonly tellLink: (link: string) => void;
 }
 
-/** The cluster page of `conclave up`: the one place where a browser can kill a node. */
+/** Serves the cluster page of `conclave up`, the only page from which a browser can kill a node. */
 class Buttons {
   readonly controls: NodeControls;
   readonly #options: ButtonsOptions;
@@ -402,7 +402,7 @@ class Buttons {
     });
   }
 
-  /** Begins to serve the page. Resolves with a link that is good once. */
+  /** Starts serving the page. Resolves with a one-time link. */
   async open(): Promise<string> {
     this.#server ??= this.#start();
     return this.#link(await this.#server);
@@ -429,7 +429,7 @@ class Buttons {
     return server;
   }
 
-  /** What follows the # never leaves the browser, and is in no log. */
+  /** Returns a new link. The token is in the URL fragment, which browsers do not send, so it appears in no log. */
   #link({ port }: ButtonsServer): string {
     return `http://localhost:${port}/cluster#${this.#tokens.newToken()}`;
   }

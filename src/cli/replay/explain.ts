@@ -7,7 +7,7 @@ import type { Step } from './run-again.ts';
 
 export type Phase = 'silence' | 'pre-vote' | 'vote' | 'leading' | 'last-steps';
 
-/** A step, for people who have not read the paper. */
+/** The explanation of a step, for readers who do not know the Raft paper. */
 export interface Explained {
   readonly phase: Phase;
   readonly what: string;
@@ -36,7 +36,7 @@ const row = (phase: Phase, section: string, what: string, why: string): Explaine
   why,
 });
 
-/** Null if the step is no part of an election. `noop`: the index of the new leader's first entry. */
+/** Explains a step of an election; null for any other step. `noop` is the index of the new leader's first entry. */
 export function explain(step: Step, noop: number): Explained | null {
   const { input, before, after } = step;
   const change = roleChangeOf(step);
@@ -195,7 +195,7 @@ function receives(step: Step, from: string, message: Message): Explained | null 
   );
 }
 
-/** Any step, in the core's own terms. */
+/** Describes any step by its raw input and effects. */
 export function describe(node: string, input: Input, effects: readonly Effect[]): Explained {
   const fields = (value: object): string =>
     Object.entries(value)
@@ -217,7 +217,7 @@ export function describe(node: string, input: Input, effects: readonly Effect[])
 
 const withoutBytes = (_name: string, value: unknown): unknown => (value instanceof Uint8Array ? '…' : value);
 
-/** The label of an arrow. */
+/** Returns the label of a message's arrow. */
 export function inShort(message: Message): string {
   switch (message.kind) {
     case 'pre-vote':

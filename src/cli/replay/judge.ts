@@ -6,11 +6,11 @@ import type { Replayed, Step } from './run-again.ts';
 
 export interface Judgement {
   readonly legal: ReadonlySet<Step>;
-  /** At most one for each stretch: the steps after it are not judged. `step` is null if its first state is illegal. */
+  /** At most one per stretch, because later steps are not checked. `step` is null if the stretch's first state is illegal. */
   readonly illegal: readonly { readonly node: string; readonly step: Step | null; readonly why: string }[];
 }
 
-/** Checks every step against the paper. The verdict does not depend on the nodes' clocks. */
+/** Checks every step against the rules of the Raft paper. The result does not depend on the nodes' clocks. */
 export function judge(replays: readonly Replayed[]): Judgement {
   const tracer = new Tracer(readRecordedMembership);
   const checker = new TraceChecker('partial');

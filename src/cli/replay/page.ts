@@ -20,7 +20,7 @@ const escaped = (text: string): string => text.replaceAll('&', '&amp;').replaceA
 const paragraphs = (texts: readonly string[], attributes = ''): string =>
   texts.map((text) => `<p${attributes}>${escaped(text)}</p>`).join('');
 
-/** One file that needs no server, and loads nothing. */
+/** Renders the replay as one self-contained HTML file. */
 export function pageOf(
   { title, lanes, rows, arrows }: Story,
   { notes, violations }: { readonly notes: readonly string[]; readonly violations: readonly string[] },

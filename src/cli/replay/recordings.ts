@@ -11,7 +11,7 @@ const MAX_BYTES = 2 ** 28;
 
 export interface Recordings {
   readonly recordings: readonly Recording[];
-  /** For each node without one, a sentence that says why. */
+  /** For each node without a recording, a sentence with the reason. */
   readonly missing: readonly string[];
 }
 
@@ -30,7 +30,7 @@ const RecordingShape = z.object({
   ),
 });
 
-/** Returns the recording, or why it is none. */
+/** Returns the recording, or why it is invalid. */
 function parsed(json: unknown): Recording | string {
   const recording = RecordingShape.safeParse(json);
   if (recording.success) return recording.data as unknown as Recording;
@@ -40,7 +40,7 @@ function parsed(json: unknown): Recording | string {
     : 'it is not a valid recording';
 }
 
-/** Asks every node. A node that cannot give its recording never fails the command. */
+/** Fetches the recording of every node. A node that cannot provide one is listed in `missing`, and never fails the command. */
 export async function fetchRecordings(options: ClusterOptions): Promise<Recordings> {
   const ways = operatorWays(options);
   const { answers, members } = await askCluster(options, ways);
@@ -48,7 +48,7 @@ export async function fetchRecordings(options: ClusterOptions): Promise<Recordin
     const at = members.find(({ id }) => id === node)?.http;
     if (at === undefined) return kind === 'down' ? 'it is down' : 'it is not a member';
     try {
-      // Also of a node that did not give its status in time: after a failover it may only be busy.
+      // Try even if the status request timed out, because after a failover the node may only be busy.
       const reply = await askHttp(at, '/recording', { timeoutMs: TIMEOUT_MS, ways, mostBytes: MAX_BYTES });
       if (reply.status === 404) return 'its release does not record';
       if (reply.status === 200) return parsed(reply.exactJson());
@@ -75,7 +75,7 @@ const IN_PAGE = /<script type="text\/plain" id="recordings">([\w+/=]*)<\/script>
 export const recordingsElement = (recordings: readonly Recording[]): string =>
   `<script type="text/plain" id="recordings">${gzipSync(JSON.stringify(recordings)).toString('base64')}</script>`;
 
-/** The recordings in a replay page or in a node's `recording-N.json`. */
+/** Extracts the recordings from a replay page or from a node's `recording-N.json`. */
 export function recordingsIn(text: string, file: string): readonly Recording[] {
   const inPage = IN_PAGE.exec(text)?.[1];
   let all: readonly unknown[];

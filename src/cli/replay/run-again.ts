@@ -14,29 +14,29 @@ import type { Recording, Segment } from '../../raft/driver/flight-recorder.ts';
 import { nodeOf } from '../../raft/driver/node-core.ts';
 import { TapeReader, readRecordedMembership } from '../../raft/driver/tape.ts';
 
-/** A step of a core, which names servers (`n1@0c1f…`). */
+/** One step of a node's core. Its inherited fields use server IDs (`n1@0c1f…`), while `node` is the plain node ID. */
 export interface Step extends CoreStep {
   readonly node: NodeId;
-  /** By the wall clock of this node. */
+  /** The time on this node's wall clock. */
   readonly atMs: number;
   readonly before: CoreFacts;
 }
 
-/** What a node did without a gap. */
+/** A node's consecutive steps, without a gap in the recording. */
 export interface Stretch {
   readonly node: NodeId;
   readonly start: CoreStart;
   readonly steps: Step[];
 }
 
-/** A recording after it was run again. */
+/** The result of replaying a recording. */
 export interface Replayed {
   readonly node: NodeId;
   readonly server: NodeId;
-  /** Only of segments that ended in the recorded state: others do not show what happened. */
+  /** The steps of the segments that reached their recorded end state. Other segments do not show what really happened. */
   readonly stretches: readonly Stretch[];
   readonly segments: number;
-  /** For each of the other segments, how it went wrong. */
+  /** An error message for each segment that was not reproduced. */
   readonly disagreements: readonly string[];
   /** The error that stopped the node, and the input for which the core throws it again. */
   readonly failure: { readonly error: string; readonly input: Input | null } | null;
@@ -71,7 +71,7 @@ class Player {
   fatalInput: Input | null = null;
   readonly #recording: Recording;
   readonly #core: Raft;
-  /** Set during a step only. */
+  /** The tape being played. It is set only during a step. */
   #tape: TapeReader | null = null;
 
   constructor(recording: Recording, { start }: Segment) {

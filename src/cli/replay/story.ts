@@ -7,7 +7,7 @@ import type { Judgement } from './judge.ts';
 import type { Replayed, Step, Stretch } from './run-again.ts';
 import { timeLineOf, type TimeLine } from './time-line.ts';
 
-/** What the page shows. */
+/** The content of the replay page. */
 export interface Story {
   readonly title: string;
   readonly lanes: readonly Lane[];
@@ -16,10 +16,10 @@ export interface Story {
   readonly notes: readonly string[];
 }
 
-/** A node. Without a recording, only its messages show what it did. */
+/** A node's vertical line in the diagram. A node without a recording is known only by its messages. */
 interface Lane {
   readonly id: NodeId;
-  /** Before the first row. */
+  /** The node's role before the first row. */
   readonly role: RoleName | 'unrecorded' | 'unrecorded-old-leader' | 'unrecorded-winner';
 }
 
@@ -47,12 +47,12 @@ interface Told {
   readonly explained: Explained;
 }
 
-/** Of an election with more rows, the middle is left out. */
+/** A long election shows only its first and last rows. */
 const FIRST_ROWS = 10;
 const LAST_ROWS = 40;
 const STEPS_BEFORE_FAILURE = 12;
 
-/** The last steps of a node that failed or broke a rule; otherwise the last election; null if there is neither. */
+/** Selects what to show: the last steps of a node that failed or broke a rule, or else the last election. Null if there is neither. */
 export function storyOf(replays: readonly Replayed[], judgement: Judgement): Story | null {
   const stretches = replays.flatMap((replayed) => replayed.stretches);
   for (const { node, failure, stretches: own } of replays) {
@@ -105,7 +105,7 @@ function lastSteps(
   return { title, lanes, rows: rowsOf(told, ids, ({ atMs }) => atMs - endMs, judgement), arrows, notes: [] };
 }
 
-/** The latest term with a leader in whose election a recorded node took part. */
+/** Finds the latest election that had a winner, and in which a recorded node took part. */
 function lastTermWon(
   stretches: readonly Stretch[],
 ): { readonly term: number; readonly winner: NodeId } | null {
@@ -126,7 +126,7 @@ function lastElection(recorded: readonly Stretch[], judgement: Judgement): Story
   const won = lastTermWon(recorded);
   if (won === null) return null;
   const { term, winner } = won;
-  // Not the stretches long after it, nor those of nodes that were down meanwhile.
+  // Leave out stretches from long after the election, and nodes that were down during it.
   const takesPart = ({ input, after }: Step): boolean =>
     (after.role === 'candidate' && after.term === term) ||
     (input.kind === 'receive' && input.message.kind === 'request-vote' && input.message.term === term);
@@ -152,7 +152,7 @@ function lastElection(recorded: readonly Stretch[], judgement: Judgement): Story
     .at(-1);
   const oldServer = ledLast?.after.leader ?? null;
   const old = oldServer === null ? null : nodeOf(oldServer);
-  // What each node last heard of the old leader.
+  // The steps in which a node received a message from the old leader.
   const signs = earlier.filter((step) => !isHandOver && old !== null && leaderHeardIn(step) === old);
   const lastSigns = [...new Map(signs.map((step) => [step.node, step])).values()].toSorted(
     (a, b) => msOf(a) - msOf(b),
@@ -165,7 +165,7 @@ function lastElection(recorded: readonly Stretch[], judgement: Judgement): Story
 
   let told = all.slice(begin).flatMap((step, at): Told[] => {
     const explained = step.after.term > term ? null : explain(step, noop);
-    // Once a node campaigns, pre-votes lead to nothing; and what follows the first commit is not the election any more.
+    // Skip pre-votes after the campaign has begun, which have no effect, and all steps after the first commit.
     const isIdle = (explained?.phase === 'pre-vote' && begin + at > campaign) || step.before.commit >= noop;
     if (explained === null || isIdle) return [];
     return [{ step, explained: begin + at < elected ? explained : { ...explained, phase: 'leading' } }];
@@ -243,7 +243,7 @@ function clockNote({ offsets }: TimeLine, startMs: number): string {
   return `The first step was at ${time}. ${clocks}`;
 }
 
-/** The recorded nodes, those that vote or take part in these steps, and `more`. */
+/** Returns the recorded nodes, the nodes that vote or take part in these steps, and `more`. */
 function nodesIn(
   stretches: readonly Stretch[],
   steps: readonly Step[],
@@ -302,7 +302,7 @@ function arrowOf(
   };
 }
 
-/** Messages that led to a row, responses that a row sent, and requests and votes for nodes without a recording. */
+/** Returns the arrows to draw: messages that led to a row, responses that a row sent, and vote messages to nodes without a recording. */
 function arrowsOf(
   { deliveries }: TimeLine,
   rowOf: ReadonlyMap<Step, number>,

@@ -3,7 +3,7 @@ import { nodeOf } from '../../raft/driver/node-core.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { Step, Stretch } from './run-again.ts';
 
-/** A message whose arrival is recorded. `sent` is null if its sending is not. */
+/** A message whose arrival was recorded. `sent` is null if its sending was not. */
 export interface Delivery {
   readonly from: NodeId;
   readonly to: NodeId;
@@ -12,20 +12,20 @@ export interface Delivery {
   readonly arrived: Step;
 }
 
-/** By how much the clock of a node is ahead of the first one's, and how wrong that may be: half of the quickest way there and back. */
+/** How far a node's clock is ahead of the first node's. The error bound is half of the fastest round trip. */
 export interface Offset {
   readonly ms: number;
   readonly errorMs: number;
 }
 
 export interface TimeLine {
-  /** In an order in which nothing arrives before it was sent, with their times by the first node's clock. */
+  /** All steps in causal order, with their times on the first node's clock. */
   readonly steps: ReadonlyMap<Step, number>;
   readonly deliveries: readonly Delivery[];
   readonly offsets: ReadonlyMap<NodeId, Offset>;
 }
 
-/** Puts what several nodes did in one order, though each has a clock of its own. */
+/** Merges the steps of several nodes into one order, correcting for their clock offsets. */
 export function timeLineOf(stretches: readonly Stretch[]): TimeLine {
   const messages = messagesOf(stretches);
   const offsets = offsetsOf([...new Set(stretches.map(({ node }) => node))], messages);
@@ -63,7 +63,10 @@ function messagesOf(stretches: readonly Stretch[]): readonly EqualMessages[] {
   return [...all.values()];
 }
 
-/** Connections keep the order of what is sent. What arrived before all that is recorded was sent by an earlier process, or before the recording. */
+/**
+ * Pairs equal messages' arrivals with their sends in order, as connections preserve it. An arrival before the next recorded send stays unpaired,
+ * because it came from an earlier process or predates the recording.
+ */
 function deliveriesOf(
   { from, to, sent, arrived }: EqualMessages,
   offsets: ReadonlyMap<NodeId, Offset>,
@@ -80,12 +83,12 @@ function deliveriesOf(
   });
 }
 
-/** A message and one of an earlier process may say the same: they would be further apart than any two clocks that are compared. */
+/** A pair that is this much faster than the median is a mismatch with an equal message from an earlier process. */
 const MOST_APART_MS = 1_000;
 
 /**
- * A message takes some time. So each one bounds the difference of two clocks on one side, and one that goes back on the other. Only unique messages count, because equal ones
- * cannot be paired.
+ * Estimates each node's clock offset. A message arrives after it is sent, so the two directions give an upper and a lower bound for the offset. Only
+ * unique messages count, because equal ones cannot be paired.
  */
 function offsetsOf(
   nodes: readonly NodeId[],
@@ -107,7 +110,7 @@ function offsetsOf(
   };
   const [first] = nodes;
   const offsets = new Map<NodeId, Offset>(first === undefined ? [] : [[first, { ms: 0, errorMs: 0 }]]);
-  // Not every two nodes talk with each other: the next one is compared with whom it knows best.
+  // Not all pairs of nodes exchange messages, so add the node with the smallest error against any aligned one.
   while (offsets.size < nodes.length) {
     const candidates = nodes.flatMap((node) =>
       offsets.has(node)
@@ -126,7 +129,7 @@ function offsetsOf(
   return offsets;
 }
 
-/** By time, but no message arrives before it was sent, whatever the clocks say. */
+/** Orders the steps by time, but never puts an arrival before its send. */
 function inOrder(
   stretches: readonly Stretch[],
   deliveries: readonly Delivery[],
@@ -149,7 +152,7 @@ function inOrder(
         { queue, step, atMs: step.atMs - queue.offsetMs, waits: cause !== null && !ordered.has(cause) },
       ];
     });
-    // All may wait for each other if equal messages were paired wrongly.
+    // If equal messages were paired wrongly, all queues may be waiting. The earliest step then goes first.
     const first = next.toSorted((a, b) => Number(a.waits) - Number(b.waits) || a.atMs - b.atMs)[0];
     if (first === undefined) return ordered;
     first.queue.next += 1;
