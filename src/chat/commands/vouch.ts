@@ -19,18 +19,18 @@ import type { Account } from '../state/records.ts';
 import { NO_PASSWORD } from '../state/settings-and-hooks.ts';
 import type { Change } from '../state/change.ts';
 
-/** A person who has logged in with the company's provider, as the node read it there. */
+/** A user's identity, as the node received it from the single sign-on provider. */
 interface Vouched {
-  /** A digest of who it is there. */
+  /** A digest of the user's identity at the provider. */
   readonly company: string;
-  /** The mail address there, if it can be relied on; else empty. */
+  /** The email address from the provider, or empty if it cannot be trusted. */
   readonly mail: string;
-  /** For a new account. It can be a name, but may be taken. */
+  /** The name for a new account. It is valid, but may be taken. */
   readonly name: string;
   readonly displayName: string;
 }
 
-/** A login with what the company's provider has said. */
+/** Logs in by single sign-on. Links the identity to an existing account, or creates one. */
 export const vouch = command('vouch', {
   code: 77,
   fields: { company: digest, mail: text, name: text, displayName: text },
@@ -45,7 +45,7 @@ export const vouch = command('vouch', {
       const person = people.personOf(own.index);
       if (known === undefined ? person.company !== '' : known.account !== own.index)
         return refuse('other-login', own.name);
-      // Whoever has only the password of a program must not make a login that outlives it.
+      // A login by app password must not link an identity, which would outlive that password.
       return (known === undefined ? refuseApp(from) : null) ?? letIn(state, from, own, who);
     }
     const owner = known ?? ownerOf(state, who.mail);
@@ -67,7 +67,7 @@ export const vouch = command('vouch', {
   binds: 'login',
 });
 
-/** The one account that an operator has given this address, if nobody has logged in to it through the provider yet. */
+/** Finds the account to which an operator gave this address. It must be the only such account without a linked identity. */
 function ownerOf({ people }: ChatState, mail: string): Person | undefined {
   const owners = mail === '' ? [] : people.byMail.of(mailKey(mail));
   const [only, ...others] = owners.filter(({ isMailGiven, company }) => isMailGiven && company === '');
@@ -89,7 +89,7 @@ function letIn(
     result: { kind: 'logged-in', name },
     changes: [
       ...(wasOpen ? endLogins(account, 'password', from) : []),
-      // What let anybody in, or was to be replaced by its owner, is over.
+      // Close an account that had no password, and revoke a one-time password.
       ...(wasOpen || person.chooseUntilMs !== null
         ? [{ kind: 'set-password' as const, account: index, passwordHash: NO_PASSWORD }]
         : []),
@@ -138,10 +138,13 @@ function freeName(state: ChatState, wanted: string): string {
   return name;
 }
 
-/** So many at a time: their connections are told, too. */
+/** The most accounts in one command, because their connections must be notified too. */
 const MOST = 200;
 
-/** Logs out whose login with the company's provider is too old. The leader submits it now and then. App passwords stay, and let nobody in until the next one. */
+/**
+ * Logs out users whose single sign-on has expired. The leader submits this periodically. App passwords are kept, but do not work until the next
+ * single sign-on.
+ */
 export const rest = internalCommand('rest', {
   code: 79,
   fields: {},

@@ -9,7 +9,7 @@ import type { Account } from '../state/records.ts';
 import { WELCOME, welcomeRooms } from '../state/settings-and-hooks.ts';
 
 /**
- * A new account joins the rooms for newcomers. Clients for people send this after they have created an account; programs do not. Rooms that are full or by
+ * Joins a new account to the welcome rooms. Interactive clients send this after creating an account, and bots do not. Rooms that are full or need an
  * invitation are skipped, and missing ones are created.
  */
 export const welcome = command('welcome', {
@@ -62,7 +62,10 @@ export const welcome = command('welcome', {
 
 type By = Readonly<Account>;
 
-/** If no operator has named any rooms, only a cluster without rooms gets one. `others`: how many this command creates already. */
+/**
+ * Whether a missing welcome room may be created. Without configured welcome rooms, only a cluster with no rooms gets one. `others` counts the rooms
+ * that this command already creates.
+ */
 function mayFound(state: ChatState, by: By, name: string, others: number): boolean {
   const { conversations, settings } = state;
   if (conversations.rooms + others >= conversations.limits.rooms) return false;

@@ -1,7 +1,7 @@
 import { named, question } from '../views/question.ts';
 import { fault } from '../declare/line.ts';
 
-/** Lists who is online. `watch`: whether to be told when people come and go. */
+/** Lists the users who are online. `watch` turns presence updates on or off instead. */
 export const who = question<'who', { readonly watch: 'on' | 'off' | null }>('who', {
   line: 'who',
   read(rest) {

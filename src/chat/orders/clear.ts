@@ -8,7 +8,7 @@ export const clear = order('clear', {
   decide: aboutAccount((state, account, { mail: which }) => {
     const mail = unreadOf(state, account, which);
     const count = mail.length;
-    // The order is repeated until nothing is left, so a run that found nothing is not noted in the journal.
+    // The order is repeated until nothing is left, so a run that finds nothing gets no audit entry.
     if (count === 0) return changeNothing({ kind: 'ordered', subject: account.name, count });
     return { changes: [{ kind: 'drop-mail', mail }], note: `${which} ${count}`, count };
   }),

@@ -1,7 +1,7 @@
 import { text } from '../declare/field.ts';
 import { aboutAccount, order } from './order.ts';
 
-/** Changes nothing, but the journal says who read it. Its pages are read in `transport/http/people-routes.ts`. */
+/** Only records the export in the audit log. `transport/http/people-routes.ts` serves the data. */
 export const exportPerson = order('export', {
   fields: { name: text },
   decide: aboutAccount(() => ({ changes: [] })),

@@ -5,7 +5,7 @@ import { isComing } from '../state/conversation.ts';
 import { hookOf } from '../state/settings-and-hooks.ts';
 import { ofDecision, order, words } from './order.ts';
 
-/** Makes a webhook in any room, or gives one another code. */
+/** Creates a webhook in any room, or replaces the code of an existing one. */
 export const hook = order('hook', {
   since: 4,
   fields: { room: text, name: text, key: digest },
@@ -27,5 +27,5 @@ export const hook = order('hook', {
     `To post to ${subject} as ${hookOf(name)}-bot, use ${page ?? 'the http address of any node'}/hooks/${secret}`,
 });
 
-/** Shells take a `#` for the beginning of a comment, so it may be left out. */
+/** Adds a missing `#`. Operators may omit it, because it starts a comment in shells. */
 export const withHash = (room: string): string => (room.startsWith('#') ? room : `#${room}`);

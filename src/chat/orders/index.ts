@@ -29,7 +29,7 @@ import { unhook } from './unhook.ts';
 import { unsay } from './unsay.ts';
 import { welcome } from './welcome.ts';
 
-/** What operators may order, in the order in which `conclave people` lists it. */
+/** All orders, as `conclave people` lists them. */
 export const ORDERS = {
   add,
   reset,
@@ -56,18 +56,18 @@ export const ORDERS = {
 
 type Orders = typeof ORDERS;
 
-/** An order with its fields. Accounts are called by their name or ID. */
+/** An order with its fields. Accounts are identified by name or ID. */
 export type Order = {
   [Kind in keyof Orders]: { readonly kind: Kind } & ValuesOf<Orders[Kind]['fields']>;
 }[keyof Orders];
 
-/** Each begins with the place of its kind among the deeds of operators. */
+/** The codec of orders. Each begins with the index of its kind in `DEED_KINDS`. */
 export const order = oneOf(
   'order',
   Object.fromEntries(DEED_KINDS.map((kind) => [kind, ORDERS[kind].fields])),
 ) as unknown as Codec<Order>;
 
-/** What an order comes to. What was done is noted in the journal, with the operator who ordered it. */
+/** Decides an order. A successful one gets an audit entry that names the operator. */
 export function decideOrder(
   state: ChatState,
   _ref: unknown,

@@ -16,11 +16,11 @@ const issuerGiven: Given<string> = {
     "the provider's issuer URL, such as https://login.example.com/realms/staff; or off; or on, to reuse the previous settings",
 };
 
-/** What a button says, and a refusal: without a name, the provider's host. */
+/** The provider's name on the sign-in button and in refusals. Defaults to the issuer's host. */
 const calledAs = ({ issuer, name }: { readonly issuer: string; readonly name: string }): string =>
   name.trim() || (/^https:\/\/([^/:]+)/.exec(issuer)?.[1] ?? '');
 
-/** Lets people log in with what they have at their company, or stops that. Its password lies in the state, as do those of push notices. */
+/** Turns single sign-on on or off. The client secret is stored in the replicated state, like the secrets for push notifications. */
 export const login = order('login', {
   since: 5,
   fields: {
@@ -86,7 +86,7 @@ const serverGiven: Given<string> = {
     'the SMTP server, such as smtp://mail.example.com:587; or off; or on, to reuse the previous settings',
 };
 
-/** Says through which server nodes send mail, or that they send none. */
+/** Sets the mail server that nodes use, or turns email off. */
 export const mail = order('mail', {
   since: 5,
   fields: { mail: word(...STATES), server: text, from: text, user: text, password: text },
@@ -125,7 +125,7 @@ export const mail = order('mail', {
       : 'Email is on. To test it: npx --no conclave doctor --mail-to ADDRESS',
 });
 
-/** Writes down whose a mail address is. Whoever first logs in through the company with this address gets the account. */
+/** Assigns an email address to an account. The first single sign-on with this address gets the account. */
 export const address = order('address', {
   since: 5,
   fields: { name: text, mail: text },

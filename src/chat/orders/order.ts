@@ -6,36 +6,36 @@ import { accountCalled, type DeedKind } from '../state/people.ts';
 import type { PeopleViews } from '../views/people-views.ts';
 import type { Account } from '../state/records.ts';
 
-/** What an order did. It is noted in the journal. */
+/** The outcome of a successful order. It is recorded in the audit log. */
 export interface Deed {
-  /** The account that it was about, or what else it changed. */
+  /** The account or other thing that the order changed. */
   readonly subject: string;
   readonly changes: readonly Change[];
   readonly note?: string;
-  /** How many, where it was about several. */
+  /** How many items the order affected. */
   readonly count?: number;
 }
 
-/** A value that an operator gives with an order: over HTTP in the body, and to `conclave people` as an argument or option. */
+/** A parameter of an order. It is passed in the HTTP body, or as an argument or option of `conclave people`. */
 export interface Given<Value> {
   readonly type: 'new-name' | 'note' | 'addresses' | 'number' | 'word' | 'time' | 'secret';
-  /** Taken if none is given. */
+  /** The default value. */
   readonly usual?: Value;
   /** The highest value of a number. */
   readonly most?: number;
   readonly words?: readonly Value[];
-  /** What `conclave people` says of it. */
+  /** The help text in `conclave people`. */
   readonly about: string;
-  /** What `conclave people` calls it, if not by its name. */
+  /** The name shown in `conclave people`, if it differs from the key. */
   readonly called?: string;
 }
 
-/** The name of an account that there may be. */
+/** A valid name for a new account. */
 export const newName: Given<string> = { type: 'new-name', about: '' };
 export const note = (about: string): Given<string> => ({ type: 'note', usual: '', about });
-/** A text that must be given. */
+/** A required text. */
 export const words = (about: string): Given<string> => ({ type: 'note', about });
-/** A secret of another program. `conclave people` reads it from a file, as command lines are seen by others. */
+/** A secret for another service. `conclave people` reads it from a file, because other users can see command lines. */
 export const secretInFile = (about: string): Given<string> => ({ type: 'secret', usual: '', about });
 /** A whole number from 1 to `most`. */
 export const number = (most: number, usual: number, about: string): Given<number> => ({
@@ -44,7 +44,7 @@ export const number = (most: number, usual: number, about: string): Given<number
   usual,
   about,
 });
-/** A day or time, in milliseconds as it is shown to people; 0: none was given. */
+/** A date or time, in milliseconds of the displayed clock. Defaults to 0. */
 export const time = (about: string): Given<number> => ({ type: 'time', usual: 0, about });
 export const oneOfWords = <const Word extends string>(
   words: readonly Word[],
@@ -53,7 +53,7 @@ export const oneOfWords = <const Word extends string>(
 
 type Givens = Readonly<Record<string, Given<never> | Given<unknown>>>;
 
-/** Parts of a path such as `/people/:name/ban`. */
+/** The parameter names in a path such as `/people/:name/ban`. */
 type PartsOf<Path extends string> = Path extends `${string}:${infer Part}/${infer Rest}`
   ? Part | PartsOf<Rest>
   : Path extends `${string}:${infer Part}`
@@ -69,34 +69,34 @@ interface Declared<F extends Codecs, Path extends string, G extends Givens> {
   readonly fields: F;
   readonly decide: (state: ChatState, order: ValuesOf<F>, from: Origin, by: string) => Deed | Decision<never>;
 
-  /** The version of the rules that began with it, if that was not the one that began with orders. Operators are not offered it before its release. */
+  /** The version of the rules that introduced the order. Defaults to `FIRST_SINCE`. Operators are not offered the order before that version is released. */
   readonly since?: number;
   readonly method: 'POST' | 'DELETE';
-  /** Over HTTP. */
+  /** The HTTP route. */
   readonly path: Path;
-  /** As it is given to `conclave people`. What is given and not named here is an option. Empty: it has a command and a route of its own. */
+  /** The usage in `conclave people`. Parameters that are not named here become options. Empty if the order has its own command and route. */
   readonly words: string;
-  /** What `conclave people` says of it. */
+  /** The help text in `conclave people`. */
   readonly help: string;
   readonly given?: G;
-  /** The node makes a secret, shows it once, and stores only what this names. */
+  /** The kind of secret that the node generates. It is shown once, and only its hash is stored. */
   readonly secret?: 'password' | 'code' | 'hook';
-  /** How long it may take, if that is more than seconds. */
+  /** The timeout, for an order that takes longer than a few seconds. */
   readonly withinMs?: number;
-  /** The answer has `count` in it, for programs. */
+  /** Whether the response includes `count`, for scripts. */
   readonly counts?: true;
-  /** Why a node does not submit it, as the end of a sentence; null: it does. For what released rules take, and should not. */
+  /** Checks the order before the node submits it, for input that released rules wrongly accept. Returns the reason as the end of a sentence, or null. */
   readonly objection?: (order: ValuesOf<F>, views: PeopleViews) => string | null;
-  /** Makes the fields of what was given. `stored`: what is stored of the secret. */
+  /** Builds the log fields from the parameters. `stored` is the hash of the secret. */
   readonly from: (given: GivenTo<Path, G>, stored: string) => ValuesOf<F>;
-  /** What the operator is told. `page`: the address of the web page, if there is one. */
+  /** Builds the message for the operator. `page` is the web page's URL, if there is one. */
   readonly says: (
     done: {
       readonly subject: string;
       readonly count: number;
       readonly secret: string;
       readonly page: string | null;
-      /** The addresses of the page on all nodes, each once. */
+      /** The distinct URLs of the page on all nodes. */
       readonly pages: readonly string[];
       /** Webhooks that the subject has made. */
       readonly webhooks: readonly { readonly room: string; readonly name: string }[];
@@ -132,7 +132,7 @@ export const order = <
   declared: Declared<F, Path, G>,
 ): OrderKind<Kind, F> => ({ kind, since: FIRST_SINCE, ...declared });
 
-/** For an order that names an account: refused if there is none. */
+/** Wraps the rule of an order that names an account, and refuses the order if the account does not exist. */
 export const aboutAccount =
   <Order extends { readonly name: string }>(
     decide: (
@@ -148,7 +148,7 @@ export const aboutAccount =
     return { subject: account.name, ...decide(state, account, order, from) };
   };
 
-/** Gives an order the same outcome as a command. */
+/** Converts a command's decision to the outcome of an order. */
 export const ofDecision = (
   { result, changes }: Decision,
   subject: string,
@@ -165,11 +165,11 @@ export const toReplace = (
     : `\n${subject} knows the URLs of webhooks that still work. Change each URL, then update the programs that use it:` +
       webhooks.map(({ room, name }) => `\n  npx --no conclave people hook ${room.slice(1)} ${name}`).join('');
 
-/** How the owner of an account uses a password that was made for them. */
+/** The instructions for using a one-time password. */
 export const howToChoose = (name: string, secret: string, days: number): string =>
   `One-time password for ${name}, valid for ${days} days: ${secret}. With nc: 0|${name}123|${secret}|NEW PASSWORD`;
 
-/** How long such a password is valid by default. */
+/** How many days a one-time password is valid. */
 export const passwordDays = number(365, 7, 'how many days the one-time password is valid');
 
 export const DAY_MS = 86_400_000;

@@ -11,7 +11,7 @@ const servicesGiven: Given<string> = {
   about: "up to ten, such as 'push.example.org:443'; '' for none",
 };
 
-/** Names push services that nodes may call besides those of the browser makers. These may have private addresses. */
+/** Allows push services besides those of the browser makers. They may have private addresses. */
 export const pushServices = order('push-services', {
   since: 4,
   fields: { services: text },

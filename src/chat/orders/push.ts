@@ -6,7 +6,7 @@ import { note, oneOfWords, order } from './order.ts';
 const STATES = ['on', 'off'] as const;
 const CONTACT = /^(mailto:[^\s@]{1,64}@[^\s@]{1,250}|https:\/\/\S{1,250})$/;
 
-/** Whether browsers are told of messages while no page is open. `contact`: where a push service may complain. */
+/** Turns push notifications on or off. `contact` is where push services can report problems. */
 export const push = order('push', {
   since: 4,
   fields: { push: word(...STATES), contact: text },

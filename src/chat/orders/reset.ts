@@ -9,7 +9,7 @@ export const reset = order('reset', {
     const bot = onlyPosts(state, account);
     if (bot !== null) return bot;
     const before = state.people.personOf(account.index);
-    // The operator knows who it is, as the company's provider would.
+    // The operator has verified the user, which counts as a fresh single sign-on.
     const companyMs = before.company === '' ? 0 : state.atMs;
     const person = { ...before, companyMs, chooseUntilMs: state.atMs + forMs };
     return {

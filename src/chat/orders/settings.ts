@@ -14,7 +14,10 @@ import { order } from './order.ts';
 
 const MAX_NOTE = 500;
 
-/** Stores settings that all nodes share, or deletes those without a value. Only nodes know what they mean, and `transport/http/settings-routes.ts` checks them. */
+/**
+ * Stores settings that all nodes share, and deletes those without a value. The rules do not interpret them. `transport/http/settings-routes.ts`
+ * validates them.
+ */
 export const settings = order('settings', {
   since: VERSION_WITH_SHARED_SETTINGS,
   fields: { values: list(group('sharedSetting', { name: text, value: optional(text) })) },

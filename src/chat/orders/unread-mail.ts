@@ -8,13 +8,13 @@ import type { KeptMail } from '../state/change-mail.ts';
 export const UNREAD_MAIL = ['kept', 'sent'] as const;
 export type UnreadMail = (typeof UNREAD_MAIL)[number];
 
-/** The most that one command removes, and looks at to find it. Repeat the order to remove more. */
+/** The most messages that one command removes. Repeat the order to remove more. `MAX_LOOKS` limits the lines that it scans. */
 export const MAX_CLEARED = 5_000;
 const MAX_CLEARED_IN_STEPS = 500;
 const MAX_LOOKS = 50_000;
 const LINES_AT_A_TIME = 256;
 
-/** Messages in mailboxes: those of this account, or those that it sent to others, the oldest conversation first. */
+/** Finds undelivered messages to the account (`kept`), or from it (`sent`, oldest conversation first). */
 export function unreadOf(
   state: ChatState,
   account: Readonly<Account>,
@@ -33,7 +33,7 @@ export function unreadOf(
   return mail.slice(0, max);
 }
 
-/** Adds the account's messages there that are still unread. Returns how many lines it looked at. */
+/** Adds the account's undelivered messages in this conversation to `into`. Returns how many lines it scanned. */
 function gather(
   state: ChatState,
   { index: sender }: Readonly<Account>,
@@ -47,7 +47,7 @@ function gather(
   if (recipient === undefined) return 0;
   let left = people.shares.messagesTo(sender, recipient.index, conversation);
   let looks = 0;
-  // What is unread stands at the end, mostly.
+  // Scan backwards, because undelivered messages are usually at the end.
   let below = Infinity;
   while (left > 0) {
     const ids = conversations.lines.of(conversation).before(below, LINES_AT_A_TIME);
@@ -55,7 +55,7 @@ function gather(
     for (const id of ids) {
       below = id;
       looks += 1;
-      // Older messages do not count for their senders, and some that did may have left the conversation since.
+      // Older messages are not counted per sender. `left` may never reach 0, because counted messages may have been removed since.
       if (id < people.countedFrom) return looks;
       if (!messages.isWaiting(id) || messages.lineHead(id)?.sender !== sender) continue;
       left -= 1;

@@ -5,7 +5,7 @@ import { isoTime } from '../text/search-terms.ts';
 import { withHash } from './hook.ts';
 import { aboutAccount, note, order, time } from './order.ts';
 
-/** Only notes in the journal what a node is about to remove, by commands of its own: it has found so many texts. */
+/** Only writes the audit entry for a purge. The node then removes the messages with separate commands. `found` is how many texts it has found. */
 export const unsay = order('unsay', {
   since: 5,
   fields: { name: text, room: text, sinceMs: whole, found: whole },

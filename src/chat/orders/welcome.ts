@@ -12,7 +12,7 @@ const roomsGiven: Given<string> = {
 
 const roomsIn = (text: string): readonly string[] => text.split(/[ ,]+/).filter((it) => it !== '');
 
-/** Names the rooms that new accounts join. */
+/** Sets the rooms that new accounts join. */
 export const welcome = order('welcome', {
   since: 4,
   fields: { rooms: text },

@@ -2,7 +2,7 @@ import { LineSplitter, type SplitLine } from '../../base/line-splitter.ts';
 
 const NEWLINE = 10;
 const CARRIAGE_RETURN = 13;
-/** Enough of a line that cannot be read to find its tag: `#`, 64 characters, `|`. */
+/** How much of an unreadable line is kept to find its tag: `#`, 64 characters and `|`. */
 const HEAD_BYTES = 66;
 
 /** Keeps no state between lines, so it is shared. */
@@ -16,26 +16,26 @@ export type FramedLine =
   | { readonly kind: 'not-utf8'; readonly head: string };
 
 /**
- * How a connection marks the end of a command. `guessing`: nothing is known yet. `unframed`: its first bytes came
- * without a newline, as the original client sends them. `framed`: a newline was seen, and from then on for good.
+ * How a connection marks the end of a command. `guessing`: not known yet. `unframed`: its first bytes came without a newline, as the original client
+ * sends them. `framed`: a newline was seen. That state is final.
  */
 type Framing = 'guessing' | 'unframed' | 'framed';
 
 export interface FramerOptions {
   /** Without the newline. */
   readonly maxLineBytes: number;
-  /** Milliseconds of silence that end a command without a newline; 0: a newline ends a command, nothing else. */
+  /** Milliseconds of silence that end a command without a newline. With 0, only a newline ends a command. */
   readonly unframedAfterMs: number;
 }
 
 /**
- * Reads the lines of a pipe connection, including those that a pause ends. Call `next` until it returns null. Unread bytes wait, so that a slow reader can pause
- * the socket.
+ * Splits a pipe connection's bytes into lines, including lines that end with a pause. Call `next` until it returns null. Unread bytes are buffered,
+ * so that a slow reader can pause the socket.
  */
 export class LineFramer {
   readonly #options: FramerOptions;
   readonly #splitter: LineSplitter;
-  /** Whole lines that were decoded together, and where in them the next one begins. */
+  /** Complete lines that were decoded together, and the offset of the next one. */
   #plain = '';
   #plainAt = 0;
   /** The unread bytes of a chunk that is not ASCII. Its lines are decoded one by one. */
@@ -54,7 +54,7 @@ export class LineFramer {
     return this.#framing;
   }
 
-  /** Whether there are bytes that were not pulled yet. */
+  /** Whether there are bytes that `next` has not consumed yet. */
   get hasBacklog(): boolean {
     return (
       this.#splitter.chunk !== undefined ||
@@ -67,7 +67,7 @@ export class LineFramer {
     return this.#plain.length + this.#splitter.heldBytes;
   }
 
-  /** Whether `next` might give a line. A cheap check, and `false` is certain. */
+  /** A cheap check whether `next` might return a line. `false` is certain. */
   get mayHaveLine(): boolean {
     return this.hasBacklog || (this.#framing !== 'framed' && this.#splitter.isInLine);
   }
@@ -76,12 +76,12 @@ export class LineFramer {
     this.#splitter.push(chunk);
   }
 
-  /** No more bytes will come: what is left without a newline is a last line. */
+  /** Marks the end of input. Remaining bytes without a newline form the last line. */
   end(): void {
     this.#ended = true;
   }
 
-  /** Forgets everything that was not pulled. */
+  /** Discards all unconsumed bytes. */
   discard(): void {
     this.#splitter.clear();
     this.#mixedBytes = 0;
@@ -89,7 +89,7 @@ export class LineFramer {
     this.#plainAt = 0;
   }
 
-  /** When the silence after the bytes so far will end a command (milliseconds of the caller's clock); null if it will not. */
+  /** The time, on the caller's clock, at which silence will end the current command. Null if it will not. */
   pauseEndsAtMs(): number | null {
     if (this.#framing === 'framed' || this.#splitter.chunk !== undefined) return null;
     return this.#splitter.isInLine ? this.#lastByteAtMs + this.#options.unframedAfterMs : null;

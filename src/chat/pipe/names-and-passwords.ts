@@ -3,7 +3,7 @@ import { folded } from '../text/search-terms.ts';
 import { echo } from '../text/visible-text.ts';
 import { refusalText } from '../text/refusals.ts';
 
-/** Names that only operators can give, because they sound official. Written as `looksOf` gives them. */
+/** Names that only operators can assign, because they sound official. They are in the form that `looksOf` returns. */
 const RESERVED: ReadonlySet<string> = new Set([
   'all',
   'everybody',
@@ -18,27 +18,27 @@ const RESERVED: ReadonlySet<string> = new Set([
   'system',
 ]);
 /**
- * Services of IRC networks, besides those that end in `serv`, such as `NickServ`. Many IRC clients send them their user's password without being asked. Nobody
- * may have such a name here, or they would collect passwords.
+ * Names of IRC services, besides those that end in `serv`, such as `NickServ`. Many IRC clients send them the user's password automatically, so an
+ * account with such a name could collect passwords.
  */
 const SERVICES: ReadonlySet<string> = new Set(['alis', 'chanfix', 'global', 'nickop', 'q', 'services', 'x']);
-/** The same, wherever they stand in a name, as in `conclave-admin2`. */
+/** Words that are reserved anywhere in a name, as in `conclave-admin2`. */
 const RESERVED_PARTS: ReadonlySet<string> = new Set(
   ['admin', 'administrator', 'admins', 'conclave', 'moderator', 'operator', 'operators', 'sysadmin'].map(
     bare,
   ),
 );
 
-/** In these words an l counts as an i, too. No other name looks like them. */
+/** Treats `i` and `l` as one letter. That is safe for the reserved words, because no other name resembles them. */
 function bare(word: string): string {
   return word.replaceAll('i', 'l');
 }
 
-/** What sounds official in other languages, in display names. Written as `folded` gives them. */
+/** Official-sounding words in other languages, for display names. They are in the form that `folded` returns. */
 const RESERVED_ELSEWHERE =
   /(?<!\p{L})(?:админ|администратор|модератор|оператор|адміністратор|διαχειριστης)(?!\p{L})|管理[员員者]|관리자|운영자/u;
 
-/** Letters that look like those of the Latin alphabet, in the order of these. */
+/** Homoglyphs. Each letter of the first string looks like the Latin letter at the same index of the second. */
 const TWINS: readonly (readonly [letters: string, latin: string])[] = [
   ['АВЕЅІЈКМНОРСТУХҮԚԜаеѕіјорсухүһԁԛԝѵӏ', 'ABESIJKMHOPCTYXYQWaesijopcyxyhdqwvl'],
   ['ΑΒΕΖΗΙΚΜΝΟΡΤΥΧϹϺαικνορυχγϲϳ', 'ABEZHIKMNOPTYXCMaikvopuxycj'],
@@ -53,14 +53,14 @@ const LATIN: ReadonlyMap<string, string> = new Map(
 );
 const UNSEEN = /[\p{Default_Ignorable_Code_Point}\u2800]/gu;
 
-/** A name as one sees it: without signs that nobody sees, and each letter as the Latin one that it looks like, where there is one. */
+/** Removes invisible characters, and replaces homoglyphs with their Latin letters. */
 function seenLetters(name: string): string {
   if (/^[\x20-\x7e]*$/.test(name)) return name;
   const plain = name.normalize('NFKC').replaceAll(UNSEEN, '').trim();
   return Array.from(plain, (letter) => LATIN.get(letter) ?? letter).join('');
 }
 
-/** What a name looks like at a glance: the same for `mal`, `maI` and `ma1`. The case of other letters does not matter, as in names. */
+/** Returns a key that is equal for confusable names, such as `mal`, `maI` and `ma1`. The case of other letters is ignored. */
 export const looksOf = (name: string): string => seenAs(seenLetters(name), 'l');
 
 const seenAs = (name: string, one: 'l' | 'i'): string => {
@@ -76,9 +76,9 @@ const seenAs = (name: string, one: 'l' | 'i'): string => {
   return looks === '' ? name : looks;
 };
 
-/** Whether people could take this name for that of an operator, or of a service like `NickServ`. */
+/** Whether users could mistake this name for an operator, or for a service like `NickServ`. */
 export function looksOfficial(name: string): boolean {
-  // Nobody is called Ádmin.
+  // Strip accents, so that Ádmin matches too.
   const seen = seenLetters(name).normalize('NFD').replaceAll(/\p{M}/gu, '');
   return (
     RESERVED_ELSEWHERE.test(folded(name)) ||
@@ -90,18 +90,18 @@ export function looksOfficial(name: string): boolean {
   );
 }
 
-/** Whether IRC clients take this very name for a service, and may send it a password. */
+/** Whether IRC clients treat this exact name as a service, and may send it a password. */
 export const isService = (name: string): boolean => SERVICES.has(name.toLowerCase()) || endsAsServices(name);
 
-/** Nobody is called so, so the name is refused also where there are no strangers. */
+/** No real person has such a name, so it is refused even where the limits for strangers are off. */
 export const endsAsServices = (name: string): boolean => name.toLowerCase().endsWith('serv');
 
-/** A program of this many instructions costs well under a millisecond a name, and no pattern that a person types needs it. */
+/** A compiled pattern of this size takes well under a millisecond per name, and no hand-typed pattern is larger. */
 const MAX_INSTRUCTIONS = 1000;
 
 /** A regular expression over whole names. */
 export interface NamePattern {
-  /** What one match costs, at most, in steps of the engine: linear in the name, whatever the pattern. */
+  /** The worst-case cost of one match, in engine steps. Matching is linear in the name for every pattern. */
   readonly stepsPerName: number;
   matches(name: string): boolean;
 }
@@ -132,7 +132,7 @@ export const compilePattern = (source: string): PatternAnswer => {
 };
 
 const FEWEST_CHARACTERS = 6;
-/** Sequences that people type without thinking, whole or in part. */
+/** Common sequences. A password must not be a part of one. */
 const ROWS = [
   '12345678901234567890',
   '09876543210987654321',
@@ -143,7 +143,7 @@ const ROWS = [
   'password',
 ];
 
-/** Why this new password is easy to guess, in words for a person; null if it is acceptable. `name`: of the account. */
+/** Returns why a new password is easy to guess, as a text for the user, or null. `name` is the account's name. */
 export const passwordFault = (password: string, name: string): string | null => {
   const lower = password.toLowerCase();
   if (password.length < FEWEST_CHARACTERS) return refusalText('password-short', { limit: FEWEST_CHARACTERS });

@@ -15,7 +15,7 @@ import type { LoggedOutBecause } from '../state/records.ts';
 import { ACCOUNT_CREATED, LOGGED_IN, SENDS, inBrackets } from '../text/read-replies.ts';
 import { BEFORE_REASON, REFUSALS, refusalText, type ReplyCode } from '../text/refusals.ts';
 
-/** What became of a message, for programs. */
+/** The machine-readable outcome of sending a message. */
 interface SentFacts {
   readonly id: MessageId;
   readonly wallTimeMs: number;
@@ -27,14 +27,14 @@ interface TalkFacts {
   readonly room: string;
 }
 
-/** The answer to one command, in the words of part 1 of the protocol. */
+/** The reply to one command, with the texts of part 1 of the protocol. */
 export interface Reply {
   readonly code: ReplyCode;
   /** Lines before the last. */
   readonly before: readonly string[];
-  /** The last line, and mostly the only one. */
+  /** The last line, and usually the only one. */
   readonly text: string;
-  /** What only programs are told: a line of its own in a tagged reply, and absent from an untagged one. */
+  /** Machine-readable data. It is a separate line in a tagged reply, and is omitted from an untagged one. */
   readonly facts: SentFacts | TalkFacts | null;
 }
 
@@ -57,15 +57,15 @@ export const notIrc = (address: string | null): string =>
     ? 'ERROR :This is a Conclave chat, not an IRC server. Connect with nc and type help.\n'
     : `ERROR :This port is not for IRC clients. Connect to ${address}\n`;
 
-/** All but what a mailbox held. */
+/** Every result except the contents of a mailbox. */
 export type ShortResult = Exclude<ChatResult, { readonly kind: 'collected' }>;
 
-/** Results whose words depend on more than their own fields. */
+/** Results whose text depends on more than their own fields. */
 type Special = 'sent' | 'done' | 'refused';
 
 /**
- * The words of part 1 of the protocol, which are literal and never change. They stand together here, as several commands share most of them. A text may name the
- * fields of its result.
+ * The reply texts of part 1 of the protocol, which never change. They are kept together because several commands share most of them. A text may have
+ * placeholders for the fields of its result.
  */
 const REPLIES: Readonly<Record<Exclude<ShortResult['kind'], Special>, readonly [ReplyCode, string]>> = {
   created: ['ok', ACCOUNT_CREATED],
@@ -117,7 +117,7 @@ const REPLIES: Readonly<Record<Exclude<ShortResult['kind'], Special>, readonly [
 export const GOODBYE = oneLine(...REPLIES['logged-out']);
 export const NOT_LOGGED_IN = oneLine(...REPLIES['not-logged-in']);
 
-/** The literal reply to a command that was applied. `request` is the command's own line, for what a result does not repeat. */
+/** Builds the reply to an applied command. `request` supplies the values that the result does not repeat. */
 export function replyTo(request: Request, result: ShortResult): Reply {
   switch (result.kind) {
     case 'sent':
@@ -133,7 +133,7 @@ export function replyTo(request: Request, result: ShortResult): Reply {
   }
 }
 
-/** Two results say something else to one command than to all others. */
+/** Returns the code and text for a result. `delete` and `hello` each override one text. */
 function wordsOf(request: Request, kind: keyof typeof REPLIES): readonly [ReplyCode, string] {
   if (kind === 'no-account' && request.kind === 'delete') return ['not-found', 'User Not Found!'];
   if (kind === 'conflict' && request.kind === 'hello')
@@ -168,20 +168,20 @@ const sentReply = (request: Request, result: Extract<ChatResult, { kind: 'sent' 
   };
 };
 
-/** The lines of the reply to `4`, each made when it is its turn. */
+/** Lazily yields the lines of the reply to `4`. */
 export function* collectedLines(id: string, messages: Iterable<Message>): Iterable<string> {
   yield `undelivered message for user ID ${visibleText(id)}: `;
   for (const { from, text } of messages) yield* linesOf(from + SENDS, text);
 }
 
-/** The words of each reply, by what was done. */
+/** The reply text for each outcome of a successful command. */
 const SAYS: ReadonlyMap<string, string> = new Map(
   COMMANDS.flatMap(({ spoken }) => Object.entries(spoken.says)),
 );
 
 /**
- * The reply to a command of version 2 of the rules or later. It stands in brackets: no message can look like it, as a message begins with a name, and no name has
- * brackets.
+ * Builds the reply to a command of version 2 of the rules or later. It is in brackets, so no message can imitate it. A message begins with a name,
+ * and names have no brackets.
  */
 export function conversationReply(result: Done | Refused): Reply {
   if (result.kind === 'refused') {
@@ -200,39 +200,39 @@ export function conversationReply(result: Done | Refused): Reply {
   };
 }
 
-/** Puts values into the places of a text that name them, such as `{subject}`. */
+/** Fills placeholders such as `{subject}` with values. */
 const filled = (words: string, values: Readonly<Record<string, string | number>>): string =>
   words.replaceAll(/\{(\w+)\}/g, (_, key: string) => saidText(`${values[key] ?? ''}`));
 
-/** The line was not understood, or asks for what cannot be. */
+/** The reply to a line that is malformed or has invalid values. */
 export const invalidReply = (why: string): Reply => oneLine('invalid', BEFORE_REASON.invalid + why);
 
-/** Certainly not done. */
+/** The reply to a command that was certainly not executed. */
 export const nothingDone = (why: string): Reply => nothingDoneAs('unavailable', why);
 
-/** Certainly not done, and the sender should slow down. */
+/** The reply to a command that was certainly not executed, and whose sender should slow down. */
 export const tooMuch = (why: string): Reply => nothingDoneAs('busy', why);
 
-/** Not known whether it was or will be done. */
+/** The reply to a command that is in doubt. It may still take effect. */
 export const mayStillHappen = (why: string): Reply => oneLine('unknown', BEFORE_REASON.unknown + why);
 
 const nothingDoneAs = (code: ReplyCode, why: string): Reply => oneLine(code, BEFORE_REASON.unavailable + why);
 
 const PLAIN = /^[^\n]*$/;
 
-/** A pushed message as a person reads it: `mason: hello`. One of several lines is several of these. */
+/** Formats a pushed message for a person: `mason: hello`. Every line of a multi-line message gets the prefix. */
 export const pushLine = ({ from, text }: Message): string =>
   PLAIN.test(text) ? `${from}: ${saidText(text)}\n` : `${linesOf(`${from}: `, text).join('\n')}\n`;
 
-/** Each line of a text with the same prefix, so that no line can be taken for something else. */
+/** Prefixes each line of a text, so that none can be mistaken for a reply or another sender's message. */
 const linesOf = (before: string, text: string): readonly string[] =>
   text.split('\n').map((line) => before + saidText(line));
 
-/** A pushed message as a client's program reads it: `@17|mason|2026-01-31T12:00:00.000Z|hello`. */
+/** Formats a pushed message for a client: `@17|mason|2026-01-31T12:00:00.000Z|hello`. */
 export const clientPushLine = (message: Message): string =>
   `@${message.id}|${message.from}|${new Date(message.wallTimeMs).toISOString()}|${saidText(message.text)}\n`;
 
-/** The reply as it is written, newlines included. Every line of a tagged reply carries the tag, and the last one the code. */
+/** Formats a reply for the wire, with newlines. Every line of a tagged reply carries the tag, and the last one the code. */
 export const formatReply = (tag: string | null, reply: Reply): string => {
   if (tag === null) {
     return reply.before.length === 0 ? `${reply.text}\n` : `${reply.before.join('\n')}\n${reply.text}\n`;
@@ -242,10 +242,10 @@ export const formatReply = (tag: string | null, reply: Reply): string => {
   return lines + taggedLine(tag, reply.code, reply.text);
 };
 
-/** A line of a tagged reply. `+`: others follow. */
+/** A line of a tagged reply. The code `+` means that more lines follow. */
 const taggedLine = (tag: string, code: ReplyCode | '+', text: string): string => `#${tag}|${code}|${text}\n`;
 
-/** The answer to an untagged `hello` or `queue`: a notice, for the connection is a program's. */
+/** Formats the reply to an untagged `hello` or `queue`. It is a notice, because a program reads the connection. */
 export const formatAsNotice = (name: 'hello' | 'queue', { code, text }: Reply): string =>
   `!${name}|${code}|${text}\n`;
 
@@ -255,20 +255,20 @@ const factsText = (facts: SentFacts | TalkFacts): string =>
     : `id=${facts.id};at=${new Date(facts.wallTimeMs).toISOString()};state=${facts.state}`;
 
 /**
- * An answer as it is made: pieces of text, empty while it only looks, and the last one; or a reply, if nothing was written and that says it all. A piece takes
- * about a millisecond at most.
+ * An answer that is produced incrementally, in steps of about a millisecond at most. It yields chunks of text, which are empty while it only scans.
+ * It returns the last chunk, or a complete `Reply` if nothing was written.
  */
 export type Pieces = Iterator<string, string | Reply>;
 
-/** The text of one piece of an answer: less than a millisecond's work. */
+/** The size of one chunk of an answer, which is less than a millisecond's work. */
 export const PIECE_CHARACTERS = 16_384;
 
-/** Lines as a reply, in pieces, of which the last one is returned. Each line of a tagged reply carries the tag, and the last one the code `ok`. */
+/** Formats lines as a reply in chunks, and returns the last chunk. Every line of a tagged reply carries the tag, and the last one the code `ok`. */
 export function* textOf(tag: string | null, lines: Iterable<string>): Generator<string, string> {
   const written = (line: string, code: 'ok' | '+'): string =>
     tag === null ? `${line}\n` : taggedLine(tag, code, line);
   let text = '';
-  // Each waits until it is known whether it is the last.
+  // Hold each line back until it is known whether it is the last.
   let last: string | null = null;
   for (const line of lines) {
     if (last !== null) text += written(last, '+');
@@ -291,24 +291,24 @@ const REASONS: Readonly<Record<Because, string>> = {
   lapsed: 'sign in with your company again, the last time is too long ago',
 };
 
-/** @param app the app password with which it was logged in. Those end with the password, too. */
+/** @param app the name of the app password that the connection logged in with. A password change ends such logins too. */
 export const loggedOutNotice = (because: Because, app = ''): string =>
   `You have been logged out: ${because === 'password' && app !== '' ? `the password for ${app} has ended` : REASONS[because]}\n`;
 
-/** The same for a client's connection: `!logged-out|elsewhere`, a word that a program can decide by. */
+/** The machine-readable logout notice for a client, such as `!logged-out|elsewhere`. */
 export const clientLoggedOutNotice = (because: Because): string => `!logged-out|${because}\n`;
 
 export const REPLACED_NOTICE = '!replaced|\n';
 export const SHUTDOWN_NOTICE = '!shutdown|\n';
-/** The present addresses of the nodes, for clients that know only old ones: `!nodes|n1 127.0.0.1:6666,n4 127.0.0.1:6671`. */
+/** The current addresses of the nodes, for clients with outdated ones: `!nodes|n1 127.0.0.1:6666,n4 127.0.0.1:6671`. */
 export const nodesNotice = (nodes: readonly { readonly id: string; readonly client: string }[]): string =>
   `!nodes|${nodes.map(({ id, client }) => `${id} ${client}`).join(',')}\n`;
 export const leaderNotice = (leader: NodeId): string => `!leader|${leader}\n`;
 
-/** To a client that waits for its password to be checked: so many are checked before it, its own included, which takes about so many seconds. */
+/** To a client that waits for a password check: its position in the queue, from 1, and the estimated wait in seconds. */
 export const placeNotice = (place: number, seconds: number): string => `!place|${place}|${seconds}\n`;
 
-/** To a device: lines between these were left out. */
+/** To a device: the lines between these IDs were skipped. */
 export const gapNotice = (after: number, upTo: number): string => `!gap|${after}|${upTo}\n`;
 /** To a device: how long conversations are kept. */
 export const historyNotice = ({ historyDays, historyLines }: ConversationLimits): string =>
@@ -321,9 +321,9 @@ export const standingNotices = (account: AccountIndex, views: ConversationViews)
 /** To a device: what its account has read of Activity, and the threads that it has muted. */
 export const activityMarksNotice = ({ readUpTo, opened, muted }: ActivityMarks): string =>
   `!activity-marks|${readUpTo}|${opened.join()}|${muted.join()}\n`;
-/** To a device: its list of conversations may have changed, ask for it again. */
+/** To a device: its list of conversations may have changed, and should be fetched again. */
 export const CHANGED_NOTICE = '!changed|\n';
-/** To a device: what its account has read, and others have received, of a conversation. */
+/** To a device: how far its account has read a conversation, and how far others have received it. */
 export const marksNotices = ({ name, readUpTo, receivedUpTo }: ChatSummary): string =>
   `!read|${name}|${readUpTo}\n!received|${name}|${receivedUpTo}\n`;
 /** To a device: all reactions that a message has now. */
@@ -334,8 +334,8 @@ export const pinsNotice = ({ conversation, messages }: PinnedMessages): string =
   `!pins|${conversation}|${messages.join(',')}\n`;
 export const presenceNotice = (name: string, isOnline: boolean): string =>
   `!${isOnline ? 'online' : 'offline'}|${name}\n`;
-/** To connections that watch `people`: a profile has changed, ask again. */
+/** To connections that watch `people`: a profile has changed, and should be fetched again. */
 export const profileNotice = (name: string): string => `!profile|${name}\n`;
-/** The same as `presenceNotice` for a person. */
+/** The human-readable form of `presenceNotice`. */
 export const presenceLine = (name: string, isOnline: boolean): string =>
   `[${name} is ${isOnline ? 'online' : 'offline'}]\n`;

@@ -18,11 +18,11 @@ export type Request =
   /** The greeting of an IRC client. */
   | { readonly kind: 'irc' }
   | { readonly kind: 'help' }
-  /** The client lets its passwords wait for their turn, and wants to be told its place. */
+  /** The client accepts that its password checks are queued, and is sent its position. */
   | { readonly kind: 'queue' }
-  /** A device accepts this many more lines. `all`: it wants no gap, however far behind it is. */
+  /** A device accepts this many more lines. With `all`, no lines are skipped, however far behind it is. */
   | { readonly kind: 'credit'; readonly lines: number; readonly all: boolean }
-  /** The connection wants the flags of lines. */
+  /** Requests that lines include their flags. */
   | { readonly kind: 'flags' }
   /** A login on a device that the node keeps for the account, as IRC clients cannot keep a client ID. */
   | {
@@ -32,7 +32,7 @@ export type Request =
       readonly device: string;
       readonly password: string | null;
     }
-  /** `why` is for a person. `asked` tells an attempt at `hello`, whose answer is a notice, from everything else. */
+  /** `why` is human-readable. `asked` marks a failed `hello`, whose reply is a notice. */
   | {
       readonly kind: 'invalid';
       readonly why: string;
@@ -40,7 +40,7 @@ export type Request =
       readonly newer?: Fault['newer'];
     };
 
-/** A line, taken apart. */
+/** A parsed request line. */
 export interface ParsedLine {
   readonly tag: string | null;
   /** The line without its tag. */
@@ -49,7 +49,7 @@ export interface ParsedLine {
 }
 
 interface ParseLimits {
-  /** Characters of the pattern of `2|pattern`. */
+  /** The longest pattern in `2|pattern`, in characters. */
   readonly maxPatternLength: number;
 }
 
@@ -58,14 +58,14 @@ type Parser = (rest: string | null) => Request | Fault;
 
 /** Files saved on Windows may begin with this. */
 const BYTE_ORDER_MARK = '\u{feff}';
-/** The first lines of every IRC client. A person who chats here types none of them. */
+/** The first lines that IRC clients send. Users of this protocol type none of them. */
 const IRC = /^(?:CAP (?:LS|REQ)\b|NICK \S+$|PASS \S+$|USER \S+ \S+ \S+ )/i;
 
 const TAG = /^[A-Za-z0-9_-]{1,64}$/;
 const CREDIT = /^(\d{1,9})(\|all)?$/;
 const WHOLE_NUMBER = /^[1-9][0-9]*$/;
 
-/** How to read a line, by the word that it begins with. */
+/** The parser for each command word. */
 const PARSERS: ReadonlyMap<string, Parser> = new Map([
   ...COMMANDS.map(({ kind, spoken }): [string, Parser] => {
     const read = spoken.read as LineReader<object>;
@@ -91,7 +91,7 @@ const PARSERS: ReadonlyMap<string, Parser> = new Map([
   }),
 ]);
 
-/** Takes a line apart: its tag, if it has one, and what it asks for. Total: what cannot be understood is an `invalid` request. */
+/** Parses a line into its optional tag and its request. Never throws, but returns an `invalid` request instead. */
 export const parseLine = (read: string, limits: ParseLimits): ParsedLine => {
   const line = read.startsWith(BYTE_ORDER_MARK) ? read.slice(1) : read;
   if (!line.startsWith('#')) return { tag: null, command: line, request: parseCommand(line, limits) };
@@ -111,7 +111,7 @@ export const unreadableLine = (head: string, why: string): ParsedLine => ({
   request: invalid(why),
 });
 
-/** The number that a client's tag is, or null: a whole number from 1, written plainly. */
+/** Parses a client's tag as a request number, which is a plain decimal integer from 1. Returns null otherwise. */
 export const commandNumber = (tag: string): number | null => {
   if (!WHOLE_NUMBER.test(tag)) return null;
   const number = Number(tag);
@@ -126,7 +126,7 @@ const tagOf = (line: string): string | null => {
 };
 
 const parseCommand = (command: string, { maxPatternLength }: ParseLimits): Request => {
-  // Nearly every line is one of these.
+  // Fast path, because nearly every line is a `send`.
   if (command.startsWith('3|')) {
     const typed = send.spoken.read(command.slice(2));
     return isFault(typed) ? invalid(typed.fault) : { kind: 'send', to: typed.to, text: typed.text };
@@ -137,7 +137,7 @@ const parseCommand = (command: string, { maxPatternLength }: ParseLimits): Reque
   if (word === '')
     return invalid(rest === null ? 'the line is empty' : 'the command is missing before the first |');
   const parse = PARSERS.get(word.toLowerCase());
-  // A lone `hello` comes from a person who greets, not from a program.
+  // A bare `hello` is a person's greeting, not a client's handshake.
   if (parse === undefined || (word === 'hello' && rest === null)) return parseOther(word, rest);
   const request = parse(rest);
   if (isFault(request)) {
@@ -186,12 +186,12 @@ const invalid = (why: string, asked: 'hello' | 'other' = 'other'): Invalid => ({
   asked,
 });
 
-/** The column of what is typed is at least so wide. */
+/** The minimum width of the command column in `help`. */
 const TYPED = 20;
 
 const HELP = new Map<number, Reply>();
 
-/** The commands for people, by a version of the rules. No line of it can be taken for a message, which begins with a name and a colon. */
+/** Returns the `help` reply for a version of the rules. None of its lines looks like a message, which begins with a name and a colon. */
 export function helpFor(version: number): Reply {
   const reply = HELP.get(version) ?? writeHelp(version);
   HELP.set(version, reply);

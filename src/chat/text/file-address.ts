@@ -1,26 +1,26 @@
 /**
- * The address of a file, as it stands at the end of the text that brought it: `/files/ID/photo.jpg?bytes=81234&type=image/jpeg&size=800x600`. Programs
- * that know nothing of files show it as it is.
+ * The address of a file, which ends the text of its message: `/files/ID/photo.jpg?bytes=81234&type=image/jpeg&size=800x600`. Clients without support
+ * for files show it as text.
  */
 export interface FileAddress {
   /** 32 hex digits. */
   readonly id: string;
   readonly name: string;
   readonly bytes: number;
-  /** By what is in the file, and not by its name: `image/jpeg`. */
+  /** The media type, such as `image/jpeg`, detected from the content and not from the name. */
   readonly type: string;
-  /** The size of a picture as it is shown; null: it is none, or its size is not known. */
+  /** The displayed size of an image. Null for other files, or if unknown. */
   readonly width: number | null;
   readonly height: number | null;
-  /** It was removed to make room for newer files, or with its message. */
+  /** Whether the file was removed, to free space or together with its message. */
   readonly isGone: boolean;
 }
 
-/** A text that brought a file, taken apart. */
+/** The parsed text of a message with a file. */
 interface FileText {
-  /** What was said with it; may be empty. */
+  /** The text sent with the file. May be empty. */
   readonly caption: string;
-  /** The node that the address names, such as `http://192.0.2.11:8001`; null in what is stored: all nodes have the file. */
+  /** The origin in the address, such as `http://192.0.2.11:8001`. Null in stored texts, because every node serves the file. */
   readonly site: string | null;
   readonly file: FileAddress;
 }
@@ -49,9 +49,9 @@ export const withFileGone = (text: string, file: FileAddress): string =>
 export const pathOf = ({ id, name }: Pick<FileAddress, 'id' | 'name'>): string =>
   `/files/${id}/${encodeURIComponent(name)}`;
 
-/** Null for a text that brought no file. */
+/** Parses the file address at the end of a text. Returns null if there is none. */
 export function fileIn(text: string): FileText | null {
-  // Nearly every text.
+  // Fast path for nearly every text.
   if (!text.includes('/files/')) return null;
   const found = ADDRESS.exec(text);
   if (found === null) return null;
@@ -73,14 +73,14 @@ export function fileIn(text: string): FileText | null {
   };
 }
 
-/** The same text with an address that can be opened: at this node. */
+/** Makes the file address in a text absolute, with the origin `site`. */
 export function completeFileText(text: string, site: string | null): string {
   if (site === null || fileIn(text)?.site !== null) return text;
   const at = text.lastIndexOf('/files/');
   return `${text.slice(0, at)}${site}${text.slice(at)}`;
 }
 
-/** The same text for people whose client shows no files: with words for the file, and its address. */
+/** Rewrites a text for clients that show no files, with the file's name, size and address. */
 export function plainFileText(text: string): string {
   const found = fileIn(text);
   if (found === null) return text;
@@ -104,7 +104,7 @@ export function sizeInWords(bytes: number): string {
   return bytes === 1 ? '1 byte' : `${value.toFixed(digits)} ${UNITS[unit]}`;
 }
 
-/** What a file may be called: one name without a path, control characters or line breaks, and not endlessly long. Its ending stays. */
+/** Sanitizes a file name. Removes the path, control characters and line breaks, and shortens a long name but keeps its extension. */
 export function fileNameOf(given: string): string {
   const name = (given.split(/[/\\]/).at(-1) ?? '')
     .replace(/(?!\p{Join_Control}|\p{Variation_Selector})[\p{C}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu, '')

@@ -1,49 +1,49 @@
 import { charAt, isOfWord, isUnspaced, seenBefore } from './letters.ts';
 
 /*
- * Finds addresses and telephone numbers in what people typed, and decides where they end. Each character is looked at once: what turns out to be no address is
- * given up within a bounded distance.
+ * Finds URLs, email addresses and phone numbers in a text, and decides where they end. It runs in linear time, because a failed match is abandoned
+ * within a bounded distance.
  */
 
 const SCHEME = /https?:\/\/|www\.(?=[\p{L}\p{N}])/iuy;
-/** `user:password@`, before the name of a server. */
+/** `user:password@`, before the host name. */
 const USER = /[\w.~%+-]{1,64}(?::[\w.~%+!$&*=-]{0,64})?@/y;
 const IPV6 = /\[[\da-f:.]{2,45}\]/iy;
 const PORT = /:\d{1,5}/y;
-/** A server's name has letters of any script. Persian and Indic words have joiners. */
+/** The characters of a host name, in any script. Persian and Indic words have joiners. */
 const OF_SERVER = /[\p{L}\p{M}\p{N}\p{Join_Control}_-]/u;
-/** The longest name, with the ways in which other letters than ASCII are counted. */
+/** The longest host name, with some allowance for how non-ASCII letters are counted. */
 const MAX_OF_SERVER = 255;
 
 /**
- * These end an address wherever they are: spaces, signs that nobody sees, quotation marks and dashes, and what Chinese and Japanese write without a space
- * behind it. All other letters, of any script, may be part of one.
+ * Characters that always end a URL: spaces, invisible characters, quotation marks, dashes, and Chinese and Japanese punctuation, which no space
+ * follows. Letters of any script may be part of a URL.
  */
 const ENDS =
   /[\s\p{Cc}\u00ad\u061c\u200b\u200e\u200f\u202a-\u202e\u2060-\u206f\ufeff<>"`“”„‟«»‹›…—―\u3001-\u3003\u3008-\u3011\u3014-\u301f\uff01-\uff0f\uff1a-\uff20\uff3b-\uff40\uff5b-\uff64]/u;
-/** At its end, these belong to the sentence, in any script. */
+/** Punctuation, in any script, that belongs to the sentence if it is at the end of a URL. */
 const OF_SENTENCE = /(?![/%&#@\\])[\p{Po}\p{Pi}\p{Pf}|]/u;
 const BRACKETS: Readonly<Record<string, string>> = { ')': '(', ']': '[', '}': '{' };
-/** These are part of it wherever they are. */
+/** Characters that never interrupt a URL's path. */
 const PLAIN = /[a-z\d%./?&=+#:!$@-]+/iy;
-/** People write one behind another without a space. */
+/** The start of another URL that follows without a space. */
 const NEXT = /[,;|]https?:\/\//iy;
-/** So far on, the closing bracket is looked for. */
+/** How far to search for a closing bracket. */
 const MAX_IN_BRACKETS = 200;
-/** In a pair, people put these around an address. Alone, they may be part of it, as in `Devil's_advocate`. */
+/** Characters that users put around a URL in pairs. A single one may be part of it, as in `Devil's_advocate`. */
 const AROUND = /['’|]/;
 
 /** A web address in a text. */
 interface WebAddress {
   readonly end: number;
-  /** Where it ends if it is followed by a bracket that encloses it, and not by the rest of a sentence. */
+  /** The end including trailing punctuation, for a URL that is enclosed in brackets. */
   readonly endInBrackets: number;
   readonly url: string;
 }
 
 /**
- * The web address that begins here; null if none does. Nothing but http and https ever becomes a link.
- * @param open marks that were opened before, such as `**`. They end it where they close.
+ * Parses the URL that begins at `start`, or returns null. Only http and https become links.
+ * @param open marks that are open, such as `**`. The URL ends where one of them closes.
  */
 export function webAddressAt(text: string, start: number, open: readonly string[] = []): WebAddress | null {
   SCHEME.lastIndex = start;
@@ -54,7 +54,7 @@ export function webAddressAt(text: string, start: number, open: readonly string[
   const server = serverEnd(text, lengthOf(USER, text, from) + from);
   const after = server + lengthOf(PORT, text, server);
   const name = text.slice(from, after);
-  // What follows the server cannot make an address invalid.
+  // Only the host is validated, because the rest cannot make a URL invalid.
   if (server === from || (isBare && !/\..*\./.test(name)) || !URL.canParse(`http://${name}`)) return null;
   const around = text.charAt(start - 1);
   const ends = AROUND.test(around) ? [...open, around === '‘' ? '’' : around] : open;
@@ -64,18 +64,18 @@ export function webAddressAt(text: string, start: number, open: readonly string[
   return { end, endInBrackets, url: `${isBare ? 'http://' : ''}${text.slice(start, end)}` };
 }
 
-/** Where the name of a server ends, as in `example.com`; where it begins, if it is none. */
+/** Returns the end of a host name such as `example.com`, or `start` if there is none. */
 function serverEnd(text: string, start: number): number {
   const numbers = lengthOf(IPV6, text, start);
   if (numbers > 0) return start + numbers;
   let end = start;
-  /** Where its last part begins, and how far that is ASCII. */
+  /** The start of the last label, and the end of that label's ASCII prefix. */
   let last = start;
   let plain = start;
   for (let char = charAt(text, end); ; char = charAt(text, end)) {
     if (char !== '.' && !OF_SERVER.test(char)) break;
     if (end - start > MAX_OF_SERVER) return start;
-    // `example.comを見て`: no name ends in two scripts, so there it is over. `bücher.de` goes on.
+    // The last label never mixes scripts, so `example.comを見て` ends after `com`. `bücher.de` continues.
     if (plain === end && /[a-z0-9-]/i.test(char)) plain += 1;
     end += char.length;
     if (char !== '.') continue;
@@ -87,7 +87,7 @@ function serverEnd(text: string, start: number): number {
   return end;
 }
 
-/** Where the rest of an address ends. A closing bracket belongs to it if it was opened there, as in `a_(b)`. */
+/** Returns the end of a URL's path. A closing bracket is included if it was opened in the path, as in `a_(b)`. */
 function pathEnd(text: string, start: number, ends: readonly string[]): number {
   const opened: { readonly sign: string; readonly at: number }[] = [];
   let at = start + lengthOf(PLAIN, text, start);
@@ -105,20 +105,20 @@ function pathEnd(text: string, start: number, ends: readonly string[]): number {
   return opened[0]?.at ?? at;
 }
 
-/** Whether an address may go on with this character, behind a sign that could have ended it. */
+/** Whether the character at `at` continues a URL after punctuation that could have ended it. */
 const goesOn = (text: string, at: number): boolean =>
   isOfWord(charAt(text, at)) || /[(/=&%#+@$-]/.test(text.charAt(at));
 
 const OF_MAILBOX = /[\p{L}\p{M}\p{N}.+_%-]/u;
 const MAX_OF_MAILBOX = 64;
 
-/** A piece of a text. */
+/** A range in a text. */
 export interface Span {
   readonly start: number;
   readonly end: number;
 }
 
-/** The mail address that has its `@` here; null if there is none. `from`: it does not begin before. */
+/** Finds the email address whose `@` is at the index `sign`, or returns null. The address does not begin before `from`. */
 export function mailAddressAround(text: string, sign: number, from: number): Span | null {
   let start = sign;
   while (start > from && sign - start < MAX_OF_MAILBOX) {
@@ -137,16 +137,16 @@ export function mailAddressAround(text: string, sign: number, from: number): Spa
   return isCut || start === sign || isOther || !/\.\p{L}{2,}$/u.test(server) ? null : { start, end };
 }
 
-/** Groups of digits, some in brackets, with a space or another sign between them. */
+/** Groups of digits, some in brackets, separated by spaces or punctuation. */
 const DIGITS =
   /^(?:\(\+?\d{1,4}\)\d*|\+?\d+)(?:(?:[ \u00a0\u202f][/.\u2010-\u2013-]?[ \u00a0\u202f]?|[/.\u2010-\u2013-][ \u00a0\u202f]?)(?:\(\d{1,4}\)\d*|\d+)|\(\d{1,4}\)\d*)*/;
 const MAX_DIGITS = 15;
-/** No number is longer, however it is written. */
+/** The longest phone number in characters, including separators. */
 const MAX_OF_NUMBER = 40;
 /** `01.02.2026`, `2026-02-01` and the like. */
 const DATE = /^(?:\d{1,2}([./-])\d{1,2}\1\d{2,4}|\d{4}-\d\d-\d\d)(?!\d)/;
 
-/** The telephone number that begins here; null if none does, or if it may as well be something else. */
+/** Parses the phone number that begins at `start`. Returns null if there is none, or if it is ambiguous. */
 export function phoneAt(
   text: string,
   start: number,
@@ -168,37 +168,37 @@ export function phoneAt(
   return isNational || isAmerican ? { end, number: digits } : null;
 }
 
-/** How many characters from here on match the pattern, which is a sticky one. */
+/** Returns the length of a sticky pattern's match at `at`, or 0. */
 function lengthOf(pattern: RegExp, text: string, at: number): number {
   pattern.lastIndex = at;
   return pattern.exec(text)?.[0].length ?? 0;
 }
 
 /*
- * What is code in a text: a piece of a line between backticks, and lines between three of them. No sign, name or address means anything in it, so whatever
- * reads texts asks here.
+ * Finds code in a text: spans between backticks, and blocks between triple backticks. Markup, mentions and links are ignored inside code, so every
+ * text parser uses this.
  */
 
-/** A piece of code, with the backticks around it. */
+/** A code span or block. The range includes the backticks. */
 export interface Code {
   readonly start: number;
   readonly end: number;
-  /** Without them. */
+  /** The code without the backticks. */
   readonly text: string;
-  /** `block`: it has lines of its own. */
+  /** `code` is inline, and `block` has lines of its own. */
   readonly kind: 'code' | 'block';
 }
 
 /** Backticks in a row. */
 interface Run {
   readonly start: number;
-  /** How far it stands from the beginning of its line. */
+  /** The offset from the start of its line. */
   readonly column: number;
   readonly length: number;
-  /** The number of its line, and of the quote in which that is; 0: none. */
+  /** The number of its line, and of the block quote that contains it (0 for none). */
   readonly line: number;
   readonly quote: number;
-  /** Where the next run of the same length is, and the next one that is at least as long; -1: there is none. */
+  /** The indexes of the next run of the same length, and of the next that is at least as long. -1 if there is none. */
   same: number;
   atLeast: number;
 }
@@ -209,7 +209,7 @@ const INDENT = /^ *(?:(?:[-*•]|\d+[.)]) +)?$/;
 const MAX_INDENT = 12;
 const LANGUAGE = /^[\w+#.-]*\n/;
 
-/** All code in a text, in its order. */
+/** Returns all code in a text, in order. */
 export function codeIn(text: string): readonly Code[] {
   if (!text.includes('`')) return [];
   const runs = runsIn(text);
@@ -252,7 +252,7 @@ function runsIn(text: string): readonly Run[] {
     offset += typed.length + 1;
   }
   const byLength = new Map<number, number>();
-  /** Behind the present one, from the last to the next one, each shorter than the one before it. */
+  /** A stack of later runs, with the nearest on top. No run is longer than the one below it. */
   const longer: number[] = [];
   for (let at = runs.length - 1; at >= 0; at -= 1) {
     const run = runs[at];
@@ -266,7 +266,7 @@ function runsIn(text: string): readonly Run[] {
   return runs;
 }
 
-/** In a word, a backtick is somebody's apostrophe. */
+/** Returns the inline code between two runs. A backtick within a word counts as an apostrophe. */
 function lineBetween(text: string, run: Run, end: Run): Code | null {
   const from = run.start + run.length;
   const code = text.slice(from, end.start);
@@ -287,7 +287,7 @@ function blockBetween(text: string, run: Run, end: Run): Code | null {
   return { ...whole, text: code.replace(/\n$/, ''), kind: 'block' };
 }
 
-/** Within a quote or a list, each line of code begins with what belongs to those. */
+/** Strips the quote marker or list indentation from each line of a code block. */
 function withoutBeginnings(text: string, run: Run, code: string): string {
   if (run.quote !== 0) return code.replaceAll(/^> ?/gm, '');
   const before = run.column > MAX_INDENT ? '' : text.slice(run.start - run.column, run.start);
@@ -302,7 +302,7 @@ function withoutBeginnings(text: string, run: Run, code: string): string {
 
 const ADDRESS = /https?:\/\/|www\./gi;
 
-/** Takes a text apart: what somebody says stands at even places, code and web addresses at odd ones. Together they are the text. */
+/** Splits a text into parts that concatenate to it. Prose is at even indexes, and code and URLs are at odd ones. */
 export function splitSaid(text: string): readonly string[] {
   const codes = codeIn(text);
   const quiet: { readonly start: number; readonly end: number }[] = [];
@@ -326,12 +326,12 @@ export function splitSaid(text: string): readonly string[] {
   return [...parts, text.slice(from)];
 }
 
-/** What may be a name behind an `@`. */
+/** Matches a possible name after an `@`. */
 const CALLED = /(?:^|[^\w.-])@([\w.-]+)/g;
 
 const LONGEST_NAME = 32;
 
-/** Every name that a text may call by `@`, in small letters. Points and dashes at the end may belong to it. */
+/** Yields every name that a text may mention, in lower case. Trailing dots and dashes may be part of a name, so each variant is yielded. */
 export function* namesIn(text: string): Iterable<string> {
   if (!text.includes('@')) return;
   for (const [, typed = ''] of text.matchAll(CALLED)) {
@@ -342,8 +342,8 @@ export function* namesIn(text: string): Iterable<string> {
 }
 
 /**
- * Tells whether texts call this account: by `@name`, or by `@all` unless it is a bot. Names go on in letters, digits, `_`, and in `.` and `-` between those.
- * Nothing in code or in a web address calls anybody.
+ * Returns a test for whether a text mentions this account, by `@name`, or by `@all` unless it is a bot. A name continues through letters, digits and
+ * `_`, and through `.` and `-` between those. Mentions in code and URLs do not count.
  */
 export function callsOf(name: string, isBot = false): (text: string) => boolean {
   const names = [name.toLowerCase(), ...(isBot ? [] : ['all'])];
@@ -356,7 +356,7 @@ export function callsOf(name: string, isBot = false): (text: string) => boolean 
   };
   return (text) => {
     if (!text.includes('@') || !isCalled(text)) return false;
-    // Nearly every text.
+    // Fast path, because nearly every text has no code or URL.
     if (!/`|:\/\/|www\./i.test(text)) return true;
     return splitSaid(text).some((part, place) => place % 2 === 0 && isCalled(part));
   };

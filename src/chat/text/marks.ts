@@ -1,7 +1,7 @@
 import { charAt, isOfWord, isUnspaced, seenAfter, seenBefore } from './letters.ts';
 import { mailAddressAround, phoneAt, webAddressAt, type Span } from './links.ts';
 
-/** A piece of a message as it is shown. Typed text is only ever in `text`, and never becomes HTML. */
+/** A node of a parsed message. User input appears only in `text`, and never becomes HTML. */
 export type Markup =
   | { readonly type: 'words' | 'code' | 'block'; readonly text: string }
   | { readonly type: 'bold' | 'italic' | 'struck' | 'quote' | 'heading'; readonly content: readonly Markup[] }
@@ -9,24 +9,24 @@ export type Markup =
   /** The first row is the header. Rows have the cells that were typed, which may be more or fewer than the columns. */
   | { readonly type: 'table'; readonly columns: readonly Alignment[]; readonly rows: readonly TableRow[] }
   | { readonly type: 'link'; readonly url: string; readonly content: readonly Markup[] }
-  /** `@ann` or `#lobby`, with its sign. Whoever shows it checks whether there is such a person or room. */
+  /** `@ann` or `#lobby`, including the prefix. The renderer checks whether the user or room exists. */
   | { readonly type: 'mention' | 'room'; readonly name: string };
 
 export type Alignment = 'start' | 'center' | 'end';
 type TableRow = readonly (readonly Markup[])[];
 
 interface ListItem {
-  /** As it was typed: `3` of `3. butter`; null for a bullet. */
+  /** The typed number, such as 3 in `3. butter`. Null for a bullet. */
   readonly number: number | null;
   readonly content: readonly Markup[];
 }
 
-/** Stands for a piece of code, which was taken out before. */
+/** The placeholder for code that was extracted before parsing. */
 export const CODE = '\0';
 
 /*
- * Marks begin and end at the edge of a word, and what they enclose does not begin or end with a space. Smileys, formulas and names of files are full of the same
- * signs, so whatever is in doubt stays as it was typed.
+ * Marks open and close at word boundaries, and their content does not begin or end with a space. Smileys, formulas and file names use the same
+ * characters, so ambiguous marks stay plain text.
  */
 
 const MARK = /[*_~]/;
@@ -41,14 +41,14 @@ const MARKS: Readonly<Record<string, { readonly type: 'bold' | 'italic' | 'struc
 /** Punctuation of Chinese and Japanese, which needs no space beside it. */
 const WIDE = /[\u3001-\u303f\uff01-\uff0f\uff1a-\uff20\uff3b-\uff40\uff5b-\uff65]/;
 const PICTURE = /\p{Extended_Pictographic}/u;
-/** Quotation marks of one language open in another, so either kind may stand on either side. */
+/** Punctuation that may precede an opening mark. It has both kinds of quotation marks, because languages differ in which one opens. */
 const OPENS = /[\p{Ps}\p{Pi}\p{Pf}–—]/u;
-/** What ends a sentence or a part of it, in any script. */
+/** Punctuation that ends a sentence or clause, in any script. */
 const CLOSES = /[\p{Pe}\p{Pi}\p{Pf},;!?–—]|(?![\0-\u{a0}])\p{Po}/u;
 const ENDS_WORDS = /[\p{Pe}\p{Pi}\p{Pf}\p{Sc}"'.,;:!?%°+™®]|(?![\0-\u{a0}])\p{Po}/u;
 const BEGINS_WORDS = /[\p{Ps}\p{Pi}\p{Pf}\p{Sc}"'¿¡…@#§/*_~-]/u;
 const BEFORE_SPACE = /[\p{So}\u2190-\u21ff]/u;
-/** What may stand between a mark and the first letter, or between marks and the edge of their word. */
+/** The most characters between a mark and the first letter, or between a mark and the word boundary. */
 const MAX_BESIDE = 4;
 
 const isWords = (char: string): boolean =>
@@ -56,7 +56,7 @@ const isWords = (char: string): boolean =>
 const isFree = (char: string): boolean =>
   char.trim() === '' || isUnspaced(char) || WIDE.test(char) || PICTURE.test(char);
 
-/** Passes over marks that stand side by side, as in `**_both_**`. */
+/** Skips adjacent marks, as in `**_both_**`. */
 function besideMarks(text: string, from: number, step: 1 | -1): number {
   let at = from;
   for (let passed = 0; passed < MAX_BESIDE; passed += 1) {
@@ -66,7 +66,7 @@ function besideMarks(text: string, from: number, step: 1 | -1): number {
   return at;
 }
 
-/** Whether something may begin with the marks from `start` to `end`. */
+/** Whether the marks from `start` to `end` can open a span. */
 function mayOpen(text: string, start: number, end: number): boolean {
   const edge = besideMarks(text, start, -1);
   const before = seenBefore(text, edge);
@@ -87,29 +87,29 @@ function beginsWords(text: string, start: number): boolean {
   return false;
 }
 
-/** Whether something may end with them. */
+/** Whether the marks from `start` to `end` can close a span. */
 function mayClose(text: string, start: number, end: number): boolean {
   const before = seenBefore(text, besideMarks(text, start, -1));
   if (!isWords(before) && !ENDS_WORDS.test(before) && !WIDE.test(before)) return false;
   const edge = besideMarks(text, end, 1);
   const after = seenAfter(text, edge);
   if (isFree(after) || CLOSES.test(after)) return true;
-  // `_config_.yml` and `_posts_/2026` go on. Names of files have no two signs in a row, but `**E-mail**-address` has.
+  // `_config_.yml` and `_posts_/2026` do not close. `**E-mail**-address` does, because file names have no doubled marks.
   if (after === '-' && end - start > 1) return true;
   const next = charAt(text, text.indexOf(after, edge) + 1);
   return after === '/' ? MARK.test(next) : after === "'" || (/[".:-]/.test(after) && !isWords(next));
 }
 
-/** A sign that may turn out to begin something. Until then, it is text. */
+/** A delimiter that may open a span. It is plain text until it is closed. */
 interface Opener {
   readonly sign: string;
-  /** How many of it stand there. */
+  /** How often the character is repeated. */
   readonly count: number;
   /** Where it ends in the text. */
   readonly end: number;
-  /** Its place among the parts. */
+  /** Its index in `#parts`. */
   readonly place: number;
-  /** The marks that were used between it and the next one, as bits: none stands within itself, so the depth is limited. */
+  /** A bit set of the marks used between this opener and the next. No mark nests within itself, which limits the depth. */
   within: number;
 }
 
@@ -118,11 +118,11 @@ const MENTION = /@\w(?:[\w.-]*\w)?/y;
 const ROOM = /#\w(?:[\w.-]*\w)?/y;
 const ESCAPED = /[*_~`[]/;
 
-/** Reads the signs within lines: marks, addresses and names. `takeCode` gives the next piece of code. */
+/** Parses inline markup: marks, links and mentions. `takeCode` returns the code for the next placeholder. */
 export const readMarks = (text: string, takeCode: () => Markup): readonly Markup[] =>
   new Marks(text, takeCode).read();
 
-/** Reads the signs within lines, from the first to the last character. */
+/** A single-pass parser for inline markup. */
 class Marks {
   readonly #text: string;
   readonly #takeCode: () => Markup;
@@ -131,11 +131,11 @@ class Marks {
   /** How many openers there are of each kind, such as `**`. */
   readonly #open = new Map<string, number>();
   #at = 0;
-  /** The text up to here is among the parts. */
+  /** The text before this offset is already in `#parts`. */
   #taken = 0;
   /** The next mail address. */
   #mail: Span | null = null;
-  /** Only `@` from here on may be part of a further one. */
+  /** The offset at which the search for the next `@` resumes. */
   #mailFrom = 0;
 
   constructor(text: string, takeCode: () => Markup) {
@@ -150,7 +150,7 @@ class Marks {
     return joined(this.#parts);
   }
 
-  /** @returns whether it has moved on. */
+  /** @returns whether the position has advanced. */
   #readPart(): boolean {
     const char = this.#text.charAt(this.#at);
     if (this.#mail !== null && this.#mail.start <= this.#at && this.#takeMail(this.#mail)) return true;
@@ -162,7 +162,7 @@ class Marks {
       case CODE:
         return this.#take(this.#at + 1, this.#takeCode());
       case '\\':
-        // It keeps the next sign from meaning anything: ¯\_(ツ)_/¯
+        // A backslash escapes the next mark, and is kept: ¯\_(ツ)_/¯
         if (ESCAPED.test(this.#text.charAt(this.#at + 1))) this.#at += 1;
         return false;
       case '*':
@@ -187,7 +187,7 @@ class Marks {
     }
   }
 
-  /** `***` is both kinds at once. Signs in other numbers are only signs. */
+  /** Reads a run of mark characters. `***` is bold and italic. Runs of an unsupported length are plain text. */
   #readMark(sign: string): boolean {
     const text = this.#text;
     let end = this.#at + 1;
@@ -201,7 +201,7 @@ class Marks {
     return true;
   }
 
-  /** @returns how many of the signs have closed nothing. */
+  /** Closes open spans with `count` marks. @returns how many marks are left over. */
   #close(sign: string, count: number): number {
     let left = count;
     for (;;) {
@@ -232,7 +232,7 @@ class Marks {
     }
   }
 
-  /** Remembers a sign that may begin something. */
+  /** Records a delimiter that may open a span. */
   #begin(sign: string, count: number): boolean {
     const end = this.#at + count;
     this.#take(end, { type: 'words', text: sign.repeat(count) });
@@ -251,7 +251,7 @@ class Marks {
     this.#open.set(kind, (this.#open.get(kind) ?? 0) + 1);
   }
 
-  /** The last opener of these kinds, one of which is there. Those behind it have begun nothing. */
+  /** Returns the last opener of these kinds, which must exist. Later openers are dropped and stay plain text. */
   #back(kinds: readonly string[]): Opener {
     for (;;) {
       const last = this.#openers.at(-1);
@@ -261,7 +261,7 @@ class Marks {
     }
   }
 
-  /** Forgets the last opener. */
+  /** Pops the last opener. */
   #end({ sign, count, within }: Opener): void {
     const kind = sign.repeat(count);
     const others = (this.#open.get(kind) ?? 0) - 1;
@@ -342,7 +342,7 @@ class Marks {
     return this.#take(end, { type: 'link', url, content: content ?? [{ type: 'words', text }] });
   }
 
-  /** The text up to `end` is this part. */
+  /** Emits `part` for the text up to `end`. */
   #take(end: number, part: Markup): true {
     this.#takeWords();
     this.#parts.push(part);
@@ -365,14 +365,14 @@ class Marks {
   }
 }
 
-/** An address among the words that lead somewhere is one of them. */
+/** Turns links inside a link's label into plain content. */
 const withoutLinks = (parts: readonly Markup[]): readonly Markup[] =>
   parts.flatMap((part) => {
     if (part.type === 'link') return part.content;
     return 'content' in part ? { ...part, content: withoutLinks(part.content) } : part;
   });
 
-/** Words that name another site than the one to which they lead have the real one behind them. */
+/** Returns the real host as a suffix for a link whose label names another site. */
 function honestly(words: string, url: string): readonly Markup[] {
   const names = words.toLowerCase().split(/[^\p{L}\p{N}.-]+|\.(?![\p{L}\p{N}])/u);
   const isOther = names.some((name) => /\.\p{L}{2}/u.test(name) && !url.toLowerCase().includes(name));
@@ -382,7 +382,7 @@ function honestly(words: string, url: string): readonly Markup[] {
 const isBlock = (one: Markup | undefined): boolean =>
   one !== undefined && ['block', 'quote', 'list', 'heading', 'table'].includes(one.type);
 
-/** Words that follow each other are one piece. A block has lines of its own, so the empty one beside it is left out. */
+/** Merges adjacent text nodes. Drops the line breaks beside a block, which has lines of its own. */
 export function joined(parts: readonly Markup[]): readonly Markup[] {
   const whole: Markup[] = [];
   let words: string[] = [];

@@ -3,18 +3,18 @@ import { fileIn } from './file-address.ts';
 import { CODE, joined, readMarks, type Alignment, type Markup } from './marks.ts';
 
 /*
- * Reads the signs in what people typed. What is in doubt stays as it was typed: smileys, formulas and names of files have the same signs.
+ * Parses the markup of messages. Ambiguous markup stays plain text, because smileys, formulas and file names use the same characters.
  *
- * A text is read once, from its beginning to its end. First come code (links.ts) and lines (quotes, lists, headings, tables), then the signs within lines. A sign that
- * may open something is remembered, and whatever closes it takes all that has come since.
+ * A text is read once, from start to end. Code (links.ts) and blocks (quotes, lists, headings, tables) are parsed first, then inline marks. A
+ * possible opening mark is recorded, and its closing mark wraps everything since.
  */
 
-/** Reads what somebody typed: `**bold**`, `*italic*`, `~~struck~~`, `code`, blocks of code, quotes, lists, headings, tables, addresses and names. */
+/** Parses a message: `**bold**`, `*italic*`, `~~struck~~`, `code`, code blocks, quotes, lists, headings, tables, links and mentions. */
 export function markup(text: string): readonly Markup[] {
   try {
     if (SIGNS.test(text)) return read(text);
   } catch {
-    // Previews, notifications and titles read texts, too: none of them may take a page or a node along.
+    // Fall back to plain text. Previews, notifications and titles parse texts too, and a parser error must not crash a page or a node.
   }
   return [{ type: 'words', text }];
 }
@@ -30,11 +30,11 @@ function read(text: string): readonly Markup[] {
   return new Lines(codes).read(plain + withoutPlaces(text.slice(from)), 0);
 }
 
-/** A text without any of these is only words. */
+/** A text without any of these characters has no markup. */
 const SIGNS = /[*_~`@#[•>:+(|\d]|www\.|^ {0,3}-/im;
 const withoutPlaces = (text: string): string => text.replaceAll(CODE, '\ufffd');
 
-/** The deepest nesting of quotes and lists. Beyond it, their signs are plain text. */
+/** The deepest nesting of quotes and lists. Deeper markers are plain text. */
 const MAX_DEPTH = 6;
 const QUOTED = /^>(?: |$)/;
 const HEADING = /^(#{1,6}) +(?=\S)/;
@@ -51,7 +51,7 @@ class Lines {
     this.#codes = codes.values();
   }
 
-  /** @param leastItems fewer are no list. */
+  /** @param leastItems the fewest items that form a list. */
   read(text: string, depth: number, leastItems = 2): readonly Markup[] {
     const lines = text.split('\n');
     const parts: Markup[] = [];
@@ -113,7 +113,7 @@ interface Block {
   readonly lines: readonly string[];
 }
 
-/** The block that begins with this line; null if none does. */
+/** Returns the block that begins at this line, or null. */
 function blockAt(lines: readonly string[], at: number, leastItems: number): Block | null {
   const first = lines[at] ?? '';
   if (HEADING.test(first)) return { type: 'heading', lines: [first] };
@@ -136,7 +136,7 @@ function tableAt(lines: readonly string[], at: number): Block | null {
   return { type: 'table', lines: lines.slice(at, end) };
 }
 
-/** The bars at both ends are optional. `\|` is a bar within a cell. */
+/** Splits a table row into cells. The bars at both ends are optional. `\|` is a bar within a cell. */
 function cellsOf(line: string): readonly string[] {
   const cells = line.trim().split(BAR);
   if (cells[0] === '') cells.shift();
@@ -149,7 +149,7 @@ function alignmentOf(delimiter: string): Alignment {
   return delimiter.startsWith(':') ? 'center' : 'end';
 }
 
-/** A single item is no list, but within another one: `- 5 °C` has no bullet. */
+/** Parses a list. A single item counts only inside another list, so that `- 5 °C` gets no bullet. */
 function listAt(lines: readonly string[], at: number, leastItems: number): Block | null {
   let items = 1;
   let end = at + 1;
@@ -168,7 +168,7 @@ interface Item {
   readonly text: string;
 }
 
-/** Lines that are further in than the first one belong to the item above them. */
+/** Splits a list into items. Lines that are indented more than the first belong to the item above them. */
 function itemsOf(lines: readonly string[]): readonly Item[] {
   const items: { readonly number: number | null; readonly lines: string[] }[] = [];
   const outermost = ITEM.exec(lines[0] ?? '')?.[1]?.length ?? 0;
@@ -187,7 +187,7 @@ function itemsOf(lines: readonly string[]): readonly Item[] {
 /** How an action is stored: `/me waves`. IRC clients send and receive it as a CTCP ACTION. */
 export const ME = '/me ';
 
-/** The same without its signs, in one line: for previews and notifications. A file is called by its name, and an action begins with `*`. */
+/** Returns a message as one line without markup, for previews and notifications. A file is shown as its name, and an action begins with `*`. */
 export const plainText = (text: string): string =>
   text.startsWith(ME) ? `* ${withoutSigns(text.slice(ME.length))}` : withoutSigns(text);
 
@@ -198,7 +198,7 @@ function withoutSigns(text: string): string {
   return caption === '' ? file.name : `${inOneLine(plain(markup(caption)))} (${file.name})`;
 }
 
-/** U+FEFF is no space, though patterns take it for one. */
+/** Collapses whitespace. U+FEFF is kept, because it is not a space although `\s` matches it. */
 const inOneLine = (text: string): string => text.replaceAll(/[^\S\ufeff]+/g, ' ').trim();
 
 const plain = (parts: readonly Markup[]): string =>

@@ -13,7 +13,7 @@ interface QuietHours {
   readonly clock: Intl.DateTimeFormat;
 }
 
-/** By the zone in lower case. Only known zones get here, and there are about 600. */
+/** Formatters by lower-case time zone. The cache is bounded, because only the roughly 600 known zones are stored. */
 const clocks = new Map<string, Intl.DateTimeFormat>();
 
 function clockIn(timeZone: string): Intl.DateTimeFormat | null {
@@ -40,14 +40,14 @@ const minuteOf = (hour?: string, minute?: string): number => 60 * Number(hour) +
 
 export const areQuietHours = (text: string): boolean => parsed(text) !== null;
 
-/** How many minutes the local clock lacks to the end of the quiet hours; 0: it is not quiet. */
+/** Returns the minutes of local time until the quiet hours end, or 0 outside them. */
 function minutesLeft({ from, to, clock }: QuietHours, timeMs: number): number {
   const now = minuteOf(...clock.format(timeMs).split(':'));
   const after = (minute: number): number => (minute - from + DAY_MINUTES) % DAY_MINUTES;
   return Math.max(0, after(to) - after(now));
 }
 
-/** When the quiet hours end that this time is in; 0: it is in none, or the text is not valid here. */
+/** Returns the end of the quiet hours that contain `timeMs`. Returns 0 outside them, or if the text is not valid on this runtime. */
 export function endOfQuietHours(text: string, timeMs: number): number {
   const hours = text === '' ? null : parsed(text);
   const left = hours === null ? 0 : minutesLeft(hours, timeMs);

@@ -1,4 +1,4 @@
-/* The replies that clients read back, each with its only reader. Refusals are in `refusals.ts`. docs/protocol.md quotes these texts, so they never change. */
+/* The reply texts that clients parse, each with its only parser. Refusals are in `refusals.ts`. docs/protocol.md quotes these texts, so they never change. */
 
 export const ACCOUNT_CREATED = 'Success New Account Creation! Your new Account ID: {name}123';
 export const LOGGED_IN = 'user : {name} is now logged in';

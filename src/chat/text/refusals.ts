@@ -1,10 +1,10 @@
-/* The sentences with which a node refuses a command. Each is declared here once, and only `refusalIn` reads it back. */
+/* The texts with which a node refuses a command. Each is declared here once, and only `refusalIn` parses them. */
 
 import { withoutBrackets } from './read-replies.ts';
 
 /**
- * The codes of tagged replies. Documented in docs/protocol.md, and stable: programs decide by them.
- * `unavailable` and `busy` promise that nothing was done, `unknown` that nobody can tell.
+ * The codes of tagged replies. They are documented in docs/protocol.md and stable, because clients depend on them. `unavailable` and `busy` guarantee
+ * that nothing was done. `unknown` means that the command is in doubt.
  */
 export type ReplyCode =
   | 'ok'
@@ -23,8 +23,8 @@ export type ReplyCode =
   | 'unknown';
 
 /**
- * Why the rules refused a command: the code and the words of the reply, which may name `{subject}` and `{limit}`. A third text is for a refusal that names no
- * subject. New ones go to the end, as their places are stored.
+ * The reasons for which the rules refuse a command, each with its reply code and text. A text may use `{subject}` and `{limit}`. The optional second
+ * text is used when the subject is empty. Append new reasons at the end, because their indexes are stored.
  */
 export const REFUSALS = {
   'no-room': ['not-found', 'there is no room {subject}'],
@@ -43,7 +43,7 @@ export const REFUSALS = {
   'too-many-rooms-of-yours': ['full', 'you are already in {limit} rooms, the limit: leave one first'],
   'room-full': ['full', '{subject} is full ({limit} people)'],
   'too-many-blocked': ['full', 'you have already blocked {limit} people, the limit'],
-  /** A device said hello as a program, or a program as a device. */
+  /** A device sent `hello` as a program, or a program as a device. */
   'other-kind-of-client': ['conflict', 'this client ID belongs to another kind of client: use a new one'],
   'no-conversation': ['not-found', 'you have not talked to {subject} yet'],
   'not-yourself': ['invalid', 'you cannot block yourself'],
@@ -92,7 +92,7 @@ export const REFUSALS = {
   'no-place': ['not-found', '{subject} is neither invited nor banned'],
   /** `subject`: the room. */
   'banned-from': ['denied', 'you are banned from {subject}'],
-  /** `subject`: what was to be rooms. */
+  /** `subject`: the invalid list of rooms. */
   'no-such-rooms': ['invalid', 'name up to {limit} rooms, as in #general #help, and not {subject}'],
   'name-of-another': ['taken', '{subject} is the name of another account'],
   'only-posts': ['denied', '{subject} belongs to a webhook: it only posts, and reads nothing'],
@@ -107,7 +107,7 @@ export const REFUSALS = {
   'hook-busy': ['full', 'this webhook may post {limit} messages at once, and then one a second'],
   'push-off': ['denied', 'this server sends no push notices'],
   'no-contact': ['invalid', 'a contact is a mail address, or begins with https://, and {subject} does not'],
-  /** `subject`: what was to be services. */
+  /** `subject`: the invalid list of services. */
   'no-such-services': [
     'invalid',
     'name up to {limit} services, as in push.example.org:443, and not {subject}',
@@ -124,9 +124,9 @@ export const REFUSALS = {
   'too-many-apps': ['full', 'you have {limit} app passwords already, the limit: end one first'],
   'no-provider': ['denied', 'nobody logs in through a company here'],
   'other-login': ['conflict', 'you are logged in as {subject}, who is somebody else there: log out first'],
-  /** `subject`: what people call the provider. */
+  /** `subject`: the provider's display name. */
   rests: ['denied', 'sign in with {subject} on the web page: the last time is too long ago'],
-  /** `subject`: what was to be the address of a provider, or of a mail server. */
+  /** `subject`: the invalid address of the provider here, and of the mail server in the next one. */
   'no-such-provider': [
     'invalid',
     "a provider's address begins with https://, and {subject} does not",
@@ -142,13 +142,13 @@ export const REFUSALS = {
   'no-ticket': ['denied', 'this login is too old, or was begun on another page: try again'],
   'link-used': ['denied', 'this link was used, or is too old: ask for another one'],
   'no-app': ['not-found', 'you have no app password for {subject}'],
-  /** `subject`: the limit. */
+  /** `subject`: the name of the limit. */
   'limit-in-use': ['conflict', '{subject} cannot be less than {limit}, which is in use'],
   'talk-stays': [
     'denied',
     'nobody can change {subject}, which belongs to the people in it: begin another one, as in talk|ann,ben',
   ],
-  /** `subject`: the other person, or nobody. */
+  /** `subject`: the other user, or empty. */
   'talk-of-two': [
     'invalid',
     'a talk is for three people or more: write to {subject} directly, as in 3|{subject}|hello',
@@ -173,7 +173,7 @@ export const REFUSALS = {
 
 export type Refusal = keyof typeof REFUSALS;
 
-/** Why a node refuses a command before or beside the rules. These reasons are not stored, so their order is free. */
+/** Reasons for which a node refuses a command outside the rules. They are not stored, so their order does not matter. */
 const NODE_REFUSALS = {
   // invalid
   'no-command': '"{subject}" is no command: type help to see the commands',
@@ -221,25 +221,25 @@ interface Places {
 
 const PLACE = /\{(subject|limit)\}/g;
 
-/** The sentence for a reason of the node. The caller makes `subject` safe to show. */
+/** Returns the text for a node's refusal. The caller must make `subject` safe to show. */
 export const refusalText = (reason: keyof typeof NODE_REFUSALS, places: Places = {}): string =>
   NODE_REFUSALS[reason].replaceAll(PLACE, (_, name: keyof Places) => `${places[name] ?? ''}`);
 
-/** What stands before the reason in replies with these codes. */
+/** The standard prefix of replies with these codes. */
 export const BEFORE_REASON = {
   invalid: 'Please give a valid input as instructed in the documentation: ',
   unavailable: 'The service is unavailable, nothing was done: ',
   unknown: 'The service is unavailable, the command may still be carried out: ',
 } as const;
 
-/** The reason in the text of a reply, without the brackets or the standard words around it. A client may have put a node's address in front. */
+/** Extracts the reason from a reply's text, without the brackets or the standard prefix. A client may have prepended a node's address. */
 export function reasonText(text: string): string {
   if (text.startsWith('[')) return withoutBrackets(text);
   const before = Object.values(BEFORE_REASON).find((words) => text.includes(words));
   return before === undefined ? text : text.slice(text.indexOf(before) + before.length);
 }
 
-/** Empty `subject` and `limit`: the sentence names none. */
+/** A parsed refusal. `subject` and `limit` are empty if its text has none. */
 export interface ReadRefusal {
   readonly reason: Reason;
   readonly subject: string;
@@ -248,9 +248,9 @@ export interface ReadRefusal {
 
 let sentences: readonly (readonly [reason: string, parts: readonly string[]])[] | undefined;
 
-/** Why a command was refused, from the text of its reply; null: the sentence is not declared here. Takes time linear in the text. */
+/** Parses the reason from a reply's text, in linear time. Returns null if the text is not declared here. */
 export function refusalIn(text: string): ReadRefusal | null {
-  // A sentence that begins with a place comes last: other sentences may quote what the user typed, and so end like it.
+  // Try templates that begin with a placeholder last. Other texts may quote user input, and so end like them.
   sentences ??= [
     ...Object.entries(REFUSALS).flatMap(([reason, [, ...texts]]) => texts.map((it) => [reason, it] as const)),
     ...Object.entries(NODE_REFUSALS),
@@ -267,7 +267,7 @@ export function refusalIn(text: string): ReadRefusal | null {
   return null;
 }
 
-/** @param parts literal text and names of places, in turn. @returns null if the text is another sentence. */
+/** @param parts alternating literal text and placeholder names. @returns null if the text does not match. */
 function placesIn([start = '', ...others]: readonly string[], text: string): Record<string, string> | null {
   if (!text.startsWith(start)) return null;
   const places: Record<string, string> = {};

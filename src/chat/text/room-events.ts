@@ -1,6 +1,6 @@
 /**
- * What may be done to a room, in the words of its line of the kind `room`. They follow the name of the person who did it, and never change: people read them as
- * they are, and programs read the event back.
+ * The texts of lines of the kind `room`. Each follows the name of the user who acted. They never change, because clients both show them as they are
+ * and parse them.
  */
 const SENTENCES = {
   renamed: 'renamed {from} to {to}',
@@ -31,7 +31,7 @@ const PATTERNS = Object.entries(SENTENCES).map(
   ([kind, sentence]) => [kind, new RegExp(`^${sentence.replaceAll(/\{(\w+)\}/g, '(?<$1>\\S+)')}$`)] as const,
 );
 
-/** Null for a text that no program needs to understand. */
+/** Parses a room event. Returns null for other texts, which clients only need to show. */
 export function roomEventIn(text: string): RoomEvent | null {
   for (const [kind, pattern] of PATTERNS) {
     const found = pattern.exec(text);

@@ -1,9 +1,9 @@
-/** Texts that may be normalised a piece at a time have 30 marks in a row at most (Unicode's stream-safe format), and no language needs as many. */
+/** Matches more than 30 combining marks in a row. That is the limit of Unicode's stream-safe format, and more than any language needs. */
 const MANY = /(\p{M}{30})\p{M}+/gu;
 
 /**
- * The text with at most 30 marks on one letter. To normalise it then takes time that grows with its length: the marks of one letter are sorted, which takes as
- * long as the square of their number.
+ * Keeps at most 30 combining marks per letter, so that normalization takes linear time. Normalization sorts each letter's marks, which is quadratic
+ * in their number.
  */
 export const withFewMarks = (text: string): string => text.replaceAll(MANY, '$1');
 
@@ -13,13 +13,13 @@ const OTHERS = /[^\0-\x7fа-зик-я\u3041-\u3096\u30a1-\u30fa\u30fc\u4e00-\u9f
 /** Combining marks, which belong to the letter before them. */
 const ATTACHED = /[\p{M}\u1100-\u11ff\uff9e\uff9f]/u;
 /**
- * Marks that writers may leave out: accents of Latin, Greek and Cyrillic letters, and the points of Hebrew and Arabic. Marks of other scripts change the letter. And
- * what has no shape, such as joiners and soft hyphens.
+ * Characters that search ignores: accents of Latin, Greek and Cyrillic letters, the points of Hebrew and Arabic, and invisible characters such as
+ * joiners and soft hyphens. Marks of other scripts are kept, because they change the letter.
  */
 const LEFT_OUT =
   /[\u0300-\u036f\u0591-\u05c7\u0610-\u061a\u064b-\u065f\u0670\u0640]|\p{Default_Ignorable_Code_Point}/gu;
 
-/** What keyboards write differently, though it is the same word: quotation marks, dashes, Arabic letters in Persian, and letters that have no accent for Unicode. */
+/** Variants that search treats as equal: quotation marks, dashes, Arabic letters in Persian, and letters that Unicode does not decompose. */
 const SAME: ReadonlyMap<string, string> = new Map(
   [
     ['‘’‚‛ʼ′', "'"],
@@ -38,13 +38,13 @@ const SAME: ReadonlyMap<string, string> = new Map(
 );
 const DIFFERENT = /[‘’‚‛ʼ′“”„‟″«»‐‑‒–—−يىكςłøđðþæœ]/g;
 
-/** The same few letters come again and again. */
+/** A cache of folded pieces, because the same few letters recur. */
 const known = new Map<string, string>();
 const MAX_KNOWN = 4_096;
 /** Longer pieces are rare, and would fill the memory. */
 const LONGEST_KNOWN = 16;
 
-/** A text as searches compare it: the same however its letters were typed, composed or capitalised. */
+/** Normalizes a text for search, so that case, accents and Unicode composition do not matter. */
 export function folded(text: string): string {
   const small = text.toLowerCase();
   if (PLAIN.test(small)) return small;
@@ -61,7 +61,7 @@ function foldKnown(part: string): string {
   return made;
 }
 
-/** Small, capital and small again: so ß is ss, and every sigma the same. */
+/** Converts to lower, upper and lower case again, which turns ß into ss and unifies the sigmas. */
 const fold = (text: string): string =>
   withFewMarks(text)
     .normalize('NFKD')
@@ -72,10 +72,10 @@ const fold = (text: string): string =>
     .replaceAll(DIFFERENT, (it) => SAME.get(it) ?? it)
     .normalize('NFC');
 
-/** `M%C3%A4rz`, as addresses have it. */
+/** Percent-encoded bytes in a URL, as in `M%C3%A4rz`. */
 const CODED = /(?:%[0-9a-f]{2})+/gi;
 
-/** A text as searches look through it: also as it reads where an address has other letters than ASCII, such as in the name of a file. */
+/** Returns the folded text that a search scans. If it has percent-encoding, as file names do, a decoded copy is appended. */
 export function soughtIn(text: string): string {
   const read = text.includes('%') ? text.replaceAll(CODED, decoded) : text;
   return folded(read === text ? text : `${text}\n${read}`);
@@ -89,13 +89,13 @@ function decoded(coded: string): string {
   }
 }
 
-/** What one looks for, as it was typed. */
+/** A parsed search query. */
 export interface SearchTerms {
   /** Words and quoted phrases, in the form of `folded`. A line must have them all. */
   readonly words: readonly string[];
-  /** Small names behind `from:`. A line of any of them will do. */
+  /** The lower-case names after `from:`. A line from any of them matches. */
   readonly from: readonly string[];
-  /** Not before this time, and before that one. */
+  /** The time range. `sinceMs` is inclusive, and `untilMs` exclusive. */
   readonly sinceMs: number;
   readonly untilMs: number;
   readonly hasFile: boolean;
@@ -107,8 +107,8 @@ const DAY = /^(\d{4})-(\d{1,2})-(\d{1,2})$/;
 const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d(?::\d\d(?:\.\d{1,3})?)?(Z|[+-]\d\d:\d\d)?$/i;
 
 /**
- * Takes `tea from:ann after:2026-03-01 before:2026-04-01 has:file` apart. Days are those of UTC; `after:` includes its day, `before:` does not. What only looks like
- * one of these is a word.
+ * Parses a query such as `tea from:ann after:2026-03-01 before:2026-04-01 has:file`. Days are in UTC. `after:` includes its day, and `before:` does
+ * not. A malformed filter is treated as a word.
  */
 export function searchTerms(typed: string): SearchTerms {
   const words = new Set<string>();
@@ -116,7 +116,7 @@ export function searchTerms(typed: string): SearchTerms {
   let sinceMs = 0;
   let untilMs = Infinity;
   let hasFile = false;
-  // Every second part stood between quotation marks.
+  // The parts at odd indexes were in quotation marks.
   const parts = typed.split(PHRASE);
   for (const phrase of parts.filter((_, at) => at % 2 === 1))
     words.add(folded(phrase.trim().replaceAll(/\s+/g, ' ')));
@@ -138,19 +138,19 @@ export function searchTerms(typed: string): SearchTerms {
   return { words: [...words], from: [...from], sinceMs, untilMs, hasFile };
 }
 
-/** The last time that there is in JavaScript. */
+/** The latest time that a `Date` can hold. */
 export const LAST_MS = 8.64e15;
 
 /** This time in UTC, such as `2026-03-01T18:00:00.000Z`. Never throws. */
 export const isoTime = (timeMs: number): string => new Date(Math.min(timeMs, LAST_MS)).toISOString();
 
-/** A day of UTC, or a time, in milliseconds; null: it is none. */
+/** Parses a UTC date, or a date and time, to milliseconds. Returns null if it is invalid. */
 export function timeOf(text: string): number | null {
   const [, year, month = '', day = ''] = DAY.exec(text) ?? [];
   if (year !== undefined) {
     const iso = `${year}-${month.padStart(2, '0')}-${day.padStart(2, '0')}`;
     const ms = Date.parse(iso);
-    // There is no 31st of February.
+    // Reject days that do not exist, such as February 31.
     return Number.isNaN(ms) || !new Date(ms).toISOString().startsWith(iso) ? null : ms;
   }
   const [whole, offset] = TIME.exec(text) ?? [];
