@@ -35,19 +35,19 @@ import { loginMeaning } from './outbox.ts';
 import { Inbox } from './inbox.ts';
 
 /**
- * A client of the cluster, for programs. It finds a node, moves to another when that one dies, and carries out each command once, in the order in
- * which they were given. A method waits until the cluster has answered, however long that takes, unless a signal or `giveUpAfterMs` ends
- * it; it rejects with `ClientError`, whose `code` says what happened.
+ * A client of the cluster, for programs. It connects to a node, fails over to another when that one dies, and runs each command once, in order. A
+ * method waits for the cluster's reply indefinitely, unless a signal or `giveUpAfterMs` ends the wait. Methods reject with `ClientError`, whose
+ * `code` gives the reason.
  */
 export interface ChatClient extends AccountClient, RoomClient, MessageClient, PeopleClient, FileClient {}
 
-/** What a client does with accounts and plain messages, and with its connection. */
+/** Methods for accounts, plain messages and the connection. */
 export interface AccountClient {
   /** Creates an account and logs in as it. Without a password, or with an empty one, anyone who knows its ID can log in. */
   createAccount(name: string, password?: string, options?: CommandOptions): Promise<Account>;
   /**
-   * Logs in, and out of the account before. The cluster then sends what the mailbox has kept: see `messages`.
-   * @param account its ID or its name; the ID if the name itself ends in 123.
+   * Logs in, and logs out of the previous account. The cluster then sends the messages in the mailbox (see `messages`).
+   * @param account its ID or its name. Pass the ID if the name itself ends in 123.
    */
   login(account: string, password?: string, options?: CommandOptions): Promise<Account>;
   /** Sends a message to a room, or to an account by its name or ID. Only a device can send several lines. Offline recipients find it in their mailbox. */
@@ -55,21 +55,21 @@ export interface AccountClient {
   /** Sends a raw command, as `command` does. */
   send(line: string): Promise<ClientReply>;
   /**
-   * Sends a command as a line of the pipe protocol, part 1, without a tag: `3|wayne|hello`. Resolves with the reply, a refusal included:
-   * see `ClientReply.code`.
+   * Sends a command as an untagged line of the pipe protocol, part 1, such as `3|wayne|hello`. Resolves with the reply, even if it is a refusal (see
+   * `ClientReply.code`).
    */
   command(line: string, options?: CommandOptions): Promise<ClientReply>;
   /**
-   * The messages for this client, each once, those that wait in the mailbox first:
+   * Yields each message for this client once, starting with those in the mailbox:
    *
    *     for await (const { from, text } of client.messages()) await client.send(from, `You said: ${text}`);
    *
    * A message counts as read when the loop asks for the next one. Until then the cluster keeps it, and a program that dies while handling it gets it again. After a `break`, the last message counts as read when messages are asked for again, or at `close`.
    *
-   * The loop ends when the signal is aborted or the client closed, and throws `ClientError` (`LOGGED_OUT`) if another client logs in as this account. Several loops share the messages. Not with `onMessage`.
+   * The loop ends when the signal is aborted or the client closed, and throws `ClientError` (`LOGGED_OUT`) if another client logs in as this account. With several loops, each message goes to one of them. Cannot be combined with `onMessage`.
    */
   messages(options?: MessagesOptions): AsyncIterableIterator<PushedMessage>;
-  /** This message has been read: it does not come again. Needed with `acknowledge: 'by-hand'` only. */
+  /** Marks a message as read, so that it is not delivered again. Only needed with `acknowledge: 'by-hand'`. */
   acknowledge(message: Pick<PushedMessage, 'id'>): void;
   /**
    * The names of all accounts, in order of their creation, or of those that match.
@@ -77,22 +77,23 @@ export interface AccountClient {
    */
   listAccounts(pattern?: string, options?: CommandOptions): Promise<readonly string[]>;
   /**
-   * Takes what an account's mailbox has kept. For an open account without logging in. A client that is logged in gets its mail from `messages`.
-   * @param account its ID or its name; the client's own unless given.
+   * Takes the messages out of an account's mailbox. An account without a password needs no login. A logged-in client gets its messages from
+   * `messages`.
+   * @param account its ID or its name. Default: the client's own.
    */
   readMail(account?: string, options?: CommandOptions): Promise<readonly KeptMessage[]>;
-  /** Deletes an account for good: the client's own unless given. Refused (`NOT_EMPTY`) while it has mail that was not read. */
+  /** Permanently deletes an account, by default the client's own. Rejects with `NOT_EMPTY` while it has unread messages. */
   deleteAccount(account?: string, options?: CommandOptions): Promise<void>;
-  /** ID of the account that the client is logged in as, as far as it knows. */
+  /** The last known ID of the account that the client is logged in as. */
   readonly account: string | null;
-  /** Commands without a final reply. */
+  /** The number of commands without a final reply. */
   readonly unanswered: number;
   /**
-   * Takes no more commands, ends all loops over `messages`, waits until everything is answered, at most `waitMs` (5,000 unless given), says goodbye and ends.
-   * Commands that are unanswered then are rejected, or are left in the state file for the next run.
+   * Stops accepting commands, ends all loops over `messages`, waits up to `waitMs` (default 5,000) for outstanding replies, sends `bye` and
+   * disconnects. Commands that are still unanswered are rejected, or left in the state file for the next run.
    */
   close(waitMs?: number): Promise<CloseOutcome>;
-  /** The same as `close`, for `await using`. */
+  /** Calls `close`, for `await using`. */
   [Symbol.asyncDispose](): Promise<void>;
 }
 
@@ -107,7 +108,7 @@ export interface DeviceClient extends ChatClient {
   messages(options?: MessagesOptions): AsyncIterableIterator<ConversationLine>;
 }
 
-/** For a loop over messages. */
+/** Options of `messages`. */
 export interface MessagesOptions {
   /** Ends the loop when it next asks for a message. */
   readonly signal?: AbortSignalLike | undefined;
@@ -119,13 +120,13 @@ export interface MessagesOptions {
 export interface ClientCallbacks {
   /** Called once for each message. The message then counts as read, even if the callback throws. */
   readonly onMessage?: (message: PushedMessage) => void;
-  /** Connections come and go: for a log. */
+  /** Called when the connection status changes. Useful for logging. */
   readonly onStatus?: (status: ClientStatus) => void;
   /** The cluster has forgotten this client; see `ClientEvent`. Log in again. */
   readonly onExpired?: (event: Extract<ClientEvent, { kind: 'expired' }>) => void;
   /** The new state of reactions, pins, read marks, receipts and presence. Changes during a reconnect are not repeated. */
   readonly onChange?: (change: Change) => void;
-  /** `!name|text` of a node: `logged-out` with why, and others. */
+  /** Called for each `!name|text` notice from a node, such as `logged-out` with its reason. */
   readonly onNotice?: (name: string, text: string) => void;
   /** A reply to a command of an earlier run, found in the state file. */
   readonly onLateReply?: (reply: ClientReply) => void;
@@ -164,7 +165,7 @@ export interface ChatShellOptions extends Omit<ShellOptions, 'acknowledge'> {
   readonly bot?: boolean | undefined;
 }
 
-/** The methods of a client for accounts and plain messages: each makes a line, and a value of its reply. */
+/** Implements the methods for accounts and plain messages. Each builds a protocol line and parses the reply. */
 export class ChatShell implements AccountClient {
   readonly #shell: ClientShell;
   readonly #callbacks: ClientCallbacks;
@@ -193,7 +194,7 @@ export class ChatShell implements AccountClient {
     this.#shell.start();
   }
 
-  /** For the methods in other files. */
+  /** Lets the methods in other files send commands through this client. */
   get carrier(): Carrier {
     return {
       done: (line, options) => this.#done(line, options),
@@ -301,13 +302,13 @@ export class ChatShell implements AccountClient {
     return text;
   }
 
-  /** Sent before anything else that the program does as this account. Earlier clusters refuse these commands, which does no harm. */
+  /** Sends the setup commands after a login, ahead of the program's own. Older clusters reject them, which is harmless. */
   #loggedIn(): void {
     if (this.#marks === 'as-bot') this.#sendAlong('profile|bot|yes');
     this.#watchPeople();
   }
 
-  /** Nodes only report who comes and goes to connections that have asked for it. */
+  /** Subscribes to presence. Nodes report it only to connections that have subscribed. */
   #watchPeople(): void {
     if (this.#callbacks.onChange !== undefined && this.account !== null) this.#sendAlong('who|on');
   }
@@ -394,7 +395,10 @@ export class ChatShell implements AccountClient {
   }
 }
 
-/** A bot that answers messages would answer itself for ever. But that another person removed the account from a room is news. */
+/**
+ * Whether the account itself caused this line. Such lines are filtered out, or a bot would reply to itself forever. Being removed from a room by
+ * another user does not count.
+ */
 const isBy = (account: string | null, message: PushedMessage): boolean =>
   isConversationLine(message) &&
   `${message.from}123`.toLowerCase() === account?.toLowerCase() &&

@@ -20,8 +20,8 @@ import { LineDecoder, isWorthAnother, parseServerLine, type ServerLine } from '.
 import type { SavedState } from './saved-state.ts';
 
 /**
- * The client of protocol part 2, without I/O: inputs go in, effects come out. It keeps one connection to one of the nodes, moves to another when that one
- * dies, and sends what is unanswered again under the same numbers, in order: every command takes effect once, and every message is shown once.
+ * The client of protocol part 2, as a state machine without I/O that turns inputs into effects. It keeps one connection, and fails over when its node
+ * dies. It then resends unanswered commands in order under the same numbers, so every command takes effect once and every message is shown once.
  */
 export class ClientMachine {
   readonly #options: ClientMachineOptions;
@@ -48,7 +48,7 @@ export class ClientMachine {
     this.#as = helloAsAtFirst(options);
   }
 
-  /** One input at a time. `nowMs` never falls. */
+  /** Handles one input. `nowMs` must never decrease. */
   handle(input: ClientInput, nowMs: number): readonly ClientEffect[] {
     this.#nowMs = nowMs;
     this.#noteStability();
@@ -66,27 +66,27 @@ export class ClientMachine {
     return Number.isFinite(at) ? at : null;
   }
 
-  /** Whether it is a device or a program to the cluster. */
+  /** Whether the client identifies itself to the cluster as a device or a program. */
   get as(): 'program' | 'device' {
     return this.#as;
   }
 
-  /** Commands of the user that have no final reply. */
+  /** The number of user commands without a final reply. */
   get unanswered(): number {
     return this.#session.outbox.unanswered;
   }
 
-  /** Whether commands flow at the moment. */
+  /** Whether the connection is ready for commands. */
   get isConnected(): boolean {
     return this.#link.kind === 'ready';
   }
 
-  /** ID of the account that the client is logged in as, as far as it knows. */
+  /** The last known ID of the account that the client is logged in as. */
   get login(): string | null {
     return this.#session.shown.login;
   }
 
-  /** What a later run of the program needs to go on from here. Holds secrets. */
+  /** The state that a later run needs to resume. Contains secrets. */
   savedState(): SavedState {
     const { outbox, shown } = this.#session;
     return {
@@ -228,7 +228,7 @@ export class ClientMachine {
     if (code === 'expired') return this.#obey({ kind: 'expired' });
     if (link.kind === 'ready') {
       link.helloPending = 'no';
-      // A client that only reads would not notice that the other nodes go on without this one.
+      // Otherwise a client that only reads would not notice that its node is cut off.
       if (isWorthAnother(code)) this.#tryAnother(text);
     }
     if (link.kind !== 'greeting') return;
@@ -244,7 +244,7 @@ export class ClientMachine {
     const resent = this.#session.outbox.numbered.filter(({ purpose }) => purpose.kind === 'user').length;
     this.#failed.clear();
     this.#tellStatus({ kind: 'connected', node, resent });
-    // A node that does not know it answers with a line that says nothing to a client.
+    // An older node rejects `queue` with a line that the client ignores.
     if (this.#options.passwords === 'in-queue')
       this.#actions.push({ kind: 'write', attempt, text: 'queue|on\n' });
   }
@@ -263,7 +263,7 @@ export class ClientMachine {
       case 'replaced':
         return this.#obey({ kind: 'replaced' });
       case 'place':
-        // The answer to a login takes longer than others.
+        // A queued login takes longer than other commands, so this notice resets the reply timeout.
         return this.#answered();
       default:
         return;
@@ -294,14 +294,14 @@ export class ClientMachine {
   }
 
   /**
-   * A connection may stand while its node is cut off, or removed, and the others go on. When all have been tried in a row, the cluster itself is down, and
-   * changing nodes does not help.
+   * Switches nodes, because the connection can stay up while its node is cut off or removed. Once all nodes have been tried in a row, the whole
+   * cluster is down, and the client stays.
    */
   #tryAnother(why: string): void {
     if (this.#link.kind === 'ready' && this.#rotation.hasUntried) this.#leave(why, 'close', 'up');
   }
 
-  /** One of our own abandoned attempts may have got through late. If it happens repeatedly, another program uses this identity. */
+  /** Handles `replaced`. One of our own abandoned attempts may have connected late. If it happens repeatedly, another program uses this identity. */
   #replacedByAnother(): void {
     this.#replaced += 1;
     if (this.#replaced > this.#options.maxReplaced)
@@ -322,7 +322,7 @@ export class ClientMachine {
     this.#tellStatus({ kind: 'resting' });
   }
 
-  /** The connection is useless: go to the next node. */
+  /** Drops the connection and moves to the next node. */
   #leave(why: string, socket: 'close' | 'closed-already', node: 'gone' | 'up' = 'gone'): void {
     const link = this.#link;
     if (link.kind !== 'connecting' && link.kind !== 'greeting' && link.kind !== 'ready') return;
@@ -373,8 +373,8 @@ export class ClientMachine {
   }
 
   /**
-   * Nothing is sent behind a hello before it is answered. On an abandoned connection, a late hello moves the client back, and commands after it would be
-   * executed before older ones that the node had refused.
+   * Sends what is due, but nothing while a hello is unanswered. A late hello on an abandoned connection moves the client back to that connection.
+   * Commands after it would then run before older ones that the node had refused.
    */
   #send(): void {
     const link = this.#link;
@@ -410,8 +410,8 @@ export class ClientMachine {
   }
 
   /**
-   * Events first: a save must not record an event that was not delivered. Then the save, before anything is sent. A stopped client no longer saves, so that
-   * the next run can continue its unanswered commands.
+   * Returns the effects in order: events, the save, then network actions. A save must not record an undelivered event, and must precede any send. A
+   * stopped client no longer saves, so that the next run can resume its unanswered commands.
    */
   #takeEffects(input: ClientInput): readonly ClientEffect[] {
     const events = this.#events.map((event): ClientEffect => ({ kind: 'event', event }));
@@ -433,8 +433,8 @@ const helloAsAtFirst = ({ as = 'program', saved }: ClientMachineOptions): As =>
   saved !== null && saved.device !== true ? 'program' : as;
 
 /**
- * The kind of client to try after this answer; null: the same. A node that does not know devices yet answers `invalid`. It may only be behind: if the cluster
- * knows this client as a device, it answers the other hello with `conflict`.
+ * The kind of client to try after this reply to hello; null to keep the current kind. A node without device support replies `invalid`. That node may
+ * only be lagging. If the cluster knows this client as a device, it replies `conflict` to a program's hello.
  */
 function helloAsInstead(code: string, as: As, wanted: As | undefined): As | null {
   if (wanted !== 'device') return null;

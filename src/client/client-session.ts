@@ -16,15 +16,15 @@ import { ShownMessages, type LoginOutcome } from './shown-messages.ts';
 /** What the connection must do after a reply. */
 export type Demand =
   | { readonly kind: 'none' }
-  /** Say hello on a new connection. Messages that are pushed again there certainly belong to the present login. */
+  /** Open a new connection. Messages that are pushed again on it certainly belong to the current login. */
   | { readonly kind: 'reconnect' }
   | { readonly kind: 'expired' }
-  /** `bye` was answered: the node closes the connection. */
+  /** `bye` was answered, and the node closes the connection. */
   | { readonly kind: 'parted' }
   | { readonly kind: 'replaced' }
-  /** This node could not carry out a command: another one may. */
+  /** This node could not run a command, but another one may. */
   | { readonly kind: 'try-another'; readonly why: string }
-  /** Leave this node: what it sends cannot be trusted. */
+  /** Disconnect from this node, because its output cannot be trusted. */
   | { readonly kind: 'leave'; readonly why: string };
 
 const nothing: Demand = { kind: 'none' };
@@ -41,7 +41,7 @@ export class ClientSession {
   #heldLines: PushedMessage[] = [];
   /** The earliest deadline of a command; Infinity if none has one. */
   #firstDeadlineMs = Infinity;
-  /** The waiting command before which all messages have been acknowledged already. */
+  /** The queued login change for which the preceding acknowledgement has already been sent. */
   #acknowledgedBefore: WaitingCommand | null = null;
   #repliesSinceHello = 0;
 
@@ -66,7 +66,7 @@ export class ClientSession {
     return this.#shown;
   }
 
-  /** Whether to tell the cluster which replies have been received: from time to time, or because the next command needs it. */
+  /** Whether to send a hello that confirms the replies received. It is sent periodically, or because the next command needs it. */
   helloIsDue(nowMs: number): boolean {
     if (this.#repliesSinceHello === 0) return false;
     return this.#repliesSinceHello >= this.#options.helloAfterReplies || this.#nextNeedsFloor(nowMs);
@@ -92,7 +92,7 @@ export class ClientSession {
     return 'taken';
   }
 
-  /** The lines that may be sent now, in order. They count as sent. */
+  /** Returns the lines that may be sent now, in order, and marks them as sent. */
   linesToSend(nowMs: number): readonly string[] {
     const lines: string[] = [];
     for (let next = this.#next(nowMs); next !== undefined; next = this.#next(nowMs)) {
@@ -154,7 +154,7 @@ export class ClientSession {
     this.#shown.connectionLost();
   }
 
-  /** The cluster has forgotten this client. Commands in doubt are reported; those that were certainly not executed wait again. */
+  /** Resets the session after it expired in the cluster. Reports the commands in doubt, and requeues those that certainly did not run. */
   startAgain(nowMs: number): void {
     const wasLoggedInAs = this.#shown.login;
     const uncertain = this.#outbox.startAgain();
@@ -177,7 +177,7 @@ export class ClientSession {
     return this.#giveUpAll((command) => command.ticket === ticket, nowMs);
   }
 
-  /** The client ends: reports unanswered commands. */
+  /** Reports the unanswered commands when the client closes. */
   close(): void {
     if (this.#options.atClose === 'keep') return this.#tellKept();
     for (const command of this.#outbox.numbered) this.#answer(command, ...gaveUp(command));
@@ -207,7 +207,7 @@ export class ClientSession {
 
   #nextNew(nowMs: number): NumberedCommand | undefined {
     const first = this.#outbox.waiting[0];
-    // Before the login may change, what was shown is acknowledged: afterwards it could not be.
+    // Acknowledge shown messages before the login may change, because that is impossible afterwards.
     const acknowledgeFirst =
       first !== undefined &&
       changesLogin(first.line) &&
@@ -247,7 +247,7 @@ export class ClientSession {
   #again(command: NumberedCommand, code: string, text: string, nowMs: number): void {
     const { retryMinMs: minMs, retryMaxMs: maxMs, random } = this.#options;
     this.#outbox.retryAt(command, nowMs + backoffMs({ minMs, maxMs, random }, command.refusedTries + 1));
-    // `busy` may mean that the cluster remembers too many replies: the hello lets it forget them.
+    // `busy` may mean that the cluster stores too many replies. A hello lets it discard them.
     this.#repliesSinceHello = this.#options.helloAfterReplies;
     if (command.refusedTries === 1 && command.purpose.kind === 'user')
       this.#tell({ kind: 'status', status: { kind: 'held', code, text } });
@@ -280,7 +280,7 @@ export class ClientSession {
     return after === 'unclear' ? { kind: 'reconnect' } : nothing;
   }
 
-  /** Shows the lines that arrived meanwhile. If they may belong to two accounts, a new connection brings them again. */
+  /** Shows the lines that arrived while the login was uncertain. If they could belong to either account, a new connection delivers them again. */
   #settleLogin(outcome: LoginOutcome, nowMs: number): 'clear' | 'unclear' {
     const before = this.#shown.login;
     const lines = this.#heldLines;
@@ -347,7 +347,7 @@ export class ClientSession {
   }
 }
 
-/** The final code of a command that is given up: whether it was certainly not done. */
+/** The final code and text for a command that is given up, depending on whether it may have run. */
 function gaveUp({ doubt, standing }: NumberedCommand): readonly [code: string, text: string] {
   return doubt === 'possible' || standing.kind === 'sent'
     ? ['unknown', GAVE_UP_IN_DOUBT]

@@ -18,11 +18,11 @@ import { ClientMachine } from './client-machine.ts';
 /** What a client needs from its platform: connections, and perhaps storage. Clocks and randomness exist everywhere. */
 export interface ClientPlatform {
   connect(node: ClientNode, listener: ConnectionListener): Connection;
-  /** Where an earlier run left off; null for a new client. */
+  /** The saved state of an earlier run; null for a new client. */
   readonly saved: SavedState | null;
   /**
-   * Returns when the state is saved. Throws `ClientError` if that fails; the client then stops, as commands must be saved before they are sent. Null: keep
-   * everything in memory.
+   * Saves the state synchronously; null to keep everything in memory. Throws `ClientError` on failure. The client then stops, because commands must
+   * be saved before they are sent.
    */
   readonly save: ((state: SavedState) => void) | null;
 }
@@ -30,7 +30,7 @@ export interface ClientPlatform {
 /** A connection to a node: bytes in, text out. */
 export interface Connection {
   write(text: string): void;
-  /** Closes the connection without saying goodbye. */
+  /** Closes the connection without sending `bye`. */
   abandon(): void;
 }
 
@@ -42,7 +42,7 @@ export interface ConnectionListener {
 }
 
 const DEFAULT_CLOSE_WAIT_MS = 5_000;
-/** The longest time that a timer takes. */
+/** The longest delay that `setTimeout` accepts. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export interface ShellOptions {
@@ -60,7 +60,7 @@ export interface ShellOptions {
 
 export interface RequestOptions {
   readonly signal?: AbortSignalLike | undefined;
-  /** ID of the message that the command deals with. */
+  /** ID of the message that the command responds to. */
   readonly answers?: number | undefined;
 }
 
@@ -129,14 +129,14 @@ export class ClientShell {
     return this.#machine.login;
   }
 
-  /** Why no node serves this client at the moment, in words; null if one does, or if that is not known yet. */
+  /** A readable reason why no node is serving this client; null if one is, or if that is not known yet. */
   get trouble(): string | null {
     return this.#trouble;
   }
 
   /**
-   * Resolves with the reply, a refusal included. Rejects with `ClientError` if the command was not taken, or if the signal ended the
-   * waiting: `NOT_DONE` or `IN_DOUBT` then, with the signal's reason as its cause.
+   * Resolves with the reply, even if it is a refusal. Rejects with `ClientError` if the client did not accept the command, or if the signal aborted.
+   * After an abort, the code is `NOT_DONE` or `IN_DOUBT`, and the cause is the signal's reason.
    */
   request(line: string, options: RequestOptions = {}): Promise<ClientReply> {
     const { signal } = options;
@@ -150,17 +150,17 @@ export class ClientShell {
     return this.#request(line, options);
   }
 
-  /** The user has handled this message. */
+  /** Marks a message as handled by the user. */
   read(id: number): void {
     this.#handle({ kind: 'read', id });
   }
 
-  /** This many messages wait for the user to take them. */
+  /** Reports how many messages the user has not taken yet. */
   backlog(messages: number): void {
     this.#handle({ kind: 'backlog', messages });
   }
 
-  /** Where the nodes are now, for a client that does not learn it from their notices. */
+  /** Sets the node addresses, for a client that does not learn them from notices. */
   learn(nodes: readonly ClientNode[]): void {
     this.#handle({ kind: 'nodes', nodes });
   }
@@ -178,7 +178,7 @@ export class ClientShell {
     const ticket = this.#tickets;
     return new Promise((resolve, reject) => {
       const stopListening = whenAborted(signal, () => {
-        // The event says whether the command was done by then. It may even have been answered just now.
+        // The reply event shows whether the command ran. Its real reply may even have just arrived.
         this.#waiters.set(ticket, {
           resolve: (reply) => {
             if (isGivenUp(reply)) reject(endedBySignal(reply, signal?.reason, this.#trouble));
@@ -215,7 +215,7 @@ export class ClientShell {
     });
   }
 
-  /** An input that a callback leads to is handled after all effects of the input before it. */
+  /** Queues the input, so that one raised by a callback is handled after all effects of the previous input. */
   #handle(input: ClientInput): void {
     this.#inputs.push(input);
     if (this.#inputs.length > 1) return;
@@ -304,7 +304,7 @@ export class ClientShell {
     return waiter;
   }
 
-  /** Commands must be saved before they are sent, so the client stops. */
+  /** Stops the client after a failed save, because commands must be saved before they are sent. */
   #fail(error: ClientError): void {
     this.#failure = error;
     this.#connection?.connection.abandon();

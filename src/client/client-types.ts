@@ -1,15 +1,15 @@
 import type { SavedState } from './saved-state.ts';
 import type { PushedMessage } from './server-line.ts';
 
-/** A node as a client sees it: a name for people and where its pipe service listens. */
+/** A node as a client sees it, with a display name and the address of its pipe service. */
 export interface ClientNode {
-  /** `n1`; only shown, and compared with the names in `!leader|n2`. */
+  /** Such as `n1`. Used only for display, and to match the name in `!leader|n2`. */
   readonly id: string;
   /** A name or an IP address. */
   readonly host: string;
-  /** Where it listens for clients. */
+  /** The port for clients. */
   readonly port: number;
-  /** Connects with TLS, and checks that the certificate is one for this host. */
+  /** Connects with TLS, and verifies the certificate for this host. */
   readonly secure?: 'tls';
 }
 
@@ -17,70 +17,73 @@ export interface ClientNode {
 export interface ClientMachineOptions extends ClientLimits {
   /** At least one. */
   readonly nodes: readonly ClientNode[];
-  /** A fresh secret of 22 to 64 random characters of `A-Z a-z 0-9 _ -`. */
+  /** Returns a new secret of 22 to 64 random characters of `A-Z a-z 0-9 _ -`. */
   readonly newClientId: () => string;
-  /** At least 0 and below 1. Spreads the waiting times. */
+  /** Returns a number in [0, 1). Used for jitter. */
   readonly random: () => number;
   /**
-   * `device`: gets everything of its account, rooms and what the account says elsewhere included, beside its other devices. In a cluster that
-   * knows no devices yet, and as long as an earlier run has something unanswered that was none, it is a `program`.
+   * A `device` receives all lines of its account, including rooms and what the account sends from other devices. The client falls back to `program`
+   * if the cluster does not support devices yet, or while an earlier run that was not a device has unanswered commands.
    */
   readonly as?: 'program' | 'device';
-  /** Which node to try first: any, unless the first one is known to be up. */
+  /** Which node to try first. `anywhere` picks one at random. Use `with-the-first` if the first is known to be up. */
   readonly begin?: 'anywhere' | 'with-the-first';
   /** `never`: ignore the addresses that nodes announce, because this client does not reach them by TCP. */
   readonly learnNodes?: 'from-notices' | 'never';
-  /** `in-queue`: a busy node lets passwords wait for their turn, and tells their place by the notice `place`. Otherwise they are sent again until they have one. */
+  /**
+   * With `in-queue`, a busy node queues password checks, and reports the position in the notice `place`. Otherwise the client retries until the node
+   * accepts.
+   */
   readonly passwords?: 'again-and-again' | 'in-queue';
   /**
-   * For a device that does not load history itself. `all`: it gets every line that it missed instead of the notice `gap`, and no faster than the input
-   * `backlog` allows.
+   * For a device that does not load history itself. With `all`, it receives every line that it missed instead of the notice `gap`, throttled by the
+   * input `backlog`.
    */
   readonly catchUp?: 'all' | 'with-gap';
-  /** Whether lines say `isComment` and `isContinued`. */
+  /** Whether lines include `isComment` and `isContinued`. */
   readonly flags?: boolean;
   /** The saved state of an earlier run; null for a new client. */
   readonly saved: SavedState | null;
-  /** Whether unanswered commands are given up at the end, or kept for a later run by the caller, who carries out `save`. */
+  /** Whether closing gives up unanswered commands, or keeps them for a later run. To keep them, the caller must handle the `save` effect. */
   readonly atClose: 'give-up' | 'keep';
-  /** When a message may be acknowledged: as soon as it was shown, which is the default, or when the input `read` names it. */
+  /** When a message may be acknowledged: as soon as it was shown (the default), or after a `read` input for it. */
   readonly acknowledge?: 'when-shown' | 'when-read';
 }
 
-/** The defaults do for most programs. Times in milliseconds. */
+/** Limits and timeouts of a client, in milliseconds. The defaults suit most programs. */
 export interface ClientLimits {
-  /** Commands that may wait to be sent; further ones are refused. */
+  /** How many commands may be queued for sending. Further ones are rejected. */
   readonly maxWaiting: number;
   /**
-   * Commands that may be sent and unanswered. With 1, commands take effect in their order always; with more, a node that
-   * refuses one for now (`busy`, `unavailable`) may have carried out those sent behind it before it is sent again.
+   * How many commands may be in flight. With 1, commands always take effect in order. With more, a node that temporarily refuses one (`busy`,
+   * `unavailable`) may run later ones before the retry.
    */
   readonly maxInFlight: number;
-  /** Bytes of a command line, without tag and line end. The nodes' own limit is 8 KiB for all, unless configured. */
+  /** Maximum bytes of a command line, without tag and line ending. By default, nodes allow 8 KiB for the whole line. */
   readonly maxCommandBytes: number;
-  /** A node that sends a longer line, or a longer reply, is left. */
+  /** The client disconnects from a node that sends a longer line or reply. */
   readonly maxLineBytes: number;
   readonly maxReplyBytes: number;
-  /** A node that has not been reached after so long is left for the next one. */
+  /** How long a connection attempt may take before the client tries the next node. */
   readonly connectTimeoutMs: number;
-  /** A node that owes an answer and gives none for so long is left. Longer than the nodes' own `commandTimeoutMs`. */
+  /** How long the client waits for a reply from a silent node before it disconnects. Longer than the nodes' `commandTimeoutMs`. */
   readonly silenceMs: number;
   /** How often an idle connection is checked. */
   readonly pingMs: number;
-  /** A connection that held for so long was a good one: the next failure is tried again without waiting. */
+  /** A connection that lasts this long resets the backoff, so the next failure is retried at once. */
   readonly stableMs: number;
-  /** How long to wait when no node serves: from the one to the other, doubling. */
+  /** The delay between connection attempts while no node is available. It doubles from the minimum to the maximum. */
   readonly backoffMinMs: number;
   readonly backoffMaxMs: number;
-  /** How long to wait before a command that a node cannot carry out now is sent again: likewise. */
+  /** The delay before a temporarily refused command is resent. It doubles from the minimum to the maximum. */
   readonly retryMinMs: number;
   readonly retryMaxMs: number;
-  /** How long a message that was shown may wait for its acknowledgement, and how many may. */
+  /** Shown messages are acknowledged after this delay, or once this many have accumulated. */
   readonly ackAfterMs: number;
   readonly ackAfterMessages: number;
-  /** After so many replies the cluster is told that it may forget them. */
+  /** After this many replies, the client sends a hello so that the cluster can discard them. */
   readonly helloAfterReplies: number;
-  /** After so many `!replaced|` without a stable connection between them, another program is using the same identity. */
+  /** After this many `!replaced|` with no stable connection in between, the client assumes that another program uses its identity. */
   readonly maxReplaced: number;
 }
 
@@ -104,7 +107,7 @@ export const defaultLimits: ClientLimits = {
   maxReplaced: 5,
 };
 
-/** What happens to a client. `attempt` is the one of the `connect` effect that asked for the connection: events of an abandoned connection are ignored. */
+/** An input to the client machine. `attempt` identifies the `connect` effect that opened the connection, so that events of an abandoned one are ignored. */
 export type ClientInput =
   /** Connect. */
   | { readonly kind: 'start' }
@@ -113,24 +116,24 @@ export type ClientInput =
       readonly kind: 'command';
       readonly ticket: number;
       readonly line: string;
-      /** When to give the command up, on the clock of `handle`; null: never. */
+      /** When to give the command up, on the clock passed to `handle`; null for never. */
       readonly deadlineMs: number | null;
-      /** The message that this command deals with, by its ID: read as soon as the command is taken, and remembered with it. */
+      /** The ID of the message that this command responds to. It is marked as read when the command is accepted, and both are saved together. */
       readonly answers?: number | undefined;
     }
-  /** The caller no longer waits for this command: it is given up, as at its deadline. */
+  /** The caller no longer waits for this command. It is given up as if its deadline had passed. */
   | { readonly kind: 'give-up'; readonly ticket: number }
-  /** The user has handled this message: it may be acknowledged. */
+  /** The user has handled this message, so it may be acknowledged. */
   | { readonly kind: 'read'; readonly id: number }
-  /** This many messages wait for the user to take them. */
+  /** The number of messages that the user has not taken yet. */
   | { readonly kind: 'backlog'; readonly messages: number }
   | { readonly kind: 'connected'; readonly attempt: number }
   | { readonly kind: 'bytes'; readonly attempt: number; readonly bytes: Uint8Array }
-  /** The connection failed or ended. `why` is for people: `connection refused`. */
+  /** The connection failed or ended. `why` is a readable reason, such as `connection refused`. */
   | { readonly kind: 'disconnected'; readonly attempt: number; readonly why: string }
-  /** Time has passed; at the latest at `wakeAtMs()`. */
+  /** Time has passed. Due no later than `wakeAtMs()`. */
   | { readonly kind: 'tick' }
-  /** Where the nodes are now, for a client that does not learn it from their notices. */
+  /** The current node addresses, for a client that does not learn them from notices. */
   | { readonly kind: 'nodes'; readonly nodes: readonly ClientNode[] }
   /** Stop at once. Unanswered commands are given up, with an event for each. */
   | { readonly kind: 'close' };
@@ -139,29 +142,29 @@ export type ClientInput =
 export type ClientEffect =
   | { readonly kind: 'event'; readonly event: ClientEvent }
   /**
-   * What must be remembered has changed. If it is to survive a restart, `savedState()` must be on disk before the
-   * effects that follow are carried out: a number that was sent must never be forgotten.
+   * The persistent state has changed. To survive a restart, `savedState()` must be on disk before the following effects run, because a command number
+   * that was sent must never be lost.
    */
   | { readonly kind: 'save' }
   | { readonly kind: 'disconnect'; readonly attempt: number }
   | { readonly kind: 'connect'; readonly attempt: number; readonly node: ClientNode }
   | { readonly kind: 'write'; readonly attempt: number; readonly text: string };
 
-/** What the user is told. */
+/** An event for the user of the client. */
 export type ClientEvent =
   | { readonly kind: 'reply'; readonly reply: ClientReply }
-  /** The command was not taken: nothing was done. */
+  /** The client rejected the command without sending it. */
   | {
       readonly kind: 'refused';
       readonly ticket: number;
       readonly reason: RefusalReason;
       readonly text: string;
     }
-  /** Each message once. */
+  /** Emitted once for each message. */
   | { readonly kind: 'message'; readonly message: PushedMessage }
   /** Messages that were shown and not read have gone back to the mailbox. They come again after the next login. */
   | { readonly kind: 'withdrawn'; readonly ids: readonly number[] }
-  /** `!name|text` of a node. */
+  /** A `!name|text` notice from a node. */
   | { readonly kind: 'notice'; readonly name: string; readonly text: string }
   | { readonly kind: 'status'; readonly status: ClientStatus }
   /**
@@ -174,20 +177,22 @@ export type ClientEvent =
       readonly wasLoggedInAs: string | null;
     };
 
-/** Why a client does not take a command. */
+/** Why a client rejects a command. */
 export type RefusalReason = 'outbox-full' | 'invalid' | 'closed';
 
-/** The answer to a command. */
+/** The reply to a command. */
 export interface ClientReply {
-  /** Who asked; null for a command that an earlier run of the program left behind. */
+  /** Identifies the caller's request; null for a command restored from an earlier run. */
   readonly ticket: number | null;
   /** The command's number in the cluster; null if it was never sent. */
   readonly number: number | null;
   /** The command. May hold a password. */
   readonly line: string;
   /**
-   * `ok`, a refusal of the protocol (`taken`, `not-found`, …), or, for a command that was given up: `unavailable`, it was certainly not done; `unknown` or
-   * `expired`, it is uncertain; `kept`, the next run of the program continues it.
+   * `ok`, a refusal of the protocol (`taken`, `not-found`, …), or one of these for a command that was given up:
+   * - `unavailable`: it certainly did not run.
+   * - `unknown`, `expired`: it may have run.
+   * - `kept`: the next run of the program retries it.
    */
   readonly code: string;
   /** The lines before the last. */
@@ -196,21 +201,21 @@ export interface ClientReply {
   readonly text: string;
 }
 
-/** What becomes of the connection. */
+/** The status of the connection. */
 export type ClientStatus =
   | { readonly kind: 'connecting'; readonly node: ClientNode }
   /** `resent`: unanswered commands that are sent again, under their old numbers. */
   | { readonly kind: 'connected'; readonly node: ClientNode; readonly resent: number }
   /**
-   * The node has gone, no longer answers, or is cut off from the others. The client tries the next one. `isUp`: it still answers, but could not carry out a
-   * command.
+   * The node is down, unresponsive or cut off from the others, and the client tries the next one. `isUp` means that it still responds, but could not
+   * run a command.
    */
   | { readonly kind: 'lost'; readonly node: ClientNode; readonly why: string; readonly isUp?: true }
-  /** No node serves; the client tries again after this time. `why` has the addresses, and the answers of the nodes that were reached. */
+  /** No node is available, and the client retries after `delayMs`. `why` lists the addresses, and the replies of the nodes that were reached. */
   | { readonly kind: 'waiting'; readonly delayMs: number; readonly why: string }
-  /** A node cannot carry out a command at the moment; it is sent again until it can. */
+  /** A node cannot run a command at the moment. The client keeps retrying it. */
   | { readonly kind: 'held'; readonly code: string; readonly text: string }
-  /** After `bye`: connects again at the next command. */
+  /** Disconnected after `bye`. The next command reconnects. */
   | { readonly kind: 'resting' }
-  /** For good. */
+  /** Stopped permanently. */
   | { readonly kind: 'stopped'; readonly why: string };

@@ -26,17 +26,17 @@ import {
 import { replaceFile } from '../files/durable-files.ts';
 import { formatSavedState, parseSavedState, type SavedState } from './saved-state.ts';
 
-/** What `createClient` is given. */
+/** Options of `createClient`. */
 export interface ChatClientOptions extends Omit<ClientOptions, 'nodes'> {
-  /** Where the nodes of the cluster listen for clients: `127.0.0.1:6666`, or `tls://chat.example.com:6697` for TLS. Name all: the client moves to another when one dies. */
+  /** The nodes' client addresses, such as `127.0.0.1:6666`, or `tls://chat.example.com:6697` for TLS. List all of them, so that the client can fail over. */
   readonly nodes: readonly (string | ClientNode)[];
-  /** With `as: 'device'`: whether the messages include those of the client's own account. Otherwise a bot would answer itself. */
+  /** With `as: 'device'`, whether the messages include the account's own. Off by default, so that a bot does not reply to itself. */
   readonly ownMessages?: boolean;
-  /** With `as: 'device'`: whether the messages include notices, which no program may answer. */
+  /** With `as: 'device'`, whether the messages include notices, which programs must not reply to. */
   readonly notices?: boolean;
   /** Marks the account as a bot at each login. People see that, and `@all` does not include it. */
   readonly bot?: boolean;
-  /** Whether lines say `isComment` and `isContinued`. Needs version 6 of the rules, which is not released. */
+  /** Whether lines include `isComment` and `isContinued`. Needs version 6 of the rules, which is not released. */
   readonly flags?: boolean;
 }
 
@@ -97,39 +97,39 @@ export interface ClientOptions extends ClientCallbacks {
    * secret and is readable by its owner only. Without it, all is in memory.
    */
   readonly stateFile?: string;
-  /** How long a command is tried, in milliseconds. Without it, for ever. */
+  /** How long a command is retried, in milliseconds. Default: forever. */
   readonly giveUpAfterMs?: number;
   readonly limits?: Partial<ClientLimits>;
   /** Device or program: see `ClientMachineOptions`. */
   readonly as?: 'program' | 'device';
 }
 
-/** What a terminal needs of a client: lines of the protocol go in, and replies come out as they are. */
+/** A low-level client for terminals. It sends protocol lines, and returns the replies unparsed. */
 export interface CommandClient {
   /**
-   * Sends a command of part 1 of the protocol, without a tag: `3|wayne|hello`. It takes effect once, after all that were
-   * sent before it, whatever happens to nodes and connections (`limits.maxInFlight` says when the order is strict).
-   * Resolves with the reply, a refusal included; see `ClientReply.code`.
-   * @throws {ClientError} if the command was not taken: `INVALID_COMMAND`, `OUTBOX_FULL`, `CLOSED`, `STATE_FILE`.
+   * Sends an untagged command of protocol part 1, such as `3|wayne|hello`. It takes effect once, after all earlier
+   * commands, even if nodes or connections fail (see `limits.maxInFlight` for when the order is strict).
+   * Resolves with the reply, even if it is a refusal (see `ClientReply.code`).
+   * @throws {ClientError} if the client did not accept the command: `INVALID_COMMAND`, `OUTBOX_FULL`, `CLOSED`, `STATE_FILE`.
    */
   send(command: string): Promise<ClientReply>;
-  /** With `acknowledge: 'when-read'`: this message has reached the user. */
+  /** With `acknowledge: 'when-read'`, marks a message as delivered to the user. */
   read(id: number): void;
-  /** Commands without a final reply. */
+  /** The number of commands without a final reply. */
   readonly unanswered: number;
-  /** ID of the account that the client is logged in as, as far as it knows. */
+  /** The last known ID of the account that the client is logged in as. */
   readonly login: string | null;
-  /** A device gets `ConversationLine`s as its messages. Not settled before the first connection. */
+  /** A device gets `ConversationLine`s as its messages. The value may change until the first connection. */
   readonly as: 'program' | 'device';
   /**
-   * Takes no more commands, waits until all are answered, at most `waitMs` (default 5,000), says goodbye and ends. Unanswered commands are then rejected, or
-   * are left in the state file for the next run.
+   * Stops accepting commands, waits up to `waitMs` (default 5,000) for outstanding replies, sends `bye` and disconnects. Commands that are still
+   * unanswered are rejected, or left in the state file for the next run.
    */
   close(waitMs?: number): Promise<'all-answered' | 'some-unanswered'>;
 }
 
 /**
- * Like `createClient`, without methods of its own for what the protocol can do: for `conclave chat`. Sends each command exactly once and shows each
+ * Like `createClient`, but for raw protocol commands only. Used by `conclave chat`. Sends each command exactly once and shows each
  * message exactly once. Keeps the process alive until `close`.
  *
  *     const client = createCommandClient({
@@ -177,14 +177,14 @@ const nodePlatform = (stateFile: string | undefined): ClientPlatform => ({
 
 const KEEP_ALIVE_AFTER_MS = 10_000;
 
-/** TLS asks for a certificate by host name, never by IP address. */
+/** The TLS server name (SNI), which must not be an IP address. */
 const nameOf = (host: string): string => (isIP(host) === 0 ? host : '');
 
 /** One connection to a node, over TCP or TLS. */
 export class NodeConnection implements Connection {
   readonly #socket: Socket;
   #listener: ConnectionListener | null;
-  /** Why the connection was closed, if the system says so. */
+  /** Why the connection was closed, if the socket reported an error. */
   #error: string | null = null;
   #first: Uint8Array | null = null;
 
@@ -210,14 +210,14 @@ export class NodeConnection implements Connection {
     this.#socket.write(text);
   }
 
-  /** Closes the connection without saying goodbye. */
+  /** Closes the connection without sending `bye`. */
   abandon(): void {
     this.#listener = null;
     this.#socket.destroy();
   }
 }
 
-/** A node greets every client. Without the greeting, this is another of its ports. */
+/** Explains a closed connection from its first bytes. A node greets every client, so a missing greeting means the wrong port. */
 function explainEnd(first: Uint8Array | null): string {
   if (first === null)
     return 'it closed the connection without a greeting; check that this is its client port';
@@ -227,7 +227,7 @@ function explainEnd(first: Uint8Array | null): string {
 }
 
 /**
- * Reads what an earlier run left; null if there was none.
+ * Reads the state saved by an earlier run; null if there is no file.
  * @throws {ClientError} `STATE_FILE` if it cannot be read, or is another kind of file.
  */
 export function readStateFile(path: string): SavedState | null {
@@ -242,11 +242,11 @@ export function readStateFile(path: string): SavedState | null {
 }
 
 /**
- * Replaces the file as a whole: after a crash it holds the old state or the new one. On disk when it returns.
+ * Replaces the file atomically, so a crash leaves the old state or the new one. The data is on disk when this returns.
  * @throws {ClientError} `STATE_FILE` if it cannot be written.
  */
 export function writeStateFile(path: string, state: SavedState): void {
-  // It holds a secret, and perhaps passwords: only its owner may read it.
+  // The file holds a secret and perhaps passwords, so only its owner may read it.
   attempt(path, 'written', () => replaceFile(path, formatSavedState(state)));
 }
 

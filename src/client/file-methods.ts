@@ -18,11 +18,11 @@ import { idOf, type FileClient, type FileContent } from './messages.ts';
 const MAX_FILES = 10;
 const TRIES = 5;
 const PAUSE_MS = 1_000;
-/** Then the file itself may be what ends the nodes, and it is not for a client to carry it to the last one. */
+/** An upload stops after this many broken connections. The file itself may be crashing the nodes, and must not take down all of them. */
 const MAX_BREAKS = 2;
 const CODES: Readonly<Record<number, ClientErrorCode>> = { 404: 'NOT_FOUND', 413: 'REFUSED', 507: 'FULL' };
 
-/** Gives the bytes from the beginning each time it is called, as an upload may have to restart. */
+/** A file to upload. `body` returns the bytes from the start on every call, because an upload may have to restart. */
 interface Source {
   readonly name: string;
   readonly size: number;
@@ -41,7 +41,7 @@ export function fileMethods({ done, written }: Carrier): FileClient {
     const source = await sourceOf(file);
     let breaks = 0;
     return again(options, async () => {
-      // A new ticket each time: another node may serve the client by now.
+      // Get a new ticket for each attempt, because the client may have moved to another node.
       const url = await ticket(source.size, options);
       url.searchParams.set('name', source.name);
       try {
@@ -127,7 +127,7 @@ async function ask(url: URL, { signal }: CommandOptions, init: object): Promise<
   throw new Error(message);
 }
 
-/** If the node dies, the next one takes over. */
+/** Retries a transfer, so that the next node takes over if one dies. */
 async function again<Value>({ signal }: CommandOptions, work: () => Promise<Value>): Promise<Value> {
   for (let tries = 1; ; tries++) {
     try {

@@ -8,19 +8,19 @@ interface Reader {
 
 type State =
   | { readonly kind: 'open' }
-  /** Gives nothing until it is opened again. */
+  /** Rejects readers until it is opened again. */
   | { readonly kind: 'interrupted'; readonly error: Error }
   | { readonly kind: 'closed' };
 
 /** A queue of messages for one or more readers. Each message goes to one reader. */
 export class Inbox {
   readonly #waiting = new Map<number, PushedMessage>();
-  /** Taken, but not handled yet. If they arrive again, they are ignored. */
+  /** Messages that a reader has taken but not finished. They are ignored if they arrive again. */
   readonly #inHand = new Set<number>();
   readonly #readers = new Set<Reader>();
   #state: State = { kind: 'open' };
 
-  /** Messages that no reader has taken yet. */
+  /** The number of messages that no reader has taken yet. */
   get size(): number {
     return this.#waiting.size;
   }
@@ -38,12 +38,12 @@ export class Inbox {
     reader.resolve(message);
   }
 
-  /** These messages went back to the mailbox. Those that a reader is handling stay with it. */
+  /** Drops messages that went back to the mailbox, except those that a reader is already handling. */
   withdraw(ids: readonly number[]): void {
     for (const id of ids) this.#waiting.delete(id);
   }
 
-  /** The next message, as soon as there is one; null if the inbox is closed, or the signal ends the waiting. Rejects if it is interrupted. */
+  /** Resolves with the next message, or with null if the inbox is closed or the signal aborts. Rejects if the inbox is interrupted. */
   next(signal?: AbortSignalLike): Promise<PushedMessage | null> {
     if (signal?.aborted === true || this.#state.kind === 'closed') return Promise.resolve(null);
     const [message] = this.#waiting.values();

@@ -1,4 +1,4 @@
-/** The lines that may wait for the user or be on their way, together. */
+/** The maximum number of lines that are queued for the user or in transit. */
 const WINDOW = 1_000;
 
 /**
@@ -6,14 +6,14 @@ const WINDOW = 1_000;
  * same one.
  */
 export class LineCredit {
-  /** Lines that wait for the user. */
+  /** The number of lines queued for the user. */
   backlog = 0;
   /** Lines that the node may still send on this connection. */
   #granted = 0;
 
   /**
    * The line to send before the first hello of a connection.
-   * @param client a `new` one has missed nothing, and accepts a gap. Otherwise one old message in the mailbox would bring every room line since then.
+   * @param client a `new` one has missed nothing, and accepts a gap. Otherwise one old mailbox message would replay every room line since then.
    */
   open(client: 'new' | 'returning'): string {
     this.#granted = Math.max(0, WINDOW - this.backlog);
@@ -24,7 +24,7 @@ export class LineCredit {
     this.#granted -= 1;
   }
 
-  /** The line that grants more; empty until half of the window is free. */
+  /** Returns the line that grants more credit; empty until half of the window is free. */
   renew(): string {
     const free = WINDOW - this.backlog - this.#granted;
     if (free < WINDOW / 2) return '';

@@ -15,7 +15,7 @@ import { parseConversationLine, type ConversationLine } from './server-line.ts';
 import type { FileAddress } from '../chat/text/file-address.ts';
 import type { ClientReply } from './client-types.ts';
 
-/** What a client does with single messages: its own, and those that it can see. */
+/** Methods for single messages. */
 export interface MessageClient {
   /** Replies to a message in its conversation: `client.reply(line, 'Good idea')`. */
   reply(message: MessageRef, text: string, options?: CommandOptions): Promise<SentMessage>;
@@ -40,7 +40,7 @@ export interface MessageClient {
   pin(message: MessageRef, options?: CommandOptions): Promise<void>;
   /** Unpins a message. */
   unpin(message: MessageRef, options?: CommandOptions): Promise<void>;
-  /** The pinned messages of a conversation, the last one pinned last. */
+  /** The pinned messages of a conversation, in the order of pinning. */
   pins(conversation: string, options?: CommandOptions): Promise<readonly ConversationLine[]>;
   /** Mutes the thread that starts with this message, or unmutes it. Needs version 6 of the rules, which is not released. */
   muteThread(message: MessageRef, isMuted: boolean, options?: CommandOptions): Promise<void>;
@@ -49,26 +49,26 @@ export interface MessageClient {
     message: MessageRef,
     options?: CommandOptions & { readonly only?: boolean | undefined },
   ): Promise<void>;
-  /** A message as it reads now. Rejects with `NOT_FOUND` if the account sees none with this ID. */
+  /** Loads the current version of a message. Rejects with `NOT_FOUND` if the account cannot see a message with this ID. */
   show(message: MessageRef, options?: CommandOptions): Promise<ConversationLine>;
   /** A message and all direct and indirect replies, oldest first. If the result is shorter than `limit`, there are no more. */
   thread(message: MessageRef, options?: ThreadOptions): Promise<readonly ConversationLine[]>;
 }
 
 export interface ThreadOptions extends CommandOptions {
-  /** Only lines behind this message. */
+  /** Only lines after this message. */
   readonly after?: number | undefined;
-  /** How many lines at most: 100, unless given. */
+  /** The maximum number of lines. Default: 100. */
   readonly limit?: number | undefined;
 }
 
 const THREAD_LIMIT = 100;
 
-/** A message: its ID, or what the client gave for it, such as a line of `messages()` or what `send` resolved with. An `edit` stands for the message that was changed. */
+/** A message ID, or an object that has one, such as a line from `messages()` or the result of `send`. An `edit` line refers to the edited message. */
 export type MessageRef =
   number | { readonly id: number; readonly kind?: string | undefined; readonly about?: number | undefined };
 
-/** Its ID in the cluster. */
+/** The ID of the message that a `MessageRef` refers to. */
 export function idOf(message: MessageRef): number {
   if (typeof message === 'number') return message;
   return message.kind === 'edit' ? (message.about ?? message.id) : message.id;
@@ -76,7 +76,7 @@ export function idOf(message: MessageRef): number {
 
 /** A file that was sent with a message. */
 export interface SentFile extends FileAddress {
-  /** What was said with it; may be empty. */
+  /** The text sent with the file; may be empty. */
   readonly caption: string;
 }
 
@@ -87,9 +87,9 @@ export interface FileContent {
 }
 
 export interface SendFileOptions extends CommandOptions {
-  /** What is said with the file. */
+  /** The text to send with the file. */
   readonly caption?: string | undefined;
-  /** The message that the file answers. It is sent to the conversation of that message then. */
+  /** The message to reply to. The file is then sent to that message's conversation. */
   readonly replyTo?: MessageRef | undefined;
 }
 
@@ -98,7 +98,7 @@ export interface SendFilesOptions extends SendFileOptions {
   readonly inThread?: boolean | undefined;
 }
 
-/** What a client does with files. */
+/** Methods for files. */
 export interface FileClient {
   /**
    * Sends a file to a room or a person: `client.sendFile('#lobby', 'report.pdf')`. Resolves when a majority of the nodes has the file on disk, and the message
@@ -125,11 +125,11 @@ export interface Reaction {
   readonly emoji: string;
   /** How many people gave it. */
   readonly count: number;
-  /** Their names. A change names five at most, the client's own account first. */
+  /** Their names. A `Change` lists at most five, with the client's own account first. */
   readonly by: readonly string[];
 }
 
-/** `👍 3 ann,bob,zoe|🎉 1 ann`; nothing if there are none. */
+/** Parses `👍 3 ann,bob,zoe|🎉 1 ann`. The text is empty if there are no reactions. */
 export const readReactions = (fields: string): readonly Reaction[] =>
   fields.split('|').flatMap((one) => {
     const [emoji = '', count = '', names = ''] = one.split(' ');
@@ -141,10 +141,7 @@ export const readReactions = (fields: string): readonly Reaction[] =>
 export const linesOf = ({ lines }: ClientReply): readonly ConversationLine[] =>
   lines.flatMap((line) => parseConversationLine(line) ?? []);
 
-/**
- * Asks until there are so many lines, or no more. A long answer comes in parts, and a part may hold nothing. `ask` is given where to go on; empty: at the
- * beginning.
- */
+/** Fetches pages until it has `limit` lines or there are no more. A page may be empty. `ask` receives the cursor, which is empty at the start. */
 export async function linesInParts(
   ask: (from: string) => Promise<ClientReply>,
   from: number | undefined,
@@ -161,9 +158,9 @@ export async function linesInParts(
   }
 }
 
-/** The methods for single messages: each makes a line of the protocol, and a value of its reply. */
+/** The methods for single messages. Each builds a protocol line and parses the reply. */
 export function messageMethods({ done, written }: Carrier): MessageClient {
-  /** For commands that name a message, and perhaps something else. */
+  /** Sends a command that takes a message ID and optional further fields. */
   const about = async (
     word: string,
     message: MessageRef,

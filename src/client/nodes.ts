@@ -21,7 +21,7 @@ export function parseNodeList(addresses: readonly string[]): readonly ClientNode
   return nodes;
 }
 
-/** If one address worked without TLS, an attacker could force the client to use it. */
+/** Throws if only some nodes use TLS, because an attacker could force the client onto a plain address. */
 export function refuseMixture(nodes: readonly ClientNode[]): void {
   const plain = nodes.find(({ secure }) => secure === undefined);
   const secure = nodes.find((node) => node.secure === 'tls');
@@ -66,18 +66,18 @@ interface Backoff {
   readonly random: () => number;
 }
 
-/** The waiting time before the `tries`-th further try, from 1: between half of the doubled time and all of it. */
+/** The delay before retry number `tries`, counted from 1. It is 50 to 100% of the doubled delay. */
 export function backoffMs(backoff: Backoff, tries: number): number {
   const doubled = Math.min(backoff.maxMs, backoff.minMs * 2 ** Math.min(tries - 1, 30));
   return Math.ceil(doubled * (0.5 + backoff.random() / 2));
 }
 
 /**
- * Decides which node to connect to. Begins with a random one, so that clients spread, or with the first one. After a failure the next one is tried at once;
- * when all have failed in a row, after a growing waiting time: there is no tight loop when all are down.
+ * Chooses the node to connect to. It starts with the first node, or with a random one to spread the clients. After a failure, it tries the next at
+ * once. When all have failed in a row, it backs off, to avoid a tight loop.
  */
 export class NodeRotation {
-  /** Those that the client was given: tried even when the cluster names others, as they may be the only ones left. */
+  /** The configured nodes. They are tried even when the cluster announces others, because they may be the only ones left. */
   readonly #given: readonly ClientNode[];
   #nodes: readonly ClientNode[];
   readonly #backoff: Backoff;
@@ -104,8 +104,8 @@ export class NodeRotation {
   }
 
   /**
-   * The cluster says where its nodes are. The current one stays the current one; each is tried once, under whatever name. They are reached like the current
-   * one, so TLS never falls back to plain TCP.
+   * Adopts the nodes that the cluster announces, and keeps the current node. A configured node with an announced address is not added twice. New
+   * nodes inherit the current node's TLS setting, so TLS never falls back to plain TCP.
    */
   learn(nodes: readonly ClientNode[]): void {
     if (nodes.length === 0) return;
@@ -118,12 +118,12 @@ export class NodeRotation {
     this.#at = known.findIndex((node) => isSame(node, current));
   }
 
-  /** A node said that this one leads: it is the next to be tried, once. Unknown names are ignored. */
+  /** Tries this node next, once, because it was reported as the leader. Unknown names are ignored. */
   prefer(id: string): void {
     this.#preferred = id;
   }
 
-  /** The connection to the current node failed or ended. Moves on to the next, to be tried after the returned milliseconds. */
+  /** Moves to the next node after a connection failed or ended. Returns the milliseconds to wait before connecting. */
   failed(): number {
     this.#failures += 1;
     const preferred = this.#nodes.findIndex((node) => node.id === this.#preferred);
@@ -139,7 +139,7 @@ export class NodeRotation {
     return this.#failures < this.#nodes.length - 1;
   }
 
-  /** The connection has held for a while: the next failure is the first one. */
+  /** Resets the failure count after a stable connection. */
   succeeded(): void {
     this.#failures = 0;
   }
@@ -152,7 +152,7 @@ function isSame(one: ClientNode, other: ClientNode): boolean {
 /** `refused`: the node was reached, and refused, with or without a reason. */
 export type Failure = 'refused' | 'not-reached';
 
-/** Why no node serves: the latest failure of each since one last did. */
+/** Records each node's latest failure since the last successful connection, to explain why no node is available. */
 export class FailedNodes {
   readonly #failures = new Map<string, { readonly failure: Failure; readonly why: string }>();
 
@@ -160,12 +160,12 @@ export class FailedNodes {
     this.#failures.set(formatAddress(node), { failure, why });
   }
 
-  /** A node serves. */
+  /** Called after a successful connection. */
   clear(): void {
     this.#failures.clear();
   }
 
-  /** In words for people, with the addresses: what those say that were reached; if none was, what became of all. */
+  /** A readable summary with addresses. It lists the refusals, or all failures if no node was reached. */
   get why(): string {
     const all = [...this.#failures];
     const refused = all.filter(([, { failure }]) => failure === 'refused');
@@ -176,9 +176,9 @@ export class FailedNodes {
   }
 }
 
-/** The client's connection. At most one; `attempt` tells it from earlier ones. Times on the clock of `handle`. */
+/** The state of the client's single connection. `attempt` distinguishes it from earlier ones. Times use the clock passed to `handle`. */
 export type Link =
-  /** Not started, or after `bye`: connects when there is something to send. */
+  /** Not started, or after `bye`. Connects when there is something to send. */
   | { readonly kind: 'resting' }
   | { readonly kind: 'waiting'; readonly untilMs: number }
   | {
@@ -191,7 +191,7 @@ export type Link =
   | ReadyLink
   | { readonly kind: 'stopped' };
 
-/** Connected; hello was said and not answered yet. */
+/** Connected, and waiting for the reply to hello. */
 export interface GreetingLink {
   readonly kind: 'greeting';
   readonly attempt: number;
@@ -200,7 +200,7 @@ export interface GreetingLink {
   readonly untilMs: number;
 }
 
-/** Hello was answered: commands flow. Changed in place. */
+/** Hello was answered, and commands can be sent. Mutated in place. */
 export interface ReadyLink {
   readonly kind: 'ready';
   readonly attempt: number;
@@ -210,18 +210,18 @@ export interface ReadyLink {
   helloPending: 'yes' | 'no';
   /** When the node last sent anything. */
   heardAtMs: number;
-  /** When it last answered, or was first owed an answer after that: its silence is counted from here. */
+  /** The start of the reply timeout. It is the time of the last reply, or of the first request after it. */
   answeredAtMs: number;
 }
 
-/** The attempt of the connection that there is, or that is being made; null without one. */
+/** The attempt number of the open or opening connection; null if there is none. */
 export function attemptOf(link: Link): number | null {
   return link.kind === 'connecting' || link.kind === 'greeting' || link.kind === 'ready'
     ? link.attempt
     : null;
 }
 
-/** The next time at which the link needs attention; Infinity if none. `owed`: what the node owes the client. */
+/** The link's next deadline; Infinity if none. `owed` is whether a reply is outstanding. */
 export function dueAtMs(
   link: Link,
   owed: 'an answer' | 'nothing',

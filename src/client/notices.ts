@@ -22,7 +22,7 @@ export type Change =
    * the first login of a new client, or at a node of version 0.5.1 or earlier.
    */
   | { readonly kind: 'gap'; readonly after: number; readonly upTo: number }
-  /** The cluster's version of the rules. Told after a login and after an upgrade, from version 6 on. */
+  /** The cluster's version of the rules. Sent after a login and after an upgrade, from version 6 on. */
   | { readonly kind: 'rules'; readonly version: number }
   /** What the account has read of Activity, and the first messages of its muted threads. From version 6 of the rules on. */
   | {
@@ -31,14 +31,14 @@ export type Change =
       readonly opened: readonly number[];
       readonly muted: readonly number[];
     }
-  /** Ask for `chats` and `rooms` again: they may have changed. */
+  /** `chats` and `rooms` may have changed, so reload them. */
   | { readonly kind: 'chats' }
   /** This person came online, went offline, or changed their profile: see `profile`. */
   | { readonly kind: 'online' | 'offline' | 'profile'; readonly name: string };
 
 const idsIn = (field: string): readonly number[] => (field === '' ? [] : field.split(',').map(Number));
 
-/** What a notice says has changed, such as `!pins|#lobby|17,20`; null if it is about something else. */
+/** Parses a notice such as `!pins|#lobby|17,20` into a change; null for other notices. */
 export function readChange(name: string, text: string): Change | null {
   const [first = '', second = '', third = ''] = text.split('|', 3);
   switch (name) {
@@ -68,7 +68,7 @@ export function readChange(name: string, text: string): Change | null {
   }
 }
 
-/** Why a client is logged in as nobody any more, in words for its owner. `said`: by the notice `logged-out`. */
+/** Turns the reason in a `logged-out` notice into a readable text. */
 export function whyLoggedOut(said: string): string {
   switch (said) {
     case 'elsewhere':

@@ -13,13 +13,13 @@ export function refuseLine(line: string, maxBytes: number): string | undefined {
   return undefined;
 }
 
-/** The account whose login a successful reply to this line means: its ID. `none` if the line is no login. */
+/** How a command affects the login if it succeeds. */
 export type LoginMeaning =
-  /** `id`: empty if only the reply says it. */
+  /** `id` is empty if only the reply identifies the account. */
   | { readonly kind: 'login'; readonly id: string }
-  /** `bye` ends the connection. The login belongs to the client, and is there when it reconnects. */
+  /** `bye` ends the connection. The client is still logged in when it reconnects. */
   | { readonly kind: 'part' }
-  /** `5|id`: logged out afterwards, if it was this account. */
+  /** `5|id` logs the client out if it deletes the client's own account. */
   | { readonly kind: 'delete'; readonly id: string }
   | { readonly kind: 'none' };
 
@@ -57,37 +57,37 @@ export const holdsPassword = (line: string): boolean =>
   changesLogin(line) || /^\s*(?:pass(?:word)?|app)\s*(?:\||$)/.test(line);
 
 /**
- * Whether the cluster must know first up to where replies have been received: what `4` returned counts as read only then. An account with unread messages is
- * not deleted, and after `bye` there may be no other chance.
+ * Whether the client must confirm its received replies before this command. Messages returned by `4` count as read only after that. An account with
+ * unread messages cannot be deleted, and after `bye` there may be no other chance.
  */
 export function needsFloor(line: string): boolean {
   const { kind } = loginMeaning(line);
   return kind === 'delete' || kind === 'part';
 }
 
-/** A command of the user that has no number yet: it was never sent. */
+/** A user command that was never sent, and so has no number yet. */
 export interface WaitingCommand {
-  /** null for one that an earlier run of the program left behind. */
+  /** null for a command restored from an earlier run. */
   readonly ticket: number | null;
   readonly line: string;
   /** When to give it up; null: never. */
   readonly deadlineMs: number | null;
 }
 
-/** A command that has a number, and with it its place in the cluster's order. Changed in place by the outbox. */
+/** A command with a number, which fixes its position in the cluster's order. The outbox mutates it in place. */
 export interface NumberedCommand {
   readonly number: number;
   readonly line: string;
   readonly purpose: Purpose;
   standing: Standing;
   /**
-   * `none`: every attempt was answered that it was certainly not done. `possible`: an attempt has no answer, or was
-   * answered `unknown`; a later `unavailable` speaks of its own attempt only and takes nothing back.
+   * Whether the command may have run. `none`: every attempt was definitely refused. `possible`: an attempt got no reply, or `unknown`. A later
+   * `unavailable` covers only its own attempt, and does not clear the doubt.
    */
   doubt: 'none' | 'possible';
-  /** How often it was answered that it cannot be done now. */
+  /** How often the command was temporarily refused. */
   refusedTries: number;
-  /** What has arrived of its reply. */
+  /** The reply lines received so far. */
   gathered: string[];
   gatheredLength: number;
 }
@@ -103,13 +103,13 @@ export type Standing =
 
 export type NextToResend =
   | { readonly kind: 'command'; readonly command: NumberedCommand }
-  /** One must be repeated later: nothing may overtake it. */
+  /** A command is waiting for its retry, and nothing may overtake it. */
   | { readonly kind: 'blocked' }
   | { readonly kind: 'none' };
 
 /**
- * The commands that have no final reply: first those with a number, in the order of their numbers, then those that
- * wait for one. A number is given when a command is first sent, and belongs to that line for ever.
+ * Holds the commands without a final reply: first the numbered ones in order, then those not sent yet. A command gets its number when it is first
+ * sent, and keeps it.
  */
 export class Outbox {
   readonly #maxWaiting: number;
@@ -122,7 +122,7 @@ export class Outbox {
     this.#maxWaiting = maxWaiting;
   }
 
-  /** Takes up what an earlier run left behind: whether its numbered commands were carried out is in doubt. */
+  /** Restores the commands of an earlier run. The numbered ones are in doubt. */
   restore(saved: SavedState): void {
     this.#nextNumber = saved.nextNumber;
     for (const { number, line } of saved.unanswered) {
@@ -136,7 +136,7 @@ export class Outbox {
     this.#waiting = saved.waiting.map((line) => ({ ticket: null, line, deadlineMs: null }));
   }
 
-  /** `n` of the next hello: all replies below it have been received. */
+  /** The `n` of the next hello. All replies below this number have been received. */
   get floor(): number {
     for (const number of this.#numbered.keys()) return number;
     return this.#nextNumber;
@@ -158,7 +158,7 @@ export class Outbox {
     return this.#waiting;
   }
 
-  /** Commands of the user that have no final reply. */
+  /** The number of user commands without a final reply. */
   get unanswered(): number {
     let users = this.#waiting.length;
     for (const command of this.#numbered.values()) if (command.purpose.kind === 'user') users += 1;
@@ -169,7 +169,7 @@ export class Outbox {
     return this.#some((command) => command.purpose.kind === 'acknowledge');
   }
 
-  /** Whether a command has a number that may change who the client is logged in as. */
+  /** Whether a numbered command may change the login. */
   get loginChanging(): boolean {
     return this.#some((command) => changesLogin(command.line));
   }
@@ -194,7 +194,7 @@ export class Outbox {
     return this.#number(`6|${what.id}`, { kind: 'acknowledge', what });
   }
 
-  /** The lowest number that is to be sent again, if nothing below it has to wait. */
+  /** The lowest-numbered command to resend, unless it has to wait for its retry. */
   nextToResend(nowMs: number): NextToResend {
     for (const command of this.#numbered.values()) {
       switch (command.standing.kind) {
@@ -211,7 +211,7 @@ export class Outbox {
     return { kind: 'none' };
   }
 
-  /** When the first repetition is due; null if none is. */
+  /** When the first retry is due; null if there is none. */
   get retryAtMs(): number | null {
     for (const { standing } of this.#numbered.values())
       if (standing.kind === 'to-retry') return standing.atMs;
@@ -231,7 +231,7 @@ export class Outbox {
     command.standing = { kind: 'to-retry', atMs };
   }
 
-  /** It has its final reply, or was given up: the floor may pass it. */
+  /** Removes a command that has its final reply or was given up, so that the floor can pass it. */
   settle(command: NumberedCommand): void {
     this.#leaveFlight(command);
     this.#numbered.delete(command.number);
@@ -241,7 +241,7 @@ export class Outbox {
     this.#waiting = this.#waiting.filter((command) => !commands.has(command));
   }
 
-  /** What was sent has no answer and must be asked for again. */
+  /** Marks the commands in flight as in doubt, and to be resent. */
   connectionLost(): void {
     for (const command of this.#numbered.values()) {
       if (command.standing.kind !== 'sent') continue;
@@ -252,10 +252,7 @@ export class Outbox {
     this.#inFlight = 0;
   }
 
-  /**
-   * The numbers mean nothing any more: counting begins anew. What was certainly not done goes back to those that
-   * wait; what is in doubt is returned, and is no longer in the outbox.
-   */
+  /** Restarts the numbering for a new session. Requeues the commands that certainly did not run. Removes and returns those in doubt. */
   startAgain(): readonly NumberedCommand[] {
     this.connectionLost();
     const all = this.numbered;

@@ -13,9 +13,9 @@ import {
 
 /** Profiles of people. */
 export interface PeopleClient {
-  /** People with these words in a part of either name, in the order in which their accounts were created; everyone, if there are no words. */
+  /** Finds people whose account name or display name contains these words, oldest account first. Without words, lists everyone. */
   people(words?: string, options?: PeopleOptions): Promise<readonly Person[]>;
-  /** The profile of this person, by the name of the account; the client's own unless given. Rejects with `NOT_FOUND` if there is none. */
+  /** Loads a profile by account name, by default the client's own. Rejects with `NOT_FOUND` if there is none. */
   profile(name?: string, options?: CommandOptions): Promise<Person>;
   /** Sets the display name: up to 64 characters in any script. An empty text clears it. */
   setName(name: string, options?: CommandOptions): Promise<void>;
@@ -30,13 +30,13 @@ export interface PeopleClient {
   /** Pauses notifications until this time, such as `2026-12-21T18:00Z`. An empty text resumes them. */
   setQuiet(until: string, options?: CommandOptions): Promise<void>;
   /**
-   * What of a conversation notifies this account, on all its devices: everything, texts that mention it or answer it, or nothing. Rooms begin with
-   * `mentions`, people with `all`.
+   * Sets which messages of a conversation notify this account, on all its devices: all, only mentions and replies, or none. The default is `mentions`
+   * for rooms and `all` for direct messages.
    */
   setNotify(conversation: string, level: NotifyLevel, options?: CommandOptions): Promise<void>;
   /**
-   * Joins the rooms that the operator of the cluster has chosen for new accounts, else `#general`. For programs with which people chat, right after
-   * `createAccount`. Bots have no such rooms, and neither has a cluster of an earlier version.
+   * Joins the rooms that the cluster's operator has chosen for new accounts, or else `#general`. Chat programs for people call it right after
+   * `createAccount`. It joins nothing for bots, or on an older cluster.
    */
   welcome(options?: CommandOptions): Promise<void>;
   /**
@@ -50,7 +50,7 @@ export interface PeopleClient {
   deleteAppPassword(name: string, options?: CommandOptions): Promise<void>;
 }
 
-/** A program that logs in with a password of its own. */
+/** A separate password for one client program. */
 export interface AppPassword {
   readonly name: string;
   /** ISO 8601. */
@@ -58,24 +58,24 @@ export interface AppPassword {
 }
 
 export interface PeopleOptions extends CommandOptions {
-  /** How many people at most: 100, unless given. */
+  /** The maximum number of people. Default: 100. */
   readonly limit?: number | undefined;
 }
 
 /** A person's profile. */
 export interface Person {
-  /** Of the account: messages go to it, and lines come from it. */
+  /** The account name, used as the recipient and sender of messages. */
   readonly name: string;
-  /** What people read instead, with any letters. Empty if there is none. It need not be unique. */
+  /** The name shown to people, in any script. Empty if there is none. It need not be unique. */
   readonly displayName: string;
   readonly status: string;
   /** When the status expires, as an ISO-8601 time. From version 6 of the rules on, like the next two. */
   readonly statusUntil?: string;
   /** The ID of their picture, which nodes serve at `/files/ID/picture`. */
   readonly picture?: string;
-  /** Only of the client's own account: `22:00-07:00 Europe/Berlin`. */
+  /** Such as `22:00-07:00 Europe/Berlin`. Present only for the client's own account. */
   readonly quietHours?: string;
-  /** Why they do not answer. Empty: they are not away. */
+  /** The away message; empty if they are not away. */
   readonly away: string;
   readonly isOnline: boolean;
   readonly isBot: boolean;
@@ -106,11 +106,11 @@ export function readAppPassword(fields: string): AppPassword {
 
 const PEOPLE_LIMIT = 100;
 
-/** The methods for profiles. `account`: the ID of the client's own, or null. */
+/** The methods for profiles. `account` returns the ID of the client's account, or null. */
 export function peopleMethods({ done }: Carrier, account: () => string | null): PeopleClient {
   const tell = async (part: string, text: string, options: CommandOptions): Promise<void> => {
     assertText(part, text);
-    // A bar or a line break would end it.
+    // A line break would end the command.
     await done(`profile|${part}|${text.replaceAll(/[\r\n]+/g, ' ')}`, options);
   };
 
@@ -158,7 +158,7 @@ export function peopleMethods({ done }: Carrier, account: () => string | null): 
       try {
         await done('welcome', options);
       } catch (error) {
-        // A cluster of an earlier version does not know the word.
+        // An older cluster does not support this command.
         if (!(error instanceof ClientError) || error.code !== 'INVALID_COMMAND') throw error;
       }
     },

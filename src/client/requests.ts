@@ -9,16 +9,16 @@ import { factsIn } from './rooms.ts';
 import type { PushedMessage } from './server-line.ts';
 import type { ClientReply } from './client-types.ts';
 
-/** For a single command. */
+/** Options for a single command. */
 export interface CommandOptions {
   /**
-   * Ends the waiting: `AbortSignal.timeout(2_000)`, or the signal of an `AbortController`. The method then rejects with `ClientError`:
-   * `NOT_DONE`, or `IN_DOUBT` if the command was on its way already; the signal's reason is the `cause`.
+   * Stops waiting for the reply, as with `AbortSignal.timeout(2_000)` or an `AbortController`. The method then rejects with `ClientError`. Its code
+   * is `NOT_DONE`, or `IN_DOUBT` if the command was already sent. Its `cause` is the signal's reason.
    */
   readonly signal?: AbortSignalLike | undefined;
   /**
-   * The message that this command deals with. It counts as read as soon as the client has taken the command, and a state file remembers both at once: even if
-   * the program dies, the message is handled once.
+   * The message that this command responds to. It counts as read as soon as the client accepts the command. A state file saves both together, so the
+   * message is handled once even if the program dies.
    */
   readonly answers?: Pick<PushedMessage, 'id'> | undefined;
 }
@@ -28,24 +28,24 @@ export interface Carrier {
   /** Carries out a command, and rejects with `ClientError` if it was refused. */
   readonly done: (line: string, options: CommandOptions) => Promise<ClientReply>;
   /**
-   * A text as this client writes it at the end of a line.
-   * @throws {ClientError} `INVALID_COMMAND` if it has line breaks, and the client is no device.
+   * Escapes a text for the last field of a line.
+   * @throws {ClientError} `INVALID_COMMAND` if it has line breaks, and the client is not a device.
    */
   readonly written: (text: string) => string;
 }
 
 /**
- * Nothing was done, because the client did not take the command:
+ * Nothing was done, because the client did not accept the command:
  * - `BAD_ARGUMENT`: an argument is invalid. `INVALID_COMMAND`: the client or the cluster does not understand the command.
- * - `OUTBOX_FULL`: too many commands wait already. `CLOSED`: the client is closing or closed.
+ * - `OUTBOX_FULL`: too many commands are queued. `CLOSED`: the client is closing or closed.
  *
  * Nothing was done, because the cluster refused it:
  * - `TAKEN`: the name is taken. `NOT_FOUND`: no such account or recipient; at a login also a wrong password.
- * - `DENIED`: not logged in, or not as the account that it takes. `NOT_EMPTY`: the account has mail that was not read.
- * - `FULL`: a mailbox is, or the cluster. `REFUSED`: anything else; the message says what.
+ * - `DENIED`: not logged in, or not as the required account. `NOT_EMPTY`: the account has unread messages.
+ * - `FULL`: a mailbox or the cluster is full. `REFUSED`: any other reason, given in the message.
  *
- * The waiting for an answer was ended, by a signal, by `giveUpAfterMs` or by `close`:
- * - `NOT_DONE`: nothing was done. `IN_DOUBT`: it may have been done. `KEPT`: the next run with the same state file goes on with it.
+ * A signal, `giveUpAfterMs` or `close` ended the wait for the reply:
+ * - `NOT_DONE`: nothing was done. `IN_DOUBT`: it may have been done. `KEPT`: the next run with the same state file retries it.
  *
  * - `LOGGED_OUT`: no messages arrive until the client logs in again.
  * - `STATE_FILE`: the state file cannot be read or written; the message says why and what to do.
@@ -84,7 +84,7 @@ export class ClientError extends Error {
 const bad = (sentence: string): ClientError =>
   new ClientError('BAD_ARGUMENT', `Invalid argument: ${sentence}`);
 
-/** The name or ID of an account is a field between bars. */
+/** Checks an account name or ID, which must fit into one `|`-separated field. */
 export function assertAccount(what: string, value: unknown): void {
   if (typeof value !== 'string' || value.trim() === '')
     throw bad(`${what} must be the name or ID of an account, not ${nameValue(value)}.`);
@@ -92,7 +92,7 @@ export function assertAccount(what: string, value: unknown): void {
     throw bad(`${what} must be a name without | or line breaks, not ${nameValue(value)}.`);
 }
 
-/** The name of a room, for what there is in rooms only. */
+/** Checks a room name, for commands that apply only to rooms. */
 export function assertRoom(value: unknown): void {
   if (typeof value !== 'string' || !/^#[^|\r\n]+$/.test(value.trim()))
     throw bad(`a room name must start with #, as in '#lobby', not ${nameValue(value)}.`);
@@ -125,7 +125,7 @@ export function assertMessage(value: unknown, use: 'needed' | 'optional' = 'opti
     throw bad(`a message must be an object with an id, not ${nameValue(value)}.`);
 }
 
-/** A message with its conversation, which what `send` resolves with does not have. */
+/** Checks that a message includes its conversation. The result of `send` does not. */
 export function assertLine(value: unknown): void {
   assertMessage(value, 'needed');
   if (typeof value === 'object' && value !== null && !('conversation' in value))
@@ -153,21 +153,21 @@ export function assertSignal(options: unknown): void {
     throw bad(`signal must be an AbortSignal, not ${nameValue(signal)}.`);
 }
 
-/* Replies of the cluster as values. The code of a reply says whether a command was done, never the text. */
+/* Parsers for the cluster's replies. Only a reply's code shows whether the command ran, never its text. */
 
 /** An account as the cluster knows it. */
 export interface Account {
-  /** As it was created, capitals included. Messages are sent to it. */
+  /** The name in its original capitalization. Messages are addressed to it. */
   readonly name: string;
   /** Needed to log in: the name followed by `123`. */
   readonly id: string;
 }
 
-/** What became of a message that was sent. */
+/** The result of sending a message. */
 export interface SentMessage {
   /** The same ID that the recipient sees. */
   readonly id: number;
-  /** When the cluster took it, as an ISO-8601 time. For people. */
+  /** When the cluster accepted it, as an ISO-8601 time. For display only. */
   readonly time: string;
   /** `pushed`: the recipient is online. `kept`: it waits in the mailbox. Either way it is stored until it has been delivered. */
   readonly state: 'pushed' | 'kept';
@@ -177,7 +177,7 @@ export interface SentMessage {
 export interface KeptMessage {
   /** The sender's name. */
   readonly from: string;
-  /** As it was sent; control characters are written out. */
+  /** The text as sent, with control characters escaped. */
   readonly text: string;
 }
 
@@ -195,8 +195,8 @@ const CODES: Readonly<Record<string, ClientErrorCode>> = {
 };
 
 /**
- * The reply if the command was done. Throws `ClientError` otherwise.
- * @param trouble why no node served the client when it gave a command up, if that is known.
+ * Returns the reply if the command succeeded. Throws `ClientError` otherwise.
+ * @param trouble why no node was available when the client gave the command up, if known.
  */
 export function assertDone(reply: ClientReply, trouble: string | null = null): ClientReply {
   const { code } = reply;
@@ -211,13 +211,13 @@ export function assertDone(reply: ClientReply, trouble: string | null = null): C
 /** The ID of an account, from its name or ID. */
 export const accountId = (account: string): string => (/.123$/.test(account) ? account : `${account}123`);
 
-/** The account of a successful login, with the capitals of its name. */
+/** Parses the reply to a successful login. The name has its original capitalization. */
 export function readLogin({ text }: ClientReply, id: string): Account {
   const name = nameInLogin(text) ?? id.replace(/123$/, '');
   return { name, id: `${name}123` };
 }
 
-/** The account that a successful reply to a login names: its ID; empty if it names none. */
+/** The account ID in the reply to a successful login; empty if there is none. */
 export function idInReply(text: string): string {
   const name = nameInLogin(text);
   return name === null ? '' : `${name}123`;
@@ -226,7 +226,7 @@ export function idInReply(text: string): string {
 /** Whether a successful reply to a login says that the account was created. */
 export const isNewAccount = (text: string): boolean => text.startsWith('Success');
 
-/** `id=17;at=2026-01-31T12:00:00.000Z;state=pushed`, and then a line for people. */
+/** Parses `id=17;at=2026-01-31T12:00:00.000Z;state=pushed`, which is followed by a line for people. */
 export function readSent({ lines }: ClientReply): SentMessage {
   const facts = factsIn(lines[0] ?? '');
   return {

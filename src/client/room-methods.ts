@@ -44,7 +44,7 @@ export interface RoomClient {
   rooms(options?: CommandOptions): Promise<readonly Room[]>;
   /** Lists the members of a room. */
   members(room: string, options?: CommandOptions): Promise<readonly Member[]>;
-  /** Who is invited to a room and not in it yet. Operators also see who was removed or banned. */
+  /** Lists who is invited to a room but has not joined. Operators also see who was removed or banned. */
   outsiders(room: string, options?: CommandOptions): Promise<readonly Outsider[]>;
   /** Sets the topic, up to 250 characters. An empty text clears it. */
   setTopic(room: string, topic: string, options?: CommandOptions): Promise<void>;
@@ -55,8 +55,8 @@ export interface RoomClient {
   /** Removes a member, who can be invited again. For room operators. */
   remove(room: string, name: string, options?: CommandOptions): Promise<void>;
   /**
-   * Sets a person's rank in a room. The owner makes an `operator`, a `member` again, or another `owner`. Operators set `banned`, also for people who were
-   * never there, and `speaker`, who may write where only operators may. `none` lifts a ban, or withdraws an invitation.
+   * Sets a person's rank in a room. The owner can set `operator`, `member` and `owner`. Operators can set `banned`, even for non-members, and
+   * `speaker`, who may write in an operators-only room. `none` lifts a ban or withdraws an invitation.
    */
   setRank(room: string, name: string, rank: Rank, options?: CommandOptions): Promise<void>;
   /**
@@ -99,9 +99,9 @@ export interface MarkReadOptions extends CommandOptions {
 }
 
 export interface CreateRoomOptions extends CommandOptions {
-  /** `open`, unless given: anyone may join. `invited`: people need an invitation. */
+  /** `open` (the default): anyone may join. `invited`: people need an invitation. */
   readonly entry?: Room['entry'] | undefined;
-  /** Whether new members may read what was said before they joined. `hidden`, unless given. */
+  /** Whether new members may read the history from before they joined. Default: `hidden`. */
   readonly past?: Room['past'] | undefined;
 }
 
@@ -110,7 +110,7 @@ export type Rank = 'owner' | 'operator' | 'speaker' | 'member' | 'banned' | 'non
 export interface RoomChanges extends CommandOptions {
   /** The new name. The previous one still finds the room. */
   readonly name?: string | undefined;
-  /** A name in any letters that people read instead; empty: none. Needs version 6 of the rules, which is not released. */
+  /** A display name in any script; empty for none. Needs version 6 of the rules, which is not released. */
   readonly displayName?: string | undefined;
   /** Who may join. */
   readonly entry?: Room['entry'] | undefined;
@@ -122,31 +122,31 @@ export interface RoomChanges extends CommandOptions {
   readonly topics?: Room['topics'] | undefined;
 }
 
-/** Messages are named by their IDs. */
+/** Options of `history`. `before` and `after` are message IDs. */
 export interface HistoryOptions extends CommandOptions {
-  /** Only lines before this message: the newest of them, unless `after` is given, too. */
+  /** Only lines before this message. Returns the newest of them, unless `after` is also set. */
   readonly before?: number | undefined;
-  /** Only lines after this message: the oldest of them. */
+  /** Only lines after this message. Returns the oldest of them. */
   readonly after?: number | undefined;
-  /** How many lines at most: 20, unless given. */
+  /** The maximum number of lines. Default: 20. */
   readonly limit?: number | undefined;
 }
 
 export interface SearchOptions extends CommandOptions {
-  /** The conversation to search; all of them, unless given. */
+  /** The conversation to search. Default: all. */
   readonly in?: string | undefined;
   /** Only lines before this message. */
   readonly before?: number | undefined;
-  /** How many lines at most: 50, unless given. */
+  /** The maximum number of lines. Default: 50. */
   readonly limit?: number | undefined;
 }
 
-/** Most lines that one reply to `history` has. */
+/** The maximum number of lines in one reply to `history`. */
 const PAGE = 100;
 const HISTORY_LIMIT = 20;
 const SEARCH_LIMIT = 50;
 
-/** The methods for rooms and conversations: each makes lines of the protocol, and values of their replies. */
+/** The methods for rooms and conversations. Each builds protocol lines and parses the replies. */
 export function roomMethods({ done, written }: Carrier): RoomClient {
   const inRoom = async (word: string, room: string, rest: string, options: CommandOptions): Promise<void> => {
     assertRoom(room);
@@ -254,7 +254,7 @@ export function roomMethods({ done, written }: Carrier): RoomClient {
       if (conversation !== undefined) assertConversation(conversation);
       if (before !== undefined) assertWhole('before', before, 1);
       assertWhole('limit', limit, 1);
-      // A bar would end the words.
+      // A `|` would end the field.
       const wanted = words.replaceAll(/[|\r\n]/g, ' ');
       const ask = (below: string) => done(`search|${wanted}|${conversation ?? ''}|${below}`, options);
       return linesInParts(ask, before, limit);

@@ -1,6 +1,6 @@
 import { fromDevice } from '../chat/text/visible-text.ts';
 
-/* Replies of the cluster about rooms and conversations, as values (docs/protocol.md, "Fields for programs"). */
+/* Parsers for the cluster's replies about rooms and conversations (docs/protocol.md, "Fields for programs"). */
 
 /** A room, as the account sees it. */
 export interface Room {
@@ -14,21 +14,21 @@ export interface Room {
   readonly entry: 'open' | 'invited';
   /** How many people are in it. */
   readonly members: number;
-  /** What the account is there. An operator's role is `member`, and `none` that of an account that is banned. */
+  /** The account's role in the room. It is `member` for an operator, and `none` for a banned account. */
   readonly role: 'owner' | 'member' | 'invited' | 'none';
-  /** The same, with operators and bans. */
+  /** Like `role`, but with separate values for operators and banned accounts. */
   readonly rank: Room['role'] | 'operator' | 'banned';
   /** Whether new members may read what was said before they joined. */
   readonly past: 'shown' | 'hidden';
   /** Empty if there is none. */
   readonly topic: string;
-  /** Who may write: everybody in it, its operators and those whom they let speak, or nobody, as it is archived. */
+  /** Who may write: all members, only operators and speakers, or nobody (the room is archived). */
   readonly writes: RoomWriters;
   /** Whether the account may write there now. */
   readonly mayWrite: boolean;
   /** Who may set the topic. */
   readonly topics: 'all' | 'operators';
-  /** The others for whom a talk was begun; null: it is a room with a name of its own. */
+  /** The other participants of a group conversation; null for a named room. */
   readonly talk: readonly string[] | null;
 }
 
@@ -37,7 +37,7 @@ export type RoomWriters = 'all' | 'operators' | 'nobody';
 /** A person in a room. */
 export interface Member {
   readonly name: string;
-  /** What people read instead, with any letters. Empty if there is none. */
+  /** The name shown to people, in any script. Empty if there is none. */
   readonly displayName: string;
   /** An operator's role is `member`. */
   readonly role: 'owner' | 'member';
@@ -57,7 +57,7 @@ export interface Outsider {
   readonly invitedBy?: string;
 }
 
-/** An address at which other programs post into a room. Times are ISO-8601. */
+/** A webhook, through which other programs post into a room. Times are ISO-8601. */
 export interface Hook {
   readonly name: string;
   /** The account that posts for it. */
@@ -69,36 +69,36 @@ export interface Hook {
   readonly used: string | null;
 }
 
-/** What of a conversation notifies the account. */
+/** Which messages of a conversation notify the account. */
 export type NotifyLevel = 'all' | 'mentions' | 'none';
 
-/** One of the account's conversations. Messages are named by their IDs; 0: none. */
+/** One of the account's conversations. Messages are given as IDs, with 0 for none. */
 export interface Chat {
   /** `#room`, or the name of the other person. */
   readonly name: string;
-  /** Of a room that has one, without `#`. From version 6 of the rules on. */
+  /** The room's display name, if it has one, without `#`. From version 6 of the rules on. */
   readonly displayName?: string;
   /** The newest message. */
   readonly last: number;
   /** When that was sent, as an ISO-8601 time. */
   readonly time: string;
-  /** How many texts of others are unread, up to 100. */
+  /** The number of unread messages from others, up to 100. */
   readonly unread: number;
-  /** How many of these mention the account, or answer it. */
+  /** How many of the unread messages mention the account or reply to it. */
   readonly mentions: number;
-  /** What of it notifies the account. */
+  /** Which messages notify the account. */
   readonly notify: NotifyLevel;
   /** The account has read up to this message. */
   readonly readUpTo: number;
-  /** The account marked this message as unread again, and all behind it; 0: none. */
+  /** The account marked this message and all later ones as unread; 0 for none. */
   readonly unreadFrom: number;
-  /** The account wants to see it before others. */
+  /** Starred conversations are listed first. */
   readonly isStarred: boolean;
   /** The others have received what the account wrote, up to this message. */
   readonly receivedUpTo: number;
   /** Who may write there. `nobody`: an archived room. */
   readonly writes: RoomWriters;
-  /** The others for whom a talk was begun; null: it is none. */
+  /** The other participants of a group conversation; null for other conversations. */
   readonly talk: readonly string[] | null;
 }
 
@@ -184,16 +184,16 @@ export function readChat(fields: string): Chat {
   };
 }
 
-/** Nobody else is left of some talks. */
+/** The other participants of a group conversation. The list is empty if they have all left. */
 function talkersIn(facts: string): readonly string[] | null {
   const said = factsIn(facts).get('talk');
   return said === undefined ? null : said.split(',').filter((it) => it !== '');
 }
 
-/** Not said: everybody. */
+/** Defaults to `all` if the field is missing. */
 const writersOf = (said: string): RoomWriters => (said === 'operators' || said === 'nobody' ? said : 'all');
 
-/** Earlier clusters do not say the level: then it is the default. */
+/** Older clusters do not send the level, so the default applies. */
 function levelOf(said: string, conversation: string): NotifyLevel {
   if (said === 'all' || said === 'mentions' || said === 'none') return said;
   return conversation.startsWith('#') ? 'mentions' : 'all';

@@ -1,7 +1,4 @@
-/**
- * What a client must save to continue where it was: a program that starts with it sends nothing twice and shows nothing twice. `clientId` is a secret, and
- * lines may hold passwords.
- */
+/** The state that lets a restarted client resume without sending or showing anything twice. `clientId` is a secret, and lines may hold passwords. */
 export interface SavedState {
   readonly version: 1;
   readonly clientId: string;
@@ -12,9 +9,9 @@ export interface SavedState {
   readonly waiting: readonly string[];
   /** Messages that were shown and whose acknowledgement is not confirmed. */
   readonly shown: readonly number[];
-  /** ID of the account that the client is logged in as, as far as it knows. */
+  /** The last known ID of the account that the client is logged in as. */
   readonly login: string | null;
-  /** It said hello as a device. */
+  /** Set if the client connected as a device. */
   readonly device?: true;
 }
 

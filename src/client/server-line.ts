@@ -6,28 +6,28 @@ import type { SentFile } from './messages.ts';
 
 /** A message that the cluster pushed to this client. */
 export interface PushedMessage {
-  /** Grows from message to message; the same message keeps its ID when it is pushed again. */
+  /** Increases with each message. A message keeps its ID when it is pushed again. */
   readonly id: number;
   /** The sender's name. */
   readonly from: string;
-  /** When it was sent, as an ISO-8601 time. For people. */
+  /** When it was sent, as an ISO-8601 time. For display only. */
   readonly time: string;
-  /** As it was sent; control characters are written out. */
+  /** The text as sent, with control characters escaped. */
   readonly text: string;
-  /** The file that it brought, if it brought one. The text then ends with the file's address. */
+  /** The attached file, if any. The text then ends with the file's address. */
   readonly file?: SentFile;
 }
 
 /**
- * What happened:
- * - `text`: `from` wrote this. `edited`: the same, and this is how it reads since it was changed. `deleted`: the same, but the text is gone.
- * - `notice`: like a `text`, but no program answers it.
- * - `edit`: message `about` was changed, and reads like this now. `deletion`: message `about` was deleted.
- * - `joined`, `left`: `from` did. If they were removed, the text of `left` names the person who did it.
+ * The kind of a line:
+ * - `text`: a message by `from`. `edited`: a message with its edited text. `deleted`: a message whose text was deleted.
+ * - `notice`: a message that programs must not reply to.
+ * - `edit`: message `about` was changed to this text. `deletion`: message `about` was deleted.
+ * - `joined`, `left`: `from` joined or left. After a removal, the text of `left` is the name of the person who removed them.
  * - `topic`: `from` set the topic of the room to this text, or cleared it. `owner`: the text is the name of the room's new owner.
- * - `invitation`, `removal`: `from` invited the other one to the room that the text names, or removed them from it.
+ * - `invitation`, `removal`: `from` invited the recipient to the room named in the text, or removed them from it.
  * - `room`: `from` changed the room, and the text says how, in English.
- * - `clearing`: an operator of the cluster removed messages; `clearingIn` says which. Drop what you keep of them.
+ * - `clearing`: an operator of the cluster removed the messages that `clearingIn` returns. Drop your copies of them.
  */
 export type LineKind =
   | 'text'
@@ -45,21 +45,21 @@ export type LineKind =
   | 'room'
   | 'clearing';
 
-/** A line of a conversation, as a device gets it (protocol part 3) and as history has it. */
+/** A line of a conversation, as pushed to a device (protocol part 3) or loaded from history. */
 export interface ConversationLine extends PushedMessage {
   /** `#room`, or the name of the other person. */
   readonly conversation: string;
-  /** What happened. Newer clusters may have further kinds: pass over those that you do not know. */
+  /** Newer clusters may add kinds. Skip those that you do not know. */
   readonly kind: LineKind | (string & Record<never, never>);
-  /** The message that it is about: for a `text`, the one that it answers. 0: none. */
+  /** The ID of the message that this line refers to, or 0. For a `text`, it is the message replied to. */
   readonly about: number;
   /** With the option `flags`: a reply that stays in its thread. */
   readonly isComment?: true;
-  /** With the option `flags`: a further file of the message that the line before belongs to. */
+  /** With the option `flags`: another file of the same message as the previous line. */
   readonly isContinued?: true;
 }
 
-/** What an operator of the cluster removed: what this person wrote in the conversation, from one message to another. */
+/** A purge by an operator of the cluster. It removes this user's messages in the conversation, from `first` to `last`. */
 export interface Clearing {
   readonly name: string;
   readonly first: number;
@@ -71,7 +71,7 @@ export function clearingIn({ kind, text }: Pick<ConversationLine, 'kind' | 'text
   return kind === 'clearing' ? clearingInText(text) : null;
 }
 
-/** Whether the line is gone by that. Only those of the same conversation are. */
+/** Whether the clearing removes this line. The caller must check that both are in the same conversation. */
 export const isCleared = (
   { name, first, last }: Clearing,
   { id, from }: Pick<ConversationLine, 'id' | 'from'>,
@@ -80,7 +80,7 @@ export const isCleared = (
 export const isConversationLine = (message: PushedMessage): message is ConversationLine =>
   'conversation' in message;
 
-/** A cluster that knows no devices sends a device plain messages: each is a text of a direct conversation. */
+/** Converts a plain message into a `text` line of a direct conversation. Clusters without device support send only plain messages. */
 export const asConversationLine = (message: PushedMessage): ConversationLine =>
   isConversationLine(message) ? message : { ...message, conversation: message.from, kind: 'text', about: 0 };
 
@@ -96,23 +96,23 @@ export type ServerLine =
   | { readonly kind: 'hello-answer'; readonly code: string; readonly text: string }
   /** `!shutdown|` and other notices, known or not. */
   | { readonly kind: 'notice'; readonly name: string; readonly text: string }
-  /** The greeting, and whatever else is no line of part 2. */
+  /** The greeting, and any other line that is not in part 2. */
   | { readonly kind: 'other'; readonly text: string };
 
 const REPLY = /^#(\d{1,16})\|(\+|[a-z][a-z0-9-]{0,63})\|(.*)$/s;
 const MESSAGE = /^@(\d{1,16})\|([^|]*)\|([^|]*)\|(.*)$/s;
 /** The fields of a line of a conversation, as they are pushed and as history has them. */
 const LINE = /^(\d{1,16})\|([^|]*)\|([^|]*)\|([^|]*)\|([a-z-]{1,32})(\+[a-z+-]{1,200})?\|(\d{1,16})\|(.*)$/s;
-/** A notice behind its `!`, and the code and the text of the answer to hello. */
+/** Matches a notice after its `!`, and also the code and text of the reply to hello. */
 const WORD_AND_TEXT = /^([a-z][a-z0-9-]{0,63})(?:\|(.*))?$/s;
 
-/** Reads one line. Never throws: an unknown line is `other`. `as`: what its reader said hello as. */
+/** Parses one line, and never throws. An unknown line is `other`. `as` is the kind of client declared in the hello. */
 export function parseServerLine(line: string, as: 'program' | 'device' = 'program'): ServerLine {
   const pushed = as === 'device' ? parsePushedLine(line) : parseMessage(line);
   return parseReply(line) ?? pushed ?? parseNotice(line) ?? { kind: 'other', text: line };
 }
 
-/** Reads a line of a conversation; undefined if it is none. */
+/** Parses a line of a conversation; undefined if the format does not match. */
 export function parseConversationLine(fields: string): ConversationLine | undefined {
   const [, digits = '', conversation = '', from = '', time = '', kind = '', marked, about = '', text = ''] =
     LINE.exec(fields) ?? [];
@@ -170,7 +170,7 @@ function withFile<Message extends PushedMessage>(message: Message): Message {
 
 export type SplitAnswer =
   | { readonly kind: 'lines'; readonly lines: readonly string[] }
-  /** The line that is being received is longer than allowed: nothing after this can be trusted. */
+  /** The current line exceeds the limit, so nothing after it can be trusted. */
   | { readonly kind: 'too-long' };
 
 /** Decodes the lines that a node sends. */
@@ -194,22 +194,22 @@ export class LineDecoder {
   }
 }
 
-/** What a client makes of the code of a reply. */
+/** How the client classifies the code of a reply. */
 export type Verdict =
-  /** This is what became of the command. */
+  /** The command's final outcome. */
   | 'final'
-  /** Certainly not done by this attempt, and worth another one under the same number, at this node. */
+  /** This attempt certainly did not run. Retry at this node, under the same number. */
   | 'not-now'
-  /** The same, but this node has no quorum behind it: another one may. */
+  /** This attempt certainly did not run, because the node cannot reach a majority. Retry at another node. */
   | 'not-here'
-  /** It may still be carried out: asking again under the same number tells. */
+  /** The command may still run. Resending it under the same number reveals the outcome. */
   | 'in-doubt'
-  /** The client has moved to another connection: this one is useless. */
+  /** The client has moved to another connection, so this one is obsolete. */
   | 'replaced'
-  /** The cluster has forgotten this client: nothing of it is carried out any more. */
+  /** The client's session has expired, and none of its commands will run any more. */
   | 'expired';
 
-/** A code that this version does not know is final: it is a refusal, and sending again would not help. */
+/** Classifies a reply code. An unknown code is a final refusal, because resending would not help. */
 export function verdictOf(code: string): Verdict {
   switch (code) {
     case 'unavailable':
@@ -226,5 +226,5 @@ export function verdictOf(code: string): Verdict {
   }
 }
 
-/** Whether a node that answers like this may be of no use while others are. */
+/** Whether this reply code suggests trying another node. */
 export const isWorthAnother = (code: string): boolean => ['not-here', 'in-doubt'].includes(verdictOf(code));

@@ -1,13 +1,13 @@
-/** Far more than a mailbox of usual size leaves unacknowledged; a bound on memory. */
+/** Bounds memory. It is far more than a typical mailbox leaves unacknowledged. */
 const MAX_REMEMBERED = 20_000;
 
-/** What became of a command that may have changed the login. */
+/** The outcome of a command that may have changed the login. */
 export type LoginOutcome =
   | { readonly kind: 'unchanged' }
   /** The client is now logged in as this account; null: logged out. */
   | { readonly kind: 'changed'; readonly login: string | null };
 
-/** What `6|id` says: this message and those before it have been shown. */
+/** The content of `6|id`, which confirms that this message and those before it have been shown. */
 export interface Acknowledgement {
   readonly id: number;
   /** The messages whose IDs can be forgotten once it is answered. */
@@ -15,14 +15,14 @@ export interface Acknowledgement {
 }
 
 /**
- * Which pushed messages were shown, and which of them may be acknowledged. Shows each once: one that is pushed again, after a reconnect or a later login, is
- * known by its ID.
+ * Tracks which pushed messages were shown, and which may be acknowledged. Messages that are pushed again after a reconnect or a later login are
+ * deduplicated by ID.
  *
- * `6|id` acknowledges what was pushed up to that message *for the current login*. So a message is acknowledged only if it is certain that it was pushed for
- * that login, on this connection: not one that came while a command that changes the login has no answer yet.
+ * `6|id` acknowledges what was pushed up to that message *for the current login*. So a message is acknowledged only if it was certainly pushed for
+ * that login, on this connection. That excludes messages that arrive while a login change is unanswered.
  *
- * A message counts as read as soon as it was shown, unless the user confirms each with `read`. Until then it is neither acknowledged nor saved, so that it
- * comes again if the program dies.
+ * A message counts as read as soon as it was shown, unless the user confirms each with `read`. Until then it is neither acknowledged nor saved, so
+ * that it is delivered again if the program dies.
  */
 export class ShownMessages {
   /** Shown, and not known to be acknowledged. In order of showing. */
@@ -31,17 +31,17 @@ export class ShownMessages {
   readonly #acknowledgeable = new Set<number>();
   #waitingSinceMs: number | null = null;
   #login: string | null;
-  /** Of a device: the last line that it was shown as this account. */
+  /** For a device, the ID of the last line shown for this account. */
   #place: { readonly login: string | null; readonly last: number };
-  /** What came while the login was uncertain; null when it is certain. */
+  /** The messages that arrived while the login was uncertain; null when it is certain. */
   #uncertain: number[] | null = null;
   /** Shown, and not read yet. */
   readonly #unread = new Set<number>();
   readonly #withdrawn: ((ids: readonly number[]) => void) | null;
 
   /**
-   * @param withdrawn told which messages went back to the mailbox unread: they come again after the next login. null if a message counts as read when it was
-   * shown.
+   * @param withdrawn called with the messages that went back to the mailbox unread. They are delivered again after the next login. Pass null if a
+   * message counts as read once it was shown.
    */
   constructor(
     shown: readonly number[],
@@ -50,13 +50,13 @@ export class ShownMessages {
   ) {
     this.#shown = new Set(shown);
     this.#login = login;
-    // Where messages are read, one before the newest may be unread: what was read is known by its ID.
+    // With explicit reads, an older message may still be unread, so only the saved IDs count as read.
     const isInOrder = login !== null && withdrawn === null;
     this.#place = { login, last: isInOrder ? Math.max(0, ...shown) : 0 };
     this.#withdrawn = withdrawn;
   }
 
-  /** The account, by its ID, that the client is logged in as, as far as it knows. */
+  /** The last known ID of the account that the client is logged in as. */
   get login(): string | null {
     return this.#login;
   }
@@ -81,7 +81,7 @@ export class ShownMessages {
     return this.pushed(id, nowMs);
   }
 
-  /** A message was pushed: whether it is to be shown. */
+  /** Records a pushed message, and returns whether it is new. */
   pushed(id: number, nowMs: number): 'new' | 'shown-before' {
     const known = this.#shown.has(id);
     this.#shown.add(id);
@@ -99,20 +99,20 @@ export class ShownMessages {
     if (this.#acknowledgeable.has(id)) this.#waitingSinceMs ??= nowMs;
   }
 
-  /** What is unacknowledged will be pushed again, on the next connection. */
+  /** Drops pending acknowledgements. Unacknowledged messages are pushed again on the next connection. */
   connectionLost(): void {
     this.#nothingToAcknowledge();
     if (this.#uncertain !== null) this.#uncertain = [];
   }
 
-  /** A command that may change the login is on its way. */
+  /** Called when a command that may change the login is sent. */
   loginBecomesUncertain(): void {
     this.#uncertain ??= [];
   }
 
   /**
-   * The login is certain again. `unclear`: messages arrived meanwhile that may belong to either login. Saying hello on a new connection resolves that, as all
-   * unacknowledged messages are pushed again.
+   * Called when the login is certain again. Returns `unclear` if messages arrived meanwhile that may belong to either login. A new connection
+   * resolves that, because all unacknowledged messages are pushed again.
    */
   loginSettled(outcome: LoginOutcome, nowMs: number): 'clear' | 'unclear' {
     const meanwhile = this.#uncertain ?? [];
@@ -134,7 +134,7 @@ export class ShownMessages {
     return 'clear';
   }
 
-  /** The cluster ended the login. What came before was for it, or for an earlier one, and has gone back to the mailbox. */
+  /** Called when the cluster ends the login. Messages received so far belong to this or an earlier login, and have gone back to the mailbox. */
   loggedOut(): void {
     this.#login = null;
     this.#nothingToAcknowledge();
@@ -147,7 +147,7 @@ export class ShownMessages {
     return Math.max(0, this.#acknowledgeable.size - this.#unread.size);
   }
 
-  /** Since when the oldest of them waits; null if there are none. */
+  /** When the oldest acknowledgeable message began waiting; null if there is none. */
   get waitingSinceMs(): number | null {
     return this.#waitingSinceMs;
   }
@@ -157,15 +157,15 @@ export class ShownMessages {
     const read = this.#readWithoutGap();
     const id = read.at(-1);
     if (id === undefined) {
-      // Not before the user has read further.
+      // Wait until the user has read further.
       this.#waitingSinceMs = null;
       return null;
     }
-    // A message that came back to the mailbox may be pushed after newer ones; those are acknowledged by a turn of their own.
+    // A message that returned to the mailbox may be pushed after newer ones. Those get a separate acknowledgement.
     return { id, covers: read.filter((one) => one <= id) };
   }
 
-  /** The cluster has taken the acknowledgement: it will not push these again. */
+  /** Called when the cluster accepts the acknowledgement. It will not push these messages again. */
   acknowledged({ covers }: Acknowledgement, nowMs: number): void {
     for (const id of covers) this.#shown.delete(id);
     this.#doNotRepeat(covers, nowMs);
@@ -176,7 +176,7 @@ export class ShownMessages {
     this.#doNotRepeat(covers, nowMs);
   }
 
-  /** An acknowledgement speaks for all before it: so only up to the first that is unread. */
+  /** The messages before the first unread one. An acknowledgement is cumulative, so it must stop there. */
   #readWithoutGap(): readonly number[] {
     const pushed = [...this.#acknowledgeable];
     if (this.#unread.size === 0) return pushed;
@@ -192,7 +192,7 @@ export class ShownMessages {
     const ids = [...this.#unread];
     this.#unread.clear();
     for (const id of ids) this.#shown.delete(id);
-    // They come again, and must not be skipped then.
+    // They will be pushed again, and must not be skipped then.
     const last = ids.reduce((lowest, id) => Math.min(lowest, id - 1), this.#place.last);
     this.#place = { ...this.#place, last };
     this.#withdrawn?.(ids);
