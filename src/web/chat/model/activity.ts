@@ -5,7 +5,7 @@ import { changed } from './history.ts';
 import { callsMe, isText, keyOf } from './talk.ts';
 
 export interface Entry extends ConversationLine {
-  /** The first message of its thread; 0: it is no reply. */
+  /** The first message of its thread; 0 if it is not a reply. */
   readonly thread: number;
 }
 
@@ -16,18 +16,18 @@ export function readEntry(fields: string): Entry | undefined {
   return line && { ...line, thread: Number(fields.slice(0, bar)) };
 }
 
-/** What concerns the user in all rooms, as far as it is loaded. */
+/** The loaded mentions and thread replies of the user, from all rooms. */
 export interface Activity {
   /** Texts that mention the user, and replies in threads in which the user has written. Newest first. */
   readonly lines: readonly Entry[];
-  /** Below this message there may be more of them; 0: there are none. */
+  /** Older entries may exist below this message ID; 0 if there are none. */
   readonly downTo: number;
   readonly done: Done;
   /** The first messages of muted threads, the latest last. */
   readonly muted: readonly number[];
 }
 
-/** What of it the user has dealt with, whatever was read in the rooms. */
+/** Which Activity entries the user has read. This is independent of the rooms' read marks. */
 export interface Done {
   /** Everything up to this message. */
   readonly upTo: number;
@@ -38,7 +38,7 @@ export interface Done {
 export const isNewTo = ({ upTo, also }: Done, { id }: ConversationLine): boolean =>
   id > upTo && !also.includes(id);
 
-/** Both marks at once, as two devices may have made them. */
+/** Merges two sets of marks, such as those of two devices. */
 export function bothDone(one: Done, other: Done): Done {
   const upTo = Math.max(one.upTo, other.upTo);
   return { upTo, also: [...new Set([...one.also, ...other.also])].filter((id) => id > upTo) };
@@ -50,7 +50,7 @@ export const entriesOf = ({ activity, account }: ChatState): readonly Entry[] =>
     ({ thread, text }) => !activity.muted.includes(thread) || mentions(text, account?.name ?? ''),
   ) ?? [];
 
-/** What the user has not dealt with, but for conversations that are muted. */
+/** Returns the unread entries, except those of muted conversations. */
 export const newActivity = (state: ChatState): readonly Entry[] =>
   entriesOf(state).filter(
     (line) =>
@@ -59,10 +59,10 @@ export const newActivity = (state: ChatState): readonly Entry[] =>
       state.talks.get(keyOf(line.conversation))?.notify !== 'none',
   );
 
-/** So many opened messages are remembered at most. */
+/** Maximum number of individually opened messages that are remembered. */
 const MAX_ALSO = 1_000;
 
-/** The user has opened a message, which may not be loaded yet. Below the oldest one that is left, all is done. */
+/** Marks one message as read, even if it is not loaded yet. Advances `upTo` to just below the oldest unread entry. */
 export function withOpened({ lines, downTo, done }: Omit<Activity, 'muted'>, id: number): Done {
   if (id <= done.upTo || done.also.includes(id)) return done;
   const now = { ...done, also: [...done.also, id].slice(-MAX_ALSO) };
@@ -72,7 +72,7 @@ export function withOpened({ lines, downTo, done }: Omit<Activity, 'muted'>, id:
   return { upTo, also: now.also.filter((one) => one > upTo) };
 }
 
-/** In a browser that has not shown the list yet, what was read in the rooms is done. */
+/** Derives the initial marks from the rooms' read marks, for a browser that has not shown Activity yet. */
 export function doneAtFirst({ talks }: ChatState, lines: readonly ConversationLine[], downTo = 0): Done {
   const isRead = ({ id, conversation }: ConversationLine): boolean =>
     id <= (talks.get(keyOf(conversation))?.readUpTo ?? 0);
@@ -103,8 +103,8 @@ export function mayConcern(state: ChatState, line: ConversationLine, isPushed: b
 }
 
 /**
- * Corrects the rooms' counts of what calls the user. The cluster counts only replies to the user's own messages, and before version 6 of the rules it does not
- * know muted threads.
+ * Corrects the rooms' mention counts from the Activity entries. The cluster counts only replies to the user's own messages, and ignores muted threads
+ * before version 6 of the rules.
  */
 export function withCalls(state: ChatState): ChatState {
   const { lines = [], downTo = 0 } = state.activity ?? {};

@@ -28,7 +28,7 @@ import { say } from '../words/say.ts';
 export type Link =
   | { readonly kind: 'connecting' }
   | { readonly kind: 'connected'; readonly node: string }
-  /** Its node is gone, and another one is being tried. */
+  /** The connection to a node was lost, and another node is being tried. */
   | { readonly kind: 'moving'; readonly from: string }
   /** No node can be reached. */
   | { readonly kind: 'alone' }
@@ -37,7 +37,7 @@ export type Link =
   /** Final: another tab has taken over this device, or the browser's storage does not work. */
   | { readonly kind: 'stopped'; readonly why: string };
 
-/** Where the user's password stands among those that a node has to check, and in about how many seconds it is done. */
+/** The user's position in a node's queue of password checks, and the estimated wait in seconds. */
 export interface QueuePlace {
   readonly place: number;
   readonly seconds: number;
@@ -50,31 +50,31 @@ export interface ChatState {
   readonly queue: QueuePlace | null;
   /** The account that is signed in; null: none. */
   readonly account: Account | null;
-  /** By `keyOf` their names. */
+  /** Conversations, by `keyOf` their names. */
   readonly talks: ReadonlyMap<string, Talk>;
   readonly rooms: ReadonlyMap<string, Room>;
   /** People who are online: names by their `keyOf`. */
   readonly online: ReadonlyMap<string, string>;
-  /** People that the account has blocked: likewise. */
+  /** The names of the people that the account has blocked, by their `keyOf`. */
   readonly blocked: ReadonlyMap<string, string>;
   /** The profiles that were loaded, by `keyOf` the names. */
   readonly people: ReadonlyMap<string, Person>;
-  /** Messages that others answer, by ID, with their present text. null: the account cannot see it. */
+  /** Messages that replies quote, by ID, with their current text; null if the account cannot see one. */
   readonly quoted: ReadonlyMap<number, ConversationLine | null>;
   /** Rooms that were renamed while the page was open: their new names by `keyOf` the old ones. */
   readonly renamed: ReadonlyMap<string, string>;
   /** The cluster's features. `basics`: no replies, reactions, pins, notification levels or display names yet. */
   readonly features: 'unknown' | 'basics' | 'all';
-  /** The cluster goes by version 5 of the rules: marks as unread, favourites, and rooms where few write. */
+  /** Whether the cluster runs version 5 of the rules or later, which adds mark-as-unread, favourites, and rooms with restricted posting. */
   readonly hasVersion5: boolean;
-  /** The user wants to be told of nothing until then, as an ISO-8601 time; empty: that is over, or never was. */
+  /** The end of do-not-disturb, as an ISO-8601 time; empty if it is off. */
   readonly quietUntil: string;
   readonly own: OwnAccount;
   /** Search results, with their present text. null: no search, or no answer yet. */
   readonly found: readonly ConversationLine[] | null;
-  /** Behind this message there may be more of them; 0: there are none. */
+  /** Older results may exist below this message ID; 0 if there are none. */
   readonly foundDownTo: number;
-  /** null: not loaded yet, or the cluster does not know the question. */
+  /** null if not loaded yet, or if the cluster does not support Activity. */
   readonly activity: Activity | null;
   /** The list of conversations has been loaded. */
   readonly isLoaded: boolean;
@@ -86,15 +86,15 @@ export interface ChatState {
   readonly notice: string | null;
 }
 
-/** What only its owner is told of an account. */
+/** The details of an account that only its owner can see. */
 export interface OwnAccount {
-  /** The address to which mail goes; empty: none. */
+  /** The email address; empty if there is none. */
   readonly mail: string;
-  /** The last login at the company, as an ISO-8601 time; empty: there was none, or no end of it. */
+  /** The last single sign-on, as an ISO-8601 time; empty if there was none, or it does not expire. */
   readonly company: string;
-  /** When all logins end without another one at the company, as an ISO-8601 time; empty: never. */
+  /** When all logins expire without another single sign-on, as an ISO-8601 time; empty for never. */
   readonly lapses: string;
-  /** `none`: its owner signs in with the company only. */
+  /** `none` if the account only uses single sign-on. */
   readonly password: 'own' | 'none';
 }
 
@@ -183,7 +183,7 @@ export function withChats(state: ChatState, chats: readonly Chat[], asked: ChatS
 
 /** Messages and read marks that arrived since the request are newer than the answer. */
 function withChat(known: Talk = newTalk(''), chat: Chat, me: string): Talk {
-  // What was marked as unread is read again from there.
+  // Reading resumes at the message that was marked as unread.
   if (chat.unreadFrom > 0) {
     const { last, time } = known.last > chat.last ? known : chat;
     const marked = { ...known, ...chat, last, time, readUpTo: chat.unreadFrom - 1 };
@@ -195,7 +195,7 @@ function withChat(known: Talk = newTalk(''), chat: Chat, me: string): Talk {
   const { last, time } = isBehind ? known : chat;
   const talk: Talk = { ...known, ...chat, last, time, readUpTo, receivedUpTo };
   if (!isBehind && readUpTo === chat.readUpTo)
-    // The cluster stops counting there.
+    // The cluster's count is capped at `MAX_COUNTED`.
     return chat.unread < MAX_COUNTED
       ? talk
       : { ...talk, unread: Math.max(chat.unread, unreadIn(talk, me) ?? 0) };
@@ -217,14 +217,14 @@ function withChat(known: Talk = newTalk(''), chat: Chat, me: string): Talk {
 export interface Waiting {
   /** Messages that the account is notified of. */
   readonly calls: number;
-  /** All others, but for conversations that are muted. */
+  /** All other unread messages, except those of muted conversations. */
   readonly others: number;
 }
 
 export function waitingIn(state: ChatState): Waiting {
   const heard = [...state.talks.values()].filter(({ notify }) => notify !== 'none');
   const calls = heard.reduce((sum, talk) => sum + callsIn(talk), 0);
-  // Their rooms do not count them.
+  // The rooms' unread counts do not include thread-only replies.
   const comments = newActivity(state).filter(({ isComment }) => isComment).length;
   return { calls: calls + comments, others: heard.reduce((sum, { unread }) => sum + unread, 0) - calls };
 }
@@ -233,7 +233,7 @@ export function waitingIn(state: ChatState): Waiting {
 const isTo = ({ to }: Outgoing, name: string, { renamed }: Pick<ChatState, 'renamed'>): boolean =>
   keyOf(renamed.get(keyOf(to)) ?? to) === keyOf(name);
 
-/** How messages of a conversation are to read that are being changed, by their IDs. */
+/** Returns the new texts of pending edits, by message ID. */
 export const changesIn = ({ outgoing }: Pick<ChatState, 'outgoing'>): ReadonlyMap<number, string> =>
   new Map(outgoing.flatMap(({ changes, text }) => (changes === undefined ? [] : [[changes, text] as const])));
 
@@ -253,7 +253,7 @@ export function waitingFor(state: ChatState, { name, pages }: Talk): readonly Ou
   });
 }
 
-/** Whether the user wants to be told of nothing now. */
+/** Whether do-not-disturb is on. */
 export const isQuiet = ({ quietUntil }: Pick<ChatState, 'quietUntil'>): boolean =>
   quietUntil !== '' && Date.parse(quietUntil) > Date.now();
 
@@ -263,7 +263,7 @@ export interface Outgoing {
   readonly text: string;
   /** The message that it answers; 0: none. */
   readonly about: number;
-  /** The message that is to read like this from now on. Without it, the text is a new message. */
+  /** The ID of the message that this text replaces. Absent for a new message. */
   readonly changes?: number;
 }
 
@@ -272,7 +272,7 @@ export interface Refused extends Outgoing {
   readonly why: string;
 }
 
-/** Where messages were said that are being answered or changed: such a command names only the message. */
+/** The conversations of messages that are being replied to or edited, by message ID. These commands contain only the ID. */
 export type Places = Readonly<Record<number, string>>;
 
 /** The line of the protocol that sends a text. */
@@ -283,7 +283,7 @@ export function sendLine({ to, text, about, changes }: Outgoing): string {
 
 const SENDS = /^(3|reply|edit|file|answer)\|([^|]*)\|(.*)$/s;
 
-/** The text that such a line sends. That of a file is its caption, which may be empty. undefined: the line sends nothing. */
+/** Parses a command line back into the message that it sends; undefined if it sends none. A file's text is its caption, which may be empty. */
 export function readSendLine(line: string, places: Places): Outgoing | undefined {
   const [, command, target = '', rest = ''] = SENDS.exec(line) ?? [];
   if (command === undefined) return undefined;
@@ -308,16 +308,16 @@ export const outgoingOf = (
     but.has(line) ? [] : (readSendLine(line, places) ?? []),
   );
 
-/** The places that these texts need. */
+/** Returns the conversations of the messages that these texts reply to or edit. */
 export const placesOf = (outgoing: readonly Outgoing[]): Places =>
   Object.fromEntries(
     outgoing.flatMap(({ to, about, changes = about }) => (changes > 0 ? [[changes, to] as const] : [])),
   );
 
-/** The text that this reply refuses for good; null: there is none. */
+/** Returns the message that this reply permanently refuses, or null. */
 export function refusedBy(reply: ClientReply, places: Places, explain = sentence): Refused | null {
   const message = readSendLine(reply.line, places);
-  // A closed client sends it the next time.
+  // `kept` means that the client was closed, and sends the message on its next start.
   if (reply.code === 'ok' || reply.code === 'kept' || message === undefined || message.text === '')
     return null;
   return { ...message, why: whyNotSent(reply, message.to) ?? explain(reply.text) };
@@ -371,7 +371,7 @@ export function withRename(state: ChatState, from: string, to: string): ChatStat
   return { ...state, talks, rooms, refused, renamed: new Map(state.renamed).set(keyOf(from), to) };
 }
 
-/** What a line of a room says about the room itself. */
+/** Applies a line's effect on the room itself: its name, topic and membership. */
 function withRoomChange(state: ChatState, line: ConversationLine): ChatState {
   const { conversation, kind, from, text } = line;
   const event = kind === 'room' ? roomEventIn(text) : null;
@@ -449,7 +449,7 @@ function changeBy(setting: string | undefined, value: string): Partial<Room> {
   }
 }
 
-/** All reactions that these messages have now. */
+/** Replaces the reactions of these messages. */
 export function withReactions(
   talk: Talk,
   now: readonly (readonly [id: number, reactions: readonly Reaction[]])[],
@@ -482,7 +482,7 @@ function withQuotesChanged(quoted: ChatState['quoted'], line: ConversationLine):
   return new Map(quoted).set(line.about, page?.lines[0] ?? before);
 }
 
-/** Answers go on to say that they are some: to a message that nobody can see. */
+/** Sets purged quotes to null, so that their replies still appear as replies to an unavailable message. */
 const withoutCleared = (quoted: ChatState['quoted'], line: ConversationLine): ChatState['quoted'] =>
   new Map(
     Array.from(quoted, ([id, quote]) => [

@@ -1,7 +1,7 @@
 import { clearingIn, isCleared, type ConversationLine } from '../../../client/server-line.ts';
 import { isText, keyOf, linesOf, readsAll, type Talk } from './talk.ts';
 
-/** A new line has arrived. A known one changes nothing. */
+/** Adds a new line to a conversation. A duplicate changes nothing. */
 export function withLine(talk: Talk, line: ConversationLine): Talk {
   const newer = line.id > talk.last ? { last: line.id, time: line.time } : {};
   const { excerpt } = talk;
@@ -11,12 +11,12 @@ export function withLine(talk: Talk, line: ConversationLine): Talk {
     ...newer,
     pages: insert(changed(talk.pages, line), line),
     pins: changed([{ key: 0, lines: talk.pins }], line).flatMap(({ lines }) => lines),
-    // All of it may be gone.
+    // A purge may have removed the whole excerpt.
     excerpt: excerpt === null || around.length === 0 ? null : { ...excerpt, pages: around },
   };
 }
 
-/** An older piece of history has been loaded; `more`: there is still more before it. */
+/** Prepends older history. `older` is `more` if still older lines exist. */
 export function withHistory(talk: Talk, lines: readonly ConversationLine[], older: 'more' | 'nothing'): Talk {
   const firstLoaded = firstId(talk.pages) ?? Infinity;
   const before = lines.filter(({ id }) => id < firstLoaded);
@@ -84,7 +84,7 @@ export function withOlder(talk: Talk, { lines, beyond }: Piece): Talk {
   return { ...talk, excerpt: { pages, older: beyond } };
 }
 
-/** Where the excerpt reaches the newest lines, it becomes one with them. */
+/** Appends newer lines to the excerpt, and merges it with the newest lines once it reaches them. */
 export function withNewer(talk: Talk, { lines, beyond }: Piece): Talk {
   const { excerpt } = talk;
   if (excerpt === null) return talk;
@@ -98,7 +98,7 @@ export function withNewer(talk: Talk, { lines, beyond }: Piece): Talk {
     : { ...talk, excerpt: { ...excerpt, pages } };
 }
 
-/** Without the lines up to this one. The newest lines may have been loaded while the excerpt was, and have some of its own. */
+/** Drops the lines up to `last`. The newest lines may overlap the excerpt if both were loaded at the same time. */
 const behind = (pages: readonly Page[], last: number): readonly Page[] =>
   pages.flatMap((page) => {
     const lines = page.lines.filter(({ id }) => id > last);
@@ -120,7 +120,7 @@ const LINES_A_PAGE = 40;
 const maySplit = (length: number, line: ConversationLine | undefined): boolean =>
   length >= (line?.file?.caption === '' ? 2 : 1) * LINES_A_PAGE;
 
-/** Changes of other lines, and kinds that this version does not know, are no rows of their own. */
+/** Whether a line is shown as a row. Edits, deletions and unknown kinds are not. */
 export const hasRow = ({ kind }: Pick<ConversationLine, 'kind'>): boolean => ROWS.has(kind);
 const ROWS: ReadonlySet<string> = new Set([
   'text',
@@ -170,7 +170,7 @@ export function changed(pages: readonly Page[], change: ConversationLine): reado
   if (page === undefined) return pages;
   const edited = (line: ConversationLine): ConversationLine => ({
     ...line,
-    // A notice stays one.
+    // An edited notice keeps its kind.
     kind: line.kind === 'notice' ? line.kind : 'edited',
     text,
   });
@@ -181,7 +181,7 @@ export function changed(pages: readonly Page[], change: ConversationLine): reado
   return pages.with(place, { ...page, lines });
 }
 
-/** Makes pages of a piece of history. */
+/** Splits a range of history into pages. */
 function cut(history: readonly ConversationLine[]): readonly Page[] {
   const by = new Map(
     history.flatMap(({ kind, about, text }) => (kind === 'deletion' ? [[about, text]] : [])),
@@ -203,17 +203,21 @@ export const firstId = (pages: readonly Page[]): number | undefined => pages[0]?
 
 export const lastId = (pages: readonly Page[]): number | undefined => pages.at(-1)?.lines.at(-1)?.id;
 
-/** What a message has set off. */
+/** A summary of the replies to a message. */
 export interface Answers {
+  /** The number of replies. */
   readonly count: number;
-  /** When the last one came. */
+  /** The time of the last reply. */
   readonly time: string;
 }
 
-/** By the ID of the message with which it all began. */
+/** Reply summaries, by the ID of each thread's first message. */
 export type AllAnswers = ReadonlyMap<number, Answers>;
 
-/** All answers among the loaded lines, direct or not. Left out is one that stands right below its message, also with several pictures: everybody sees it. */
+/**
+ * Summarizes the direct and indirect replies among the loaded lines. Omits a single reply directly below its message, even one with several pictures,
+ * because it is visible anyway.
+ */
 export function answersIn(pages: readonly Page[]): AllAnswers {
   const begunBy = new Map<number, number>();
   const all = new Map<number, Answers>();
@@ -237,7 +241,7 @@ export function answersIn(pages: readonly Page[]): AllAnswers {
   return all;
 }
 
-/** The message with which a thread began, as far as its lines are loaded. */
+/** Returns the ID of a thread's first message, as far as the loaded lines show it. */
 export function firstOf({ id, about }: ConversationLine, pages: readonly Page[]): number {
   const answered = new Map(pages.flatMap(({ lines }) => lines.map((line) => [line.id, line.about] as const)));
   let first = id;
@@ -245,7 +249,7 @@ export function firstOf({ id, about }: ConversationLine, pages: readonly Page[])
   return first;
 }
 
-/** The lines of a thread as they read now. @param known what the cluster said of it; what was said since is among the loaded lines. */
+/** Returns the current lines of a thread. @param known the thread as the cluster returned it. Later changes come from `pages`. */
 export function threadNow(
   known: readonly ConversationLine[],
   pages: readonly Page[],

@@ -4,20 +4,23 @@ import { listed } from '../words/say.ts';
 import { folded } from '../../../chat/text/search-terms.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';
 
-/** Letters that no account's name has. Some look like those that it has. */
+/** Non-Latin letters. Account names cannot contain them, and some look like Latin ones. */
 const OF_OTHER_SCRIPTS = /(?!\p{Script=Latin})\p{L}/u;
 
 /** A person's display name, or else the name of the account. For lists that name the account, too. */
 export const displayName = (people: ChatState['people'], name: string): string =>
   people.get(keyOf(name))?.displayName || name;
 
-/** The same for everything else. The account's name stands beside one in another script, which may look like somebody else's. */
+/**
+ * A person's name for use outside such lists as show the account name. A display name in a non-Latin script is followed by the account name, because
+ * it may imitate another person's.
+ */
 export function shownName(people: ChatState['people'], name: string): string {
   const shown = displayName(people, name);
   return OF_OTHER_SCRIPTS.test(shown) ? `${shown} (${name})` : shown;
 }
 
-/** What a conversation is called: a talk of several people by their names. */
+/** A conversation's title. A group conversation is named after its other members. */
 export function talkName(state: Pick<ChatState, 'people' | 'rooms'>, name: string): string {
   const others = othersIn(state, name) ?? [];
   return others.length === 0
@@ -28,7 +31,7 @@ export function talkName(state: Pick<ChatState, 'people' | 'rooms'>, name: strin
 /** The first letter of a name. */
 export const letterOf = (name: string): string => (/[\p{L}\p{N}]/u.exec(name)?.[0] ?? '?').toUpperCase();
 
-/** Those of two people in a talk of several; empty for any other conversation. */
+/** The initials of two members of a group conversation; empty for any other conversation. */
 export const lettersOf = (state: Pick<ChatState, 'people' | 'rooms'>, name: string): string =>
   (othersIn(state, name) ?? [])
     .slice(0, 2)
@@ -42,7 +45,7 @@ export interface Nameable {
   readonly displayName: string;
 }
 
-/** Those with a word that begins like this, in either name; then those who have it elsewhere. */
+/** Finds people by account name or display name. Prefix matches come first, then word prefixes, then other substrings. */
 export function findNames<Person extends Nameable>(
   people: readonly Person[],
   typed: string,
@@ -61,7 +64,7 @@ export function findNames<Person extends Nameable>(
     .map(({ person }) => person);
 }
 
-/** Who is meant by what somebody typed: the name of an account, or the name that others read. */
+/** The result of resolving a typed account name or display name. */
 export type Meant =
   | { readonly kind: 'one'; readonly name: string }
   | { readonly kind: 'several'; readonly names: readonly string[] }
@@ -73,7 +76,7 @@ export function personMeant(people: readonly Nameable[], typed: string): Meant {
   const typedAccount = (/ \(([\w.-]+)\)$/.exec(wanted)?.[1] ?? wanted).toLowerCase();
   const account = people.find(({ name }) => name.toLowerCase() === typedAccount);
   if (account !== undefined) return { kind: 'one', name: account.name };
-  // First as it is written, then without accents: one often types a name without them.
+  // Tries an exact match first, then one without accents, which people often omit.
   for (const letters of [(name: string) => name.normalize('NFC').toLowerCase(), folded]) {
     const named = people.filter(
       ({ displayName }) => displayName !== '' && letters(displayName) === letters(wanted),
@@ -94,7 +97,7 @@ export interface OwnName {
   readonly displayName: string;
 }
 
-/** `Anna Müller` gets the account `anna.muller`. What can be the name of an account stays as it was typed. */
+/** Derives an account name: `Anna Müller` gets `anna.muller`. A valid account name is kept as typed. */
 export function ownName(typed: string): OwnName {
   const name = typed.normalize('NFC').trim().replaceAll(/\s+/g, ' ');
   if (name === '' || nameFault(name) === null) return { account: name, displayName: '' };

@@ -14,18 +14,18 @@ export interface Talk {
   /** ID and time of its newest line, which may not be loaded. */
   readonly last: number;
   readonly time: string;
-  /** Messages of others that the account has not read; 100 may be more. */
+  /** The number of unread messages from others. 100 means 100 or more. */
   readonly unread: number;
   /** How many of these mention the account by its name or `@all`, or answer its messages. */
   readonly mentions: number;
   /** The notification level. */
   readonly notify: NotifyLevel;
   readonly readUpTo: number;
-  /** The account marked this message as unread again, and all behind it; 0: none. */
+  /** The message from which the account marked the conversation as unread again; 0 if none. */
   readonly unreadFrom: number;
-  /** It stands at the top of the list. */
+  /** Whether it is a favourite, shown at the top of the list. */
   readonly isStarred: boolean;
-  /** Up to here the others have received the account's messages. */
+  /** The last of the account's messages that the others have received. */
   readonly receivedUpTo: number;
   /** What is loaded: the newest lines without a gap, the oldest page first. */
   readonly pages: readonly Page[];
@@ -35,9 +35,9 @@ export interface Talk {
   readonly gaps: number;
   /** The excerpt that is shown while the user looks at older messages. */
   readonly excerpt: Excerpt | null;
-  /** By the IDs of the messages to which they were given, as far as these are loaded. */
+  /** The reactions to loaded messages, by message ID. */
   readonly reactions: ReadonlyMap<number, readonly Reaction[]>;
-  /** As they read now, the last one pinned last. */
+  /** The pinned messages with their current text, in the order of pinning. */
   readonly pins: readonly ConversationLine[];
 }
 
@@ -65,15 +65,15 @@ export const newTalk = (name: string): Talk => ({
 
 export const isRoom = (name: string): boolean => name.startsWith('#');
 
-/** The others of a talk of several people; null: it is a room with a name of its own, or a person. */
+/** The other members of a group conversation; null for a room or direct messages. */
 export const othersIn = ({ rooms }: Pick<ChatState, 'rooms'>, name: string): readonly string[] | null =>
   rooms.get(keyOf(name))?.talk ?? null;
 
-/** Whether it is listed among people. */
+/** Whether it is a direct or group conversation, and not a room. */
 export const isOfPeople = (state: Pick<ChatState, 'rooms'>, name: string): boolean =>
   !isRoom(name) || othersIn(state, name) !== null;
 
-/** The same name in any case is the same conversation. */
+/** The map key for a name. Names are case-insensitive. */
 export const keyOf = (name: string): string => name.toLowerCase();
 
 export const isText = ({ kind }: ConversationLine): boolean =>
@@ -106,7 +106,7 @@ export function callsMe(state: ChatState, line: ConversationLine): boolean {
   return keyOf(answered?.from ?? '') === keyOf(me);
 }
 
-/** As far as the page knows the reply's thread. */
+/** Whether a reply is in a muted thread, as far as the loaded messages show. */
 export function isInMutedThread({ activity, quoted }: ChatState, { id, about }: ConversationLine): boolean {
   if (activity === null || activity.muted.length === 0) return false;
   let first = activity.lines.find((line) => line.id === id)?.thread ?? about;
@@ -129,9 +129,9 @@ const ADDRESS = /^#(.*?)(?:\/(\d{1,15}))?$/;
 /** A room, a person, or a deleted account (`ann~17`). */
 const TALK = /^#?[A-Za-z0-9_.-]{1,32}(?:~\d{1,15})?$/;
 const NOWHERE: Place = { talk: null, line: null };
-/** Where the list of what concerns the user is shown, and no conversation. */
+/** The target that shows Activity instead of a conversation. */
 export const ACTIVITY: Place = { talk: null, line: null };
-/** No name has a slash. */
+/** It cannot collide with a conversation, because no name contains a slash. */
 export const ACTIVITY_ADDRESS = '#/activity';
 
 /** `#ann`, `#%23lobby` */
@@ -143,7 +143,7 @@ export const lineAddress = (name: string, id: number): string => `${talkAddress(
 /** `/#/17`: leads to a message in any conversation, for everyone who can see it. */
 export const messageAddress = (id: number): string => `/#/${id}`;
 
-/** Parses such an address. Anyone can have written it, so an invalid name leads to the list, and never into a command. */
+/** Parses the hash of the page's address. The hash is untrusted, so an invalid name leads to the list and never reaches a command. */
 export function readPlace(hash: string): Place {
   if (hash === ACTIVITY_ADDRESS) return ACTIVITY;
   const [, address = '', id] = ADDRESS.exec(hash) ?? [];

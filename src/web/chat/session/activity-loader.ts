@@ -19,22 +19,22 @@ import { MAX_MARKS, MarkStorage, isOfMarks, type Marks } from './activity-marks.
 import { browserStorage } from './device-storage.ts';
 import type { Store } from './store.ts';
 
-/** What is unread in the rooms is known, too. */
+/** Whether the page is connected and has loaded the rooms' unread counts. */
 const isReady = ({ link, isLoaded }: ChatState): boolean => link.kind === 'connected' && isLoaded;
 
 /** A page of entries or threads. */
 export interface Listed {
   readonly lines: readonly Entry[];
-  /** Below this message there may be more; 0: there are none. */
+  /** Older entries may exist below this message ID; 0 if there are none. */
   readonly downTo: number;
 }
 
-/** Loads what concerns the user in all rooms, and keeps it up to date. */
+/** Loads the user's mentions and thread replies from all rooms, and keeps them up to date. */
 export class ActivityLoader {
   readonly #state: Store<ChatState>;
   readonly #ask: (line: string) => Promise<ClientReply>;
   readonly #marks: MarkStorage;
-  /** The node sends new entries by itself. One of an earlier release is asked after each reply and mention. */
+  /** Whether the node pushes new entries. A node of an earlier release is queried after each reply and mention instead. */
   #isPushed = true;
   #isForgotten = false;
   #loading: Promise<void> = Promise.resolve();
@@ -57,11 +57,11 @@ export class ActivityLoader {
       this.#isPushed = true;
       void this.load();
     });
-    // Of another tab.
+    // Picks up the marks that another tab has stored.
     globalThis.addEventListener?.('storage', ({ key }) => isOfMarks(key) && this.#takeMarks());
   }
 
-  /** Whatever was asked for has arrived. */
+  /** Resolves when the pending calls of `load` have finished. */
   get isLoaded(): Promise<void> {
     return this.#loadingAgain ?? this.#loading;
   }
@@ -86,14 +86,14 @@ export class ActivityLoader {
     return typeof listed === 'string' ? null : listed;
   }
 
-  /** A new line has arrived. It may add an entry, or change one. */
+  /** Handles a new line, which may add or change an entry. */
   heard(line: ConversationLine): void {
     if (this.#state.value.activity === null || !isRoom(line.conversation)) return;
     if (!isText(line)) this.#change((activity) => withChange(activity, line));
     if (mayConcern(this.#state.value, line, this.#isPushed)) void this.load();
   }
 
-  /** Takes the text of an `!activity` notice: a new entry, or nothing if the node wants to be asked again. */
+  /** Handles an `!activity` notice. Its text is a new entry, or empty if the list must be reloaded. */
   pushed(text: string): void {
     const entry = readEntry(text);
     if (entry === undefined || this.#state.value.activity === null) return void this.load();
@@ -108,7 +108,7 @@ export class ActivityLoader {
     if (isUpgrade) this.#keep(() => ({}));
   }
 
-  /** The entries that match are on the screen, in their room or thread. */
+  /** Marks the matching entries as read, because they are on screen in their room or thread. */
   see(isSeen: (line: Entry) => boolean): void {
     const { activity } = this.#state.value;
     const seen = activity?.lines.filter((line) => isNewTo(activity.done, line) && isSeen(line)) ?? [];
@@ -128,7 +128,7 @@ export class ActivityLoader {
     if (!isMuted) void this.load();
   }
 
-  /** The account signs out. */
+  /** Removes the marks from the browser's storage at sign-out. */
   forget(): void {
     this.#isForgotten = true;
     this.#marks.forget(this.#account);
@@ -145,7 +145,7 @@ export class ActivityLoader {
       this.#isPushed = false;
       listed = await this.#list('activity', below, readOlderEntry);
     }
-    // A cluster of an earlier version does not know the question.
+    // A cluster of an earlier version does not support this request.
     if (typeof listed === 'string' || this.#state.value.account?.id !== asked.account?.id) return;
     const { lines: found, downTo: foundDownTo } = listed;
     const isFirst = this.#state.value.activity === null;
@@ -166,7 +166,7 @@ export class ActivityLoader {
     if (isFirst) this.#keep(() => ({}));
   }
 
-  /** Asks until there is something to show: a node that is still reading the history returns no lines. A string is the code of a refusal. */
+  /** Requests pages until one has lines, because a node that is still scanning the history returns none. On a refusal, returns its code. */
   async #list(question: string, below: number, read: typeof readEntry): Promise<Listed | string> {
     const { code, lines, text } = await this.#ask(below === 0 ? question : `${question}|${below}`);
     if (code !== 'ok') return code;
@@ -175,7 +175,7 @@ export class ActivityLoader {
     return { lines: lines.flatMap((fields) => read(fields) ?? []), downTo };
   }
 
-  /** Another tab or device has changed the marks. */
+  /** Merges the marks that another tab or device has changed. */
   #takeMarks(): void {
     const { done, muted } = this.#marks.load(this.#account);
     const wasMuted = this.#state.value.activity?.muted ?? [];
@@ -205,7 +205,7 @@ export class ActivityLoader {
   }
 }
 
-/** Newest first, each once. */
+/** Merges two lists of entries, newest first and without duplicates. */
 const merged = (fresh: readonly Entry[], known: readonly Entry[]): readonly Entry[] =>
   [...new Map([...known, ...fresh].map((line) => [line.id, line])).values()].sort((a, b) => b.id - a.id);
 

@@ -5,7 +5,7 @@ import type { BrowserStorage } from './device-storage.ts';
 /** What the user has read of Activity, and which threads are muted. */
 export type Marks = Pick<Activity, 'done' | 'muted'>;
 
-/** Before the name of an account. */
+/** Prefix of the storage key. The account name follows. */
 const KEY = 'conclave.activity.';
 /** The cluster keeps this many opened entries, and as many muted threads. */
 export const MAX_MARKS = 200;
@@ -16,7 +16,7 @@ const idsIn = (list = ''): readonly number[] => list.split(',').filter(Boolean).
 export class MarkStorage {
   readonly #storage: BrowserStorage;
   readonly #send: (line: string) => unknown;
-  /** What the cluster has reported, or was sent since; null: it keeps no marks. */
+  /** The marks last received from or sent to the cluster; null if the cluster does not store marks. */
   #shared: Marks | null = null;
 
   constructor(storage: BrowserStorage, send: (line: string) => unknown) {

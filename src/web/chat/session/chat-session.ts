@@ -46,7 +46,7 @@ import { factOf } from '../account/arrival.ts';
 import { connectWeb, webClientOptions, webNodes } from './connection.ts';
 import { say } from '../words/say.ts';
 
-/** Names that a search for people shows. */
+/** Maximum number of results of a search for people. */
 const MAX_NAMES = 20;
 
 /** Commands that change the list of rooms, or of blocked people. */
@@ -58,7 +58,7 @@ export type Outcome = { readonly kind: 'done' } | { readonly kind: 'refused'; re
 /** The outcome of signing in, or of creating an account. */
 export type SignInOutcome =
   | Outcome
-  /** A new account is in this room already, where others are. */
+  /** The new account has joined this default room. */
   | { readonly kind: 'welcomed'; readonly room: string }
   | { readonly kind: 'needs-invitation' }
   /** The name is taken. */
@@ -67,24 +67,24 @@ export type SignInOutcome =
   | { readonly kind: 'needs-own-password' };
 
 export interface SessionEvents {
-  /** What this account has typed and not sent. */
+  /** Returns the account's drafts. */
   readonly draftsOf: (account: string) => Drafts;
   /** A message has arrived. @returns whether the user is looking at it. */
   readonly said: (line: ConversationLine) => 'seen' | 'elsewhere';
 }
 
-/** The chat of one tab: runs the project's own client, and turns its events into the state that is shown. */
+/** The chat session of one tab. Runs the client library, and turns its events into the state that the page renders. */
 export class ChatSession {
   readonly state: Store<ChatState>;
-  /** What was said in conversations. */
+  /** Loads the history of conversations. */
   readonly history: HistoryLoader;
   readonly #devices: DeviceStorage;
   readonly #device: string;
   readonly #events: SessionEvents;
   readonly #shell: ClientShell;
-  /** What the cluster said last of its nodes. */
+  /** The text of the last `!nodes` notice. */
   #nodes = '';
-  /** Reactions, pins, and what messages answer. */
+  /** Loads reactions, pins and quoted messages. */
   readonly annotations: AnnotationLoader;
   readonly people: ProfileLoader;
   readonly files = new PendingFiles({
@@ -92,16 +92,16 @@ export class ChatSession {
     explain: (text) => this.explain(text),
     drafts: () => this.#events.draftsOf(this.state.value.account?.name ?? ''),
   });
-  /** What sends files that are still above the field. */
+  /** Pending commands that send files. The composer still shows these files, so they are left out of `outgoing`. */
   readonly #fileLines = new Set<string>();
-  /** What concerns the user in all rooms. */
+  /** Loads the user's mentions and thread replies. */
   readonly activity: ActivityLoader;
   /** Conversations, rooms, and who is online. */
   readonly lists: ListLoader;
-  /** Where the messages were said that are being answered or changed. */
+  /** The conversations of the messages that are being replied to or edited. */
   #places: Places;
   #waiting = new AbortController();
-  /** Who was signed in last. */
+  /** The name of the account that was signed in last. */
   #lastName: string | null = null;
   readonly marks: ReadMarks;
   /** The user has signed out: nothing is saved in the browser any more. */
@@ -110,7 +110,7 @@ export class ChatSession {
   /** A node's refusal as a sentence for the user, with display names. */
   readonly explain = (text: string): string => sentence(text, (name) => talkName(this.state.value, name));
 
-  /** Resolves with the reply, or as a refusal if the client does not take the command. */
+  /** Sends a request and resolves with its reply. If the client library rejects the request, the reply's code is `not-taken`. */
   readonly ask = async (line: string, signal?: AbortSignal): Promise<ClientReply> => {
     try {
       const reply = await this.#shell.request(line, { signal });
@@ -160,7 +160,7 @@ export class ChatSession {
 
   // ---- the account ----
 
-  /** @param invitation its code; empty if one has none. */
+  /** @param invitation the invitation code; empty if there is none. */
   async createAccount(
     { account: name, displayName }: OwnName,
     password: string,
@@ -177,11 +177,11 @@ export class ChatSession {
     return outcome.kind === 'done' ? this.#welcome(displayName) : outcome;
   }
 
-  /** A newcomer gets the name that they gave, and joins the rooms that are meant for everybody. Older clusters know neither. */
+  /** Sets a new account's display name, and joins the default rooms. Older clusters support neither. */
   async #welcome(displayName: string): Promise<SignInOutcome> {
     if (displayName !== '') {
       await this.ask(`profile|name|${displayName}`);
-      // Whatever was loaded meanwhile, and whichever notice was missed.
+      // The profile may have been loaded before the change, and the notice may have been missed.
       await this.people.refresh(this.state.value.account?.name ?? '');
     }
     await this.ask('welcome');
@@ -202,23 +202,23 @@ export class ChatSession {
     return this.#signedIn(reply, reply.code === 'ok' ? readLogin(reply, id) : null);
   }
 
-  /** Signs in by a line whose reply names the account: with a code from another device, or with what a company's provider has said. */
+  /** Signs in with a command whose reply names the account. The command carries a login code from another device, or the result of a single sign-on. */
   async enter(line: string): Promise<SignInOutcome> {
     const reply = await this.#askPatiently(line);
     const outcome = this.#signedIn(reply, readLogin(reply, idInReply(reply.text)));
     return isNewAccount(reply.text) ? this.#welcome('') : outcome;
   }
 
-  /** Ends the waiting for `createAccount` or `signIn`, which then refuse. */
+  /** Aborts a pending `createAccount` or `signIn`, which then resolves as refused. */
   giveUp(): void {
     this.#waiting.abort();
   }
 
-  /** A login may wait for long, and then somebody may give it up. */
+  /** Sends a login request that `giveUp` can abort, because a login may be queued for a long time. */
   async #askPatiently(line: string): Promise<ClientReply> {
     this.#waiting = new AbortController();
     const reply = await this.ask(line, this.#waiting.signal);
-    // They bring the texts of refusals.
+    // The texts of refusals are in the lazily loaded code.
     if (reply.code !== 'ok') await loadPieces();
     return reply;
   }
@@ -251,25 +251,25 @@ export class ChatSession {
 
   // ---- conversations ----
 
-  /** The state shows its outcome. */
+  /** Sends a message. Its outcome appears in the state. */
   send(message: Outgoing): void {
     this.#places = { ...this.#places, ...placesOf([message]) };
     void this.annotations.learn({ kind: 'text', about: message.about, conversation: message.to });
     void this.ask(sendLine(message)).then((reply) => this.#answered(reply));
   }
 
-  /** The user has handled a refused message. */
+  /** Removes a refused message that the user has handled. */
   dismiss(message: Outgoing): void {
     this.state.change((state) => ({ ...state, refused: state.refused.filter((one) => one !== message) }));
   }
 
-  /** People with these letters in one of their names. */
+  /** Finds people whose account name or display name contains the text. */
   async peopleWith(typed: string): Promise<readonly Nameable[]> {
-    // As a name is shown that is in another script: `王芳 (wang.fang)`.
+    // Strips the account name from a label such as `王芳 (wang.fang)`.
     const letters = typed.replace(/ \([\w.-]+\)$/, '');
     if (this.state.value.features === 'all') {
       await this.people.find(letters);
-      // Those who are known already are also found without the accents of their names.
+      // Searching the cached profiles also matches names that were typed without accents.
       return findNames([...this.state.value.people.values()], letters, MAX_NAMES);
     }
     if (!/^[\w.-]+$/.test(letters)) return [];
@@ -278,7 +278,7 @@ export class ChatSession {
     return names.map((name) => ({ name, displayName: '' }));
   }
 
-  /** Whether somebody has this name. */
+  /** Whether an account with this name exists. */
   async exists(name: string): Promise<boolean> {
     if (nameFault(name) !== null) return false;
     return (await this.ask(`2|(?i)${name.replaceAll('.', '\\.')}`)).code !== 'not-found';
@@ -309,13 +309,13 @@ export class ChatSession {
     return code === 'ok' ? { kind: 'done' } : { kind: 'refused', why: this.explain(text) };
   }
 
-  /** The lines of the cluster's answer; null: there is none. */
+  /** Sends a request and returns the lines of its reply; null if it is refused. */
   async linesOf(line: string): Promise<readonly string[] | null> {
     const { code, lines } = await this.ask(line);
     return code === 'ok' ? lines : null;
   }
 
-  // ---- what the client tells ----
+  // ---- client events ----
 
   #told(event: ClientEvent): void {
     switch (event.kind) {
@@ -326,7 +326,7 @@ export class ChatSession {
       case 'notice':
         return this.#noticed(event.name, event.text);
       case 'reply':
-        // To a command of an earlier page.
+        // The reply is to a command from before the page was loaded.
         return this.#answered(event.reply);
       case 'expired':
         return this.#signedOut(say('browserForgotten'));
@@ -346,7 +346,7 @@ export class ChatSession {
     // An edit or a deletion may add or remove a mention.
     if (!isText(line)) this.marks.recount(line.conversation);
     this.activity.heard(line);
-    // Others may have put the user into a talk.
+    // Another user may have added this one to a group conversation.
     const isUnknown = isRoom(line.conversation) && !this.state.value.rooms.has(keyOf(line.conversation));
     if (isUnknown || ['invitation', 'removal', 'room'].includes(line.kind)) void this.lists.load();
   }
@@ -375,7 +375,7 @@ export class ChatSession {
         this.state.change((state) => ({
           ...state,
           talks: new Map([...state.talks].map(([key, talk]) => [key, withGap(talk)])),
-          // What was left out may have changed or removed them.
+          // The missed lines may have edited or deleted quoted messages.
           quoted: new Map(),
         }));
         void this.lists.load().then(() => this.annotations.reload());
@@ -415,7 +415,7 @@ export class ChatSession {
     }
   }
 
-  /** The notice comes with each hello. A browser cannot use its addresses, and asks for others. */
+  /** Handles the `!nodes` notice, which follows each hello. A browser cannot use its addresses, so the page fetches the web addresses. */
   #nodesChanged(text: string): void {
     if (text === this.#nodes) return;
     this.#nodes = text;
@@ -426,12 +426,12 @@ export class ChatSession {
     this.state.change(({ link, outgoing, refused }) => ({ ...emptyState, link, outgoing, refused, notice }));
   }
 
-  /** The author of the message is told, and can send it again. */
+  /** Shows a refused message to its author, who can send it again. */
   refuse(message: Refused): void {
     this.state.change((state) => ({ ...state, refused: [...state.refused, message] }));
   }
 
-  /** A message has its final reply. */
+  /** Handles the final reply to a message. */
   #answered(reply: ClientReply): void {
     const refused = refusedBy(reply, this.#places, this.explain);
     if (refused !== null) return this.refuse(refused);
@@ -439,7 +439,7 @@ export class ChatSession {
     const { account } = this.state.value;
     if (message === undefined || account === null || reply.code !== 'ok') return;
     const { id, time } = readSent(reply);
-    // A file comes with its line.
+    // A message with a file is added when the node pushes its line.
     if (!(id > 0) || /^(?:file|answer)\|/.test(reply.line)) return;
     const { to: conversation, text, about, changes } = message;
     const kind = changes === undefined ? 'text' : 'edit';
@@ -458,7 +458,7 @@ export class ChatSession {
     return reply;
   }
 
-  /** The cluster has answered, or sent something, so it is not waiting for a majority. */
+  /** Clears the waiting states. A reply or push shows that the cluster is not waiting for a majority. */
   #serves(): void {
     const { link, queue } = this.state.value;
     if (link.kind === 'held') this.#set({ link: { kind: 'connected', node: link.node } });

@@ -8,7 +8,7 @@ import type { ClientNode } from '../../../client/client-types.ts';
 import { openSocket, siteNodes } from '../../shared/connections/open-connection.ts';
 import { Store } from './store.ts';
 
-/** How a web page uses the project's client. */
+/** The options of the client library for a web page. */
 export const webClientOptions = (): Pick<
   ShellOptions,
   'nodes' | 'as' | 'begin' | 'learnNodes' | 'limits' | 'passwords'
@@ -27,7 +27,7 @@ export const connectWeb: ClientPlatform['connect'] = (node, listener) => {
   return new WebSocketConnection(known?.url ?? location.origin, listener);
 };
 
-/** A node as the client knows it, and where its pages are. */
+/** A node's address for the client library, and the URL of its web pages. */
 export interface WebNode {
   readonly node: ClientNode;
   readonly url: string;
@@ -53,25 +53,25 @@ export function hashOfOwn(link: string): string | null {
   return own.some((url) => plain(url) === plain(origin.toLowerCase())) ? hash : null;
 }
 
-/** `localhost` and `127.0.0.1` are the same place under two names. */
+/** Normalizes loopback addresses to `localhost`, so that URLs can be compared. */
 const plain = (url: string): string =>
   url.replace('://127.0.0.1', '://localhost').replace('://[::1]', '://localhost');
 
-/** A message that the node takes has at most 64 KiB; a character at most 3 bytes. */
+/** A node accepts WebSocket messages of up to 64 KiB, and a UTF-16 code unit takes at most 3 bytes. */
 const MAX_CHARACTERS = 20_000;
 
-/** A browser does not tell why. */
+/** The reason for every closed connection, because browsers do not report the real one. */
 export const NOT_REACHED = 'the connection ended';
 
 /** Counts the connections that have been opened. */
 export const opened = new Store(0);
 
-/** The pipe protocol over a WebSocket, as the project's client knows connections: bytes in, lines out. */
+/** Implements the client library's `Connection` for the pipe protocol over a WebSocket. */
 class WebSocketConnection implements Connection {
   readonly #socket: WebSocket;
   #listener: ConnectionListener | null;
 
-  /** @param node where its web pages are: `http://127.0.0.1:8001`. */
+  /** @param node the URL of the node's web pages, such as `http://127.0.0.1:8001`. */
   constructor(node: string, listener: ConnectionListener) {
     this.#listener = listener;
     this.#socket = openSocket(`${node.replace(/^http/, 'ws')}/pipe`);
@@ -100,7 +100,7 @@ class WebSocketConnection implements Connection {
   }
 }
 
-/** Whole lines, as many as a message may hold. */
+/** Packs whole lines into WebSocket messages within the size limit. */
 export function messagesOf(text: string): readonly string[] {
   const messages: string[] = [];
   for (const line of text.split(/(?<=\n)/)) {
@@ -111,7 +111,7 @@ export function messagesOf(text: string): readonly string[] {
   return messages;
 }
 
-/** A unique random name. (`crypto.randomUUID` exists only where a page came by HTTPS.) */
+/** Returns a unique random name. `crypto.randomUUID` is not available over plain HTTP. */
 export const randomName = (): string =>
   Array.from(crypto.getRandomValues(new Uint8Array(12)), (byte) => byte.toString(16).padStart(2, '0')).join(
     '',

@@ -17,7 +17,7 @@ export interface Device {
   readonly saved: SavedState | null;
   /** Its unsent messages. */
   readonly outgoing: readonly Outgoing[];
-  /** Where the messages were said that it answers. */
+  /** The conversations of the messages that its pending commands reply to or edit. */
   readonly places: Places;
   /** The tab that uses it, and when that tab was closed; null if it may be open. */
   readonly holder: { readonly tab: string; readonly leftAtMs: number | null } | null;
@@ -29,7 +29,7 @@ const HOLDER = 'conclave.holder.';
 /** The devices of this browser, in its storage. A tab writes only to the one that it holds. */
 export class DeviceStorage {
   readonly #storage: BrowserStorage;
-  /** This tab, unlike all others. */
+  /** The unique ID of this tab. */
   readonly tab: string;
 
   constructor(storage: BrowserStorage, tab: string) {
@@ -90,7 +90,7 @@ export class DeviceStorage {
     return this.read(name).holder?.tab === this.tab;
   }
 
-  /** The tab closes, or is loaded anew. */
+  /** Releases the device when the tab closes or reloads. */
   leave(name: string, nowMs: number): void {
     if (this.holds(name)) this.#hold(name, nowMs);
   }
@@ -119,7 +119,7 @@ export class DeviceStorage {
 export const isFree = ({ holder }: Device, open: ReadonlySet<string>): boolean =>
   holder === null || holder.leftAtMs !== null || !open.has(holder.tab);
 
-/** Whether to ask which tabs are open, as a crashed one has not said goodbye. */
+/** Whether the open tabs must be polled, because a tab that crashed has not released its device. */
 export const isUnclear = (devices: readonly Device[]): boolean =>
   devices.some(({ holder }) => holder !== null && holder.leftAtMs === null);
 
@@ -195,32 +195,32 @@ export class MemoryStorage implements BrowserStorage {
 }
 
 const DRAFT = 'conclave.draft.';
-/** No conversation is called that, nor ends like the others. */
+/** Key suffixes. They cannot collide, because no conversation's name contains a bar. */
 const REFUSED = '|refused';
 const REPLY = '|reply';
 const EDIT = '|edit';
 
-/** How one's own message is to read, as far as that has been typed. */
+/** An unfinished edit of one of the user's messages. */
 export interface Edit {
   readonly id: number;
   readonly text: string;
 }
 
-/** A text that waits for a file. */
+/** A text that is held back until its file is uploaded. */
 export interface Held {
-  /** It has been sent. */
+  /** Drops the text after it has been sent. */
   readonly release: () => void;
-  /** It returns to the field of this conversation. */
+  /** Puts the text back into this conversation's composer. */
   readonly giveBack: (talk: string) => void;
 }
 
-/** What was typed and not sent: kept with each key press, for each account and conversation. So are messages that the cluster refused. */
+/** Stores an account's unsent text for each conversation, on every key press. Also stores the messages that the cluster refused. */
 export class Drafts {
   /** Counts changes that the fields did not make themselves. */
   readonly returned = new Store(0);
   readonly #storage: BrowserStorage;
   readonly #prefix: string;
-  /** What was written here since the page was opened: the browser may have no room for it, and another tab may write elsewhere in the same conversation. */
+  /** The values written since the page was opened. The browser's storage may be full, or another tab may overwrite the same draft. */
   readonly #written = new Map<string, string>();
   /** Texts that wait for a file, by conversation. */
   readonly #held = new Map<string, readonly { readonly text: string }[]>();
@@ -230,7 +230,7 @@ export class Drafts {
     this.#prefix = `${DRAFT}${keyOf(account)}.`;
   }
 
-  /** What stands in the field of a conversation. */
+  /** Returns the text for a conversation's composer. */
   of(talk: string): string {
     const all = this.#read(talk);
     const held = this.#heldIn(talk);
@@ -241,7 +241,7 @@ export class Drafts {
     this.#write(talk, this.#heldIn(talk) + text);
   }
 
-  /** The text waits for its file. Meanwhile it is kept before the draft, so that it stands in the field when the page is loaded anew. */
+  /** Holds a text until its file is uploaded. It is stored in front of the draft, so that a reload puts it back into the composer. */
   hold(talk: string, text: string): Held {
     const one = { text };
     this.#changeHeld(talk, (held) => [...held, one]);
@@ -262,7 +262,7 @@ export class Drafts {
     this.returned.change((times) => times + 1);
   }
 
-  /** Another tab has changed this item of the storage. The field follows, unless the user has typed something else here. */
+  /** Handles a storage change by another tab. The composer takes the new draft, unless the user has typed something else here. */
   changedElsewhere(key: string, before: string): void {
     const name = key.slice(this.#prefix.length);
     if (!key.startsWith(this.#prefix) || name.includes('|') || this.#heldIn(name) !== '') return;
@@ -284,7 +284,7 @@ export class Drafts {
     return this.#json<Edit | null>(talk + EDIT, null);
   }
 
-  /** Whether something was typed there and not sent: a message, or a change of one. */
+  /** Whether the conversation has an unsent draft or edit. */
   isIn(talk: string): boolean {
     return (this.of(talk).trim() || this.#read(talk + EDIT)) !== '';
   }
@@ -293,7 +293,7 @@ export class Drafts {
     this.#write(talk + EDIT, edit === null ? '' : JSON.stringify(edit));
   }
 
-  /** The room has another name now. */
+  /** Moves the drafts of a room that was renamed. */
   move(from: string, to: string): void {
     this.giveBack(to, this.of(from));
     this.keep(from, '');
@@ -311,7 +311,7 @@ export class Drafts {
     this.#write(REFUSED, messages.length === 0 ? '' : JSON.stringify(messages));
   }
 
-  /** How many texts are kept. */
+  /** The number of stored drafts and edits. */
   get count(): number {
     return this.#keys().filter((key) => !key.endsWith(REPLY) && !key.endsWith(REFUSED)).length;
   }
@@ -351,7 +351,7 @@ export class Drafts {
       if (text === '') this.#storage.removeItem(this.#prefix + keyOf(name));
       else this.#storage.setItem(this.#prefix + keyOf(name), text);
     } catch {
-      // There is no room: the text is there until the page is closed.
+      // The storage is full, so the text lasts only until the page is closed.
     }
   }
 

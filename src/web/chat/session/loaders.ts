@@ -28,7 +28,7 @@ import { readTo, textsAfter } from '../model/reading.ts';
 import { readReactions } from '../../../client/messages.ts';
 import { readPerson, type Person } from '../../../client/people.ts';
 
-/** For how many people the last lines are loaded before their conversations are opened. */
+/** Maximum number of direct and group conversations whose last lines are preloaded for the list. */
 const MAX_PREVIEWS = 12;
 const PREVIEW_LINES = 5;
 
@@ -75,25 +75,25 @@ export class ListLoader {
       const known = rooms.lines.map(readRoom);
       this.#set({ rooms: new Map(known.map((room) => [keyOf(room.name), room])) });
     }
-    // First, or a profile that changes meanwhile stays unknown.
+    // Subscribes first, so that no profile change during the loading is missed.
     await this.#ask('who|on');
     await this.#people.load();
     const who = await this.#ask('who');
     if (who.code === 'ok') this.#set({ online: byKey(who.lines) });
     const blocked = await this.#ask('blocked');
     if (blocked.code === 'ok') this.#state.change((state) => withBlocked(state, byKey(blocked.lines)));
-    // Its answer alone tells by which rules the cluster goes.
+    // Only the reply to `apps` reveals whether the cluster runs version 5 of the rules.
     if (!this.#state.value.hasVersion5) this.#set({ hasVersion5: (await this.#ask('apps')).code === 'ok' });
     await this.loadOwnAccount();
     void this.#loadPreviews();
   }
 
-  /** Asks what only the user is told of the account. */
+  /** Loads the account's private details. */
   async loadOwnAccount(): Promise<void> {
     const { hasVersion5, account } = this.#state.value;
     if (!hasVersion5 || account === null) return;
     const { code, lines } = await this.#ask(`people|@${account.name}`);
-    // Without a majority nobody can tell: what was known still holds.
+    // The request fails without a majority. The known values are kept.
     if (code !== 'ok') return;
     const [, facts = ''] = lines[0]?.split('|') ?? [];
     const fact = (name: string): string =>
@@ -131,11 +131,11 @@ export class ListLoader {
 const byKey = (names: readonly string[]): ReadonlyMap<string, string> =>
   new Map(names.map((name) => [keyOf(name), name]));
 
-/** Lines of history that are asked for at once: the most that a node gives. */
+/** Lines of history per request. This is the most that a node returns. */
 const MAX_LINES = 100;
-/** So often as much is loaded to reach the first unread line. Beyond that, the conversation opens in its middle. */
+/** Maximum number of requests to reach the first unread line. Beyond that, the conversation opens as an excerpt. */
 const MAX_TURNS = 10;
-/** Lines on each side of one that was found. */
+/** Lines to load on each side of a line that the user jumps to. */
 const AROUND = 50;
 
 /** Loads the history of a conversation as it is needed. */
@@ -144,7 +144,7 @@ export class HistoryLoader {
   readonly #ask: (line: string) => Promise<ClientReply>;
   /** Pending requests for history, by conversation. */
   readonly #loading = new Map<string, Promise<void>>();
-  /** The line that the reader wanted to see last, by conversation. */
+  /** The line that the user last jumped to, by conversation. */
   readonly #wanted = new Map<string, number>();
 
   constructor(state: Store<ChatState>, ask: (line: string) => Promise<ClientReply>) {
@@ -152,7 +152,7 @@ export class HistoryLoader {
     this.#ask = ask;
   }
 
-  /** Loads what was said before the oldest line that is shown, or the newest lines. */
+  /** Loads the lines before the oldest one shown, or the newest lines if none are loaded. */
   loadOlder(name: string, count = MAX_LINES): Promise<void> {
     return this.#once(name, async () => {
       const { excerpt } = this.#talk(name);
@@ -165,7 +165,7 @@ export class HistoryLoader {
   async loadUnread(name: string): Promise<Talk> {
     for (let turn = 0; turn < MAX_TURNS; turn += 1) {
       const talk = this.#talk(name);
-      // The reader looks at another line.
+      // The user has jumped to another line.
       if (this.#wanted.has(keyOf(name))) return talk;
       const first = firstId(talk.pages);
       if (talk.older === 'nothing' || (talk.older === 'more' && (first ?? 0) <= talk.readUpTo)) {
@@ -174,7 +174,7 @@ export class HistoryLoader {
         return this.#talk(name);
       }
       await this.loadOlder(name);
-      // There was no answer.
+      // The request failed.
       if (this.#talk(name) === talk) return talk;
     }
     await this.open(name, this.#talk(name).readUpTo);
@@ -200,7 +200,7 @@ export class HistoryLoader {
     if (outcome === 'outdated') await this.#loadNewest(name, count);
   }
 
-  /** Loads what was said after the excerpt that is shown. */
+  /** Loads the lines after the excerpt that is shown. */
   loadNewer(name: string): Promise<void> {
     return this.#once(name, async () => {
       const { excerpt } = this.#talk(name);
@@ -214,7 +214,7 @@ export class HistoryLoader {
     });
   }
 
-  /** Shows a line with what was said around it. */
+  /** Shows a line with the lines around it. */
   async open(name: string, id: number): Promise<void> {
     const { pages, excerpt } = this.#talk(name);
     if (hasLine(excerpt?.pages ?? [], id)) return;
@@ -228,7 +228,7 @@ export class HistoryLoader {
       return after && [before, after];
     };
     await this.#apply(name, load, (talk, [before, after]) =>
-      // The reader may have turned to another line meanwhile, or back to the newest ones. Or these have come, and have the line.
+      // Meanwhile the user may have jumped elsewhere or back to the end, or the newest lines may have arrived and include this one.
       this.#wanted.get(keyOf(name)) === id && !hasLine(talk.pages, id)
         ? withExcerpt(talk, before, after)
         : talk,
@@ -253,8 +253,8 @@ export class HistoryLoader {
   }
 
   /**
-   * Loads something, and changes the conversation by it. Drops the answer if there was a gap since the request, or if the conversation was left or the
-   * account changed, as it would not fit.
+   * Runs `load`, and applies its result to the conversation. Drops a stale result: one that follows a gap, leaving the conversation, or a change of
+   * account.
    */
   async #apply<Answer>(
     name: string,
@@ -273,10 +273,7 @@ export class HistoryLoader {
     return 'done';
   }
 
-  /**
-   * Changes of other lines have no row. There may be many in a row, so it goes on until there is something to show. null: the question was refused, which
-   * says nothing of the conversation.
-   */
+  /** Requests a range of history. Edits and deletions have no row, so it keeps paging until a line has one. Returns null if the request was refused. */
   async #piece(
     name: string,
     direction: 'before' | 'after',
@@ -316,7 +313,7 @@ const hasLine = (pages: readonly Page[], id: number): boolean =>
 export class AnnotationLoader {
   readonly #state: Store<ChatState>;
   readonly #ask: (line: string) => Promise<ClientReply>;
-  /** Pages whose reactions are known since the last connection, and conversations whose pins are. */
+  /** The pages whose reactions, and the conversations whose pins, were requested since the last connection. */
   #known = new Set<string>();
   readonly #quotes = new Set<number>();
   #shown: string | null = null;
@@ -326,7 +323,7 @@ export class AnnotationLoader {
     this.#ask = ask;
   }
 
-  /** This conversation is shown, or more of it was loaded. */
+  /** Loads the annotations of a conversation when it is opened, or when more of its lines are loaded. */
   load(name: string): void {
     this.#shown = name;
     const { talks, features } = this.#state.value;
@@ -337,19 +334,19 @@ export class AnnotationLoader {
     this.loadPages(name, pages);
   }
 
-  /** These lines are shown, too. */
+  /** Loads the reactions and quoted messages of these pages. */
   loadPages(name: string, pages: readonly Page[]): void {
     void this.#loadReactions(name, pages);
     void this.#loadQuotes(pages);
   }
 
-  /** Changes may have been missed. */
+  /** Reloads the annotations of the open conversation, because changes may have been missed. */
   reload(): void {
     this.#known = new Set();
     if (this.#shown !== null) this.load(this.#shown);
   }
 
-  /** Whether a new message counts as a mention may depend on the message that it answers. */
+  /** Loads the message that a new line replies to. It may decide whether the line counts as a mention. */
   async learn({
     kind,
     about,
@@ -357,7 +354,7 @@ export class AnnotationLoader {
   }: Pick<ConversationLine, 'kind' | 'about' | 'conversation'>): Promise<void> {
     const { features, quoted, talks } = this.#state.value;
     if (kind !== 'text' || about === 0 || features !== 'all' || quoted.has(about)) return;
-    // What is loaded is there at once, so that nothing moves.
+    // A message that is already loaded is used at once, so that the layout does not shift.
     const talk = talks.get(keyOf(conversation));
     await this.#loadQuote(about, (talk && linesOf(talk).findLast(({ id }) => id === about)) ?? null);
   }
@@ -420,7 +417,7 @@ export class AnnotationLoader {
   }
 }
 
-/** How many hundred profiles are loaded at the start. Others are loaded when they are searched for, or write something. */
+/** Pages of 100 profiles to load at the start. Other people are loaded when they are searched for, or write something. */
 const MAX_PAGES = 3;
 
 /** The profiles of people: display names, statuses and away messages. */
@@ -428,9 +425,9 @@ export class ProfileLoader {
   readonly #state: Store<ChatState>;
   readonly #ask: (line: string) => Promise<ClientReply>;
   readonly #asked = new Set<string>();
-  /** Notices report changes while the page is connected. */
+  /** Once loaded, profiles are kept current by notices while the page is connected. */
   #isLoaded = false;
-  /** Grows with each connection: an answer to an earlier one may be too old. */
+  /** Incremented with each connection, to detect stale replies from an earlier one. */
   #round = 0;
 
   constructor(state: Store<ChatState>, ask: (line: string) => Promise<ClientReply>) {
@@ -438,7 +435,7 @@ export class ProfileLoader {
     this.#ask = ask;
   }
 
-  /** Loads the first of all people, and finds out whether the cluster knows such things. */
+  /** Loads the first pages of profiles, and detects whether the cluster supports profiles. */
   async load(): Promise<void> {
     if (this.#isLoaded) return;
     const round = this.#round;
@@ -457,7 +454,7 @@ export class ProfileLoader {
     }
   }
 
-  /** Changes may have been missed: what is known is asked for again. */
+  /** Marks the profiles for reloading, because changes may have been missed. */
   expire(): void {
     this.#isLoaded = false;
     this.#round += 1;
@@ -472,13 +469,13 @@ export class ProfileLoader {
     return found;
   }
 
-  /** A profile has changed. */
+  /** Reloads one profile. */
   async refresh(name: string): Promise<void> {
     const reply = await this.#ask(`people|@${name}`);
     if (reply.code === 'ok') this.#learn(reply.lines.map(readPerson));
   }
 
-  /** Asks about these people, unless they are known. */
+  /** Loads the profiles of these people, unless they are cached. */
   async need(names: readonly string[]): Promise<void> {
     for (const name of new Set(names.map(keyOf))) {
       const { people, features } = this.#state.value;

@@ -73,7 +73,7 @@ export function readNotice(name: string, text: string): Notice {
   }
 }
 
-/** Who is online after such a notice. */
+/** Returns the online users after an `!online` or `!offline` notice. */
 export function withPresence(
   online: ReadonlyMap<string, string>,
   name: string,
@@ -115,9 +115,9 @@ export function linkAfter(link: Link, status: ClientStatus): Link {
 
 /** Why the reachable servers cannot save anything at the moment. */
 export type Trouble =
-  /** They choose a leader. That takes a moment, unless too few of them are running. */
+  /** The servers are electing a leader. That takes a moment, unless too few are running. */
   | { readonly kind: 'electing' }
-  /** No majority of them is running. */
+  /** Fewer than a majority of the servers are running. */
   | { readonly kind: 'too-few' }
   /** Anything else, as a sentence. */
   | { readonly kind: 'other'; readonly why: string };
@@ -129,7 +129,7 @@ const OVERLOADS: ReadonlySet<Reason | undefined> = new Set([
   'too-many-commands',
 ] as const);
 
-/** @param text what a node answered that could not carry out a command. */
+/** @param text the reply of a node that could not carry out a command. */
 export function troubleOf(code: string, text: string): Trouble {
   const reason = refusalIn(text)?.reason;
   if (reason === 'no-leader' || reason === 'no-majority') return { kind: 'too-few' };

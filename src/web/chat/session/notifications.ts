@@ -29,7 +29,7 @@ const TOLD_AFTER_MS = 500;
 /** `unavailable`: browsers show notifications only for pages that came by HTTPS, or from this machine. */
 export type Notifications = 'on' | 'off' | 'blocked' | 'unavailable';
 
-/** The message of a notification. */
+/** The data attached to a notification. It identifies the message. */
 export interface Note {
   /** The account that was notified. */
   readonly account: string;
@@ -40,20 +40,20 @@ export interface Note {
 }
 
 export interface ShownNote {
-  /** null: it is of an earlier version of this page. */
+  /** null if an earlier version of this page created the notification. */
   readonly data: Note | null;
   close(): void;
 }
 
 /** Where notifications are shown. */
 export interface NoticeBoard {
-  /** One with the tag of another takes its place. */
+  /** Shows a notification. It replaces any other with the same tag. */
   show(title: string, options: NotificationOptions & { readonly data: Note }): Promise<void>;
-  /** Those of all tabs, and of earlier ones. */
+  /** Returns the visible notifications of all tabs, including closed ones. */
   shown(): Promise<readonly ShownNote[]>;
 }
 
-/** Shows browser notifications for messages, if the user wants that, with their present text, and for as long as they are unread. */
+/** Shows browser notifications for messages, if enabled. Updates them when a message is edited, and closes them when it is read. */
 export class Notifier {
   readonly #storage: BrowserStorage;
   readonly #board: NoticeBoard;
@@ -63,7 +63,7 @@ export class Notifier {
   #isLooking = false;
   #isOutdated = false;
 
-  /** @param loadOwnAccount asks until when the user wants peace: nobody tells of that when it changes on another device. */
+  /** @param loadOwnAccount reloads the do-not-disturb time, because no notice reports a change on another device. */
   constructor(
     storage: BrowserStorage,
     board: NoticeBoard,
@@ -137,7 +137,7 @@ export class Notifier {
     }
   }
 
-  /** By now, what an operator removed is gone from the conversation, too. */
+  /** Closes the notifications of messages that an operator purged. The conversation no longer holds them at this point. */
   async #cleared(line: ConversationLine): Promise<void> {
     const clearing = clearingIn(line);
     for (const notification of await this.#board.shown()) {
@@ -175,7 +175,7 @@ export class Notifier {
     });
   }
 
-  /** Its conversation was read or left, perhaps on another device. Only one check runs at a time. */
+  /** Closes the notifications of conversations that were read or left, on any device. Only one check runs at a time. */
   async #withdrawOutdated(): Promise<void> {
     if (this.state !== 'on') return;
     this.#isOutdated = true;
@@ -200,7 +200,7 @@ export class Notifier {
   }
 }
 
-/** Whether the user wants notifications of such messages there. */
+/** Whether the conversation's notification level covers this message. */
 function isWanted(state: ChatState, line: ConversationLine): boolean {
   const { notify } = state.talks.get(keyOf(line.conversation)) ?? newTalk(line.conversation);
   if (notify === 'none' || line.isContinued === true) return false;
@@ -208,7 +208,7 @@ function isWanted(state: ChatState, line: ConversationLine): boolean {
   return (notify === 'all' && !isOnlyForThread) || callsMe(state, line);
 }
 
-/** Whether the account still needs the notification. Unknown for other accounts, and before the read marks are loaded. */
+/** Whether the account still needs the notification. True for other accounts, and before the read marks are loaded. */
 export function isDue({ account, talks, isLoaded, activity }: ChatState, note: Note): boolean {
   if (keyOf(account?.name ?? '') !== note.account || !isLoaded) return true;
   const talk = talks.get(keyOf(note.conversation));
@@ -221,7 +221,7 @@ export function isDue({ account, talks, isLoaded, activity }: ChatState, note: N
   return talk !== undefined && talk.unread > 0 && talk.readUpTo < note.id;
 }
 
-/** What the service worker says: a notification was pressed, or the browser has ended its subscription. */
+/** A message from the service worker: a notification was clicked, or the browser has ended the push subscription. */
 interface Said {
   readonly kind: 'show' | 'renew';
   readonly address?: string;
@@ -236,7 +236,7 @@ type Options = NotificationOptions & { readonly data: Note };
 export class BrowserNotices implements NoticeBoard {
   #own: Notification[] = [];
 
-  /** @param onRenew push notices need another subscription. */
+  /** @param onRenew called when the push subscription must be renewed. */
   constructor(onRenew: () => void) {
     void leaveWords();
     this.#worker?.addEventListener('message', ({ data }: MessageEvent<Said | null>) => {
@@ -263,20 +263,20 @@ export class BrowserNotices implements NoticeBoard {
   async shown(): Promise<readonly ShownNote[]> {
     const registration = await this.#worker?.getRegistration();
     const all = async () => (await registration?.getNotifications()) ?? [];
-    // Not while the service worker shows one.
+    // The lock keeps this from running while the service worker shows a notification.
     const shown = await ('locks' in navigator
       ? navigator.locks.request('conclave-notifications', all)
       : all());
     return [...shown, ...this.#own] as readonly ShownNote[];
   }
 
-  /** Only pages that came by HTTPS or from this machine have one. */
+  /** Service workers are only available over HTTPS or from localhost. */
   get #worker(): ServiceWorkerContainer | undefined {
     return 'serviceWorker' in navigator ? navigator.serviceWorker : undefined;
   }
 }
 
-/** The service worker tells of messages when there is no page. */
+/** Caches the translated texts that the service worker needs for notifications while no page is open. */
 async function leaveWords(): Promise<void> {
   const words = {
     aMessage: say('aMessage'),
@@ -287,7 +287,7 @@ async function leaveWords(): Promise<void> {
   try {
     await (await caches.open('conclave-words')).put('/words', new Response(JSON.stringify(words)));
   } catch {
-    // The browser keeps nothing, and then there are no such notifications either.
+    // Without a cache, the browser has no push notifications either.
   }
 }
 
@@ -295,7 +295,7 @@ function goTo(address: string): void {
   location.hash = new URL(address, location.href).hash;
 }
 
-/** The account with push notices in this browser. */
+/** Storage key for the account that has push notifications in this browser. */
 const PUSHED_TO = 'conclave.push';
 /** How long signing out waits for the cluster. After that, the push service reports the ended subscription later. */
 const TIMEOUT_MS = 2_000;
@@ -314,7 +314,7 @@ export interface PushServer {
 
 /** Subscribes this browser to push notices, which it gets while no page is open. */
 export class PushNotices {
-  /** The user wants them, and the browser gives none. */
+  /** True if the user has enabled push notifications, but the subscription failed. */
   readonly #hasStopped: Store<boolean>;
   readonly #server: PushServer;
   readonly #storage: BrowserStorage;
@@ -345,14 +345,14 @@ export class PushNotices {
   }
 
   /**
-   * Browsers drop a subscription without being asked, and the cluster does when the account is logged out everywhere. One that was made for another cluster at
-   * this address is useless.
+   * Renews the subscription. Browsers drop subscriptions on their own, and the cluster drops them when the account is logged out everywhere. A
+   * subscription for another cluster at this address is replaced.
    */
   async renew(account: string): Promise<Outcome> {
     if (this.#storage.getItem(PUSHED_TO) !== account || Notification.permission !== 'granted')
       return { kind: 'done' };
     const key = await this.#key();
-    // No notices are sent at the moment.
+    // The cluster does not send push notifications at the moment.
     if (key === null) return { kind: 'done' };
     const { endpoint, keys } = (await subscribed(key))?.toJSON() ?? {};
     const outcome: Outcome =
@@ -374,7 +374,7 @@ export class PushNotices {
     await Promise.all([told, known.unsubscribe()]);
   }
 
-  /** The account signs out. A subscription of another account stays. */
+  /** Unsubscribes at sign-out. Another account's subscription stays. */
   async forget(account: string): Promise<void> {
     if ([account, ''].includes(this.#storage.getItem(PUSHED_TO) ?? '')) await this.turnOff();
   }
@@ -395,7 +395,7 @@ async function subscription(): Promise<PushSubscription | null> {
   return (await worker?.pushManager.getSubscription()) ?? null;
 }
 
-/** The subscription for the cluster with this key; a new one if there is none. null: the browser makes none. */
+/** Returns the subscription for the cluster with this key, and creates it if necessary. Returns null if that fails. */
 async function subscribed(applicationServerKey: string): Promise<PushSubscription | null> {
   const known = await subscription();
   const madeFor = known?.options?.applicationServerKey ?? null;
@@ -416,7 +416,7 @@ const asText = (bytes: ArrayBuffer): string =>
     .replaceAll('/', '_')
     .replaceAll('=', '');
 
-/** An iPad calls itself a Mac, but no Mac can be touched. */
+/** Detects an iPhone or iPad. An iPad identifies as a Mac, but no Mac has a touch screen. */
 const isApplePhone = (): boolean =>
   /iPhone|iPad/.test(navigator.userAgent) ||
   (navigator.userAgent.includes('Macintosh') && navigator.maxTouchPoints > 1);

@@ -15,7 +15,7 @@ export class ReadMarks {
   /** The conversation that the user opened after marking it as unread. Other marked conversations stay unread, even on the screen. */
   #reopened: string | null = null;
 
-  /** @param loadCounts asks the cluster, which also counts messages that are not loaded here. */
+  /** @param loadCounts reloads the counts from the cluster, which include messages that are not loaded here. */
   constructor(
     state: Store<ChatState>,
     ask: (line: string) => Promise<ClientReply>,
@@ -26,12 +26,12 @@ export class ReadMarks {
     this.#loadCounts = loadCounts;
   }
 
-  /** The user has opened a conversation; null: has left it. */
+  /** Records which conversation the user has opened; null if the user has left it. */
   opened(talk: Talk | null): void {
     this.#reopened = talk !== null && talk.unreadFrom > 0 ? keyOf(talk.name) : null;
   }
 
-  /** These lines are on the screen. They count as read if no unread message lies before them. */
+  /** Marks the lines on screen as read, unless an unread message precedes them. */
   see(name: string, { from, last }: Seen): void {
     const talk = this.#talk(name);
     if (talk === undefined || !this.#state.value.isLoaded) return;
@@ -44,7 +44,7 @@ export class ReadMarks {
     this.#move(talk, last, next === 0 ? `read|${name}|${last}|seen` : `unread|${next}`, next);
   }
 
-  /** The user wants the whole conversation marked as read. */
+  /** Marks the whole conversation as read. */
   readAll(name: string): void {
     const talk = this.#talk(name);
     if (talk !== undefined && talk.last > 0) this.#move(talk, talk.last, `read|${name}|${talk.last}|seen`);
@@ -54,7 +54,7 @@ export class ReadMarks {
   reported(name: string, id: number): void {
     // A notice about a conversation that has been left must not bring it back.
     const talk = this.#talk(name);
-    // The mark says nothing about messages that were marked as unread again.
+    // The read mark does not cover messages that were marked as unread again.
     if (talk === undefined || talk.unreadFrom > 0) return;
     this.#state.change((state) => withTalk(state, name, () => withRead(talk, id, this.#me)));
     if (!this.recount(name) && (this.#talk(name)?.unread ?? 0) > 0) void this.#loadCounts();

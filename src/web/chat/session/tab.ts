@@ -24,13 +24,13 @@ import { ClientShell } from '../../../client/client-shell.ts';
 import { refusedBy, type Refused } from '../model/chat-state.ts';
 import { say } from '../words/say.ts';
 
-/** Under this name a tab finds its device again after a reload. */
+/** Storage key under which a tab finds its device again after a reload. */
 const OWN = 'conclave.own';
-/** After signing out in this tab, the user wants to sign in as another account. */
+/** Storage key that is set after a sign-out in this tab, so that it does not sign in again automatically. */
 const SIGNED_OUT = 'conclave.signed-out';
-/** Before the name of an account: the conversation that it had open last. */
+/** Prefix of the storage key for the conversation that an account had open last. */
 const OPEN = 'conclave.open.';
-/** A tab that is being loaded anew takes up its own device again. */
+/** Delay before sending a closed tab's messages, so that a reloading tab can reclaim its device first. */
 const ADOPT_AFTER_MS = 5_000;
 
 interface Alarms {
@@ -38,12 +38,12 @@ interface Alarms {
   readonly push: PushNotices;
 }
 
-/** One tab of the chat: its device, the conversation that it shows, and its work for closed tabs. */
+/** One browser tab of the chat. Owns the device and the session, tracks the open conversation, and sends the messages that closed tabs left behind. */
 export class Tab {
   readonly session: ChatSession;
-  /** What tells of messages while nobody looks at this page, or none is open; null until that is loaded. */
+  /** The browser and push notifications; null until their code is loaded. */
   readonly alarms = new Store<Alarms | null>(null);
-  /** The user wants push notices, and the browser gives none. */
+  /** True if the user has enabled push notifications, but the subscription failed. */
   readonly hasPushStopped = new Store(false);
   readonly recentEmoji: RecentEmoji;
   /** The last message of the open conversation, for screen readers. null: none, or it was deleted. */
@@ -139,7 +139,7 @@ export class Tab {
     return this.#storage.getItem(OPEN + this.#lastName);
   }
 
-  /** The open conversation, and what of it is in sight. */
+  /** Records the open conversation, and which of its lines are on screen. */
   looksAt(open: string | null, seen: Seen): void {
     if (this.#isSigningOut) return;
     if (open !== null && open !== this.#open) this.#rememberOpen(open);
@@ -253,7 +253,7 @@ export class Tab {
     await alarms?.push.renew(this.session.state.value.account?.name ?? '');
   }
 
-  /** Loads everything else that is needed later, too: by now the first view is there. */
+  /** Loads the notification code, and with it all other lazily loaded code. The first view has been rendered by now. */
   async #loadAlarms(): Promise<Alarms | null> {
     const pieces = await loadPiecesEarly();
     if (pieces === null) return null;
@@ -302,7 +302,7 @@ export class Tab {
 
   #said(line: ConversationLine): 'seen' | 'elsewhere' {
     const isMine = keyOf(line.from) === keyOf(this.session.state.value.account?.name ?? '');
-    // It reads differently now, or is gone.
+    // The announced message was edited or deleted.
     this.heard.change((heard) => (heard?.id === line.about ? null : heard));
     if (this.#sees(line.conversation)) {
       if (!isMine && isText(line)) this.heard.change(() => line);
@@ -342,13 +342,13 @@ type Message =
   | { readonly kind: 'left' }
   /** The user has signed out in one tab, which ends the login in all. */
   | { readonly kind: 'signed-out'; readonly account: Account }
-  /** One tab asks another to let it log in as the same account, with this code. */
+  /** Asks another tab to activate this login code for its account. */
   | { readonly kind: 'let-me-in'; readonly to: string; readonly code: string }
   | { readonly kind: 'come-in'; readonly code: string };
 
-/** Answers come within milliseconds. A tab that is frozen gives none, and finds out when it wakes. */
+/** Tabs reply within milliseconds. A frozen tab does not, and finds that it has lost its device when it wakes. */
 const ANSWERS_WITHIN_MS = 250;
-/** The other tab asks the cluster first. */
+/** Timeout for another tab to activate a login code, which takes a request to the cluster. */
 const LETS_IN_WITHIN_MS = 5_000;
 
 /** Communication between the tabs of one browser. */
@@ -427,7 +427,7 @@ class TabChannel {
   }
 }
 
-/** Enough for what a tab left behind. The rest is left for the next tab. */
+/** Time allowed for sending a closed tab's messages. The next tab sends any that remain. */
 const TIMEOUT_MS = 60_000;
 
 type OnRefused = (account: string, message: Refused) => void;

@@ -1,6 +1,6 @@
 import { browserStorage } from './device-storage.ts';
 
-/** Empty: as the operating system. */
+/** Empty to follow the operating system. */
 export type Theme = 'light' | 'dark' | '';
 
 const CHOSEN = 'conclave.theme';

@@ -9,6 +9,6 @@ page.learnEnglish(rest, englishAnswers);
 
 type All = typeof first & typeof rest;
 
-/** For what is loaded later: all texts, also those that only stand where they are said. */
+/** `say` for lazily loaded code. It accepts all texts, including those written inline at the call. */
 export const say = page.say as Say<All, string | number, string, Unnamed>;
 export const sayWith = page.sayWith as Say<All, ComponentChildren, ComponentChildren[], Unnamed>;

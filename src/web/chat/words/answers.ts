@@ -1,6 +1,6 @@
 /*
- * What the page says when a node refuses a command, by the reason (`chat/text/refusals.ts`), and the names of the emoji groups. For a reason that is missing
- * here, the page shows the node's own sentence.
+ * The page's texts for a node's refusals, by reason (`chat/text/refusals.ts`), and the names of the emoji groups. For a reason that is missing here,
+ * the page shows the node's own sentence.
  */
 
 // prettier-ignore
