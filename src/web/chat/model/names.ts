@@ -12,7 +12,7 @@ export const displayName = (people: ChatState['people'], name: string): string =
   people.get(keyOf(name))?.displayName || name;
 
 /**
- * A person's name for use outside such lists as show the account name. A display name in a non-Latin script is followed by the account name, because
+ * A person's name for places that do not also show the account name. A display name in a non-Latin script is followed by the account name, because
  * it may imitate another person's.
  */
 export function shownName(people: ChatState['people'], name: string): string {
