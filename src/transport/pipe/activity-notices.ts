@@ -6,8 +6,8 @@ import { isText } from '../../chat/views/who-sees.ts';
 import type { Connection } from './connection.ts';
 
 /**
- * The notice that precedes a line of the device's Activity; empty for other lines. A push cannot wait for the index. If that is behind, the watch ends with
- * an empty notice, and the device's next question lets the index catch up.
+ * Returns the notice that precedes a line of the device's Activity, or an empty string for other lines. A push cannot wait for the index. If the
+ * index is behind, the watch ends with an empty notice, and the device's next question lets the index catch up.
  */
 export function activityNotice(
   connection: Connection,
@@ -16,7 +16,7 @@ export function activityNotice(
   line: Line,
 ): string {
   if (!connection.watchesActivity || !isText(line.kind)) return '';
-  // Most lines.
+  // Fast path for most lines.
   if (line.about === 0 && !line.text.includes('@')) return '';
   const { done, value } = views.concern(account, line.id).next();
   if (done === true)

@@ -17,7 +17,7 @@ export class Entrance {
   readonly #quotas: AddressQuotas;
   readonly #rules: ConnectionRules;
   #state: 'open' | 'closed' = 'open';
-  /** Never falls back while the process lives, not even with a new incarnation: a late event of an old connection cannot affect a new one. */
+  /** Never reset, not even by a new incarnation, so a late event of an old connection cannot affect a new one. */
   #lastNumber = 0;
 
   constructor(service: PipeService) {
@@ -30,17 +30,17 @@ export class Entrance {
     this.#idle = new IdleConnections(this.#places);
   }
 
-  /** From now on new connections are told that the node shuts down. */
+  /** Refuses all further connections with a shutdown message. */
   close(): void {
     this.#state = 'closed';
   }
 
-  /** A socket has connected. A proxy must first say which client it serves. */
+  /** Handles a new socket. A trusted proxy must first send a PROXY header. */
   opened(socket: SocketId, listener: PipeListener, address: string): void {
     if (!this.#proxied.opened(socket, listener, address)) this.#enter(socket, listener, address);
   }
 
-  /** Bytes of a socket that has no place yet. Once a proxy has said which client it serves: returns what comes behind its header. */
+  /** Handles bytes of a socket that is not admitted yet. Once the PROXY header is complete, returns the bytes after it. */
   received(socket: SocketId, bytes: Uint8Array): Uint8Array | null {
     const introduced = this.#proxied.received(socket, bytes);
     if (introduced === 'none') this.#refuse(socket, NO_PROXY_HEADER);
@@ -58,7 +58,7 @@ export class Entrance {
     this.#places.leave(place);
   }
 
-  /** The proxies that are trusted have changed: each connection counts for the address that it comes from by that. */
+  /** Recomputes the connection's client address and quota after the trusted proxies have changed. */
   lookAgain(connection: Connection): void {
     const address = connection.listener.from?.();
     if (address === undefined || address === connection.address) return;
@@ -84,7 +84,7 @@ export class Entrance {
     this.#service.entered(new Connection(socket, number, listener, address, quota, this.#rules, nowMs));
   }
 
-  /** Counts a connection and returns null, or returns why there is no place for it. An idle one may have to go for it. */
+  /** Counts a connection and returns null, or returns why it is refused. May evict an idle connection to make room. */
   #takePlace(address: string, nowMs: number): string | null {
     const refusal = this.#places.enter(address);
     if (refusal === null) return null;
@@ -102,7 +102,7 @@ export class Entrance {
   }
 }
 
-/** What all connections go by, as the options are at each moment. */
+/** Returns the rules that all connections share. The getters always read the current options. */
 export const rulesBy = (options: PipeOptions): ConnectionRules => ({
   lines: {
     get maxLineBytes() {
@@ -128,18 +128,18 @@ export const rulesBy = (options: PipeOptions): ConnectionRules => ({
   },
 });
 
-/** Extra places for addresses without a connection: this many, or this share of the limit if that is less. */
+/** Extra slots reserved for addresses without a connection: this many, or this share of the limit if that is less. */
 const KEPT_PLACES = 64;
 const KEPT_SHARE = 1 / 16;
 
-/** Why there is no place for a connection. */
+/** Why a connection is refused. */
 interface Refusal {
   /** Which limit is reached. */
   readonly where: 'node' | 'address';
   readonly why: string;
 }
 
-/** How many places there are in all, if so many connections are allowed. */
+/** The total number of connection slots, including the reserved ones. */
 export const placesFor = (maxConnections: number): number =>
   maxConnections + Math.min(KEPT_PLACES, Math.floor(maxConnections * KEPT_SHARE));
 
@@ -179,7 +179,7 @@ class Places {
     return null;
   }
 
-  /** Counts a connection that has its place, whatever the limits say. */
+  /** Counts an admitted connection without checking the limits. */
   count(address: string): void {
     this.#connections += 1;
     this.#byAddress.set(address, this.countOf(address) + 1);
@@ -193,18 +193,18 @@ class Places {
   }
 }
 
-/** How long a new connection is safe, so that a person can read the greeting and begin to type. */
+/** How long a new connection cannot be evicted, so that a person can read the greeting and begin to type. */
 const LEFT_ALONE_MS = 60_000;
 /** The shortest interval between searches through all connections, which take some milliseconds if there are many. */
 const POLL_EVERY_MS = 1_000;
 
 /**
- * Chooses the connection to close for a newcomer when all places are taken: one that was open for a minute without a login, from the address with the most
- * connections, and there the oldest. Logged-in connections are never closed.
+ * Chooses the connection to evict when all slots are taken. Candidates have been open for a minute and are not logged in. The address with the most
+ * connections goes first, and its oldest connection.
  */
 class IdleConnections {
   readonly #places: Places;
-  /** The next one to close is first. */
+  /** Cached candidates, in eviction order. */
   #known: Connection[] = [];
   #lookedAtMs = Number.NEGATIVE_INFINITY;
 
@@ -239,10 +239,10 @@ class IdleConnections {
 const isIdle = ({ phase, isLoggedIn, openedAtMs }: Connection, nowMs: number): boolean =>
   phase.kind === 'open' && !isLoggedIn && nowMs - openedAtMs >= LEFT_ALONE_MS;
 
-/** The connection of a proxy that has not said yet which client it serves. */
+/** A proxy connection whose PROXY header is incomplete. */
 interface Announced {
   readonly listener: PipeListener;
-  /** The proxy's own. */
+  /** The proxy's own address. */
   readonly address: string;
   bytes: Buffer;
 }
@@ -263,7 +263,7 @@ class Proxied {
     this.#proxies = new Networks(() => options.strangers.trustedProxies);
   }
 
-  /** Whether this is the connection of a proxy, which must send a header first. */
+  /** Returns whether the socket comes from a trusted proxy, and if so waits for its header. */
   opened(socket: SocketId, listener: PipeListener, address: string): boolean {
     const plain = address.replace(/^::ffff:(?=\d+\.)/i, '');
     // WebSockets use an HTTP header instead.
@@ -291,7 +291,7 @@ class Proxied {
   }
 }
 
-/** `PROXY TCP4 192.0.2.7 192.0.2.1 50000 6666`, which is never longer. */
+/** The maximum length of a version 1 header, such as `PROXY TCP4 192.0.2.7 192.0.2.1 50000 6666`. */
 const MAX_TEXT_BYTES = 107;
 const TEXT = /^PROXY (?:UNKNOWN\b.*|TCP[46] (\S+) \S+ \d+ \d+)$/;
 const BINARY_SIGNATURE = Buffer.from('0d0a0d0a000d0a515549540a', 'hex');
@@ -300,7 +300,7 @@ const BINARY_HEAD_BYTES = 16;
 type ProxyHeader =
   /** More bytes are to come. */
   | { readonly kind: 'unfinished' }
-  /** `address`: null if the proxy speaks for itself. `length`: where the bytes of the other side begin. */
+  /** `address` is null if the connection is the proxy's own. `length` is the offset of the client's first byte. */
   | { readonly kind: 'header'; readonly address: string | null; readonly length: number }
   | { readonly kind: 'none' };
 

@@ -29,14 +29,14 @@ import type { PipeService } from './pipe-service.ts';
 import { answerTookTooLong, listTookTooLong } from './failure-reasons.ts';
 import { TurnShare } from './request-flow.ts';
 
-/** What answers may take of a turn of the event loop: everything else waits meanwhile. */
+/** The time budget of all answers in one turn of the event loop. */
 const TURN_MS = 4;
-/** An answer goes on for so long before the next one has its turn. Most are complete by then. */
+/** How long one answer runs before the next one gets to run. Most finish within one slice. */
 const SLICE_MS = 1;
-/** Pieces of answers in a turn. */
+/** The most pieces of answers produced in one turn. */
 const PIECES_PER_TURN = 16;
 
-/** Work on a list of names before others have their turn, in steps that take around a tenth of a microsecond. */
+/** How many steps a name list runs before it yields. A step takes about 0.1 microseconds. */
 const LIST_STEPS = 2_500;
 const STEPS_PER_INSTRUCTION = 5;
 const COMPILING_STEPS = 10_000;
@@ -49,7 +49,7 @@ const ANSWERS = new Map(
   ]),
 );
 
-/** An answer that is being made, piece by piece. */
+/** An answer that is being produced piece by piece. */
 interface Job {
   readonly connection: Connection;
   readonly item: PendingRequest;
@@ -65,15 +65,15 @@ interface PatternSearch {
 }
 
 /**
- * Answers questions from this node's replica, once it may be read (ReadIndex), and writes everything that may be long: in slices, as fast as each socket takes
- * them. So neither a costly question nor many people who ask at once stop the node.
+ * Answers questions from this node's replica after a linearizable read (ReadIndex). Also streams all long replies, in slices and as fast as each
+ * socket accepts them. So neither a costly question nor many simultaneous ones block the node.
  */
 export class Answers {
   readonly #service: PipeService;
   readonly #context: PipeContext;
-  /** The next one is first. A connection has one at a time. */
+  /** The run queue. A connection has at most one job. */
   #runnable: Job[] = [];
-  /** Made faster than their socket takes them. */
+  /** Jobs that are paused because their connection's output buffer is full. */
   readonly #heldBack = new Map<Connection, Job>();
   /** Patterns that wait to be compiled, and requests whose pattern is in memory. */
   #uncompiled: PatternSearch[] = [];
@@ -88,14 +88,14 @@ export class Answers {
     this.#turn = new TurnShare(service.context.clock, TURN_MS, PIECES_PER_TURN);
   }
 
-  /** Begins to write the reply to the request that is next in order. A short one is written when this is over. */
+  /** Starts writing the reply to the connection's next request. A short reply is complete when this returns. */
   begin(connection: Connection, item: PendingRequest, pieces: Pieces): void {
     item.progress = { kind: 'streaming' };
     const job = { connection, item, pieces };
     if (this.#step(job) === 'more') this.#goOn(job);
   }
 
-  /** The connection's socket has taken bytes. */
+  /** Resumes a paused job after the socket has accepted bytes. */
   roomAgain(connection: Connection): void {
     const job = this.#heldBack.get(connection);
     if (job === undefined || this.#isFull(connection)) return;
@@ -107,7 +107,7 @@ export class Answers {
     this.#heldBack.delete(connection);
   }
 
-  /** Time is up. If its answer is being made, the node is busy, and another one would not be quicker. */
+  /** Handles a timeout. If the answer is already being computed, the reply is `busy`, because another node would be no faster. */
   expire(item: PendingRequest): 'answered' | 'not-here' {
     const { progress, request } = item;
     const { commandTimeoutMs } = this.#context.options;
@@ -118,7 +118,7 @@ export class Answers {
     return 'answered';
   }
 
-  /** A new turn: goes on with what waits, for a few milliseconds. Says whether more remains that could be done at once. */
+  /** Runs queued jobs within one turn's time budget. Returns whether runnable work remains. */
   work(): 'more' | 'idle' {
     this.#turn.begin();
     this.#compileOne();
@@ -131,7 +131,7 @@ export class Answers {
     return this.#runnable.length > 0 || this.#mayCompile() ? 'more' : 'idle';
   }
 
-  /** At once, if this turn has time left. */
+  /** Runs the job at once if no other is queued and the turn has time left. Otherwise queues it. */
   #start(job: Job): void {
     if (this.#runnable.length === 0 && this.#turn.isLeft) this.#slice(job);
     else this.#goOn(job);
@@ -146,7 +146,7 @@ export class Answers {
     if (outcome === 'more') this.#goOn(job);
   }
 
-  /** Makes and writes one piece. */
+  /** Produces and writes one piece. */
   #step(job: Job): 'more' | 'held-back' | 'over' {
     const { connection, item, pieces } = job;
     if (isDropped(connection, item)) {
@@ -171,15 +171,15 @@ export class Answers {
       this.#awaited = null;
       return 'held-back';
     }
-    // As long as it only looks, it needs no room.
+    // A step without output needs no buffer space.
     if (value === '' || !this.#isFull(connection)) return 'more';
-    // What a list or a mailbox has yet to say is read from the state when it is its turn.
+    // Only questions are buffered. Lists and mailboxes read the rest from the state when they resume.
     const isKept = item.request.kind === 'question' && connection.answerCharacters === 0;
     this.#heldBack.set(connection, isKept ? { ...job, pieces: keptFor(connection, pieces) } : job);
     return 'held-back';
   }
 
-  /** The connection's answer is complete: what it was to be told meanwhile comes next, and then its other requests. */
+  /** After an answer is complete, sends the notices that were held back, and then continues with the connection's other requests. */
   #onAnswered(connection: Connection): void {
     this.#service.notices.tellMissed(connection);
     this.#service.flow.advance(connection);
@@ -202,7 +202,7 @@ export class Answers {
       const account = views.connection(node, connection.number)?.account?.index;
       if (account === undefined || views.conversations() === null) return item.answer(NOT_LOGGED_IN);
       if (question.kind === 'upload') return this.#ticket(connection, item, account, question.bytes);
-      // Later commands of the connection wait: they must not change what is asked for.
+      // Later commands of the connection wait, so that they cannot change the answer.
       item.progress = { kind: 'preparing' };
       this.#start({ connection, item, pieces: this.#answer(connection, item, account, question) });
     });
@@ -327,7 +327,7 @@ export class Answers {
   }
 }
 
-/** The rest of an answer as text, which counts among what waits for the connection. */
+/** Buffers the rest of an answer as text, which counts towards the connection's memory. */
 function keptFor(connection: Connection, pieces: Pieces): Pieces {
   let text = '';
   let next = pieces.next();
@@ -345,13 +345,13 @@ function* given(connection: Connection, text: string): Generator<string, string>
   return '';
 }
 
-/** A pattern that was compiled. */
+/** A compiled pattern and its source. */
 interface Pattern {
   readonly source: string;
   readonly compiled: NamePattern;
 }
 
-/** The one line of a list, from a frozen version of the names. */
+/** Yields the single line of a name list in pieces, from a frozen copy of the names. */
 function* namesIn(
   names: FrozenNames,
   { connection, tag }: PendingRequest,
@@ -389,10 +389,10 @@ function* linesOf(
   else if (words !== '') yield `[${words}]`;
 }
 
-/** Somebody who waits until this node's replica may be read. */
+/** A caller that waits for a linearizable read. */
 interface Read {
   readonly begun: (read: ReadId) => void;
-  /** The caller no longer waits for it. */
+  /** Whether the caller has stopped waiting. */
   readonly isDropped: () => boolean;
   readonly onSafe: () => void;
 }
@@ -424,7 +424,7 @@ export class SafeReads {
     yield* wait<void>((done) => this.start(item.connection, item, done));
   }
 
-  /** The same for a request of no connection: calls back once the replica may be read, unless the caller has stopped waiting by then. */
+  /** Calls back once the replica may be read, unless `isDropped` is true by then. For callers without a connection. */
   wait(isDropped: () => boolean, onSafe: () => void): void {
     this.#read({ begun: () => undefined, isDropped, onSafe });
   }

@@ -41,7 +41,7 @@ export class Arrivals {
     if (this.#next !== null && this.#next.atMs <= atMs) return;
     clearTimeout(this.#next?.timer);
     const inMs = atMs - performance.now();
-    // Before the next write: a client that has closed answers it with a reset, which removes the entry.
+    // Read before the next write. A closed client answers a write with a reset, which removes the table entry.
     const isNow = when === 'at-once' && inMs <= 0;
     if (isNow) queueMicrotask(() => this.#read());
     this.#next = { atMs, timer: isNow ? undefined : setTimeout(() => this.#read(), Math.max(0, inMs)) };
@@ -61,7 +61,7 @@ export class Arrivals {
     this.#followed.clear();
     const table = unacknowledgedBy(followed.map(({ tcp }) => tcp));
     const [endedMs, { user, system }] = [performance.now(), process.cpuUsage(usage)];
-    // The clock also counts other processes, and the processor time also counts other threads.
+    // Wall time includes other processes, and CPU time includes other threads, so take the smaller.
     const tookMs = Math.min(endedMs - beganMs, (user + system) / 1_000);
     this.#last = { endedMs, tookMs: Math.max(SHORTEST_READ_MS, tookMs) };
     this.#next = null;

@@ -18,7 +18,7 @@ export const clientKeyOf = (clientId: string): ClientKey =>
 export const invitationKeyOf = (code: string): string =>
   createHash('sha256').update(`invitation ${code.toLowerCase()}`).digest('hex').slice(0, HEX_DIGITS);
 
-/** What the cluster stores instead of the code of a pass. */
+/** What the cluster stores instead of a login code. */
 export const passKeyOf = (code: string): string =>
   createHash('sha256').update(`pass ${code}`).digest('hex').slice(0, HEX_DIGITS);
 
@@ -30,14 +30,14 @@ export const appKeyOf = (code: string): string =>
 export const hookKeyOf = (code: string): string =>
   createHash('sha256').update(`hook ${code}`).digest('hex').slice(0, HEX_DIGITS);
 
-/** Tells whether a number is used again for the same command, without keeping a password that may be in the command. */
+/** Identifies a command, to check that a reused number belongs to the same one. It is a hash because the command may contain a password. */
 export const fingerprintOf = (clientId: string, command: string): string =>
   createHmac('sha256', clientId).update(command).digest('hex').slice(0, HEX_DIGITS);
 
-/** A nick is often used again, and each time by a client that the chat has not seen. */
+/** Nicks are often reused, and each guest needs a client ID that the chat has not seen. */
 const IDS_FOR_A_GUEST = 64;
 
-/** The client IDs that guests of IRC with this nick may have. They follow from a secret of the cluster, so every node finds them, and nobody else. */
+/** Yields the possible client IDs of IRC guests with this nick. They are derived from a cluster secret, so only nodes can compute them. */
 export function* guestIdsOf(chat: ChatViews, nick: string): Generator<string> {
   const secret = chat.files()?.uploadKey ?? null;
   if (secret === null) return;
@@ -45,7 +45,7 @@ export function* guestIdsOf(chat: ChatViews, nick: string): Generator<string> {
     yield createHmac('sha256', secret).update(`irc guest ${id} ${nick.toLowerCase()}`).digest('base64url');
 }
 
-/** The client of the guest that this account is, or was before it got a password; null if it was none. */
+/** Returns the guest client of an account that is a guest, or was one before it got a password. Otherwise null. */
 export function guestOf(chat: ChatViews, nick: string, account: AccountIndex): ClientKey | null {
   for (const id of guestIdsOf(chat, nick)) {
     const key = clientKeyOf(id);
@@ -54,12 +54,12 @@ export function guestOf(chat: ChatViews, nick: string, account: AccountIndex): C
   return null;
 }
 
-/** Clients of one account that do not name their device, at one time. */
+/** Device slots for simultaneous clients of one account that give no device name. */
 const NAMELESS_PLACES = ['/1', '/2', '/3', '/4'] as const;
 /** A forgotten device may come back under a new key. This many keys are tried. */
 const MAX_LIVES = 16;
 
-/** What is fingerprinted in place of the command, so that the password is not. */
+/** A fixed fingerprint for `attach`, so that the password is not fingerprinted. */
 const FINGERPRINT = createHash('sha256').update('attach').digest('hex').slice(0, 32);
 
 type Attach = Extract<Request, { readonly kind: 'attach' }>;
@@ -69,27 +69,27 @@ interface Device {
   /** In a form that no client can send, so it cannot be taken over without the password. */
   readonly clientId: string;
   readonly key: ClientKey;
-  /** The first number that it has not used. */
+  /** The device's next unused command number. */
   readonly next: number;
   /** The user has seen everything up to this message, on this device or another. */
   readonly after: number;
 }
 
-/** `key`: what is stored of an app password. */
+/** A login by app password. `key` is the password's stored hash. */
 interface AppProof {
   readonly kind: 'app';
   readonly key: string;
 }
 
 /**
- * `attach|id|device|password`, for clients that cannot keep a client ID, such as those of IRC. The password is checked first. Only then the device moves from
- * its older connection.
+ * Handles `attach|id|device|password`, for clients that cannot keep a client ID, such as IRC clients. The device is taken from its older connection
+ * only after the password is verified.
  */
 export class Attachments {
   readonly #service: PipeService;
-  /** Places that are being given to clients, until these are answered. */
+  /** Slots reserved for requests that are not answered yet. */
   readonly #beingGiven = new Map<PendingRequest, ClientKey>();
-  /** This node's own places come first: another one may give a place to the same person before either hears of it. */
+  /** This node's own slots come first, because two nodes may assign a slot to the same user at the same time. */
   readonly #namelessPlaces: readonly string[];
 
   constructor(service: PipeService) {
@@ -144,7 +144,7 @@ export class Attachments {
     const all = this.#namelessPlaces.map((name) => this.#deviceOf(account, name));
     const { views } = this.#service.context;
     for (const item of this.#beingGiven.keys()) if (item.isSettled) this.#beingGiven.delete(item);
-    // Clients of one person that come at the same moment, as after the end of a node, must not take the same place: one would throw out the other.
+    // A user's clients may connect at the same moment, as after a node failure. They need different slots, or one would disconnect the other.
     const given = new Set(this.#beingGiven.values());
     const places = all.filter(({ key }) => !given.has(key));
     const free = places.find(({ key }) => views.client(key)?.isConnected !== true);
@@ -153,7 +153,7 @@ export class Attachments {
     );
     const device = free ?? oldest ?? this.#deviceOf(account, NAMELESS_PLACES[0]);
     const marks = all.map(({ after }) => after);
-    // Whoever has made the account as a guest has read so far as that.
+    // An account that began as a guest inherits the guest's read position.
     const guest = marks.some((it) => it > 0) ? null : guestOf(views, id.slice(0, -'123'.length), account);
     const read = guest === null ? 0 : (views.client(guest)?.receivedUpTo ?? 0);
     return { ...device, after: Math.max(read, ...marks) };
@@ -180,7 +180,7 @@ export function parseDoorLine(text: string, { role }: Connection): ParsedLine | 
   if (word === 'attach') {
     const [id = '', device = '', ...password] = fields;
     const given = password.join('|');
-    // The answer gives it a number. The text is not kept.
+    // `command` omits the password. The reply supplies the next command number.
     return {
       tag,
       command: word,

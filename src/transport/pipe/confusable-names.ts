@@ -1,13 +1,13 @@
 import { looksOf } from '../../chat/pipe/names-and-passwords.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 
-/** Names that are looked at in a turn: a millisecond's work or two. */
+/** How many names are indexed in one turn. That takes one or two milliseconds. */
 const NAMES_PER_TURN = 2_000;
 
-/** Finds accounts whose names look like a new one. It goes through all names once, some in each turn, and from then on only through new ones. */
+/** Finds accounts whose names look like a new name. Indexes all names once, over several turns, and after that only new ones. */
 export class LookAlikes {
   readonly #views: ChatViews;
-  /** Names by their looks, each as its place in the order of creation. */
+  /** Maps a name's skeleton to the name's index in creation order. */
   readonly #places = new Map<string, number>();
   #known = 0;
 
@@ -15,10 +15,10 @@ export class LookAlikes {
     this.#views = views;
   }
 
-  /** Goes on looking through names. Says whether `of` can be asked. */
+  /** Indexes the next batch of names. Returns `ready` once `of` may be called. */
   learn(): 'ready' | 'more' {
     const names = this.#views.freezeNames();
-    // The state was replaced by that of an earlier time.
+    // The state was replaced by an older one.
     if (names.length < this.#known) this.#known = 0;
     for (const end = this.#known + NAMES_PER_TURN; this.#known < names.length; this.#known += 1) {
       if (this.#known === end) return 'more';

@@ -16,38 +16,38 @@ import { isCostly } from './request-traits.ts';
 export type Role =
   | { readonly kind: 'plain' }
   | { readonly kind: 'client'; readonly clientId: string; readonly as: 'program' | 'device' }
-  /** Its hello failed. Nothing that it sends is executed until another hello succeeds: it may be a repetition. */
+  /** The hello failed. No command is executed until another hello succeeds, because it could be an undetected retry. */
   | { readonly kind: 'refused-client'; readonly reply: Reply };
 
-/** Where a connection is in its life. */
+/** The lifecycle of a connection. */
 type Phase =
   | { readonly kind: 'open' }
-  /** No more input, because the client has ended it or the node takes none. Commands that arrived are executed and answered; then it signs off. */
+  /** The client or the node has ended the input. Commands already received are executed and answered before the connection closes. */
   | { readonly kind: 'finishing'; readonly by: 'client' | 'node' }
   /** Everything is answered. Waits until its socket has taken the replies, at most until `dueAtMs`. */
   | { readonly kind: 'draining'; readonly farewell: string; readonly dueAtMs: number }
-  /** Waits until the cluster knows that it is gone, and at most until `dueAtMs`. */
+  /** Waits until the cluster has applied the logout, at most until `dueAtMs`. */
   | { readonly kind: 'logging-out'; readonly farewell: string; readonly dueAtMs: number }
   | { readonly kind: 'gone' };
 
-/** About what a request that waits for its answer takes in memory, however short it is. */
+/** The approximate memory overhead of one pending request. */
 const REQUEST_BYTES = 512;
 
-/** What all connections share. It may change while they are open. */
+/** Settings that all connections share. They may change while connections are open. */
 export interface ConnectionRules {
-  /** Of connections that end every line, and of those whose lines may end with a silence. */
+  /** Framing options. With `lines` only a newline ends a line, and with `guesses` a pause can too. */
   readonly lines: FramerOptions;
   readonly guesses: FramerOptions;
-  /** How many commands each may send. */
+  /** The command rate limit of each connection. */
   readonly pace: Pace;
 }
 
-/** Everything the service knows of one connection. Its parts change it; this file only says what there is. */
+/** The state of one client connection. The components of `PipeService` modify it. */
 export class Connection {
   readonly socket: SocketId;
   readonly number: ConnectionNumber;
   readonly listener: PipeListener;
-  /** Where it comes from, for logs; and what of that counts as one address for limits. Only `comesFrom` changes them. */
+  /** `address` is the client's address, for logs. `place` is its rate-limit key. Only `comesFrom` changes them. */
   address: string;
   place: string;
   readonly openedAtMs: number;
@@ -64,52 +64,52 @@ export class Connection {
   /** The request that blocks the next one; null: none. */
   gate: PendingRequest | null = null;
 
-  /** Logins and hellos whose outcome is open, or will never be known. */
+  /** The number of logins and hellos whose outcome is pending or will never be known. */
   openBindings = 0;
-  /** Whether a login or hello has succeeded. Then, or while one is open, the cluster must be told when the connection ends. */
+  /** Whether a login or hello has succeeded. If so, or while one is pending, the node must submit a logout when the connection ends. */
   isBound = false;
 
   /** Everything in flight up to this ordinal was written, by a push or by a reply. */
   pushedOrdinal = 0;
-  /** The last of these that the reply to a collect carried. */
+  /** The ordinal of the last in-flight message that a collect reply carried. */
   collectedOrdinal = 0;
-  /** Collects whose reply was not written yet: what they took is not pushed. */
+  /** The number of collects whose reply is not written yet. Their messages are not pushed. */
   openCollects = 0;
   /** Messages that the reply to a collect carried. */
   readonly carriedByReply = new Set<MessageId>();
-  /** What the last delivered command said. */
+  /** The ordinal in the last `delivered` command. */
   deliveredOrdinal = 0;
-  /** What came of the last password that it gave. A new account's is right. */
+  /** The result of the connection's last password check. A newly hashed password counts as right. */
   lastPassword: 'none' | 'right' | 'wrong' = 'none';
   loggedOutBecause: LoggedOutBecause = null;
-  /** The app password by which it was logged in when it was last looked at; empty: another way. */
+  /** The app password of the current login, as of the last check. Empty for other logins. */
   app = '';
   /** How far the lines of its account's conversations were written. */
   feed: Feed | null = null;
   /** How many more of these lines its device accepts; null: any number. */
   lineCredit: number | null = null;
-  /** Whether its device wants all lines instead of a gap. */
+  /** Whether the device wants all missed lines instead of a gap notice. */
   wantsAllLines = false;
   /** Whether the kinds of its lines carry their flags. Older clients would skip such lines. */
   wantsFlags = false;
-  /** Set once a person has typed a command about rooms here: they get what is said in rooms after this message. */
+  /** Room lines after this message ID are pushed to a plain connection. Null until its first command about rooms. */
   readsRoomsFrom: number | null = null;
-  /** Whether it is told who comes and goes. */
+  /** Whether the connection gets presence notices. */
   watchesPeople = false;
-  /** It is sent `!activity` notices. */
+  /** Whether the connection gets `!activity` notices. */
   watchesActivity = false;
-  /** Whether its client waits until its password is checked, and is told its place among those that wait; and the best place that it was told. */
+  /** Whether the client waits in the password queue and gets notices of its position. `toldPlace` is the best position sent so far. */
   wantsPlace = false;
   toldPlace = Infinity;
-  /** How much of an answer waits because its socket has no room for it yet. */
+  /** Characters of an answer that are buffered until the socket has room. */
   answerCharacters = 0;
   /** The work that its lists have taken so far, in steps of `NameWalk`. */
   searchSteps = 0;
-  /** Its socket is closed. Lines that arrived before are still processed. */
+  /** After the socket has closed, the deadline for processing lines that arrived earlier. */
   readsUntilMs = Number.POSITIVE_INFINITY;
-  /** Something was gathered for its socket, and goes out when the turn ends. */
+  /** Whether output is buffered, to be written at the end of the turn. */
   waitsForFlush = false;
-  /** Some of its commands were applied in this turn: it moves along once, however many those were. */
+  /** Whether commands were applied in this turn. The connection then advances once for all of them. */
   waitsForReplies = false;
 
   constructor(
@@ -132,7 +132,7 @@ export class Connection {
     this.bucket = new TokenBucket(pace, nowMs);
   }
 
-  /** A proxy is trusted from now on, or no more: it is another's. */
+  /** Changes the client address, because a proxy has become trusted or untrusted. */
   comesFrom(address: string, quota: Quota | null): void {
     this.address = address;
     this.place = placeOf(address);
@@ -158,7 +158,7 @@ export class Connection {
     return this.framer.hasBacklog || this.queue.nextToStart !== undefined;
   }
 
-  /** Whether it is open, and nothing of it waits: neither for this node nor for a time. */
+  /** Whether the connection is open and has no pending input, request, output or timer. */
   get isQuiet(): boolean {
     const { phase, queue, outbox, framer } = this;
     const isRead = !framer.hasBacklog && framer.pauseEndsAtMs() === null;
@@ -166,7 +166,7 @@ export class Connection {
     return phase.kind === 'open' && queue.length === 0 && isTaken && isRead;
   }
 
-  /** Whether mail was written to it that may not have arrived yet. Clients say themselves what they have received. */
+  /** Whether messages were written that may not have arrived yet. False for clients, which acknowledge messages themselves. */
   get hasOpenMail(): boolean {
     return this.role.kind !== 'client' && this.outbox.holdsOpenMail;
   }
@@ -176,7 +176,7 @@ export class Connection {
     return this.needsLogout && this.loggedOutBecause === null;
   }
 
-  /** About what waits for it in memory: lines to be read, requests, and answers that its socket has not taken. */
+  /** The approximate memory held for unparsed input, pending requests and unsent output. */
   get heldBytes(): number {
     const { framer, queue, outbox } = this;
     const requests = queue.length * REQUEST_BYTES + queue.characters;
@@ -189,33 +189,33 @@ export class Connection {
   }
 }
 
-/** How far a request has come. */
+/** The state of a request. */
 type Progress =
-  /** Nothing was done for it yet. */
+  /** Not started. */
   | { readonly kind: 'waiting' }
   | { readonly kind: 'hashing'; readonly job: PasswordJobId }
   | { readonly kind: 'submitted'; readonly id: SubmissionId }
-  /** Its pattern is being compiled, or it is to ask for a safe read again. */
+  /** Waits for other work, such as compiling its pattern, or for the retry of a linearizable read. */
   | { readonly kind: 'preparing' }
   | { readonly kind: 'reading'; readonly read: ReadId }
-  /** Its list is being made, from a frozen version of the names. `listing` has written nothing yet. */
+  /** The list is being built from a frozen copy of the names. Nothing is written yet. */
   | { readonly kind: 'listing' }
   | { readonly kind: 'streaming' }
   | { readonly kind: 'answered'; readonly reply: Reply }
-  /** The same, with a reply that is made as it is written: `streaming` comes next. */
+  /** Settled, with a reply that is generated while it is written. `streaming` comes next. */
   | { readonly kind: 'answered-at-length'; readonly reply: Pieces }
-  /** Its reply was written as it was made. */
+  /** The streamed reply is complete. */
   | { readonly kind: 'written' };
 
 const WAITING: Progress = { kind: 'waiting' };
 
-/** Begins something that takes time, and calls back once with its outcome. */
+/** Starts an asynchronous operation, and calls back once with its outcome. */
 type Wait = (done: (outcome: never) => void) => void;
 
-/** What a request does, from its line to its reply: the reply, or the result that makes it. */
+/** A request handler written as a coroutine. It returns the reply, or a result from which the reply is made. */
 export type Steps<Outcome = Reply | ChatResult> = Generator<Wait, Outcome, never>;
 
-/** The outcome of something that takes time. A request that is answered meanwhile is not continued. */
+/** Suspends a handler until `begin` calls back. The handler is not resumed if its request is answered meanwhile. */
 export function* wait<Outcome>(begin: (done: (outcome: Outcome) => void) => void): Steps<Outcome> {
   return yield begin as Wait;
 }
@@ -228,12 +228,12 @@ export class PendingRequest {
   /** The line without its tag. */
   readonly command: string;
   readonly request: Request;
-  /** When it is answered, whatever became of it. */
+  /** The deadline, at which the request is answered even if its outcome is unknown. */
   dueAtMs: number;
   progress: Progress = WAITING;
-  /** What a submitted collect took, for its reply to carry: nothing as long as it is not known. Null for all other requests. */
+  /** The messages that the reply to a submitted collect carries. Empty until the result is known, and null for other requests. */
   carries: readonly MessageId[] | null = null;
-  /** Goes on with the result of the command that it submitted; null: the result is its reply. */
+  /** Resumes the handler with the submitted command's result. If null, the result becomes the reply. */
   onResult: ((result: ChatResult) => void) | null = null;
 
   constructor(connection: Connection, line: ParsedLine, dueAtMs: number) {
@@ -258,7 +258,7 @@ export class PendingRequest {
 /** A larger ring is freed when the queue is empty. */
 const KEPT_CAPACITY = 64;
 
-/** The requests of one connection in the order of their lines: answered from the front, started in order behind it. */
+/** A connection's requests in arrival order. They are started and answered in that order. */
 export class RequestQueue {
   readonly #requests = new Deque<PendingRequest>();
   /** How many requests at the front were started. */

@@ -15,12 +15,12 @@ interface Takeover {
 }
 
 /**
- * Reports to the cluster which messages have arrived at plain connections, as one watermark per connection. The report waits for `deliveredAfterMs`. That
- * batches the messages of a busy connection, and gives time to a reset, which a client's system sends if the program exits with unread data.
+ * Reports to the cluster which messages have arrived at plain connections, as one watermark per connection. Each report is delayed by
+ * `deliveredAfterMs`. The delay batches messages, and leaves time for the TCP reset that follows if the client exits with unread data.
  */
 export class Deliveries {
   readonly #service: PipeService;
-  /** In the order of their times. */
+  /** Pending reports, ordered by due time. */
   readonly #gathered = new Map<Connection, { readonly upTo: number; readonly dueAtMs: number }>();
   readonly #takeovers = new Set<Takeover>();
 
@@ -28,19 +28,19 @@ export class Deliveries {
     this.#service = service;
   }
 
-  /** Whether some are to be reported soon. */
+  /** Whether any report is pending. */
   get areWaiting(): boolean {
     return this.#gathered.size > 0;
   }
 
-  /** Checks whether mail has arrived there that was not reported yet. */
+  /** Schedules a report if messages have arrived at the client since the last one. */
   gather(connection: Connection): void {
     const upTo = connection.outbox.arrivedOrdinal;
     if (!isNews(connection, upTo)) return;
     const { clock, options } = this.#service.context;
     const nowMs = clock.nowMs();
     const dueAtMs = this.#gathered.get(connection)?.dueAtMs ?? nowMs + options.deliveredAfterMs;
-    // What arrives later has too little time left, and is reported the next time.
+    // Messages that arrive in the second half of the delay wait for the next report.
     if (dueAtMs - nowMs >= options.deliveredAfterMs / 2) this.#gathered.set(connection, { upTo, dueAtMs });
   }
 
@@ -84,7 +84,7 @@ export class Deliveries {
     }
   }
 
-  /** Before a command that ends the connection's login: what is not delivered by then goes back to the mailbox. */
+  /** Reports without delay. Called before a command that ends the login, which returns unreported messages to the mailbox. */
   submitNow(connection: Connection): void {
     this.#submit(connection, connection.outbox.arrivedOrdinal);
   }
@@ -116,6 +116,6 @@ export class Deliveries {
   }
 }
 
-/** Of a broken connection, nobody knows whether what had just arrived was read. */
+/** Whether there is a delivery to report. On a broken connection, it is unknown whether the latest messages were read. */
 const isNews = ({ deliveredOrdinal, outbox, role }: Connection, upTo: number): boolean =>
   upTo > deliveredOrdinal && !outbox.isAbandoned && role.kind !== 'client';

@@ -12,12 +12,12 @@ import type { PipeService } from './pipe-service.ts';
 
 /** How many lines are read from the state at a time. */
 const BATCH = 64;
-/** Fewer, if they are long. */
+/** The size limit of a batch, which makes batches of long lines shorter. */
 const BATCH_CHARACTERS = 16_384;
 /** How many batches of lines one connection gets in a turn. */
 const BATCHES_PER_TURN = 4;
 
-/** `held`: its socket must take something before more is written. `more`: others have their turn first. `loading`: it goes on when the disk has answered. */
+/** `held`: the output buffer is full. `more`: other connections go first. `loading`: a disk read is pending. */
 type Outcome = 'done' | 'held' | 'more' | 'loading';
 
 /** How far a connection has been sent its account's lines. */
@@ -45,8 +45,8 @@ const feedFrom = (account: number, upTo: number, mayHaveGap: boolean): Feed => (
 });
 
 /**
- * Sends devices all lines of their account in the order of IDs, and people on plain connections what is said in their rooms. The position is what was
- * written, not what was applied, so nothing is left out when a replica loads a snapshot.
+ * Sends devices all lines of their account in ID order, and sends plain connections the lines of their rooms. A feed's position tracks what was
+ * written, not what was applied, so no line is skipped when a replica loads a snapshot.
  */
 export class Feeds {
   readonly #service: PipeService;
@@ -56,7 +56,7 @@ export class Feeds {
     this.#service = service;
   }
 
-  /** Writes what is available. `mayBlock`: the connection cannot wait for the disk, because it is about to end. */
+  /** Writes the available lines. `mayBlock` makes disk reads synchronous, for a connection that is about to end. */
   show(connection: Connection, view: ConnectionView, mayBlock: boolean): Outcome {
     this.#mayBlock = mayBlock;
     const views = this.#service.context.views.conversations();
@@ -134,7 +134,7 @@ export class Feeds {
         ? before
         : feedFrom(account.index, before === null ? from : views.last, false);
     connection.feed = feed;
-    // The reply has already told people about their own actions.
+    // Users have already seen their own actions in the reply.
     return this.#goOn(connection, feed, views, 'rooms', (line) =>
       line.from === account.name || (line.kind === 'left' && line.text === account.name)
         ? ''

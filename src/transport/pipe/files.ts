@@ -13,22 +13,22 @@ import type { PipeService } from './pipe-service.ts';
 
 export type TicketAnswer =
   | { readonly ticket: string }
-  /** `unavailable`: clients ask again by themselves. */
+  /** Clients retry automatically after `unavailable`. */
   | { readonly why: string; readonly code: 'unavailable' | 'full' };
 
 /** What the pipe service needs of the node's files. */
 export interface FileService {
-  /** Where browsers reach this node, such as `http://192.0.2.11:8001`; null if nobody knows. */
+  /** Where browsers reach this node, such as `http://192.0.2.11:8001`; null if unknown. */
   readonly site: string | null;
-  /** A new key for tickets, for the cluster to keep. */
+  /** Generates a signing key for upload tickets, which the cluster stores. */
   makeKey(): string;
-  /** Permission to upload a file of so many bytes. Calls back once, also with the reason why there is none, as a sentence. */
+  /** Issues a ticket to upload a file of this size. Calls back once, with the ticket or a readable reason for the refusal. */
   ticketFor(account: AccountIndex, bytes: number, done: (answer: TicketAnswer) => void): void;
-  /** Makes sure that a majority of the nodes has the file. Calls back once, with what is known of it, or null if this account has uploaded no such file. */
+  /** Ensures that a majority of the nodes has the file. Calls back once with its metadata, or with null if this account uploaded no such file. */
   secure(id: string, account: AccountIndex, done: (upload: Upload | null) => void): void;
 }
 
-/** The same message with a file's address that can be opened; for people who read it as it comes, with words for it. */
+/** Returns the message with its file link expanded to a full URL. For a `person`, the link is also described in plain text. */
 export function readable<Message extends { readonly text: string }>(
   message: Message,
   files: FileService | undefined,

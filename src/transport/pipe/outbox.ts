@@ -2,17 +2,17 @@ import { asciiOnly } from '../../chat/text/visible-text.ts';
 import type { Connection } from './connection.ts';
 import type { PipeService } from './pipe-service.ts';
 
-/** A place in the output of a connection, up to which messages in flight were written. */
+/** Links an offset in a connection's output to the last in-flight message written before it. */
 interface Mark {
-  /** Bytes written to the socket, in all, when everything up to the ordinal was among them. */
+  /** The total number of bytes written to the socket, up to and including the message at `ordinal`. */
   readonly atByte: number;
   readonly ordinal: number;
   readonly atMs: number;
 }
 
 /**
- * The output of one socket: collects the text of a turn into one write, counts what the socket has not taken yet, and knows up to which in-flight message
- * everything has arrived at the other end.
+ * The output buffer of one socket. Batches a turn's text into one write, counts the bytes that the socket has not accepted yet, and tracks which
+ * in-flight messages have reached the client.
  */
 export class Outbox {
   #gathered = '';
@@ -25,7 +25,7 @@ export class Outbox {
   #marks: Mark[] = [];
   #abandoned = false;
 
-  /** Bytes that were written, or will be, and that the socket has not taken. Of text not yet written, its characters. */
+  /** Bytes that the socket has not accepted yet. Text that is not flushed yet is counted in characters. */
   get bufferedBytes(): number {
     return this.#writtenBytes - this.#takenBytes + this.#gathered.length;
   }
@@ -35,7 +35,7 @@ export class Outbox {
     return this.#arrivedOrdinal;
   }
 
-  /** Something was written, or will be, of which that is not known. */
+  /** Whether the output includes messages that are not known to have arrived. */
   get holdsOpenMail(): boolean {
     return this.#gatheredOrdinal > this.#arrivedOrdinal;
   }
@@ -49,7 +49,7 @@ export class Outbox {
     if (!this.#abandoned) this.#gathered += text;
   }
 
-  /** What was added so far holds everything in flight up to this ordinal. */
+  /** Records that the text added so far includes all in-flight messages up to this ordinal. */
   holdsUpTo(ordinal: number): void {
     this.#gatheredOrdinal = Math.max(this.#gatheredOrdinal, ordinal);
   }
@@ -77,7 +77,7 @@ export class Outbox {
     this.#lastProgressAtMs = nowMs;
   }
 
-  /** So many bytes have arrived, in all. */
+  /** Records the total number of bytes that the client has acknowledged. */
   arrived(bytes: number): void {
     let passed = 0;
     for (const mark of this.#marks) {
@@ -111,7 +111,7 @@ export class Outbox {
 /** Collects the output of a turn: one write to each socket, when the turn is over. */
 export class Writes {
   readonly #service: PipeService;
-  /** Those with `waitsForFlush`, and some that were flushed since. */
+  /** Connections with `waitsForFlush` set, and some that were flushed since. */
   #changed: Connection[] = [];
   #awake: 'yes' | 'no' = 'no';
 
@@ -124,13 +124,13 @@ export class Writes {
     if (!connection.waitsForFlush) this.#note(connection);
   }
 
-  /** All that is in flight to the connection up to this ordinal is among what was written. */
+  /** Records that the output includes all in-flight messages up to this ordinal. */
   holdsUpTo(connection: Connection, ordinal: number): void {
     connection.outbox.holdsUpTo(ordinal);
     if (!connection.waitsForFlush) this.#note(connection);
   }
 
-  /** Asks for a flush, once. */
+  /** Schedules a flush, unless one is scheduled already. */
   wake(): void {
     if (this.#awake === 'yes') return;
     this.#awake = 'yes';
@@ -155,7 +155,7 @@ export class Writes {
     connection.outbox.taken(bytes, this.#service.context.clock.nowMs());
   }
 
-  /** Asks whether its mail has arrived. A connection that is about to end waits for the answer. */
+  /** Starts a check whether the connection's messages have arrived. The check is urgent if the connection is about to end. */
   follow({ socket, phase }: Connection): void {
     this.#service.context.output.follow(socket, phase.kind === 'open' ? 'soon' : 'at-once');
   }

@@ -4,7 +4,7 @@ import { RecentMap } from '../../base/memory.ts';
 import type { PasswordAnswer } from './pipe-context.ts';
 import { ScryptPool, type ScryptJob } from './scrypt-pool.ts';
 
-/** The minimum that OWASP recommends for scrypt: 32 MiB, and about a fifth of a second a password. The parameters stand in each hash, so they can grow. */
+/** OWASP's recommended minimum for scrypt: 32 MiB, and about 0.2 seconds a password. Each hash stores its parameters, so they can be raised later. */
 const LOG2_N = 15;
 const R = 8;
 const P = 3;
@@ -33,7 +33,7 @@ const UNREADABLE: PasswordAnswer = {
 
 type Answer = (answer: PasswordAnswer) => void;
 
-/** Hashes passwords off the event loop. Each takes a place of the thread pool, so few should be asked for at once. */
+/** Hashes passwords off the event loop. Each job occupies a thread of the pool, so callers should limit concurrency. */
 export class PasswordHasher {
   readonly #proven: ProvenPasswords;
   readonly #pool: ScryptPool;
@@ -47,7 +47,7 @@ export class PasswordHasher {
     this.#proven = new ProvenPasswords(nowMs);
   }
 
-  /** Answers with `$scrypt$ln=15,r=8,p=3$salt$hash` under a fresh salt. Never throws, and never answers before it returns. */
+  /** Calls back with `$scrypt$ln=15,r=8,p=3$salt$hash`, using a fresh salt. Never throws, and never calls back synchronously. */
   hash(password: string, answer: Answer): void {
     const salt = randomBytes(SALT_BYTES);
     const job = { password: composed(password), salt, keyBytes: HASH_BYTES, cost: SCRYPT_COST };
@@ -59,14 +59,14 @@ export class PasswordHasher {
     });
   }
 
-  /** Was this the right password for that hash not long ago? Then `check` answers without scrypt. */
+  /** Whether this password recently matched this hash. If so, `check` skips scrypt. */
   knows(password: string, passwordHash: string): boolean {
     return this.#proven.has(password, passwordHash);
   }
 
   /**
-   * Answers whether the password has that hash, in constant time. Never throws, and never answers before it returns. Some devices send an accented letter as
-   * one character, others as two: both are accepted.
+   * Checks the password against the hash in constant time. Never throws, and never calls back synchronously. Accepts accented letters in both
+   * composed and decomposed form.
    */
   check(password: string, passwordHash: string, answer: Answer): void {
     if (this.knows(password, passwordHash)) {
@@ -103,7 +103,7 @@ export class PasswordHasher {
   }
 }
 
-/** However its accented letters were typed. One with more marks than any text has is taken as it is. */
+/** Normalizes a password to NFC. A password with an excessive number of combining marks stays unchanged. */
 const composed = (password: string): string => normalised(password, 'NFC');
 const decomposed = (password: string): string => normalised(password, 'NFD');
 const normalised = (password: string, form: 'NFC' | 'NFD'): string =>
@@ -127,23 +127,23 @@ const parseStored = (text: string): StoredHash | null => {
 
 const base64 = (bytes: Buffer): string => bytes.toString('base64').replaceAll('=', '');
 
-/** Accounts whose password is remembered, and for how long after it was last checked in full. */
+/** How many verified passwords are cached, and for how long after the last full check. */
 const MOST = 10_000;
 const FOR_MS = 12 * 60 * 60_000;
 
-/** A password that was right a while ago: known by a digest, not by itself. */
+/** A cache entry. It holds a digest of a verified password, never the password itself. */
 interface Proof {
   readonly tag: Buffer;
   readonly atMs: number;
 }
 
 /**
- * Passwords that this process has found right, so that people whose connections broke are let in at once. Each is kept as an HMAC under a key that is in the
- * memory of this process and nowhere else: without the key a tag tells nothing. Wrong passwords are never remembered, so a guess costs what it did.
+ * Caches verified passwords, so that users can reconnect without a slow hash. Each entry is an HMAC whose key exists only in this process's memory,
+ * and reveals nothing without that key. Wrong passwords are never cached, so guessing gets no cheaper.
  */
 class ProvenPasswords {
   readonly #key = randomBytes(32);
-  /** Passwords that were right, by the stored hash: another password for the account has another one. */
+  /** Keyed by the stored hash, so an entry stops matching when the password changes. */
   readonly #proofs = new RecentMap<string, Proof>(MOST);
   readonly #nowMs: () => number;
 
@@ -164,7 +164,7 @@ class ProvenPasswords {
     return false;
   }
 
-  /** However its accented letters were typed. */
+  /** The HMAC of the normalized password and its stored hash. */
   #tagOf(password: string, passwordHash: string): Buffer {
     return createHmac('sha256', this.#key)
       .update(`${passwordHash}\0${composed(password)}`)
@@ -174,7 +174,7 @@ class ProvenPasswords {
 
 const hasher = new PasswordHasher();
 
-/** What the cluster stores of a password. Rejects if it cannot be hashed. */
+/** Hashes a password for storage in the cluster. Rejects if hashing fails. */
 export const hashed = (password: string): Promise<string> =>
   new Promise((resolve, reject) => {
     hasher.hash(password, (answer) => {

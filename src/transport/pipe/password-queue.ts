@@ -4,28 +4,28 @@ import type { Connection, PendingRequest } from './connection.ts';
 import { passwordJobId, type PasswordAnswer, type PasswordJobId } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
 
-/** How often clients that wait are told their place: often enough that they do not take the node for dead. */
+/** How often waiting clients are sent their queue position. The notices also show them that the node is alive. */
 const TELL_EVERY_MS = 2_000;
-/** What a password takes, until some were measured; and how much each one changes the average. */
+/** The initial estimate of one hash's duration, and the weight of each measurement in the moving average. */
 const FIRST_GUESS_MS = 250;
 const SHARE_OF_LAST = 1 / 8;
 
-/** The purpose for which a password is hashed or checked. */
+/** A password to hash or check, with the request that needs the result. */
 export interface PasswordQuestion {
   readonly item: PendingRequest;
   readonly password: string;
-  /** What it is checked against; null for a new password. */
+  /** The credential to check against; null for a new password. */
   readonly credential: CredentialView | null;
   /** Called with the result, if a client still waits for it and the password could be hashed or checked. */
   readonly onAnswer: (answer: PasswordAnswer) => void;
 }
 
-/** The passwords that are being hashed or checked, a few at once, and those that wait for their turn. */
+/** Queues password jobs, and runs a few of them at a time. */
 export class PasswordJobs {
   readonly #service: PipeService;
   readonly #open = new Map<PasswordJobId, PasswordQuestion>();
   readonly #turns = new PasswordTurns();
-  /** Those that are being hashed or checked, with the time at which that began. */
+  /** Running jobs and their start times. */
   readonly #running = new Map<PasswordJobId, number>();
   #last = 0;
   #takesMs = FIRST_GUESS_MS;
@@ -35,7 +35,7 @@ export class PasswordJobs {
     this.#service = service;
   }
 
-  /** Has the password hashed or checked when it is its turn. A connection asks for one at a time. */
+  /** Queues a password to be hashed or checked. A connection has one job at a time. */
   ask(question: PasswordQuestion): void {
     this.#last += 1;
     const job = passwordJobId(this.#last);
@@ -46,7 +46,7 @@ export class PasswordJobs {
       passwordHash !== null &&
       this.#service.context.output.knowsPassword(question.password, passwordHash)
     ) {
-      // This takes no time, so it need not wait for others.
+      // A cached password takes no time, so it skips the queue.
       this.#start(job, question);
       return;
     }
@@ -57,7 +57,7 @@ export class PasswordJobs {
       this.#tellPlace(question.item.connection, this.#open.size - this.#running.size);
   }
 
-  /** From time to time, those who asked for it are told how many are before them. */
+  /** Periodically sends queue positions to the clients that asked for them. */
   tick(nowMs: number): void {
     if (nowMs - this.#toldAtMs < TELL_EVERY_MS || this.#open.size === this.#running.size) return;
     this.#toldAtMs = nowMs;
@@ -69,7 +69,7 @@ export class PasswordJobs {
     }
   }
 
-  /** Somebody of another address may have a turn before, but nobody is told that they have fallen back. */
+  /** Sends the queue position. The reported position never gets worse, even if a job from another address moves ahead. */
   #tellPlace(connection: Connection, place: number): void {
     if (!connection.wantsPlace || connection.phase.kind !== 'open' || connection.isMidReply) return;
     connection.toldPlace = Math.min(connection.toldPlace, place);
@@ -77,12 +77,12 @@ export class PasswordJobs {
     this.#service.writes.write(connection, placeNotice(connection.toldPlace, seconds));
   }
 
-  /** The password was hashed or checked: gives what that was for, and forgets it. */
+  /** Removes a finished job, returns its data, and starts the next one. */
   take(job: PasswordJobId): PasswordQuestion | undefined {
     const question = this.#open.get(job);
     if (question === undefined) return undefined;
     const tookMs = this.#service.context.clock.nowMs() - (this.#running.get(job) ?? 0);
-    // One that was known takes no time.
+    // Cache hits are left out of the average.
     if (tookMs > 1) this.#takesMs += (tookMs - this.#takesMs) * SHARE_OF_LAST;
     this.#open.delete(job);
     this.#running.delete(job);
@@ -90,7 +90,7 @@ export class PasswordJobs {
     return question;
   }
 
-  /** Whether it is being hashed or checked; else it waits for its turn. */
+  /** Whether the job has started, as opposed to being queued. */
   isRunning(job: PasswordJobId): boolean {
     return this.#running.has(job);
   }
@@ -102,7 +102,7 @@ export class PasswordJobs {
       this.#open.delete(job);
   }
 
-  /** The connection's record has changed, which may change its turn. */
+  /** Queues a waiting job again, because its connection may now belong to another class. */
   placeAnew(job: PasswordJobId): void {
     const question = this.#open.get(job);
     if (question !== undefined && this.#turns.remove(question.item.connection, job) === 'removed')
@@ -134,9 +134,9 @@ export class PasswordJobs {
   }
 }
 
-/** Passwords that wait, by the address that they come from. Each connection has one at most. */
+/** A queue of password jobs that rotates among client addresses. Each connection has at most one job. */
 class RoundRobin {
-  /** The next address is first. Only addresses that wait are in it. */
+  /** The next address is first. Addresses without jobs are removed. */
   readonly #byAddress = new Map<string, PasswordJobId[]>();
   readonly #firstOfAddress: 'oldest' | 'newest';
 
@@ -159,7 +159,7 @@ class RoundRobin {
     return 'removed';
   }
 
-  /** All that wait, as they would have their turns now. */
+  /** Yields the queued jobs in the order in which they would run. */
   *inOrder(): Generator<PasswordJobId> {
     let waiting = [...this.#byAddress.values()];
     for (let turn = 0; waiting.length > 0; turn += 1) {
@@ -183,31 +183,31 @@ class RoundRobin {
 }
 
 /**
- * Decides whose password is next. Turns go round four kinds of connections: those that had none yet, the same if they wait in the queue, those whose last
- * password was right, and those whose last one was wrong or that are gone. Within a kind they go round the addresses, and then the connections of each. So attackers do not delay other people,
- * even if they share an address.
+ * Decides which password job runs next. It rotates among four classes of connections: new ones, new ones that sent `queue`, those whose last password
+ * was right, and those whose last password was wrong or that have closed. Within a class it rotates among addresses, and then among their
+ * connections. So attackers do not delay other users, even at the same address.
  */
 class PasswordTurns {
   /** The newest first. Under overload the oldest would time out anyway, and newcomers are served. */
   readonly #newcomers = new RoundRobin('newest');
-  /** These do not time out, so who came first is first. */
+  /** These clients do not time out, so the oldest goes first. */
   readonly #patient = new RoundRobin('oldest');
   readonly #right = new RoundRobin('oldest');
   readonly #wrong = new RoundRobin('oldest');
-  /** The kind whose turn is next is first. */
+  /** The classes in rotation order. */
   #kinds = [this.#newcomers, this.#patient, this.#right, this.#wrong];
 
   add(connection: Connection, job: PasswordJobId): void {
     this.#kindOf(connection).add(connection.place, job);
   }
 
-  /** Removes it, if it waits. */
+  /** Removes the job if it is still queued. */
   remove({ place }: Connection, job: PasswordJobId): 'removed' | 'not-here' {
     const wasIn = this.#kinds.find((kind) => kind.remove(place, job) === 'removed');
     return wasIn === undefined ? 'not-here' : 'removed';
   }
 
-  /** Takes the next one. */
+  /** Dequeues the next job. */
   next(): PasswordJobId | undefined {
     for (const kind of this.#kinds) {
       const job = kind.next();
@@ -218,7 +218,7 @@ class PasswordTurns {
     return undefined;
   }
 
-  /** All that wait, as they would have their turns now. */
+  /** Yields the queued jobs in the order in which they would run. */
   *inOrder(): Generator<PasswordJobId> {
     let waiting = this.#kinds.map((kind) => kind.inOrder());
     while (waiting.length > 0) {

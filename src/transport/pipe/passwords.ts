@@ -23,9 +23,9 @@ import { guessedTooOften, tooManyAccounts } from './failure-reasons.ts';
 import type { CommandBody, TypedCommand } from '../../chat/commands/index.ts';
 import { refusalText } from '../../chat/text/refusals.ts';
 
-/** How many bars to try as the border between the old password and the new one. Most passwords have none. */
+/** How many `|` characters to try as the separator between the old and the new password. Most passwords contain none. */
 const MAX_CUTS = 4;
-/** How long a password may wait for its turn where its client wants to. */
+/** How long a password may stay queued if its client sent `queue`. */
 const QUEUE_MS = 600_000;
 
 /** Handles requests with a password: has it hashed or checked, and submits the command. */
@@ -75,7 +75,7 @@ export class PasswordRequests {
     return people.invitations.some((it) => it.key === key) ? null : 'no-invitation';
   }
 
-  /** Refuses a new password that is easy to guess, where strangers can connect. Existing passwords stay valid. */
+  /** Refuses a weak new password on listeners that are open to the network. Existing passwords stay valid. */
   #weakness(item: PendingRequest, name: string, password: string): Reply | null {
     const { connection } = item;
     if (!isForStrangers(connection, this.#service.context.options)) return null;
@@ -85,7 +85,7 @@ export class PasswordRequests {
       : invalidReply(why);
   }
 
-  /** No account has this ID, as the cluster says: this replica may have known none yet when the login was sent. */
+  /** Logs a failed login for an unknown ID. Call it only once the cluster has confirmed that, because this replica may have been behind. */
   notRecognized(connection: Connection, id: string): void {
     const { context, reports } = this.#service;
     if (context.views.credentialById(id) === undefined)
@@ -108,7 +108,7 @@ export class PasswordRequests {
       yield* deliveries.beforeTakeover(item, credential.account);
       return yield* runner.submitted(item, { kind: 'log-in-app', id, key, after: 0 });
     }
-    // `0|id|ticket|new`, with a link that was mailed to whoever has forgotten the password.
+    // Password reset: `0|id|ticket|new`, where the ticket comes from an emailed link.
     const [ticket, renewed] = cutAt(typed ?? '', '|');
     const link = context.accountMail?.forgotten(ticket) ?? null;
     if (link !== null && credential?.account === link.account) {
@@ -119,7 +119,7 @@ export class PasswordRequests {
         return { kind: 'renew-password', account, credentialVersion, passwordHash };
       });
     }
-    // After a one-time password from an operator, the line has the new password.
+    // With a one-time password from an operator, the line also contains the new password.
     const [given, chosen] = typed !== null && credential?.serves === 'once' ? cutAt(typed, '|') : [typed, ''];
     const proof = yield* this.prove(item, id, given);
     if (credential !== undefined && (proof.kind === 'none' || proof.passwordMatches))
@@ -143,7 +143,7 @@ export class PasswordRequests {
     return yield* this.#service.runner.submitted(item, command(yield* this.#hash(item, password)));
   }
 
-  /** What is stored of this password if it is an app password of the account; else null. Such a login waits for no other: it takes no slow hash. */
+  /** Returns the stored key if this is one of the account's app passwords, and otherwise null. Such logins need no slow hash, so they skip the queue. */
   appKeyFor(id: string, password: string | null): string | null {
     const { views } = this.#service.context;
     const account = password === null ? undefined : views.credentialById(id)?.account;
@@ -161,7 +161,7 @@ export class PasswordRequests {
     return proofOf(credential, found);
   }
 
-  /** `typed`: the present password, a bar, and the new one. Either may contain bars, so the present password decides where it ends. */
+  /** Changes the password. `typed` is `current|new`. Both may contain `|`, so several splits are checked against the current password. */
   *change(item: PendingRequest, typed: string): Steps {
     for (;;) {
       const outcome = yield* this.#tryChange(item, typed);
@@ -194,12 +194,11 @@ export class PasswordRequests {
     });
   }
 
-  /** Some time has passed. */
   tick(nowMs: number): void {
     this.#jobs.tick(nowMs);
   }
 
-  /** A password was hashed or checked. Answers the connection whose request may go on. */
+  /** Handles a finished password job. Returns the connection whose request can continue. */
   answered(job: PasswordJobId, answer: PasswordAnswer): Connection | null {
     const question = this.#jobs.take(job);
     if (question === undefined) return null;
@@ -215,7 +214,7 @@ export class PasswordRequests {
     return connection;
   }
 
-  /** The result is no longer needed. */
+  /** Whether the job has started, as opposed to being queued. */
   isRunning(job: PasswordJobId): boolean {
     return this.#jobs.isRunning(job);
   }
@@ -232,7 +231,7 @@ export class PasswordRequests {
     this.#jobs.placeAnew(gate.progress.job);
   }
 
-  /** The time that a password waited for its turn does not count against the deadline, except for closed connections. */
+  /** Restarts the request's deadline, so that time in the password queue does not count. Closed connections get no extension. */
   timeBeginsAnew({ outbox, queue }: Connection, item: PendingRequest): void {
     const { clock, options } = this.#service.context;
     if (!outbox.isAbandoned) queue.allowUntil(clock.nowMs() + options.commandTimeoutMs, item);
@@ -276,7 +275,7 @@ export class PasswordRequests {
     });
   }
 
-  /** Whose clients are patient is not refused, to ask again, while others have their turns: what was begun for it would be thrown away. */
+  /** Queues the job, and extends the deadline for clients that are willing to wait. A timeout and retry would waste the work already begun. */
   #ask(question: PasswordQuestion): void {
     const { outbox, queue, listener, wantsPlace } = question.item.connection;
     const withinMs = wantsPlace ? QUEUE_MS : listener.passwordWithinMs;
@@ -285,7 +284,10 @@ export class PasswordRequests {
     this.#jobs.ask(question);
   }
 
-  /** A program that was logged in to the account before is counted by itself, so guessing from the same address does not lock it out. */
+  /**
+   * Returns the key for login throttling. A client that has logged in to the account before gets its own key, so guessing from its address does not
+   * lock it out.
+   */
   #placeOf({ role, place }: Connection, { account }: CredentialView): string {
     if (role.kind !== 'client') return place;
     const client = clientKeyOf(role.clientId);
@@ -293,14 +295,14 @@ export class PasswordRequests {
   }
 }
 
-/** `code`: of an invitation; null: without one. */
+/** `code` is the invitation code, or null without an invitation. */
 interface NewAccount {
   readonly name: string;
   readonly password: string | null;
   readonly code: string | null;
 }
 
-/** The first bars that have something behind them. */
+/** Returns the positions of the first few `|` characters that are followed by text. */
 function cutsOf(typed: string): readonly number[] {
   const cuts: number[] = [];
   let bar = typed.indexOf('|');
@@ -309,21 +311,21 @@ function cutsOf(typed: string): readonly number[] {
   return cuts;
 }
 
-/** What stands before the first of these signs, and behind it. */
+/** Splits the text at the first occurrence of `sign`. */
 const cutAt = (text: string, sign: string): readonly [string, string] => {
   const at = text.indexOf(sign);
   return at === -1 ? [text, ''] : [text.slice(0, at), text.slice(at + 1)];
 };
 
-/** An ID is the name and these digits. */
+/** An ID is the account's name followed by `123`. */
 const nameOfId = (id: string): string => id.replace(/123$/, '');
 
-/** A password that somebody gives for an account. */
+/** One password attempt for an account. */
 interface Guess {
   readonly id: string;
   readonly password: string;
   readonly credential: CredentialView;
-  /** `begins`: others follow for the same line, which together are one guess. */
+  /** `begins`: more attempts follow for the same line, and together they count as one guess. */
   readonly series?: 'begins';
 }
 
@@ -337,24 +339,24 @@ const proofOf = ({ account, credentialVersion }: CredentialView, found: 'right' 
 type Vouch = Extract<TypedCommand, { readonly kind: 'vouch' }>;
 type MailRequest = Extract<TypedCommand, { readonly kind: 'mail' }>;
 
-/** A login at a company, which only this node can judge: by the ticket that came back from the provider. */
+/** Handles single sign-on. This node verifies the ticket from the provider's callback, which the rules cannot do. */
 export function* vouch({ context, runner }: PipeService, item: PendingRequest, request: Vouch): Steps {
   const seen = context.companyLogins?.vouched(request.ticket, request.code) ?? null;
   if (seen !== null) return yield* runner.submitted(item, { kind: 'vouch', ...seen });
-  // It may be the repetition of one that was in time.
+  // This may be the retry of a command that succeeded while the ticket was valid.
   const before = runner.recalled(item.connection, item);
   return before === undefined
     ? conversationReply(refused('no-ticket', ''))
     : replyTo(request, before as ShortResult);
 }
 
-/** An address for mail, or a way back to an account whose password was forgotten. */
+/** Handles `mail`, which sets an account's email address or, without a login, sends a password reset link. */
 export function* mail({ context, runner }: PipeService, item: PendingRequest, request: MailRequest): Steps {
   const { typed } = request;
   if (typed === '') return yield* runner.submitted(item, { kind: 'mail' });
   const { number, place, listener } = item.connection;
   const { account = null, app = '' } = context.views.connection(context.node, number) ?? {};
-  // An address leads to a new password.
+  // An app password must not set the address, because the address can reset the password.
   if (app !== '') return conversationReply(refused('only-logs-in', app));
   const sent =
     account === null

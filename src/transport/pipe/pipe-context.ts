@@ -7,17 +7,17 @@ import type { FileService } from './files.ts';
 import type { Reporter } from './rate-limits.ts';
 import type { ReachableNode } from './redirect.ts';
 
-/** Time is an input like any other: a simulator gives its own. */
+/** The service's clock. It is injected, so that a simulator can supply its own. */
 export interface PipeClock {
-  /** Milliseconds that never fall, from any start. For deadlines. */
+  /** Monotonic milliseconds from an arbitrary start, for deadlines. */
   nowMs(): number;
   /** Milliseconds since 1970. Shown to people as the time of a message, and not used otherwise. */
   wallTimeMs(): number;
 }
 
-/** What the node knows of logins at a company. */
+/** The node's single sign-on service. */
 interface CompanyLoginService {
-  /** Whom a ticket is about; null: it is none for the page with this code, or too old. */
+  /** Returns the identity in a ticket. Null if the ticket is invalid, has expired, or belongs to a page with another code. */
   vouched(
     ticket: string,
     code: string,
@@ -29,7 +29,7 @@ interface CompanyLoginService {
   } | null;
 }
 
-/** What the node can do with mail. */
+/** Sends emails that confirm an address (`confirm`) or reset a password (`wayBack`). */
 interface AccountMailService {
   confirm(
     account: { readonly index: AccountIndex; readonly name: string },
@@ -37,7 +37,7 @@ interface AccountMailService {
     languages?: string,
   ): 'sent' | 'off' | 'too-many';
   wayBack(mail: string, place: string, languages?: string): 'sent' | 'off' | 'too-many';
-  /** What a link lets its reader do in the place of a password; null: it is none. */
+  /** Verifies the ticket of a password reset link. Null if it is invalid. */
   forgotten(ticket: string): { readonly account: number; readonly credentialVersion: number } | null;
 }
 
@@ -49,11 +49,11 @@ export interface PipeContext {
   readonly options: PipeOptions;
   readonly output: PipeOutput;
   readonly clock: PipeClock;
-  /** The files that people send; undefined: this node keeps none. */
+  /** File storage; undefined if this node stores no files. */
   readonly files?: FileService;
-  /** Logins at a company; undefined: this node knows of none. */
+  /** Undefined if this node has no single sign-on. */
   readonly companyLogins?: CompanyLoginService;
-  /** Undefined: this node sends no mail. */
+  /** Undefined if this node sends no email. */
   readonly accountMail?: AccountMailService;
   /** Whether nodes would call this push address. `added`: the services that operators added. */
   readonly mayPushTo?: (address: string, added: readonly string[]) => boolean;
@@ -84,7 +84,7 @@ export interface PipeOutput {
    */
   write(socket: SocketId, text: string, bytes: number): void;
   /**
-   * Finds out how much of what the socket has taken has arrived at the other end: soon, or at once if somebody waits for that. Answered by `arrived`, unless the
+   * Checks how many bytes the client has acknowledged. Use `at-once` if something waits for the result. The server then calls `arrived`, unless the
    * socket closes first.
    */
   follow(socket: SocketId, when: 'soon' | 'at-once'): void;
@@ -98,21 +98,21 @@ export interface PipeOutput {
   hashPassword(job: PasswordJobId, password: string): void;
   /** Compares a password with a stored hash. Answered by `passwordAnswered` with `checked`, or `refused`. */
   checkPassword(job: PasswordJobId, password: string, passwordHash: string): void;
-  /** Would `checkPassword` answer at once that it is right, as it has been not long ago? */
+  /** Whether the password was verified recently, so that `checkPassword` would succeed at once. */
   knowsPassword(password: string, passwordHash: string): boolean;
   /** How many more jobs can run at the same time, on other nodes. Only called while this node's threads are busy. */
   remotePasswordThreads?(): number;
-  /** Asks for a call of `flush`. Called once until then. */
+  /** Schedules a call of `flush`. Not called again until that has happened. */
   wake(): void;
 }
 
 export type PasswordAnswer =
   | { readonly kind: 'hashed'; readonly passwordHash: string }
   | { readonly kind: 'checked'; readonly matches: boolean }
-  /** The hash could not be made, or not be read. Nothing was done. */
+  /** The hash could not be computed or parsed. */
   | { readonly kind: 'refused'; readonly why: string };
 
-/** Where a connection came in. */
+/** Describes the listener that accepted a connection. */
 export interface PipeListener {
   /** Who can reach it. It may change. */
   readonly reach: 'loopback' | 'network';
@@ -120,22 +120,22 @@ export interface PipeListener {
   readonly framing: 'guess' | 'lines';
   /** Clients that use TLS are only sent to TLS ports of other nodes. */
   readonly by?: 'tls' | 'irc';
-  /** How long clients wait there for a password to be checked, where it is longer than for a command. */
+  /** The timeout for password checks on this listener, if it is longer than the command timeout. */
   readonly passwordWithinMs?: number;
-  /** Of a connection through a proxy: the client's address, which depends on the proxies that are trusted now. */
+  /** Returns the client address of a proxied connection, according to the currently trusted proxies. */
   readonly from?: () => string;
   /** Languages that a browser wants, as in `accept-language`. */
   readonly languages?: string | undefined;
 }
 
 /**
- * How the pipe service of one node behaves. Times in milliseconds, sizes in bytes. All of it may change at any time, and then holds for connections that are open, too: read
- * it when you need it, and keep no copy.
+ * The settings of a node's pipe service, in milliseconds and bytes. They may change at any time, also for open connections. Read them when needed,
+ * and keep no copy.
  */
 export interface PipeOptions {
   /** How long a command may wait for the cluster before it is answered `unavailable` or `unknown`. */
   readonly commandTimeoutMs: number;
-  /** Silence that ends a command without a newline, on listeners that guess; 0 ends the guessing. */
+  /** The pause that ends a command without a newline, on listeners with `guess` framing. 0 disables this. */
   readonly unframedAfterMs: number;
   /** How long deliveries are collected before they are submitted. */
   readonly deliveredAfterMs: number;
@@ -143,27 +143,30 @@ export interface PipeOptions {
   readonly stalledAfterMs: number;
   /** A line's length without its newline. */
   readonly maxLineBytes: number;
-  /** Characters of a pattern. */
+  /** The most characters in a pattern. */
   readonly maxPatternLength: number;
-  /** Requests of one connection that are not answered yet. Above it its socket is not read. */
+  /** The most unanswered requests of one connection. Above that, its socket is not read. */
   readonly maxPipelined: number;
-  /** Bytes that wait for one socket. Above it nothing is pushed to it and its commands are not read. */
+  /** The most buffered bytes for one socket. Above that, it gets no pushes and its commands are not read. */
   readonly maxBufferedBytes: number;
-  /** A device that is further behind is told of the gap, and can ask for the missing lines. */
+  /** A device that is further behind gets a gap notice, and can request the missing lines. */
   readonly mostLinesBehind: number;
   /** Approximate bytes that wait for all connections together: lines, requests and answers. Above it the slowest readers are closed. */
   readonly maxHeldBytes: number;
-  /** Connections to this node, in all and from one address. */
+  /** The most connections to this node, in total and from one address. */
   readonly maxConnections: number;
   readonly maxConnectionsPerAddress: number;
-  /** Commands that one connection may send, a second and at once; a command above that is answered `busy`. */
+  /** The sustained rate and the burst of one connection's commands. */
   readonly commandsPerSecond: number;
   readonly commandBurst: number;
-  /** The same for the node's own machine: a number, or the same as for others. */
+  /** Whether loopback is exempt from `maxConnectionsPerAddress`. */
   readonly ownMachine: 'any-number' | 'as-others';
-  /** What an address may do, as the configuration says it: `config/limits-schema.ts` describes each. */
+  /** The per-address limits from the configuration. `config/limits-schema.ts` describes them. */
   readonly strangers: ClusterConfig['strangers'];
-  /** Their `wrongPasswords`, divided among the nodes: how many wrong passwords for one account from one address cause no wait. Each further one doubles the wait. */
+  /**
+   * How many wrong passwords for one account from one address cause no delay. Each further one doubles the delay. This is the node's share of
+   * `strangers.wrongPasswords`.
+   */
   readonly freeGuesses: number;
   /** Passwords that are hashed or checked at the same time. Each takes a thread of Node's pool and 32 MiB. */
   readonly passwordsAtOnce: number;
@@ -178,7 +181,7 @@ export interface PipeOptions {
 const LIMITS = LimitsSchema.parse({});
 const TIMINGS = TimingsSchema.parse({});
 
-/** An option that the configuration can set has its default there. */
+/** The defaults. Options that the configuration can set take theirs from its schema. */
 export const DEFAULT_PIPE_OPTIONS: PipeOptions = {
   commandTimeoutMs: TIMINGS.commandTimeoutMs,
   unframedAfterMs: TIMINGS.unframedAfterMs,

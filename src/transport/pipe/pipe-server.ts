@@ -17,30 +17,30 @@ import type { ScryptPool } from './scrypt-pool.ts';
 import { closeDeadConnections } from './tcp-table.ts';
 
 const TICK_EVERY_MS = 10;
-/** While nobody waits for anything. */
+/** The tick interval while nothing is pending. */
 const QUIET_TICK_EVERY_MS = 1_000;
 /** After this much silence the system sends keep-alives, and ends a connection that does not answer within some seconds. */
 const KEEP_ALIVE_AFTER_MS = 10_000;
 const LOOK_FOR_VANISHED_EVERY_MS = 10_000;
 /** How long an ended socket may go on sending before it is destroyed. */
 const LINGER_MS = 2_000;
-/** How many refused connections may be open at a time while they read the reason. */
+/** How many refused connections may stay open at a time, so that they can read the reason. */
 const TOLD_AT_ONCE = 64;
 
 interface PipeServerOptions {
-  /** How long `close` waits for commands in doubt and for sockets that take nothing, at most. */
+  /** The longest time that `close` waits for commands in doubt and for stalled sockets. */
   readonly closeWithinMs: number;
-  /** The most connections of the service, which may change. Some more are refused with a message, and further ones are closed at once. */
+  /** The service's connection limit, which may change. A few connections above it are refused with a message, and further ones are closed at once. */
   readonly maxConnections: number;
-  /** Where passwords are hashed. Unless given, on this node's threads. */
+  /** Where passwords are hashed. The default is this node's threads. */
   readonly scrypt?: ScryptPool;
 }
 
-/** A connection that has come in. */
+/** An incoming connection. */
 interface Accepted {
-  /** What the client says, and what it is told. */
+  /** The protocol's byte stream. */
   readonly stream: Duplex;
-  /** What carries it: the stream itself, or what is below a WebSocket. */
+  /** The underlying TCP socket, which is the stream itself or the socket below a WebSocket. */
   readonly tcp: Socket;
   readonly listener: PipeListener;
   /** The client's address, for limits. */
@@ -65,7 +65,7 @@ export class PipeServer implements PipeOutput {
   #service: PipeService | null = null;
   #lastSocket = 0;
   #turn: NodeJS.Immediate | null = null;
-  /** Runs only while there are connections, or ended ones that the log does not know about. */
+  /** Runs only while there are connections, or logouts that the log has not accepted yet. */
   #timer: NodeJS.Timeout | null = null;
   #pace: 'usual' | 'quiet' = 'quiet';
   #lookedForVanishedAtMs = 0;
@@ -87,7 +87,7 @@ export class PipeServer implements PipeOutput {
     this.#service = service;
   }
 
-  /** Listens, and gives the real port (`port` may be 0). Rejects with a `ListenError` that names the address. */
+  /** Listens, and returns the actual port (`port` may be 0). Rejects with a `ListenError` that names the address. */
   async listen(host: string, port: number): Promise<number> {
     const server = createServer({ allowHalfOpen: true, noDelay: true }, (tcp) =>
       this.accept({
@@ -107,7 +107,7 @@ export class PipeServer implements PipeOutput {
     return (server.address() as AddressInfo).port;
   }
 
-  /** Serves a connection, wherever it came in. All are under the same limits. */
+  /** Serves a connection from any listener. All listeners share the same limits. */
   accept(connection: Accepted): void {
     connection.tcp.setKeepAlive(true, KEEP_ALIVE_AFTER_MS);
     if (this.#state === 'open' && this.#sockets.size < this.#mostSockets) return this.#opened(connection);
@@ -124,7 +124,7 @@ export class PipeServer implements PipeOutput {
     if (this.#service?.isIdle === true) this.#onIdle?.();
   }
 
-  /** Takes no more connections, lets the open commands be answered, says goodbye, and closes every socket. */
+  /** Stops accepting connections, waits for the replies to pending commands, and closes every socket. */
   async close(): Promise<void> {
     const closed = this.#servers.map(
       (server) => new Promise<void>((resolve) => server.close(() => resolve())),
@@ -148,7 +148,7 @@ export class PipeServer implements PipeOutput {
     clearTimeout(cut);
   }
 
-  // ---- what the service asks for ----
+  // ---- calls from the service ----
 
   write(id: SocketId, text: string, bytes: number): void {
     this.#stir();
@@ -205,7 +205,7 @@ export class PipeServer implements PipeOutput {
     });
   }
 
-  // ---- what the sockets bring ----
+  // ---- socket events ----
 
   #opened({ stream: socket, tcp, listener, remoteAddress }: Accepted): void {
     this.#stir();
@@ -221,7 +221,7 @@ export class PipeServer implements PipeOutput {
       this.#stir();
       this.#service?.ended(id);
     });
-    // An error is followed by `close`, which says all there is to know.
+    // Every error is followed by `close`, which does the cleanup.
     socket.on('error', () => {});
     socket.on('close', () => {
       this.#sockets.delete(id);
@@ -232,7 +232,7 @@ export class PipeServer implements PipeOutput {
     this.#service?.opened(id, listener, remoteAddress);
   }
 
-  /** Something happens, and may have to go on after a while. */
+  /** Switches to fast ticks, because new activity may have started a timeout. */
   #stir(): void {
     if (this.#pace === 'usual') return;
     this.#pace = 'usual';
@@ -242,7 +242,7 @@ export class PipeServer implements PipeOutput {
   #sleep(): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
     const ms = this.#pace === 'usual' ? TICK_EVERY_MS : QUIET_TICK_EVERY_MS;
-    // Sockets are read between two ticks.
+    // `setImmediate` ensures that sockets are read between two ticks.
     this.#timer = setTimeout(() => setImmediate(() => this.#tick()), ms);
   }
 
@@ -277,7 +277,7 @@ export class PipeServer implements PipeOutput {
     });
   }
 
-  /** Some more than the service takes, to be told so. */
+  /** The socket limit. It exceeds the service's limit, so that refused clients can be sent a reason. */
   get #mostSockets(): number {
     return placesFor(this.#options.maxConnections) + TOLD_AT_ONCE;
   }
@@ -300,9 +300,9 @@ const GATHERED_CHARACTERS = 8 * 1_024;
 export class PipeSocket<Socket extends Writable> {
   readonly socket: Socket;
   readonly #onTaken: (bytes: number) => void;
-  /** Bytes that the socket has taken, in all. */
+  /** The total number of bytes that the socket has accepted. */
   takenBytes = 0;
-  /** Bytes that were written and not taken yet. */
+  /** The size of the write in progress. */
   #givenBytes = 0;
   #waiting: Buffer[] = [];
   #gathered = '';
@@ -313,7 +313,7 @@ export class PipeSocket<Socket extends Writable> {
     this.#onTaken = onTaken;
   }
 
-  /** `bytes`: what the text comes to in UTF-8. */
+  /** `bytes` is the text's length in UTF-8. */
   write(text: string, bytes: number): void {
     if (this.#givenBytes === 0 && bytes <= PIECE_BYTES) {
       this.#givenBytes = bytes;
@@ -326,7 +326,7 @@ export class PipeSocket<Socket extends Writable> {
     if (this.#givenBytes === 0) this.#giveNext();
   }
 
-  /** Ends the socket when it has been given everything. */
+  /** Ends the socket once all queued output has been passed to it. */
   end(): void {
     this.#state = 'ending';
     if (this.#isAllGiven) this.socket.end();

@@ -18,19 +18,19 @@ import { Deadlines, SignOff } from './sign-off.ts';
 import { Logouts, NodeCommands, Submissions } from './submissions.ts';
 
 /**
- * The pipe service of one node, as a machine without I/O: sockets' bytes, the log's answers, passwords and time come in; bytes and submissions go out. After
- * an input the service calls `wake`, and the server calls `flush` when the turn ends.
+ * The pipe protocol service of one node, as a state machine without I/O. Its inputs are socket bytes, log events, password results and time. Its
+ * outputs are bytes and submissions to the log. After an input the service calls `wake`, and the server calls `flush` when the turn ends.
  */
 export class PipeService implements LogListener<ChatResult> {
   readonly #bySocket = new Map<SocketId, Connection>();
   readonly #byNumber = new Map<ConnectionNumber, Connection>();
   readonly #entrance: Entrance;
   readonly #deadlines: Deadlines;
-  /** Those with `waitsForReplies`. */
+  /** Connections with `waitsForReplies` set. */
   #answered: Connection[] = [];
   #leader: NodeId | null = null;
 
-  /* Its parts, which live and end with it, and find each other here. */
+  /* The service's components. They share its lifetime, and reach each other through these fields. */
 
   readonly context: PipeContext;
   readonly submissions: Submissions;
@@ -74,7 +74,7 @@ export class PipeService implements LogListener<ChatResult> {
     this.#deadlines = new Deadlines(this);
   }
 
-  /** Its connections, as long as the cluster may know of them. */
+  /** All connections, including closed ones that the cluster may still know of. */
   get all(): Iterable<Connection> {
     return this.#byNumber.values();
   }
@@ -84,17 +84,17 @@ export class PipeService implements LogListener<ChatResult> {
     return this.#bySocket.size;
   }
 
-  /** Whether it has happened about as often within the last minute as an operator should know. */
+  /** Whether the problem has recently occurred often enough to warn an operator. */
   has(problem: Problem): boolean {
     return this.problems.has(problem, this.context.clock.nowMs());
   }
 
-  /** Calls back once this node's replica holds everything that was answered before, unless `isDropped` by then. */
+  /** Calls back after a linearizable read, unless `isDropped` is true by then. */
   whenCurrent(isDropped: () => boolean, onSafe: () => void): void {
     this.reads.wait(isDropped, onSafe);
   }
 
-  /** After a shutdown: whether all connections have ended, and the log knows. */
+  /** Whether all connections have ended and the log has accepted their logouts. */
   get isIdle(): boolean {
     return this.#byNumber.size === 0 && !this.logouts.areWaiting;
   }
@@ -107,19 +107,19 @@ export class PipeService implements LogListener<ChatResult> {
     this.#entrance.opened(socket, listener, remoteAddress);
   }
 
-  /** Other proxies are trusted than before. */
+  /** The list of trusted proxies has changed. */
   proxiesChanged(): void {
     for (const connection of this.all) this.#entrance.lookAgain(connection);
   }
 
-  /** A connection has a place. */
+  /** Registers an admitted connection and greets it. */
   entered(connection: Connection): void {
     this.#bySocket.set(connection.socket, connection);
     this.#byNumber.set(connection.number, connection);
     this.writes.write(connection, `${GREETING}\n`);
   }
 
-  /** A connection was closed at once, because there was no place even for a refusal. */
+  /** Records that a connection found no free slot. */
   turnedAway(): void {
     this.counts.refusedConnections += 1;
     this.problems.note('crowded', this.context.clock.nowMs());
@@ -134,7 +134,7 @@ export class PipeService implements LogListener<ChatResult> {
     if (behindHeader !== null && behindHeader.length > 0) this.received(socket, behindHeader);
   }
 
-  /** The other side has ended its input, and may still be reading. */
+  /** The client has half-closed the socket, and may still be reading. */
   ended(socket: SocketId): void {
     if (this.#entrance.over(socket)) {
       this.context.output.end(socket);
@@ -144,7 +144,7 @@ export class PipeService implements LogListener<ChatResult> {
     if (connection === undefined || connection.phase.kind !== 'open') return;
     connection.framer.end();
     connection.phase = { kind: 'finishing', by: 'client' };
-    // The latest pushes may have been written after the client left. A mailbox that it asked for still counts.
+    // The latest pushes may have been written after the client left. A mailbox that it requested still counts as delivered.
     connection.outbox.disownMailSince(this.flow.readUpToMs);
     this.writes.holdsUpTo(connection, connection.collectedOrdinal);
     this.deliveries.submitNow(connection);
@@ -206,8 +206,8 @@ export class PipeService implements LogListener<ChatResult> {
   // ---- time and turns ----
 
   /**
-   * Some time has passed. Call this every few milliseconds while there are connections. After `quiet` nobody waits for anything, and once a second is enough until something
-   * comes in or the service calls for its output.
+   * Runs the timers. Call it every few milliseconds while there are connections. `quiet` means that nothing is pending. Once a second is then enough,
+   * until the service gets input or produces output.
    */
   tick(): 'usual' | 'quiet' {
     const pace = this.#deadlines.tick();
@@ -234,7 +234,7 @@ export class PipeService implements LogListener<ChatResult> {
     this.writes.flush();
   }
 
-  /** Takes no new connections and no new commands, carries out what was taken, says goodbye. Done when `isIdle`. */
+  /** Refuses new connections and commands, finishes the accepted commands, and closes all connections. Complete when `isIdle` is true. */
   shutdown(): void {
     this.#entrance.close();
     this.#sendClientsOn();
@@ -244,7 +244,7 @@ export class PipeService implements LogListener<ChatResult> {
     }
   }
 
-  /** Clients know other nodes, and go there when they read this. */
+  /** Sends clients the shutdown notice, which makes them reconnect to another node. */
   #sendClientsOn(): void {
     for (const connection of this.#byNumber.values()) {
       if (connection.role.kind !== 'client' || connection.phase.kind !== 'open') continue;
@@ -320,13 +320,13 @@ export class PipeService implements LogListener<ChatResult> {
     this.reads.readSafe(id);
   }
 
-  /** Asked again at the next tick, until the list's time is up. */
+  /** The read is retried at the next tick, until its request times out. */
   readFailed(id: ReadId, _reason: string): void {
     this.reads.readFailed(id);
   }
 
   incarnationBegan(_incarnation: Incarnation): void {
-    // Connection numbers go on, and what was submitted meanwhile is numbered by the log.
+    // Connection numbers are not reset. The log numbers the commands that were submitted meanwhile.
     this.redirect.incarnation('began');
     this.pushes.incarnationBegan();
     this.nodeCommands.incarnationBegan();
@@ -368,7 +368,7 @@ export class PipeService implements LogListener<ChatResult> {
     this.#tellClients(() => leaderNotice(leader));
   }
 
-  /** The cluster consists of these nodes now. Clients are told, so that they find it when none of those is left that they began with. */
+  /** Sends clients the new membership, so that they can find the cluster after all their initial nodes are gone. */
   nodesChanged(nodes: readonly ReachableNode[]): void {
     if (this.knownNodes.change(nodes) === 'nothing-new') return;
     this.#tellClients(({ listener }) => this.knownNodes.noticeFor(listener) ?? '');
@@ -382,14 +382,14 @@ export class PipeService implements LogListener<ChatResult> {
     }
   }
 
-  // ---- the ends of connections ----
+  // ---- closing connections ----
 
   #takeNoMore(connection: Connection): void {
     if (connection.phase.kind === 'open') connection.phase = { kind: 'finishing', by: 'node' };
     connection.framer.discard();
   }
 
-  /** Its socket has taken nothing for too long, or it is among the slowest readers while too much waits for all connections. */
+  /** Closes a connection whose socket has stalled, or that is among the slowest readers when the memory limit is exceeded. */
   dropSlowReader(connection: Connection): void {
     this.context.output.destroy(connection.socket);
     this.closed(connection.socket);
@@ -411,7 +411,7 @@ export class PipeCounts {
   connections = 0;
   refusedConnections = 0;
   wrongPasswords = 0;
-  /** What became of commands that change something, by the kind of their result. The program names the kinds, and no client can. */
+  /** Counts commands by result kind. The kinds are fixed in the code, so clients cannot add any. */
   readonly results = new Map<string, number>();
 
   result(kind: string): void {
@@ -419,12 +419,12 @@ export class PipeCounts {
   }
 }
 
-/** Results of what the service asks for itself, or asks for again. */
+/** Results of the service's own commands and retries, which the metrics leave out. */
 const UNCOUNTED: ReadonlySet<ChatResult['kind']> = new Set(['noted', 'check-again', 'logged-out']);
 
 const SAYS: ReadonlySet<string> = new Set(['said', 'replied', 'noticed']);
 
-/** The message that a command has added; null: none written by a person. */
+/** Returns the ID of the user message that a command added, or null. */
 function saidBy(result: ChatResult): MessageId | null {
   if (result.kind === 'sent') return result.id;
   return result.kind === 'done' && result.id !== 0 && SAYS.has(result.deed) ? result.id : null;

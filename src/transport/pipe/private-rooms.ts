@@ -9,8 +9,8 @@ import type { PipeContext } from './pipe-context.ts';
 const FOR_OUTSIDERS: ReadonlySet<Refusal> = new Set(['not-a-member', 'not-invited', 'banned-from']);
 
 /**
- * The refusal as the caller may see it. The rules name private rooms and hidden messages, and cannot change. An outsider is told that they do not exist. A
- * user who was removed or banned knows the room, and gets the name that they typed, because the room may have been renamed since.
+ * Rewrites a refusal so that it reveals no private room or hidden message. The rules name them, and released rules cannot change. Outsiders get "does
+ * not exist". A user who was removed or banned gets the room name that they typed, because the room may have been renamed since.
  */
 export function discreet(
   { node, views }: PipeContext,

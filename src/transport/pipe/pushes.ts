@@ -31,13 +31,13 @@ import { TurnShare } from './request-flow.ts';
 /** How many messages are read from the state at a time. */
 const BATCH = 64;
 
-/** What messages and notices may take of a turn: 500 people who hear a line, or come back at one moment, must not keep all others waiting. */
+/** The time budget of pushes and notices in one turn. A line sent to 500 users, or their simultaneous reconnection, must not block everyone else. */
 const TURN_MS = 5;
 const CONNECTIONS_PER_TURN = 256;
 
 /**
- * Sends each connection what the state has for it: messages in flight, and notices that it was logged out or replaced. Looks at the state and never at the
- * moment of applying, which a node that catches up by a snapshot does not see.
+ * Pushes in-flight messages to each connection, and notices that it was logged out or replaced. It reads them from the state instead of reacting to
+ * applied commands, because a node that catches up by snapshot does not see those.
  */
 export class Pushes {
   readonly #service: PipeService;
@@ -45,7 +45,7 @@ export class Pushes {
   readonly #stale = new Set<Connection>();
   readonly #heldBack = new Set<Connection>();
   readonly #turn: TurnShare;
-  /** Until this process has an incarnation, the state still shows connections of the previous one, which used the same numbers. These are not ours. */
+  /** Until this process has an incarnation, the state still shows the previous one's connections. They have the same numbers, and must be ignored. */
   #incarnation: 'none' | 'live' = 'none';
 
   constructor(service: PipeService) {
@@ -70,12 +70,12 @@ export class Pushes {
     this.#service.writes.wake();
   }
 
-  /** Whether some are to be checked in the next turn. */
+  /** Whether any connection must be checked in the next turn. */
   get areWaiting(): boolean {
     return this.#stale.size > 0;
   }
 
-  /** Checks connections that may have changed, as many as fit into a turn. Answers those whose client has moved to another connection. */
+  /** Checks as many stale connections as fit into a turn. Returns those whose client has moved to another connection. */
   catchUp(): readonly Connection[] {
     const replaced: Connection[] = [];
     this.#turn.begin();
@@ -91,7 +91,10 @@ export class Pushes {
     return replaced;
   }
 
-  /** Sets what the connection is sent unasked. `credit` is flow control for devices, which cannot stop reading the socket while they wait for a reply. */
+  /**
+   * Handles `queue`, `flags` and `credit`, which configure pushes. `credit` is flow control for devices, which cannot stop reading the socket while
+   * they wait for a reply.
+   */
   configure(
     connection: Connection,
     request: Extract<Request, { readonly kind: 'queue' | 'credit' | 'flags' }>,
@@ -120,7 +123,7 @@ export class Pushes {
     this.#heldBack.delete(connection);
   }
 
-  /** Checks one connection at once, and writes all that its socket may be given: it may be about to leave. */
+  /** Checks one connection at once, and writes as much as its buffer allows, because it may be about to close. */
   look(connection: Connection): void {
     if (this.#show(connection, 'all') === 'replaced') this.stale(connection);
   }
@@ -176,9 +179,9 @@ export class Pushes {
         connection.collectedOrdinal = item.ordinal;
         continue;
       }
-      // A client that has ended its input may be gone. It only gets the mail that it asked for, and the pushes before that.
+      // A client that has ended its input may be gone. It only gets the messages that it collected, and the pushes before them.
       if (mayBeGone(connection) && connection.carriedByReply.size === 0) return 'done';
-      // A pending reply will carry it. It is only pushed if that reply fails.
+      // A pending reply will carry this message. It is only pushed if that reply fails.
       if (item.by === 'collect' && connection.openCollects > 0) return 'wait';
       if (connection.outbox.bufferedBytes >= this.#service.context.options.maxBufferedBytes) {
         this.#heldBack.add(connection);
@@ -197,24 +200,24 @@ export class Pushes {
 const mayBeGone = ({ phase, role }: Connection): boolean =>
   phase.kind === 'finishing' && phase.by === 'client' && role.kind !== 'client';
 
-/** Whether a reply has carried it already. True only once. */
+/** Whether a collect reply has already carried the message. Removes the record, so it returns true only once. */
 const isCarried = (connection: Connection, item: InFlight): boolean =>
   item.by === 'collect' && connection.carriedByReply.delete(item.message.id);
 
-/** How many notices wait for a connection. A slower one must ask again for what it shows. */
+/** The most change sets queued for one connection. Beyond that, the client must reload what it shows. */
 const MAX_MISSED = 100;
 
 /**
- * Sends notices: to devices about changes other than lines, and to watching connections about who comes and goes. Each connection has its turn, and many notices
- * take several.
+ * Sends devices notices about changes other than lines, and sends presence notices to connections that asked for them. Connections are served in
+ * rotation, and a large backlog takes several turns.
  */
 export class ChangeNotices {
   readonly #service: PipeService;
   readonly #untold = new WeakMap<Connection, Untold>();
-  /** Those to which something can be written. A reply must not be interrupted. */
+  /** Connections with pending notices that can be written now. A reply must not be interrupted. */
   readonly #ready = new Set<Connection>();
   readonly #turn: TurnShare;
-  /** Who comes and goes is the same for all that watch. */
+  /** Caches the presence text, which is identical for all watching connections. */
   readonly #presence = new WeakMap<News, Map<typeof presenceLine, string>>();
 
   constructor(service: PipeService) {
@@ -222,7 +225,7 @@ export class ChangeNotices {
     this.#turn = new TurnShare(service.context.clock, TURN_MS, CONNECTIONS_PER_TURN);
   }
 
-  /** Called once a turn, with all connections of the node. */
+  /** Queues the latest changes. Called once a turn, with all connections of the node. */
   tell(connections: Iterable<Connection>): void {
     const { node, views } = this.#service.context;
     const news = views.conversations()?.takeNews(node) ?? null;
@@ -235,12 +238,12 @@ export class ChangeNotices {
     if (this.areWaiting) this.#service.writes.wake();
   }
 
-  /** Whether some are to be told in the next turn. */
+  /** Whether notices must be sent in the next turn. */
   get areWaiting(): boolean {
     return this.#ready.size > 0;
   }
 
-  /** Tells those that wait, as many as fit into a turn. */
+  /** Sends pending notices to as many connections as fit into a turn. */
   catchUp(): void {
     this.#turn.begin();
     for (const connection of this.#ready) {
@@ -250,11 +253,11 @@ export class ChangeNotices {
     }
   }
 
-  /** No reply is being written to the connection. Tells some of what has happened meanwhile, and the rest when it has its turn. */
+  /** Sends one batch of the connection's pending notices, unless a reply is being written. Schedules the rest for later. */
   tellMissed(connection: Connection): void {
     const untold = this.#untold.get(connection);
     if (untold === undefined || connection.phase.kind !== 'open' || connection.isMidReply) return;
-    // `roomAgain` follows.
+    // `roomAgain` resumes this once the buffer has space.
     if (connection.outbox.bufferedBytes >= this.#service.context.options.maxBufferedBytes) return;
     let text = '';
     for (let told = 0; told < BATCH;) {
@@ -298,13 +301,13 @@ export class ChangeNotices {
       yield* noticesFor(connection.feed.account as AccountIndex, news, views);
   }
 
-  /** Only logged-in connections are told who comes and goes. */
+  /** Only logged-in connections get presence notices. */
   #isLoggedIn({ number }: Connection): boolean {
     const { node, views } = this.#service.context;
     return (views.connection(node, number)?.account ?? null) !== null;
   }
 
-  /** Programs are also told when a profile changes. */
+  /** Yields presence notices, and for clients also notices of profile changes. */
   *#presenceFor(connection: Connection, news: News, views: ConversationViews): Generator<string> {
     const isProgram = connection.role.kind === 'client';
     for (const [account, parts] of isProgram ? news.profiles : []) {
@@ -329,17 +332,17 @@ export class ChangeNotices {
   }
 }
 
-/** What has not been told to a connection yet. */
+/** The changes that have not been sent to a connection yet. */
 interface Untold {
   readonly news: News[];
-  /** The rest of the notices for the news that is being told. */
+  /** The remaining notices of the change set that is being sent. */
   notices: Generator<string> | null;
 }
 
 const isListening = ({ watchesPeople, isDevice, feed }: Connection): boolean =>
   watchesPeople || (isDevice && feed !== null);
 
-/** What a device of this account is told. */
+/** Yields the notices for a device of this account. */
 function* noticesFor(account: AccountIndex, news: News, views: ConversationViews): Generator<string> {
   if (news.history) yield historyNotice(views.limits);
   if (news.history || news.everything) yield standingNotices(account, views);

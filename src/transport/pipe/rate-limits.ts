@@ -3,11 +3,11 @@ import { RecentMap } from '../../base/memory.ts';
 import type { Connection } from './connection.ts';
 import type { PipeOptions } from './pipe-context.ts';
 
-/** An IPv6 network of 64 bits belongs to one customer, who can come from any address in it. */
+/** An IPv6 /64 network belongs to one customer, who can use any address in it. */
 const GROUPS_OF_NETWORK = 4;
 const GROUPS = 8;
 
-/** What counts as one address: an IPv4 address, or the network of an IPv6 one. */
+/** Returns the key for per-address limits, which is an IPv4 address or the /64 network of an IPv6 address. */
 export function placeOf(address: string): string {
   const plain = address.replace(/^::ffff:(?=\d+\.)/i, '');
   if (!isIPv6(plain) || plain === '::1') return plain;
@@ -20,19 +20,19 @@ export function placeOf(address: string): string {
   return `${network.map((group) => Number.parseInt(group, 16).toString(16)).join(':')}::/64`;
 }
 
-/** The node's own machine, with the operator and local programs. */
+/** Whether the address is loopback, which the operator and local programs use. */
 export const isOwnMachine = (place: string): boolean => place === '127.0.0.1' || place === '::1';
 
-/** A rate limit: so much in a second in the long run, and so much at once. It may change at any time, and holds at once for whoever is slowed down by it. */
+/** A rate limit with a sustained rate (`perSecond`) and a burst (`atOnce`). Changes take effect immediately, also for clients that are being throttled. */
 export interface Pace {
   readonly perSecond: number;
   readonly atOnce: number;
 }
 
-/** What somebody has taken of a rate limit. */
+/** Tracks one client's use of a rate limit. */
 export class TokenBucket {
   readonly #pace: Pace;
-  /** Forgotten at the pace's rate. */
+  /** Tokens used. The number decays at the sustained rate. */
   #taken = 0;
   #lookedAtMs: number;
 
@@ -41,7 +41,7 @@ export class TokenBucket {
     this.#lookedAtMs = nowMs;
   }
 
-  /** Whether a token is available. */
+  /** Refills the bucket, and returns true if no token is available. */
   isEmpty(nowMs: number): boolean {
     const { perSecond, atOnce } = this.#pace;
     this.#taken = Math.max(0, this.#taken - ((nowMs - this.#lookedAtMs) / 1_000) * perSecond);
@@ -49,7 +49,7 @@ export class TokenBucket {
     return atOnce - this.#taken < 1;
   }
 
-  /** Takes an available token, or leaves a debt that has to be paid off first. */
+  /** Takes tokens. The bucket can go into debt, which must be refilled first. */
   take(tokens = 1): void {
     this.#taken += tokens;
   }
@@ -65,7 +65,7 @@ export interface Quota {
   readonly accounts: TokenBucket;
 }
 
-/** One quota for all connections of a place. It outlives them, or reconnecting would reset it. */
+/** Keeps one quota per address. A quota outlives its connections, so reconnecting does not reset it. */
 export class AddressQuotas {
   readonly #commands: Pace;
   readonly #accounts: Pace;
@@ -90,7 +90,7 @@ export class AddressQuotas {
     };
   }
 
-  /** Null for the node's own machine, which has none. */
+  /** Returns the address's quota, or null for loopback, which has none. */
   of(place: string, nowMs: number): Quota | null {
     if (isOwnMachine(place)) return null;
     const quota = this.#known.get(place) ?? {
@@ -140,7 +140,7 @@ export class LoginThrottle {
     return Math.max(0, known.lastMs + pauseMs - nowMs);
   }
 
-  /** Returns how many there were in a row. */
+  /** Records a wrong password. Returns the number of consecutive failures. */
   wrong(place: string, account: number, nowMs: number): number {
     const key = keyOf(place, account);
     const before = this.#known.get(key);
@@ -159,13 +159,13 @@ const keyOf = (place: string, account: number): string => `${account} ${place}`;
 
 /** Problems of clients that an operator should know about. */
 export type Problem =
-  /** A client connected when all places were taken. */
+  /** A client connected when all slots were taken. */
   | 'crowded'
-  /** Closed because too much waited for slow readers. */
+  /** Slow readers were disconnected because they held too much memory. */
   | 'slow-readers'
   | 'wrong-password';
 
-/** How many within one to two minutes are worth a warning. */
+/** How many occurrences within one to two minutes trigger a warning. */
 const WORTH_A_WORD: Readonly<Record<Problem, number>> = {
   crowded: 1,
   'slow-readers': 1,
@@ -200,7 +200,10 @@ export class Problems {
 
 /** Events that an operator, or a program that bans addresses, should find in the log. */
 export type Report =
-  /** `account`: its ID; null if there is none like what was typed, which may have been a password. `failures`: how many in a row for this account from this address. */
+  /**
+   * `account` is the ID, or null if no such account exists, because the typed text may have been a password. `failures` counts consecutive failures
+   * for this account and address.
+   */
   | {
       readonly kind: 'login-failed';
       readonly address: string;
@@ -209,7 +212,7 @@ export type Report =
     }
   | { readonly kind: 'connection-refused'; readonly address: string; readonly why: string };
 
-/** `unwritten`: how many similar ones were left out since the last one. */
+/** `unwritten` is the number of reports suppressed since the last one. */
 export type Reporter = (report: Report, unwritten: number) => void;
 
 /** Above this rate, reports are counted but not written, so that attackers cannot fill the disk. */

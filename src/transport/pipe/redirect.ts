@@ -3,7 +3,7 @@ import type { NodeId, OrderedLog } from '../../base/ordered-log.ts';
 import type { PipeClock, PipeListener } from './pipe-context.ts';
 import { CATCHING_UP, NO_MEMBER } from './failure-reasons.ts';
 
-/** Starting nodes usually catch up sooner. */
+/** How long a node may be behind before it redirects clients. A starting node usually catches up sooner. */
 const TIMEOUT_MS = 300;
 
 /**
@@ -74,8 +74,8 @@ export class KnownNodes {
   }
 
   /**
-   * For a client that came by this listener and has just said hello, with this answer; null if there is nothing to tell. It may have been given a single
-   * address: by TLS that is usual, and if this node cannot serve it must know another.
+   * Returns the notice of node addresses for a client of this listener, or null if none is needed. `answer` is the reply code of its hello. The
+   * client may know only one address, as is usual with TLS, and needs another if this node cannot serve.
    */
   noticeFor({ by }: PipeListener, answer = 'ok'): string | null {
     if (by === 'tls') return this.#tlsNotice;
@@ -84,7 +84,7 @@ export class KnownNodes {
       : this.#notice;
   }
 
-  /** Sets the present nodes. Returns whether clients must be told. */
+  /** Sets the current nodes. Returns whether clients must be notified. */
   change(nodes: readonly ReachableNode[]): 'news' | 'nothing-new' {
     this.#tlsNotice = tlsNotice(nodes);
     const notice = nodesNotice(nodes.filter(({ client }) => client !== ''));

@@ -6,18 +6,18 @@ import { PendingRequest, type Connection } from './connection.ts';
 import type { PipeClock } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
 
-/** The limit for one connection's unanswered commands, so that a sender of many long texts does not delay all others. */
+/** The most characters in one connection's unanswered commands, so that a sender of many long texts does not delay all others. */
 const PIPELINED_CHARACTERS = 64 * 1024;
-/** The same for commands whose cost grows with the state. Each may take a millisecond, and everything behind it in the log waits. */
+/** The most unanswered commands of one connection whose cost grows with the state. Each may take a millisecond, and delays everything after it in the log. */
 const PIPELINED_COSTLY = 32;
 
-/** Processes a connection's requests: lines in, in order, and replies out, in the same order. */
+/** Parses a connection's lines into requests, and writes the replies in the same order. */
 export class RequestFlow {
   readonly #service: PipeService;
   readonly #turns = new LineTurns();
   /** Connections that have reached their rate limit. Their sockets are not read for the moment. */
   readonly #tooFast = new Set<Connection>();
-  /** Connections whose bytes may become a command after a silence. */
+  /** Connections with an unterminated line, which may become a command after a pause. */
   #pausing = new Set<Connection>();
   #lastTickMs = Number.NEGATIVE_INFINITY;
   /**
@@ -35,7 +35,7 @@ export class RequestFlow {
     return this.#readUpToMs;
   }
 
-  /** Some time has passed. Between two ticks all sockets are read that are not paused. */
+  /** Resumes connections whose rate limit or pause has ended. All unpaused sockets are read between two ticks. */
   tick(nowMs: number): void {
     this.#readUpToMs = this.#lastTickMs;
     this.#lastTickMs = nowMs;
@@ -73,13 +73,13 @@ export class RequestFlow {
     this.advance(connection, nowMs);
   }
 
-  /** No more input. Thousands of connections may end at once when a network fails, so these take turns, too. */
+  /** Handles the end of input. Thousands of connections may end at once when a network fails, so this work is also spread over turns. */
   finish(connection: Connection): void {
     if (this.#turns.shareOf(connection) > 0) this.advance(connection);
     else this.#waitForTurn(connection);
   }
 
-  /** Does everything that is possible for the connection now. `readMs`: the time, if the caller knows it already. */
+  /** Parses lines, starts requests and writes replies as far as possible. `readMs` is the current time, if the caller has it already. */
   advance(connection: Connection, readMs: number | null = null): void {
     let outcome: 'again' | 'waits' = 'again';
     let share = this.#turns.shareOf(connection);
@@ -150,7 +150,7 @@ export class RequestFlow {
       case 'line': {
         const ofDoor = listener.by === 'irc' ? parseDoorLine(line.text, connection) : null;
         const parsed = ofDoor ?? parseLine(line.text, options);
-        // Programs end every line, so this one was cut off, and its beginning could be another command.
+        // Programs always send the newline, so this line was truncated. Its prefix could be a different command.
         const isCut = line.endedBy === 'end-of-input' && parsed.tag !== null;
         return isCut ? unreadableLine(line.text, 'the line was cut off, its newline is missing') : parsed;
       }
@@ -197,11 +197,11 @@ export class RequestFlow {
     if (item.carries === null) return;
     connection.openCollects -= 1;
     for (const message of item.carries) connection.carriedByReply.add(message);
-    // At once, because the next login must know that mail is on its way to the socket.
+    // Check at once, because the next login must see that messages are on their way to the socket.
     pushes.look(connection);
   }
 
-  /** The socket is only read while its lines can be processed. A fast sender has to wait. */
+  /** Applies backpressure by pausing the socket while unprocessed lines are waiting. */
   #steerReading(connection: Connection): void {
     const wanted = isTalking(connection) && connection.framer.hasBacklog ? 'paused' : 'on';
     if (
@@ -216,7 +216,7 @@ export class RequestFlow {
   }
 }
 
-/** The words of clients that need no number, and are answered by their names then. */
+/** Returns the request's name if it needs no command number. Without a tag, its reply is a notice of that name. */
 function asksByName({ role }: Connection, { request }: PendingRequest): 'hello' | 'queue' | null {
   if (request.kind === 'hello' || (request.kind === 'invalid' && request.asked === 'hello')) return 'hello';
   return request.kind === 'queue' && role.kind !== 'plain' ? 'queue' : null;
@@ -225,17 +225,14 @@ function asksByName({ role }: Connection, { request }: PendingRequest): 'hello' 
 const isTalking = (connection: Connection): boolean =>
   connection.phase.kind === 'open' || connection.phase.kind === 'finishing';
 
-/**
- * What one kind of work may take of a turn of the event loop, before everything else has its own: so much time, or so many steps, however little time they take
- * by the clock. That of a simulation stands still.
- */
+/** Limits one kind of work in a turn of the event loop, by both time and number of steps. The step limit is needed because a simulated clock stands still. */
 export class TurnShare {
   readonly #clock: PipeClock;
   readonly #mostMs: number;
   readonly #mostSteps: number;
   #spentMs = 0;
   #steps = 0;
-  /** What the last step took. */
+  /** The duration of the last step. */
   lastMs = 0;
 
   constructor(clock: PipeClock, mostMs: number, mostSteps: number) {
@@ -244,7 +241,7 @@ export class TurnShare {
     this.#mostSteps = mostSteps;
   }
 
-  /** A new turn. */
+  /** Resets the budget for a new turn. */
   begin(): void {
     this.#spentMs = 0;
     this.#steps = 0;
@@ -254,7 +251,7 @@ export class TurnShare {
     return this.#spentMs < this.#mostMs && this.#steps < this.#mostSteps;
   }
 
-  /** Does a step of this work. */
+  /** Runs one step and charges it to the budget. */
   spend<Outcome>(step: () => Outcome): Outcome {
     const beganMs = this.#clock.nowMs();
     const outcome = step();
@@ -265,16 +262,16 @@ export class TurnShare {
   }
 }
 
-/** The work for all connections in one turn of the event loop: some milliseconds. */
+/** The budget of all connections in one turn of the event loop. It amounts to a few milliseconds. */
 const LINES_PER_TURN = 2_048;
 /** The portion of one connection while others wait. */
 const LINES_AT_A_TIME = 64;
-/** Long lines take longer. */
+/** A long line counts as one more line for each this many characters. */
 const CHARACTERS_PER_LINE = 512;
 
-/** The weight of a connection's end. */
+/** The cost of closing a connection, in lines. */
 const END_WEIGHT = 16;
-/** What is written to a connection as it ends weighs, too. */
+/** This many bytes written to a closing connection count as one line. */
 const LAST_BYTES_PER_LINE = 128;
 
 /** The weight of `help`, which is answered at once with a line for each command. */
@@ -311,7 +308,7 @@ class LineTurns {
     this.#left -= lines;
   }
 
-  /** The connection has more. */
+  /** Queues a connection that has more lines. */
   wait(connection: Connection): void {
     this.#waiting.add(connection);
   }

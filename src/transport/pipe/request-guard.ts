@@ -49,7 +49,7 @@ export function guard(
         return invalidReply(refusalText('name-reserved', { subject: request.words }));
       const own = views.connection(node, connection.number)?.account?.name ?? '';
       const isOwn = looksOf(own) === looksOf(request.words);
-      // The rules refuse only the very name of another account.
+      // The rules only refuse an exact match with another account's name.
       return isOwn || lookAlikes.of(request.words) === undefined
         ? null
         : conversationReply(refused('name-of-another', request.words));
@@ -59,25 +59,25 @@ export function guard(
   }
 }
 
-/** Names that can be mistaken for another person's. Accounts that have such a name keep it, and operators may give any. */
+/** Refuses names that can be mistaken for another person's. Existing accounts keep such names, and operators may assign any name. */
 function nameGuard(lookAlikes: LookAlikes, name: string): Reply | null {
   if (looksOfficial(name) || isService(name))
     return invalidReply(refusalText('name-reserved', { subject: name }));
   const other = lookAlikes.of(name);
-  // The very same is taken, and refused by the rules.
+  // An exact match is left to the rules, which refuse it as taken.
   return other !== undefined && other.toLowerCase() !== name.toLowerCase()
     ? oneLine('taken', refusalText('name-confusable', { subject: name }))
     : null;
 }
 
-/** Whether strangers can connect here. On the node's own machine, and where accounts need no password, there is nothing to protect. */
+/** Whether untrusted users can connect through this listener. Loopback listeners, and nodes that allow accounts without a password, need no protection. */
 export const isForStrangers = ({ listener }: Connection, { openAccounts }: PipeOptions): boolean =>
   listener.reach === 'network' && openAccounts !== 'everywhere';
 
 const isLoggedIn = (views: ChatViews, node: PipeContext['node'], { number }: Connection): boolean =>
   (views.connection(node, number)?.account ?? null) !== null;
 
-/** Why an account without a password is closed; null if it is not. An account with a password needs a login, which is refused anyway. */
+/** Returns the ban reason of an account without a password, or null. An account with a password needs a login, which a ban refuses anyway. */
 function banOf(views: ChatViews, id: string): string | null {
   const credential = views.credentialById(id);
   if (credential === undefined || credential.passwordHash !== null) return null;

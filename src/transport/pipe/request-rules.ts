@@ -21,7 +21,7 @@ const NEWER: ReadonlyMap<string, readonly Newer<unknown>[]> = new Map(
   ),
 );
 
-/** The request without what this version of the rules does not know, or the sentence with which it is refused. */
+/** Returns the request without the parts that this version of the rules lacks, or the text of its refusal. */
 function untilUpgrade<Typed extends Request>(version: number, typed: Typed): Typed | string {
   const until = NEWER.get(typed.kind)?.find(({ since, isIn }) => since > version && isIn(typed))?.until;
   return typeof until === 'function' ? (until(typed) as Typed | string) : (until ?? typed);
@@ -31,7 +31,7 @@ const TEXT_FIELDS: ReadonlyMap<string, string | null> = new Map(
   COMMANDS.map(({ kind, spoken }) => [kind, spoken.textField]),
 );
 
-/** Why a request is answered before anything is done for it, with that answer; null if it may go on. */
+/** Returns the immediate reply to a request that is invalid, not allowed, or `help`. Returns null if the request may proceed. */
 export const objection = (
   connection: Connection,
   item: PendingRequest,
@@ -72,7 +72,7 @@ export const objection = (
   return null;
 };
 
-/** The request without what the cluster's version of the rules does not know of it. */
+/** Returns the request without the parts that the cluster's version of the rules lacks. */
 export const asKnown = <Typed extends TypedCommand>(version: number, typed: Typed): Typed => {
   const known = untilUpgrade(version, typed);
   return typeof known === 'string' ? typed : known;
@@ -104,11 +104,11 @@ const SINCE_BY_WORD: ReadonlyMap<string, number> = new Map(
   [...COMMANDS, ...QUESTIONS].map(({ since, spoken }) => [wordOf(spoken.line), since]),
 );
 
-/** A usage error makes no sense for a command that the cluster does not know yet. */
+/** Whether the command needs a later version of the rules. A usage error would then be misleading. */
 const isComing = (version: number, command: string): boolean =>
   (SINCE_BY_WORD.get(typedWord(command).toLowerCase()) ?? 1) > version;
 
-/** The answer before the version of the rules that introduces the command. */
+/** The reply to a command that the cluster's version of the rules lacks. */
 const unknownCommand = ({ command, request }: PendingRequest): Reply =>
   invalidReply(request.kind === 'hello' ? HELLO_FORM : noCommand(command.split('|', 1)[0] ?? '').why);
 

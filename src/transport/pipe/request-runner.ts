@@ -69,7 +69,7 @@ export class RequestRunner {
   readonly #attachments: Attachments;
   readonly #lookAlikes: LookAlikes;
   readonly #inDoubt = new InDoubt();
-  /** Requests with new names, on a node that has not looked through all names yet. */
+  /** Requests with new names that wait until the index of confusable names is complete. */
   #untilNamesKnown: PendingRequest[] = [];
 
   constructor(service: PipeService) {
@@ -86,7 +86,7 @@ export class RequestRunner {
       connection.gate = null;
       if (!item.isSettled) {
         if (standsAlone(connection, item.request) && queue.front !== item) return;
-        // It would come again if the login ended now.
+        // Unconfirmed messages would be delivered twice if the login ended now.
         if (endsLogin(item.request) && connection.hasOpenMail) {
           this.#service.context.output.follow(connection.socket, 'at-once');
           return;
@@ -223,7 +223,7 @@ export class RequestRunner {
     }
   }
 
-  /** Takes the steps of the request, one after the other, until it is answered. */
+  /** Runs a handler coroutine until its request is answered. */
   #carryOut(item: PendingRequest, steps: Steps): void {
     const goOn = (...outcome: [] | [never]): void => {
       if (item.isSettled) return;
@@ -235,7 +235,7 @@ export class RequestRunner {
     goOn();
   }
 
-  /** Everything before it is answered. */
+  /** Closes the connection. All earlier requests are already answered. */
   #bye(connection: Connection, { request, tag }: PendingRequest): void {
     const { context, pushes, signOff } = this.#service;
     pushes.look(connection);
@@ -245,7 +245,7 @@ export class RequestRunner {
     );
   }
 
-  /** Goes on with what requests wait for. Says whether more remains that could be done at once. */
+  /** Continues indexing names, and starts the requests that waited for that. Returns whether work remains. */
   work(): 'more' | 'idle' {
     if (this.#untilNamesKnown.length === 0) return 'idle';
     if (this.#lookAlikes.learn() === 'more') return 'more';
@@ -258,30 +258,30 @@ export class RequestRunner {
     return 'idle';
   }
 
-  /** A repeated number gets the result of the first time, whatever the present state is. */
+  /** Applies `guard`, except to a retried command, which gets its original result whatever the current state is. */
   #guard(connection: Connection, item: PendingRequest): Reply | null {
     const refusal = guard(this.#service.context, this.#lookAlikes, connection, item.request);
     return refusal === null || this.recalled(connection, item) !== undefined ? null : refusal;
   }
 
-  /** People on plain connections get what is said in rooms after their first command about rooms. */
+  /** Starts pushing room lines to a plain connection at its first command about rooms. */
   #readsRooms(connection: Connection): void {
     const last = this.#service.context.views.conversations()?.last ?? null;
     if (connection.role.kind === 'plain') connection.readsRoomsFrom ??= last;
   }
 
-  /** The connection is over, and nobody waits for what is left of it. */
+  /** Drops the pending password job of a connection that has ended. */
   forget({ gate }: Connection): void {
     if (gate?.progress.kind === 'hashing') this.#service.passwords.drop(gate.progress.job);
   }
 
-  /** Has a command carried out for the request, under the number that its client gave it. */
+  /** Submits a command for the request, under the client's command number. */
   submit(connection: Connection, item: PendingRequest, body: CommandBody): void {
     const request = item.request.kind === 'hello' ? null : numberOf(connection, item);
     this.submitAs(connection, item, body, request);
   }
 
-  /** The same under another number, or none. */
+  /** Submits a command for the request, under the given command number or none. */
   submitAs(
     connection: Connection,
     item: PendingRequest,
@@ -305,7 +305,7 @@ export class RequestRunner {
     }
   }
 
-  /** The result of a command that is submitted for the request. */
+  /** Submits a command for the request, and waits for its result. */
   *submitted(
     item: PendingRequest,
     body: CommandBody,
@@ -346,14 +346,14 @@ export class RequestRunner {
     for (const message of messages) yield readable(message, this.#service.context.files, reader);
   }
 
-  /** It was not executed, and never will be. */
+  /** Handles a command that was not executed and never will be. */
   voided(connection: Connection, item: PendingRequest): void {
     this.#inDoubt.end(item);
     if (makesKnown(item.request)) connection.openBindings -= 1;
     this.#settle(connection, item, nothingDone(NODE_CUT_OFF));
   }
 
-  /** It was applied, but this node did not see the result. The state may remember it; otherwise it is unknown. */
+  /** Handles a command that was applied without this node seeing the result. The outcome is unknown unless the state has stored it. */
   lost(connection: Connection, item: PendingRequest): void {
     this.#inDoubt.end(item);
     const result = this.recalled(connection, item);
@@ -361,7 +361,7 @@ export class RequestRunner {
     else this.applied(connection, item, result);
   }
 
-  /** What became of the same command, if it is a repetition and was executed. */
+  /** Returns the stored result if the request is the retry of an executed command. */
   recalled(connection: Connection, item: PendingRequest): ChatResult | undefined {
     const { node, views } = this.#service.context;
     if (item.request.kind === 'hello') {
@@ -374,8 +374,8 @@ export class RequestRunner {
   }
 
   /**
-   * Stops waiting for it. Answers `nothing was done` if that is certain, and otherwise that the outcome is unknown. `because`: the reason, if it is not the
-   * deadline.
+   * Gives up on the request. Replies `nothing was done` if that is certain, and otherwise that the outcome is unknown. `because` is the reason, if it
+   * is not the deadline.
    */
   expire(connection: Connection, item: PendingRequest, because: string | null = null): void {
     const { context } = this.#service;
@@ -403,8 +403,8 @@ export class RequestRunner {
   }
 
   /**
-   * A client repeats refused commands, and later ones must not overtake them. On a plain connection, commands after a login are meant for that account, up to
-   * the next login.
+   * Refuses the requests that follow a refused one. A client retries refused commands, and later ones must not overtake them. On a plain connection,
+   * the commands between two logins are meant for the first login's account.
    */
   #giveBackRest(connection: Connection): void {
     for (const item of connection.queue.unsettled()) {
@@ -446,7 +446,7 @@ export class RequestRunner {
   }
 }
 
-/** After a failed hello nothing is executed, because the following commands may be undetected repetitions. */
+/** Returns the connection's role after a hello. After a failed hello nothing is executed, because the following commands may be undetected retries. */
 const roleAfterHello = (
   before: Role,
   { clientId, as }: Extract<Request, { readonly kind: 'hello' }>,
@@ -483,7 +483,7 @@ class InDoubt {
     this.#open.set(key, item);
   }
 
-  /** Its outcome is known. */
+  /** Removes a command whose outcome is now known. */
   end(item: PendingRequest): void {
     const key = this.#keys.get(item);
     if (key !== undefined && this.#open.get(key) === item) this.#open.delete(key);

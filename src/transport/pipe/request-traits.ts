@@ -3,13 +3,13 @@ import type { SpokenCommand } from '../../chat/decide/command.ts';
 import type { Request } from '../../chat/pipe/requests.ts';
 import type { Connection, PendingRequest } from './connection.ts';
 
-/** What a command's declaration says about its place among the others of its connection. */
+/** The parts of a command's declaration that govern its ordering among the connection's other requests. */
 type Traits = Pick<SpokenCommand['spoken'], 'alone' | 'binds' | 'isNumbered' | 'about'>;
 
 const ALONE: Traits = { alone: 'always', binds: 'nothing', isNumbered: false, about: 'account' };
 const AT_ONCE: Traits = { ...ALONE, alone: 'never' };
 
-/** The same for requests that are no commands in the log. */
+/** The traits of requests that are not commands in the log. */
 const OTHERS: Readonly<Record<Exclude<Request['kind'], TypedCommand['kind']>, Traits>> = {
   list: ALONE,
   question: { ...ALONE, about: 'conversations' },
@@ -35,7 +35,7 @@ export const standsAlone = (connection: Connection, { kind }: Request): boolean 
   return alone === 'always' || (alone === 'if-logged-in' && connection.needsLogout);
 };
 
-/** Whether several such commands can be in the log at once, each with a cost that grows with the state. That of a message or a receipt does not. */
+/** Whether the command can be pipelined and has a cost that grows with the state. Messages and receipts have a constant cost. */
 export const isCostly = ({ kind }: Request): boolean =>
   kind !== 'send' &&
   kind !== 'acknowledge' &&
@@ -43,16 +43,16 @@ export const isCostly = ({ kind }: Request): boolean =>
   TRAITS[kind].alone === 'never' &&
   !(kind in OTHERS);
 
-/** Whether the request ends the connection's login, so that mail which its socket has not taken goes back to the mailbox. */
+/** Whether the request ends the connection's login, which returns undelivered messages to the mailbox. */
 export const endsLogin = ({ kind }: Request): boolean => TRAITS[kind].binds === 'login';
 
-/** Whether the request, if it succeeds, makes the connection known to the cluster, which must then be told when it ends. */
+/** Whether a successful request registers the connection in the cluster, which then needs a logout when it ends. */
 export const makesKnown = ({ kind }: Request): boolean => TRAITS[kind].binds !== 'nothing';
 
 /** Whether clients number the request, so that it is executed once and in order. */
 export const happensOnce = ({ kind }: Request): boolean => TRAITS[kind].isNumbered;
 
-/** Whether the request is about conversations. A person who types one gets what is said in rooms from then on. */
+/** Whether the request is about conversations. After such a request, a plain connection receives room lines. */
 export const isAboutConversations = ({ kind }: Request): boolean => TRAITS[kind].about === 'conversations';
 
 /** Whether the requests after this one may start. */

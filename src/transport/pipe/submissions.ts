@@ -14,7 +14,7 @@ import type { PipeCounts, PipeService } from './pipe-service.ts';
 type Submission =
   | PendingRequest
   | { readonly kind: 'delivered'; readonly connection: Connection }
-  /** It comes from no connection. `done`: told of its outcome. */
+  /** A command that comes from no connection. `done` is called with its outcome. */
   | { readonly kind: 'node-command'; readonly done: TaskDone | null }
   | { readonly kind: 'logout'; readonly number: ConnectionNumber; readonly era: number };
 
@@ -24,7 +24,7 @@ export type TaskOutcome = 'done' | 'refused' | 'in-doubt';
 /** `result`: the command's result, if it was executed and this node saw it. */
 export type TaskDone = (outcome: TaskOutcome, result?: ChatResult) => void;
 
-/** The commands that the log has accepted and whose outcome is open. Their IDs grow, and most are settled in order. */
+/** Tracks commands that the log has accepted and whose outcome is pending. Their IDs increase, and most are settled in order. */
 export class Submissions {
   readonly #log: OrderedLog;
   readonly #counts: PipeCounts;
@@ -54,7 +54,7 @@ export class Submissions {
     return answer;
   }
 
-  /** The outcome is known: gives the submission and forgets it. */
+  /** Removes and returns a submission whose outcome is known. */
   settle(id: SubmissionId): Submission | undefined {
     const open = this.#open;
     const submission = open.at(id - this.#oldestId);
@@ -72,8 +72,8 @@ export class Submissions {
 }
 
 /**
- * Reports ended connections to the cluster, and repeats that until it succeeds: no other node does it while this one is up. When the node's incarnation ends,
- * so do all its connections, and nothing is left to report.
+ * Submits a logout for each ended connection, and retries until it succeeds. No other node does that while this one is up. The end of an incarnation
+ * ends all its connections, so they need no logouts.
  */
 export class Logouts {
   readonly #service: PipeService;
@@ -84,7 +84,7 @@ export class Logouts {
     this.#service = service;
   }
 
-  /** Whether some were not accepted by the log yet. */
+  /** Whether any logout must be retried. */
   get areWaiting(): boolean {
     return this.#again.size > 0;
   }
@@ -123,7 +123,7 @@ type NodeCommand =
     >
   | OutsideCommand;
 
-/** Commands that a node submits for others: webhooks, push services, a company's provider of logins, mail, imports and operators. */
+/** Commands that a node submits on behalf of webhooks, push services, single sign-on, email, imports and operators. */
 export type OutsideCommand = Extract<
   CommandBody,
   {
@@ -155,28 +155,28 @@ const TRIM_EVERY_MS = 600_000;
 const DEPART_EVERY_MS = 100;
 
 /**
- * The commands of a node that come from no connection: those of operators, webhooks and push services; and its own, by which it reports its clock, and the
- * leader removes expired history.
+ * Submits the commands that come from no connection. Some come from operators, webhooks and push services. Others are the node's own, such as clock
+ * reports and the leader's removal of expired history.
  */
 export class NodeCommands {
   readonly #service: PipeService;
   #dueAtMs = Number.NEGATIVE_INFINITY;
   #departedAtMs = Number.NEGATIVE_INFINITY;
   #trimmedAtMs = Number.NEGATIVE_INFINITY;
-  /** How far the clock was ahead of the monotonic one when it was last reported; null: not reported yet. */
+  /** The wall clock minus the monotonic clock at the last report; null before the first report. */
   #toldAheadMs: number | null = null;
 
   constructor(service: PipeService) {
     this.#service = service;
   }
 
-  /** Submits what comes from outside. Calls back once, as all of these do. */
+  /** Submits an outside command. Calls `done` exactly once, as do the methods below. */
   submit(body: OutsideCommand, done: TaskDone): void {
     this.sayClock();
     this.#submitIfKnown(this.#service.context.views.outside(), body, done);
   }
 
-  /** An operator's order about people. */
+  /** Submits an operator's order about people. */
   operate(by: string, order: Order, done: TaskDone): void {
     // The order needs a date, and perhaps no client has ever connected here.
     this.sayClock();
@@ -194,7 +194,7 @@ export class NodeCommands {
     this.#submitIfKnown(this.#service.context.views.files(), { kind: 'limit-files', ...limits }, done);
   }
 
-  /** Before this node's first command, so that every message gets the time of a real clock. */
+  /** Reports the wall clock unless that is done already. Called before other commands, so that every message gets a real timestamp. */
   sayClock(): void {
     const { clock, views } = this.#service.context;
     if (this.#toldAheadMs !== null || views.conversations() === null) return;
@@ -212,11 +212,11 @@ export class NodeCommands {
   leaderChanged(): void {
     if (this.#toldAheadMs === null) return;
     this.#toldAheadMs = null;
-    // At once: without connections nobody calls `tick`.
+    // Report at once, because `tick` is not called while there are no connections.
     this.sayClock();
   }
 
-  /** The leader takes deleted accounts out of some more of their rooms. Also to be called without connections, when there are no ticks. */
+  /** On the leader, removes deleted accounts from the next batch of their rooms. Must also be called while there are no connections, and so no ticks. */
   continueDepartures(): void {
     const { clock, views, log, node } = this.#service.context;
     if (views.conversations()?.hasDepartures !== true || log.leader() !== node) return;
@@ -243,7 +243,7 @@ export class NodeCommands {
     if (this.#submit({ kind: 'trim' }) === 'accepted') this.#trimmedAtMs = nowMs;
   }
 
-  /** `views`: of what the command changes; null as long as the cluster's rules know nothing of it. */
+  /** Submits the command, or refuses it if `views` is null, which means that the cluster's rules lack the feature. */
   #submitIfKnown(views: object | null, body: NodeCommand, done: TaskDone): void {
     if (views === null || this.#submit(body, done) === 'refused') done('refused');
   }

@@ -1,9 +1,12 @@
 import { createReadStream, readFileSync } from 'node:fs';
 import { SocketAddress, type Socket } from 'node:net';
 
-/** Here Linux lists, of every connection, the bytes that the other end has not acknowledged, and the retransmissions without an answer. */
+/** Linux lists each connection's unacknowledged bytes and unanswered retransmissions in these files. */
 const TABLES = { IPv4: '/proc/net/tcp', IPv6: '/proc/net/tcp6' };
-/** The interval doubles each time: this is half a minute on a near network, and a minute on a far one. */
+/**
+ * Retransmissions before a connection counts as dead. The interval doubles each time, so this takes half a minute on a near network and a minute on a
+ * far one.
+ */
 const GIVEN_UP_AFTER = 7;
 
 /** An open connection: addresses, state, queues, timer, retransmissions (hexadecimal), user, and window probes (decimal). */
@@ -20,7 +23,7 @@ export async function closeDeadConnections(sockets: Iterable<Socket>): Promise<v
     try {
       for await (const end of unansweredIn(table)) vanished.add(end);
     } catch {
-      // Another system, or one without IPv6.
+      // The system is not Linux, or has no IPv6.
     }
   }
   if (vanished.size === 0) return;
@@ -37,7 +40,7 @@ async function* unansweredIn(table: string): AsyncGenerator<string> {
   }
 }
 
-/** The connections in such a table, in whole lines, whose other end has not answered for long. */
+/** Parses whole lines of a TCP table, and returns the keys of connections that have long been unresponsive. */
 export function unanswered(lines: string): readonly string[] {
   return [...lines.matchAll(LINE)]
     .filter(([, , , , sentAgain = '', asked = '']) =>
@@ -60,7 +63,7 @@ export function unacknowledgedBy(sockets: readonly Socket[]): ReadonlyMap<string
   const families = new Set(sockets.map(({ remoteFamily }) => remoteFamily));
   const tables = Object.entries(TABLES).filter(([family]) => families.has(family));
   try {
-    // Linux gives four kilobytes at a time: to read them asynchronously would cost this thread more.
+    // Linux returns four kilobytes at a time, so asynchronous reads would cost this thread more.
     return new Map(tables.flatMap(([, table]) => unacknowledged(readFileSync(table, 'latin1'), ports)));
   } catch {
     return null;
@@ -70,7 +73,7 @@ export function unacknowledgedBy(sockets: readonly Socket[]): ReadonlyMap<string
 /** A connection that is open, or whose other end has ended its output: addresses, state, and bytes that were not acknowledged. */
 const OPEN_LINE = /^ *\d+: \w+:(\w{4}) (\w+):(\w{4}) 0([18]) (\w{8}):/gm;
 
-/** What such a table says about connections whose other end has one of these ports. */
+/** Parses a TCP table, and returns the entries whose remote port is in `ports`. */
 export function unacknowledged(
   table: string,
   ports: ReadonlySet<number | undefined>,
@@ -89,7 +92,7 @@ const endOf = (localPort = 0, address = '', port = 0): string => `${localPort} $
 export const keyOf = ({ localPort, remoteAddress, remotePort }: Socket): string =>
   endOf(localPort, remoteAddress?.split('%', 1)[0], remotePort);
 
-/** Words of four bytes, the last byte first. */
+/** Parses a hexadecimal address made of little-endian 32-bit words. */
 function addressOf(hex: string): string {
   const bytes = [...hex.matchAll(/(..)(..)(..)(..)/g)].flatMap(([, a, b, c, d]) => [d, c, b, a]);
   if (bytes.length === 4) return bytes.map((byte) => Number.parseInt(byte ?? '', 16)).join('.');
