@@ -2,36 +2,36 @@ import { withFewMarks } from './search-terms.ts';
 import { refusalText } from './refusals.ts';
 
 /*
- * Characters that must not reach another person's terminal are written out, as `\u{1b}`: control characters (escape sequences, tabs), line and paragraph
- * separators, and what cannot be seen. The two joiners U+200C and U+200D and the variation selectors stay: Persian, several Indian scripts, Mongolian and many
- * emoji are written with them, and they can neither move nor hide other text.
+ * Characters that must not reach another user's terminal are escaped, as in `\u{1b}`. These are control characters (escape sequences, tabs), line and
+ * paragraph separators, and invisible characters. The joiners U+200C and U+200D and the variation selectors are kept. Persian, several Indian
+ * scripts, Mongolian and many emoji need them, and they cannot move or hide other text.
  */
 
 const UNPRINTABLE =
   /(?!\p{Join_Control}|\p{Variation_Selector})[\p{Cc}\p{Default_Ignorable_Code_Point}\p{Bidi_Control}\u{2028}\u{2029}\u{fff9}-\u{fffb}]/gu;
 
-/** Most texts are this, and this is quickly seen. */
+/** Printable ASCII, the fast path for most texts. */
 const PLAIN = /^[\x20-\x7e]*$/;
 
 const ECHO_CHARACTERS = 64;
 
 const escaped = (character: string): string => `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`;
 
-/** Names, and whatever else is not somebody's message. No newline is left in it. */
+/** Escapes unprintable characters, including newlines. For names and other texts that are not messages. */
 export const visibleText = (text: string): string =>
   PLAIN.test(text) ? text : text.replace(UNPRINTABLE, escaped);
 
-/** The same, or a complete flag. Those of Scotland, Wales, England and others are a black one, with letters that only programs see. */
+/** Matches an unprintable character, or a whole regional flag. Flags such as Scotland's are a black flag followed by invisible tag letters. */
 const FLAG_OR_UNPRINTABLE =
   /\u{1f3f4}[\u{e0030}-\u{e0039}\u{e0061}-\u{e007a}]{3,6}\u{e007f}|(?!\p{Join_Control}|\p{Variation_Selector})[\p{Cc}\p{Default_Ignorable_Code_Point}\p{Bidi_Control}\u{2028}\u{2029}\u{fff9}-\u{fffb}]/gu;
-/** Soft hyphens, places for a line break, marks of direction and the like: telephones, lists of contacts and web pages add them without a word. */
+/** Soft hyphens, zero-width spaces, direction marks and the like. Phones, contact lists and web pages insert them silently. */
 const HARMLESS = /[\u{34f}\u{ad}\u{61c}\u{180e}\u{200b}\u{200e}\u{200f}\u{2060}-\u{2064}\u{feff}]/u;
 const DIRECTIONS = /[\u{202a}-\u{202e}\u{2066}-\u{2069}]/gu;
 
-/** A line that somebody wrote. What others' programs have added to it stays where it can do no harm. No newline is left in it. */
+/** Escapes one line of a message, including newlines. Harmless invisible characters are kept. */
 export const saidText = (line: string): string => said(line, '');
 
-/** The same with its newlines and tabs. */
+/** Escapes a message like `saidText`, but keeps its newlines and tabs. */
 export const saidLines = (text: string): string =>
   PLAIN.test(text)
     ? text
@@ -56,15 +56,15 @@ const ENDS_ISOLATE = '\u{2069}';
 const ISOLATES = '\u{2066}\u{2067}\u{2068}';
 
 /**
- * Places of signs that set the direction of what follows, up to the one that ends it or the end of the line. From left to right, nothing moves. From right to
- * left, it must end before the line does, or signs behind the text would move. What turns letters around is written out; but telephone numbers, which have no
- * letters, come with one such sign.
+ * Returns the offsets of harmless bidi controls. A control applies until its terminator or the end of the line. Left-to-right embeddings move
+ * nothing. Right-to-left ones must be terminated, or characters after the text would move. Overrides reorder letters, and are escaped. The exception
+ * is a left-to-right override without letters, which often comes with phone numbers.
  */
 function harmlessDirections(line: string): ReadonlySet<number> {
   const harmless = new Set<number>();
   const open: { readonly sign: string; readonly at: number }[] = [];
   let isolates = 0;
-  /** Before this place is the last letter so far. */
+  /** The last letter so far is before this offset. */
   let letters = 0;
   let from = 0;
   const end = (count: number, how: 'ended' | 'open'): void => {
@@ -85,7 +85,7 @@ function harmlessDirections(line: string): ReadonlySet<number> {
     }
     const last = open.at(-1);
     if (sign === ENDS_LAST && last !== undefined && !ISOLATES.includes(last.sign)) end(1, 'ended');
-    // It also ends whatever began within.
+    // The end of an isolate also ends everything that began inside it.
     if (sign === ENDS_ISOLATE && isolates > 0)
       end(open.length - open.findLastIndex((it) => ISOLATES.includes(it.sign)), 'ended');
   }
@@ -94,19 +94,17 @@ function harmlessDirections(line: string): ReadonlySet<number> {
   return harmless;
 }
 
-/** A piece of input as it is quoted in an error: escaped, and cut to a readable length. */
+/** Escapes and truncates input for quoting in an error. */
 export const echo = (text: string): string => {
   if (text.length <= ECHO_CHARACTERS) return visibleText(text);
   const characters = Array.from(text.slice(0, 2 * ECHO_CHARACTERS));
   return `${visibleText(characters.slice(0, ECHO_CHARACTERS).join(''))}…`;
 };
 
-/*
- * Texts of devices may have several lines, and tabs: what a line of the protocol cannot hold is written with a backslash, in both directions.
- */
+/* Texts of devices may have newlines and tabs. A protocol line cannot hold them, so they are escaped with a backslash in both directions. */
 
 const ESCAPED = /[\\\n\t\u2028\u2029]/g;
-/** Some programs write the end of a line as a character of its own. */
+/** U+2028 and U+2029 become newlines, because some programs end lines with them. */
 const ESCAPES: Readonly<Record<string, string>> = {
   '\\': '\\\\',
   '\n': '\\n',
@@ -117,13 +115,13 @@ const ESCAPES: Readonly<Record<string, string>> = {
 const ESCAPE = /\\([\\nt])/g;
 const UNESCAPED: Readonly<Record<string, string>> = { '\\': '\\', n: '\n', t: '\t' };
 
-/** A text as a device writes it. */
+/** Escapes backslashes, newlines and tabs for a protocol line. */
 export const escapeText = (text: string): string => text.replace(ESCAPED, (it) => ESCAPES[it] ?? it);
 
-/** A text as a device reads it. What could act on a terminal is written out. */
+/** Encodes a text that is sent to a device. Characters that could control a terminal are escaped too. */
 export const toDevice = (text: string): string => escapeText(saidLines(text));
 
-/** A text that a device wrote. */
+/** Decodes a text that a device sent. */
 export const fromDevice = (text: string): string =>
   text.replace(ESCAPE, (_, it: string) => UNESCAPED[it] ?? it);
 
@@ -132,7 +130,7 @@ const NAME = /^[A-Za-z0-9_.-]{1,32}$/;
 /** Names, in lower case, whose push (`receiver: hello`) would read like a reply of the server. */
 const RESERVED_NAMES: ReadonlySet<string> = new Set(['receiver']);
 
-/** Why an account cannot have this name, in words for a person; null if it can. */
+/** Returns why a name is invalid, as a text for the user, or null. */
 export const nameFault = (name: string, wrong: 'bad-name' | 'bad-room-name' = 'bad-name'): string | null => {
   if (name === '') return 'the name is missing, as in 1|name or 1|name|password';
   if (!NAME.test(name)) return refusalText(wrong, { subject: echo(name) });
@@ -140,17 +138,17 @@ export const nameFault = (name: string, wrong: 'bad-name' | 'bad-room-name' = 'b
   return null;
 };
 
-/** How many characters each may have. */
+/** The most characters in each profile field. */
 const MOST = { name: 64, status: 100, away: 100 } as const;
 type ProfileText = keyof typeof MOST;
 
-/** One way to write each letter, and no more than one space in a row. */
+/** Normalizes a text to NFC, trims it, and collapses its whitespace. */
 export const normalText = (text: string): string =>
   withFewMarks(text).normalize('NFC').trim().replaceAll(/\s+/gu, ' ');
 
 /**
- * Profiles are checked by the node that takes the command, and never by `apply`, because versions of Node differ in what counts as a letter. Gives what is
- * wrong with a text, in words for a person; null if it can be shown.
+ * Returns why a profile text cannot be shown, as a text for the user, or null. The node that receives the command runs this check. `apply` never
+ * does, because versions of Node differ in what counts as a letter.
  */
 export function profileFault(what: ProfileText, text: string): string | null {
   const most = MOST[what];
@@ -162,14 +160,11 @@ export function profileFault(what: ProfileText, text: string): string | null {
 
 const NOT_ASCII = /[^\n\x20-\x7e]/gu;
 
-/**
- * The text with everything but printable ASCII and newlines replaced by `?`, one for each character. The original client
- * decodes as ASCII, and one other byte ends its receiver.
- */
+/** Replaces each character except printable ASCII and newlines with `?`. The original client decodes as ASCII, and any other byte crashes its receiver. */
 export const asciiOnly = (text: string): string => text.replace(NOT_ASCII, '?');
 
 const MAX_CHARACTERS = 32;
-/** Letters that are no others with a mark. */
+/** ASCII forms of letters that do not decompose into a base letter and a mark. */
 const LETTERS: Readonly<Record<string, string>> = {
   ß: 'ss',
   æ: 'ae',
@@ -188,9 +183,9 @@ const LETTERS: Readonly<Record<string, string>> = {
 };
 
 /**
- * A name for an account or a room that comes from elsewhere, where it may have any letters: `Zoë Weiß` becomes `Zoe.Weiss`, or `Zoe.Weiss2` if that is taken.
- * @param wanted what it is called there, the best first. The last one must be a name.
- * @param from the first number to try behind a name that is taken.
+ * Derives a valid account or room name from an external one: `Zoë Weiß` becomes `Zoe.Weiss`, or `Zoe.Weiss2` if that is taken.
+ * @param wanted the candidates, best first. The last one must be a valid name.
+ * @param from the first number to append to a name that is taken.
  */
 export function accountName(wanted: readonly string[], isTaken: (name: string) => boolean, from = 2): string {
   const made = wanted.map(plainName).find((it) => nameFault(it) === null) ?? '';
@@ -205,7 +200,7 @@ export function accountName(wanted: readonly string[], isTaken: (name: string) =
 export const displayNameFault = (text: string): string | null =>
   text.includes('~') ? 'the name of a room cannot have a ~' : profileFault('name', text);
 
-/** The name, with its `#`, of a room that has this display name: `Büro Süd` becomes `#buro-sud`. */
+/** Derives a room's name from its display name: `Büro Süd` becomes `#buro-sud`. */
 export function roomNameFor(displayName: string): string {
   const name = plainName(displayName).replaceAll('.', '-').toLowerCase();
   return `#${nameFault(name) === null ? name : 'room'}`;

@@ -7,19 +7,19 @@ import { nameKey } from '../state/people.ts';
 import { namesIn } from '../text/links.ts';
 import { isText } from './who-sees.ts';
 
-/** A longer text counts as several lines. */
+/** A text costs one unit of work, plus one for each this many characters. */
 const CHARACTERS_OF_LOOK = 200;
 export const looksFor = (text: string): number => 1 + Math.floor(text.length / CHARACTERS_OF_LOOK);
 
-/** Lines that are read before others have their turn. */
+/** Lines read in one turn. */
 const LOOKS = 250;
 /** An index begins this many lines before the newest one, which bounds its memory and the time to build it. */
 const INDEXED_LINES = 1_000_000;
-/** Whoever has written in more threads is looked up among all answers: it would take too long to begin with each thread. */
+/** For an account in more threads, all replies are scanned, because merging that many lists would take too long. */
 const MANY_THREADS = 500;
-/** Fewer lines are remembered in any case, however many of them are gone. */
+/** An index with fewer lines is never rebuilt, however many of them are gone. */
 const FEW_LINES = 10_000;
-/** Messages in a block. One table of all would be copied whenever it outgrows its space. */
+/** Messages per block of the thread table. A single table would be copied whenever it grows. */
 const BLOCK = 1_024;
 
 export interface Thread {
@@ -31,9 +31,9 @@ export interface Thread {
 }
 
 interface RoomIndex {
-  /** Texts that name an account, or reply to one of its messages. */
+  /** Texts that mention an account, or reply to one of its messages. */
   readonly calls: Map<AccountIndex | 'all', IdList>;
-  /** The last text of each account that is no reply. It has read everything before that. */
+  /** Each account's last text that is not a reply. Everything before it counts as read. */
   readonly wrote: Map<AccountIndex, MessageId>;
 }
 
@@ -75,7 +75,7 @@ export class ActivityIndexer {
   }
 }
 
-/** The ID that this many stored lines follow; 0 if there are no more than that. */
+/** Returns the ID after which this many stored lines follow, or 0 if there are no more than that. */
 function lastBefore({ messages }: ChatState, lines: number): number {
   if (messages.live <= lines) return 0;
   const follow = (id: number): number => messages.countBetween(id + 1, messages.length + 1);
@@ -97,7 +97,7 @@ function idsAfter({ messages }: ChatState, after: number): readonly MessageId[] 
   return ids;
 }
 
-/** Brings lines, and the messages that they answer or change, from the history file into the cache. */
+/** Loads lines, and the messages that they reply to or edit, from the history file into the cache. */
 export function* loadWithSubjects(
   { messages }: ChatState,
   ids: readonly MessageId[],
@@ -108,21 +108,21 @@ export function* loadWithSubjects(
 }
 
 /**
- * Which texts in rooms name whom, and which are answers in one thread, for all accounts. No part of the state: a node reads the lines when it is first asked,
- * and from then on the new ones. Texts may have changed since, and not everybody sees them: whoever uses it looks at them.
+ * Indexes the mentions and threads in all rooms. It is not part of the state. A node builds it on first use, and then adds new lines. Callers must
+ * check each hit, because its text may have changed or be hidden from the account.
  */
 export class ActivityIndex {
   /** Everything up to this line has been read. */
   upTo: number;
-  /** So many lines of rooms were read. Some may be gone. */
+  /** How many room lines were indexed, including those removed since. */
   taken = 0;
   readonly #naming = new Map<AccountIndex | 'all', IdList>();
   readonly #rooms = new Map<ConversationIndex, RoomIndex>();
-  /** Of all threads. */
+  /** The replies of all threads. */
   readonly #answers = new IdList();
-  /** By the messages in them, block by block. */
+  /** Threads by message ID, in blocks. */
   readonly #threads = new Map<number, Thread[]>();
-  /** By those who have written there. */
+  /** Threads by the accounts that have written in them. */
   readonly #threadsBy = new Map<AccountIndex, Thread[]>();
 
   constructor(after: number) {
@@ -142,7 +142,7 @@ export class ActivityIndex {
     }
   }
 
-  /** All that may concern an account, and more. */
+  /** Lists of candidates for the account's Activity. They may include other lines. */
   listsFor(account: AccountIndex): readonly IdList[] {
     const lists = [this.#naming.get(account), this.#naming.get('all'), ...this.answersFor(account)];
     return lists.filter((it) => it !== undefined);
@@ -164,7 +164,7 @@ export class ActivityIndex {
     return { lists, wrote: wrote.get(account) ?? 0 };
   }
 
-  /** `answer`: the account had written in its thread before. */
+  /** Returns `answer` for a reply in a thread that the account had written in, and `naming` for a mention. */
   concerns(account: AccountIndex, id: MessageId): 'answer' | 'naming' | 'no' {
     const own = this.threadOf(id)?.writers.get(account);
     if (own !== undefined && own < id) return 'answer';
@@ -172,13 +172,13 @@ export class ActivityIndex {
     return isNamed ? 'naming' : 'no';
   }
 
-  /** @returns how many looks that took. */
+  /** Indexes one line. @returns the units of work that it took. */
   #take(state: ChatState, id: MessageId, { kind, about, sender, conversation }: LineHead): number {
     this.taken += 1;
     const room = this.#room(conversation);
-    // A changed text may name others than before.
+    // An edit may add mentions.
     if (kind === 'edit') return about === 0 ? 1 : this.#readNames(state, room, about);
-    // A deleted answer still is one, for others may have answered it.
+    // A deleted reply stays in its thread, because others may have replied to it.
     if (about !== 0 && (isText(kind) || kind === 'deleted')) {
       const thread = this.threadOf(about) ?? this.#begin(state, about);
       this.#put(id, thread);

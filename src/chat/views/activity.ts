@@ -11,9 +11,9 @@ import { idsFrom, inOrder, type Remembered } from './history-views.ts';
 import { COUNTED, countMentions } from './unread-texts.ts';
 import { seen, seesText, viewerIn, type LastEdits } from './who-sees.ts';
 
-/** Lines that are checked before others have their turn: code and addresses in a long text take a millisecond. */
+/** Lines checked in one turn. Finding code and URLs in a long text takes a millisecond. */
 const LOOKS = 50;
-/** After this many lines it says where it stopped, so that the caller can go on. */
+/** After this many lines, the scan stops and returns a cursor to continue from. */
 const MAX_LOOKS = 100_000;
 const MAX_LINES = 50;
 /** Replies that are listed with each thread, and how many are checked to find them. */
@@ -25,13 +25,13 @@ const MAX_INDEX_TURNS = 1_000;
 const MAX_CANDIDATES = 2_000;
 
 export interface ActivityEntry extends Line {
-  /** The first message of its thread; 0: it is no reply. */
+  /** The first message of its thread, or 0 if it is not a reply. */
   readonly thread: MessageId | 0;
 }
 
 export interface Activity {
   readonly lines: readonly ActivityEntry[];
-  /** Everything from here on was looked at; 0: everything was. */
+  /** The cursor. Everything from this ID up was scanned. 0 if the scan is complete. */
   readonly below: number;
 }
 
@@ -39,7 +39,7 @@ export interface ActivityQuery {
   /** `entries`: mentions, and replies in threads in which the account had written. `threads`: those threads, each with its first and its last lines. */
   readonly of: 'entries' | 'threads';
   readonly below: number;
-  /** Whether to stop early, and say from where to go on. */
+  /** Returns true if the scan should stop early and return its cursor. */
   readonly isLate?: () => boolean;
 }
 
@@ -72,7 +72,7 @@ export function* activityOf(
   return { lines, below: 0 };
 }
 
-/** What a line means to an account. */
+/** Whether a line is in an account's Activity, and which thread it is in. */
 export interface Concern {
   readonly isEntry: boolean;
   readonly thread: MessageId | 0;
@@ -80,7 +80,7 @@ export interface Concern {
 
 export const NO_CONCERN: Concern = { isEntry: false, thread: 0 };
 
-/** The concern of one line. Does not yield while the index keeps up. */
+/** Returns the `Concern` of one line. Does not yield if the index is up to date. */
 export function* concernOf(
   state: ChatState,
   { edits, activity }: Remembered,
@@ -96,7 +96,7 @@ export function* concernOf(
   return { isEntry: reader.entry(id).length > 0, thread: reader.threadOf(id) };
 }
 
-/** Checks what the index suggests against the present texts, memberships, blocks and muted threads. */
+/** Checks the index's candidates against the current texts, memberships, blocks and muted threads. */
 class ActivityReader {
   readonly #state: ChatState;
   readonly #edits: LastEdits;
@@ -139,7 +139,7 @@ class ActivityReader {
     );
   }
 
-  /** The first and the last lines of the account's thread whose last reply this is, oldest first. */
+  /** If `id` is the last reply in one of the account's threads, returns that thread's first line and last replies, oldest first. */
   *threadEndingWith(id: MessageId): Generator<Pause, readonly ActivityEntry[]> {
     const thread = this.#index.threadOf(id);
     if (thread?.answers.last !== id || !thread.writers.has(this.#account)) return [];
@@ -158,7 +158,7 @@ class ActivityReader {
   }
 }
 
-/** The IDs of these lists below one ID, descending and without repeats, some at a time. */
+/** Merges the lists' IDs below `below` into batches, descending and without duplicates. */
 function* batches(lists: readonly IdList[], below: number): Generator<readonly MessageId[]> {
   let ids: MessageId[] = [];
   let last = below;
@@ -175,7 +175,7 @@ function* batches(lists: readonly IdList[], below: number): Generator<readonly M
   yield ids;
 }
 
-/** Completes the summary of a room with more unread texts than are counted: mentions among the older ones count, too. */
+/** Adds older mentions to the summary of a room that has more than `COUNTED` unread texts. */
 export function* withOlderMentions(
   state: ChatState,
   { edits, activity }: Remembered,
@@ -211,7 +211,7 @@ export function* withOlderMentions(
   return { ...chat, rings: { ...rings, mentions: Math.max(Math.min(mentions, COUNTED), rings.mentions) } };
 }
 
-/** Null if the line is no text, or the account does not see it. */
+/** Returns the line as the account sees it. Returns null if it is hidden or not a text. */
 function textSeenBy(state: ChatState, edits: LastEdits, account: AccountIndex, id: MessageId): Line | null {
   const head = state.messages.lineHead(id);
   if (head === undefined) return null;

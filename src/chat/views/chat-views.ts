@@ -10,37 +10,37 @@ import { currentClient } from '../state/presence.ts';
 
 /** What a node may read of the chat state to serve its own connections. Everything here is derived from the state. */
 export interface ChatViews {
-  /** The version of the rules that the cluster goes by. */
+  /** The cluster's current version of the rules. */
   readonly rulesVersion: number;
-  /** The connection as the state has it; undefined if it has never logged in or said hello, or is over. */
+  /** Returns a connection's state. Undefined if it has never logged in or sent `hello`, or has ended. */
   connection(node: NodeId, connection: ConnectionNumber): ConnectionView | undefined;
   /**
-   * Connections of this node's current incarnation whose view may have changed since the last call. A hint that saves
-   * looking at all of them; after a snapshot it names all. What the node itself reported as delivered or acknowledged is no reason to name one.
+   * Returns the connections of this node's current incarnation whose view may have changed since the last call. This saves checking all of them.
+   * After a snapshot, it returns all. Deliveries and acknowledgements that the node itself reported do not count as changes.
    */
   takeTouched(node: NodeId): readonly ConnectionNumber[];
   /** The client (protocol part 2) whose connection this is, if it is one's. */
   clientAt(node: NodeId, connection: ConnectionNumber): ClientKey | undefined;
   /**
-   * The result of a client's numbered command as it is remembered, if that very command has taken effect: for a node that did
-   * not see it being applied, because its replica jumped ahead.
+   * Returns the stored result of a client's numbered command, if exactly that command has taken effect. A node needs this if its replica skipped
+   * ahead, and so did not apply the command itself.
    */
   remembered(client: ClientKey, request: ClientRequest): ChatResult | undefined;
-  /** A client as the state has it; undefined if there was never one with this key. */
+  /** Returns a client's state, or undefined if there never was one with this key. */
   client(client: ClientKey): ClientView | undefined;
-  /** The account that has this ID (`wayne123`), without regard to case: what is needed to check a password. */
+  /** Returns the credentials of the account with this ID (`wayne123`), ignoring case. */
   credentialById(id: string): CredentialView | undefined;
   /** Whether this program was last logged in as this account. */
   isOwnClient(client: ClientKey, account: AccountIndex): boolean;
   /** The plain connection that is logged in as this account, on any node. */
   plainLoginOf(account: AccountIndex): ConnectionRef | null;
-  /** A frozen version of all names in order of creation: does not change while `apply` goes on. */
+  /** Returns a snapshot of all names in order of creation. Later commands do not change it. */
   freezeNames(): FrozenNames;
   /** Rooms, history and devices; null before version 2 of the rules. */
   conversations(): ConversationViews | null;
-  /** Accounts, and the operators' journal; null before version 3 of the rules. */
+  /** Accounts and the audit log; null before version 3 of the rules. */
   people(): PeopleViews | null;
-  /** Webhooks and push notices; null before version 4 of the rules. */
+  /** Webhooks and push notifications; null before version 4 of the rules. */
   outside(): OutsideViews | null;
   /** The files that were sent with messages; null before version 4 of the rules. */
   files(): FileViews | null;
@@ -58,12 +58,12 @@ export interface ChatViews {
 export interface ClientView {
   /** The lowest number that it has not used. */
   readonly next: number;
-  /** It was forgotten, and a client that uses its key is told so. */
+  /** Whether the client has expired. A `hello` with its key gets the reply `expired`. */
   readonly isForgotten: boolean;
   readonly isConnected: boolean;
-  /** Its place in the order in which clients were used last. */
+  /** Its position in the least-recently-used order of clients. */
   readonly lastUse: number;
-  /** Of a device: it has received everything of its account up to this message. */
+  /** For a device, the message up to which it has received everything of its account. */
   readonly receivedUpTo: MessageId | null;
 }
 
@@ -79,29 +79,29 @@ export interface InFlight {
 export interface CredentialView {
   readonly account: AccountIndex;
   readonly credentialVersion: number;
-  /** null: an open account. */
+  /** Null if the account has no password. */
   readonly passwordHash: string | null;
-  /** `once`: an operator made it, and its owner chooses another one with it. */
+  /** `once` is a one-time password from an operator, which only lets the user choose a new one. */
   readonly serves: 'always' | 'once';
 }
 
 /** The names of all accounts at one moment, in the order in which they were created. */
 export interface FrozenNames {
-  /** Including places of deleted accounts. */
+  /** Includes the slots of deleted accounts. */
   readonly length: number;
-  /** The name at a place, or undefined where the account was deleted. */
+  /** Returns the name in a slot, or undefined if the account was deleted. */
   at(place: number): string | undefined;
 }
 
-/** What its node may know of a connection, as it is now: to be read at once, not to be kept over the next command. */
+/** A connection's current state. Read it at once, because it is not valid after the next command. */
 export class ConnectionView {
-  /** Why it is no longer logged in, if it was and it did not ask for that. */
+  /** Why the connection was logged out, if it did not log out itself. */
   readonly loggedOutBecause: LoggedOutBecause;
-  /** The app password by which it is logged in; empty: another way. */
+  /** The name of the app password that it logged in with, or empty. */
   readonly app: string;
-  /** `current`: it is a client's connection. `replaced`: it was, and the client has moved on. */
+  /** `current`: the connection belongs to a client. `replaced`: that client has moved to another connection. */
   readonly client: 'none' | 'current' | 'replaced';
-  /** Of a device: it has received everything of its account up to this message. */
+  /** For a device, the message up to which it has received everything of its account. */
   readonly receivedUpTo: MessageId | null;
   readonly #state: ChatState;
   readonly #connection: Readonly<Connection>;
@@ -123,7 +123,10 @@ export class ConnectionView {
     return account === undefined ? null : { index: account.index, name: account.name };
   }
 
-  /** In flight with an ordinal above the given one, in order; at most `max`. Those of a `collect` are marked: their reply carries them. What a client collects is held by its numbered result, and not among these. */
+  /**
+   * Returns at most `max` messages in flight above this ordinal, in order. Those marked `collect` are carried by that command's reply. Messages that
+   * a client collects are held by its numbered result, and are not included.
+   */
   inFlightAfter(ordinal: number, max: number): readonly InFlight[] {
     const found: InFlight[] = [];
     for (const { ordinal: at, by, message: id } of this.#connection.inFlight.after(ordinal, max)) {

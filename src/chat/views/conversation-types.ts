@@ -21,14 +21,14 @@ export interface Page {
   readonly lines: readonly Line[];
   /** Whether there are more lines in this direction. */
   readonly more: boolean;
-  /** All lines up to this one are hidden from the account: go on from here. Only if a number of looks was given. */
+  /** Set if the scan limit was reached and all lines up to this one are hidden from the account. Continue from here. */
   readonly hiddenTo?: number;
 }
 
 /** Which part of a conversation's history is wanted. */
 export interface PageQuery {
   readonly direction: 'before' | 'after';
-  /** The message next to which the page begins, which is not in it. */
+  /** The message next to which the page begins, exclusive. */
   readonly from: number;
   readonly max: number;
 }
@@ -36,13 +36,13 @@ export interface PageQuery {
 /** A conversation in the list of an account that is in it. */
 export interface ChatSummary {
   readonly name: string;
-  /** Of a room that has one. */
+  /** Only for a room that has a display name. */
   readonly displayName?: string | undefined;
-  /** 0: nothing of it is kept. */
+  /** The last line, or 0 if none is stored. */
   readonly last: MessageId | 0;
   readonly lastMs: number;
   readonly readUpTo: MessageId;
-  /** The account marked this message as unread, and all behind it; 0: none. */
+  /** The message from which the account marked the conversation as unread, or 0. */
   readonly unreadFrom: MessageId | 0;
   /** Others' texts above the mark, counted up to 100. */
   readonly unread: number;
@@ -50,11 +50,11 @@ export interface ChatSummary {
   readonly receivedUpTo: MessageId | 0;
   /** The notification level, and the number of unread mentions; null before version 4 of the rules. */
   readonly rings: { readonly notify: Level['level']; readonly mentions: number } | null;
-  /** The account wants to see it before others. */
+  /** Whether the account has starred the conversation. */
   readonly isStarred: boolean;
   /** Who may write there. */
   readonly writes: RoomWriters;
-  /** The others for whom a talk was begun; null: it is none. */
+  /** The other participants of a group conversation. Null for other conversations. */
   readonly talk: readonly string[] | null;
 }
 
@@ -72,13 +72,13 @@ export interface RoomSummary {
   readonly shows: RoomShows;
   readonly members: number;
   readonly topic: string;
-  /** The caller's rank in the room. */
+  /** The caller's membership in the room. */
   readonly role: 'owner' | 'member' | 'invited' | 'none';
-  /** The person's rank. */
+  /** The caller's rank in the room. */
   readonly rank: 'operator' | 'banned' | null;
   readonly writes: RoomWriters;
   readonly topics: TopicSetters;
-  /** The person may write where only operators may. */
+  /** Whether the caller may post where only operators may. */
   readonly speaks: boolean;
   readonly talk: ChatSummary['talk'];
 }
@@ -112,11 +112,11 @@ export interface MessageReactions {
 
 export interface ReactionPage {
   readonly messages: readonly MessageReactions[];
-  /** The message from which to go on; 0: all that were asked for were looked at. */
+  /** The message to continue from, or 0 if the whole range was scanned. */
   readonly next: number;
 }
 
-/** `from`: the message from which to go on. `looks`: at so many lines at most, 1,000 if it is left out. */
+/** `from` is the message to continue from. `looks` is the most lines to scan, 1,000 by default. */
 export interface ReactionStep {
   readonly from?: number;
   readonly looks?: number;
@@ -127,7 +127,7 @@ export interface PinnedMessages {
   readonly messages: readonly MessageId[];
 }
 
-/** Somebody who is not in a room, and whom its operators know there. */
+/** A user who is invited to a room, or was removed or banned from it. */
 export interface OutsiderSummary {
   readonly name: string;
   readonly is: 'invited' | 'removed' | 'banned';

@@ -75,7 +75,7 @@ import {
   type HookSummary,
 } from './conversation-types.ts';
 
-/** What a node may read of conversations, as they are now. Everything here is derived from the state. */
+/** Read-only access to the current conversations. Everything here is derived from the state. */
 export class ConversationViews {
   readonly #state: ChatState;
   readonly #remembered = new Remembered();
@@ -84,6 +84,7 @@ export class ConversationViews {
     this.#state = state;
   }
 
+  /** Whether this view belongs to `state`. */
   shows(state: ChatState): boolean {
     return this.#state === state;
   }
@@ -106,7 +107,7 @@ export class ConversationViews {
     return this.#state.people.departures.size > 0;
   }
 
-  /** The newest message of all. */
+  /** The ID of the newest message. */
   get last(): MessageId {
     return messageId(this.#state.messages.length);
   }
@@ -116,12 +117,12 @@ export class ConversationViews {
     return this.#state.news.take(node);
   }
 
-  /** The lowest IDs above this one that the account may read, in order. `rooms`: only what was said in rooms. */
+  /** Returns the next lines above `after` that the account may read, in order. `rooms` limits them to rooms. */
   linesAfter(account: AccountIndex, after: number, max: number, of: 'all' | 'rooms'): readonly Line[] {
     return this.nextLines(account, after, { max, of, looks: Infinity }).lines;
   }
 
-  /** The same, but it looks at so many lines at most, those included that the account may not see. */
+  /** Like `linesAfter`, but scans at most `query.looks` lines, including those that the account may not see. */
   nextLines(account: AccountIndex, after: number, query: LinesQuery): NextLines {
     return this.#linesOf(account).after(after, query);
   }
@@ -136,7 +137,7 @@ export class ConversationViews {
     return this.#state.messages.cold.read(view);
   }
 
-  /** Whether it is more than `max` lines behind, or five times as many with those that it may not see. */
+  /** Whether more than `max` visible lines follow `after`, or more than five times as many including hidden ones. */
   isBehind(account: AccountIndex, after: number, max: number): Generator<Pause, boolean> {
     return this.#linesOf(account).isBehind(after, max);
   }
@@ -146,13 +147,13 @@ export class ConversationViews {
     return unreceivedBy(this.#state, account);
   }
 
-  /** Direct messages that were not received yet, above one ID and up to another, in order, `max` at most. */
+  /** Returns at most `max` unreceived direct messages above `after` and up to `upTo`, in order. */
   waiting(account: AccountIndex, after: number, upTo: number, max: number): readonly Line[] {
     const waiting = unreceivedBy(this.#state, account).filter((id) => id > after && id <= upTo);
     return waiting.slice(0, max).flatMap((id) => this.#linesOf(account).read(id) ?? []);
   }
 
-  /** `looks`: at about so many lines at most, where nothing is found. */
+  /** Returns a page of history. `looks` is roughly the most hidden lines to skip. */
   page(account: AccountIndex, conversation: string, query: PageQuery, looks?: number): Page | Refusal {
     return pageOf(this.#state, this.#remembered, account, conversation, query, looks);
   }
@@ -167,7 +168,7 @@ export class ConversationViews {
     return this.#state.conversations.of(account).slice();
   }
 
-  /** The same, the newest first, with what the account has not read there. It may take a millisecond for each. */
+  /** The account's conversations with their unread counts, newest first. Each may take a millisecond. */
   chats(account: AccountIndex): readonly ChatSummary[] {
     return this.conversationsOf(account)
       .flatMap((index) => this.chat(account, index) ?? [])
@@ -193,18 +194,18 @@ export class ConversationViews {
     return chat && (yield* withOlderMentions(this.#state, this.#remembered, account, conversation, chat));
   }
 
-  /** One of them, by the account's name for it. */
+  /** The summary of one conversation, by the account's name for it. */
   chatCalled(account: AccountIndex, conversation: string): ChatSummary | null {
     const it = conversationCalled(this.#state, account, conversation);
     return typeof it === 'string' ? null : summaryOf(this.#state, this.#remembered, account, it);
   }
 
-  /** The first of its messages that was not written before this time, also if the account may not see it; above all IDs if there is none. */
+  /** Returns the conversation's first message at or after this time, even if the account may not see it. If there is none, the result is above all IDs. */
   firstSince(account: AccountIndex, conversation: string, wallTimeMs: number): number {
     return firstSince(this.#state, account, conversation, wallTimeMs);
   }
 
-  /** Open rooms, and others in which the account has a place, in the order of their names. */
+  /** Open rooms, and rooms that the account is in or invited to, sorted by name. */
   rooms(account: AccountIndex): readonly RoomSummary[] {
     return roomsFor(this.#state, account);
   }
@@ -218,7 +219,7 @@ export class ConversationViews {
     return roomNamesOf(this.#state, account);
   }
 
-  /** One of them, also by its last name; null if there is none for the account. */
+  /** One room, by its current or previous name. Null if it does not exist or is hidden from the account. */
   room(account: AccountIndex, name: string): RoomSummary | null {
     return roomFor(this.#state, account, name);
   }
@@ -228,7 +229,7 @@ export class ConversationViews {
     return ownerOf(this.#state, account, room);
   }
 
-  /** Whether both are in one room. */
+  /** Whether the two accounts share a room. */
   shareRoom(account: AccountIndex, other: AccountIndex): boolean {
     return shareRoom(this.#state, account, other);
   }
@@ -237,7 +238,7 @@ export class ConversationViews {
     return membersOf(this.#state, account, room);
   }
 
-  /** One of them, by name; null if there is none for the account. */
+  /** One member of a room, by name. Null if there is none, or if the account may not see the members. */
   member(account: AccountIndex, room: string, name: string): MemberSummary | null {
     return memberCalled(this.#state, account, room, name);
   }
@@ -267,12 +268,12 @@ export class ConversationViews {
     return cardCalled(this.#state, name);
   }
 
-  /** The message and what answers it; null if the account does not see it. Yields about every millisecond. */
+  /** A message and its replies. Null if the account does not see it. Yields about every millisecond. */
   thread(account: AccountIndex, query: ThreadQuery): Generator<Pause, Thread | null> {
     return threadOf(this.#state, this.#remembered.edits, account, query);
   }
 
-  /** What concerns the account in all its rooms. Yields about every millisecond. */
+  /** The account's Activity in all its rooms. Yields about every millisecond. */
   activity(account: AccountIndex, query: ActivityQuery): Generator<Pause, Activity> {
     return activityOf(this.#state, this.#remembered, account, query);
   }
@@ -286,7 +287,7 @@ export class ConversationViews {
     return activityMarksOf(this.#state, account);
   }
 
-  /** What to look for, for the terms that somebody typed. Yields about every millisecond. */
+  /** Builds a search query from parsed terms. Yields about every millisecond. */
   searchFor(
     account: AccountIndex,
     terms: SearchTerms,
@@ -300,12 +301,12 @@ export class ConversationViews {
     return shortlistFor(this.#state, account, query);
   }
 
-  /** Looks at so many lines at most, the newest first, and at fewer if they are long. */
+  /** Scans at most `looks` lines, newest first, and fewer if they are long. */
   search(account: AccountIndex, query: SearchQuery, looks: number): SearchStep | Refusal {
     return searchStep(this.#state, this.#remembered, account, query, looks);
   }
 
-  /** Whether the room exists, as far as the account may know. Invitation-only rooms are hidden from accounts without a place in them. */
+  /** Whether the room exists and is visible to the account. Invitation-only rooms are hidden from accounts that have no entry in their `places`. */
   knowsRoom(account: AccountIndex, room: string): boolean {
     return knowsRoom(this.#state, account, room);
   }
@@ -318,7 +319,7 @@ export class ConversationViews {
     return head !== undefined && viewer !== null && sees(viewer, id, head);
   }
 
-  /** The line with this number, as far as the account may look it up; null: there is none for it. */
+  /** The line with this ID as the account sees it, or null. */
   line(account: AccountIndex, id: MessageId): Line | null {
     const index = this.#state.messages.lineHead(id)?.conversation;
     const viewer = index === undefined ? null : viewerIn(this.#state, this.#remembered.edits, account, index);
@@ -331,7 +332,7 @@ export class ConversationViews {
     return message === undefined ? null : (this.#state.margins.get(message)?.file ?? null);
   }
 
-  /** An emoji as it is written in the reactions to a message. `account`: who reacts. */
+  /** Returns the encoding with which an emoji is stored in a message's reactions. `account` is the user who reacts. */
   writtenBelow(account: AccountIndex | null, message: MessageId, emoji: string): string {
     return writtenBelow(this.#state, account, message, emoji);
   }

@@ -6,10 +6,10 @@ const HOUR_MS = 3_600_000;
 const HOURS_A_DAY = 24;
 /** Growth is the median of this many days, so that one import or flood does not count. */
 const GROWTH_DAYS = 3;
-/** Assumed for a line while there are too few to tell: about 90 characters. */
+/** The assumed size of a line of about 90 characters, used while there are too few lines to measure. */
 const USUAL_LINE_BYTES = 210;
 const ENOUGH_LINES = 1_000;
-/** Lines that are counted at most in conversations at their limit. */
+/** The most lines counted in conversations that are at their limit. */
 const MAX_COUNTED = 200_000;
 
 /** How much history a chat has, and what its limits delete. Estimates for operators; no decision depends on them. */

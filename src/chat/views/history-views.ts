@@ -63,7 +63,7 @@ export function* loadPage(
   yield* cold.load(state.conversations.lines.of(conversation.index)[direction](from, max));
 }
 
-/** Times only rise within a conversation, so a time is a place in it. */
+/** Finds a conversation's first line at or after a time. Times never decrease within a conversation. */
 export function firstSince(
   state: ChatState,
   account: AccountIndex,
@@ -122,7 +122,7 @@ export function unseenSummaryOf(
   return summaryOf(state, uncached, account, conversation, { ...marks, readUpTo, unreadFrom: 0 });
 }
 
-/** Up to which message everything has been received that the account wrote in a conversation of two. */
+/** Returns the message up to which all of the account's direct messages in this conversation have been received. */
 function receivedUpTo(
   state: ChatState,
   account: AccountIndex,
@@ -142,7 +142,7 @@ function receivedUpTo(
   return state.conversations.noteReceipt(index, account, upTo);
 }
 
-/** A message from before there were conversations: its sender's, as far as one can tell. */
+/** Returns a message from before conversations existed as a line. Its conversation is assumed to be the one with its sender. */
 export function readOldMail(state: ChatState, id: MessageId): Line | null {
   const message = state.messages.get(id);
   if (message === undefined) return null;
@@ -150,13 +150,13 @@ export function readOldMail(state: ChatState, id: MessageId): Line | null {
   return { id, conversation: from, from, wallTimeMs, kind: 'text', about: 0, text };
 }
 
-/** Up to here, going through all messages is quicker than asking each conversation. */
+/** Up to this many new messages per conversation, scanning all messages is faster than merging the conversations. */
 const FEW = 2;
-/** IDs that are asked of a conversation at first, and at a time at the most. */
+/** The first and the largest batch of IDs read from a conversation. */
 const FIRST = 4;
 const SOME = 32;
 
-/** The next IDs above this one that belong to conversations of the account, in order: not yet whether it may read them. */
+/** Yields candidate IDs above `after` for the account's conversations, in order. The caller must check that the account may read each. */
 export function* idsAfter(
   state: ChatState,
   account: AccountIndex,
@@ -166,7 +166,7 @@ export function* idsAfter(
   const { conversations, messages } = state;
   const { firstLine } = conversations;
   if (of === 'all' && after + 1 < firstLine) {
-    // Messages from before version 2 of the rules belong to them only until they are received.
+    // Messages from before version 2 of the rules are included only until they are received.
     for (const id of unreceivedBy(state, account)) if (id > after && id < firstLine) yield id;
   }
   const start = Math.max(after, firstLine - 1);
@@ -179,7 +179,7 @@ export function* idsAfter(
   yield* merged(state, wanted, start, 'after');
 }
 
-/** All IDs of these conversations above one, ascending, or below one, descending. */
+/** Merges the IDs of these conversations, ascending above `from` or descending below it. */
 export function* merged(
   state: ChatState,
   indexes: readonly ConversationIndex[],
@@ -197,7 +197,7 @@ export function* merged(
   yield* inOrder(lists, direction);
 }
 
-/** Several lists of IDs as one: each ascending, or each descending. */
+/** Merges sorted lists of IDs, which are all ascending or all descending. */
 export function* inOrder(
   lists: Iterable<Iterator<MessageId, undefined>>,
   direction: 'after' | 'before',
@@ -208,7 +208,7 @@ export function* inOrder(
     const first = rest.next();
     if (first.done === false) sources.push({ next: sign * first.value, rest });
   }
-  // From here on a heap: nobody's next ID is before that of the one above. So each ID takes few steps, however many conversations there are.
+  // A sorted array is a min-heap, so each ID takes few steps, however many conversations there are.
   sources.sort((a, b) => a.next - b.next);
   for (let source = sources[0]; source !== undefined; source = sources[0]) {
     yield messageId(sign * source.next);
@@ -223,7 +223,7 @@ export function* inOrder(
   }
 }
 
-/** Lines of a conversation from one ID to below another one. */
+/** A range of a conversation's lines. `first` is inclusive, and `below` exclusive. */
 export interface Span {
   readonly first: number;
   readonly below: number;
@@ -239,14 +239,14 @@ function* idsWithin(lines: IdList, { first }: Span, below: number): Generator<Me
   }
 }
 
-/** One of several lists of IDs that are read as one. */
+/** One input of the merge. */
 interface Source {
-  /** Its next ID; negative, if they descend. */
+  /** Its next ID, negated if the order is descending. */
   next: number;
   readonly rest: Iterator<MessageId>;
 }
 
-/** Puts a source at the top of the heap, in place of what is there, and lets it sink to where it belongs. */
+/** Replaces the top of the heap with `source`, and sifts it down. */
 function sink(heap: Source[], source: Source): void {
   let at = 0;
   for (;;) {
@@ -261,7 +261,7 @@ function sink(heap: Source[], source: Source): void {
   heap[at] = source;
 }
 
-/** Some at a time: of a long conversation, few are wanted mostly. */
+/** Yields a list's IDs, read in growing batches, because callers usually need only a few. */
 export function* idsFrom(
   lines: IdList,
   from: number,
@@ -276,9 +276,9 @@ export function* idsFrom(
   }
 }
 
-/** Lines that are looked at before others have their turn. */
+/** Lines scanned in one turn. */
 const LOOKS = 250;
-/** After this many lines it says where it stopped, so that the caller can go on. */
+/** After this many lines, the scan stops and returns a cursor to continue from. */
 const MAX_LOOKS = 100_000;
 const MAX_LINES = 100;
 
@@ -286,20 +286,20 @@ export interface ThreadQuery {
   readonly message: MessageId;
   /** Only lines above this ID; 0: all, the message itself included. */
   readonly after: number;
-  /** Whether to stop early, and say from where to go on. */
+  /** Returns true if the scan should stop early and return its cursor. */
   readonly isLate?: () => boolean;
 }
 
 export interface Thread {
-  /** The message and all that answers it, directly or not, as far as the account may see it. Oldest first. */
+  /** The message and all its direct and indirect replies that the account may see, oldest first. */
   readonly lines: readonly Line[];
-  /** Everything up to this ID was looked at; 0: everything was. */
+  /** The cursor. Everything up to this ID was scanned. 0 if the scan is complete. */
   readonly upTo: number;
 }
 
 /**
- * Looks a thread up among the lines behind its first message: nothing of it is stored. Null if the account does not see that message, or does not any more:
- * each `yield` lets others change the state.
+ * Finds a thread by scanning the lines after its first message, because threads are not stored. Returns null if the account does not see that
+ * message. The state may change at each `yield`, so access is checked again.
  */
 export function* threadOf(
   state: ChatState,
@@ -322,7 +322,7 @@ export function* threadOf(
     if (yield* cold.load(ids)) viewer = viewerNow();
     if (viewer === null) return null;
     for (const id of ids) {
-      // The answers to long chains of answers are found on the way back up, which may take long.
+      // Following a long chain of replies up to its start may take several turns.
       while (!belongs.isKnown(id)) {
         yield;
         viewer = viewerNow();
@@ -347,7 +347,7 @@ class Membership {
   readonly #state: ChatState;
   readonly #first: MessageId;
   readonly #known = new Map<MessageId, boolean>();
-  /** Answers to each other, from the one that is asked about upwards. */
+  /** The chain of replies being followed, from the queried message upwards. */
   #path: MessageId[] = [];
 
   constructor(state: ChatState, first: MessageId) {
@@ -360,7 +360,7 @@ class Membership {
     return this.#known.get(id) === true;
   }
 
-  /** Finds out about a message, at most so many steps further up. False: not yet, ask again. */
+  /** Follows a message's reply chain for at most `LOOKS` steps. Returns false if it must be called again. */
   isKnown(id: MessageId): boolean {
     if (this.#path.length === 0) this.#path.push(id);
     for (let steps = 0; steps < LOOKS; steps += 1) {
@@ -368,7 +368,7 @@ class Membership {
       const about = answeredBy(this.#state.messages.lineHead(top));
       const known = about < this.#first ? false : this.#known.get(about as MessageId);
       if (known !== undefined) {
-        // Nearly all lines answer nothing: of these, nothing is kept.
+        // Nearly all lines are not replies, and those are not cached.
         if (known || this.#path.length > 1) for (const one of this.#path) this.#known.set(one, known);
         this.#path = [];
         return true;
@@ -379,6 +379,6 @@ class Membership {
   }
 }
 
-/** The message that a line answers; 0: none. A deleted answer still is one, for others may have answered it. */
+/** The message that a line replies to, or 0. A deleted reply still counts, because others may have replied to it. */
 const answeredBy = (head: LineHead | undefined): MessageId | 0 =>
   head !== undefined && (isText(head.kind) || head.kind === 'deleted') ? head.about : 0;

@@ -12,7 +12,7 @@ import type { OwnFacts, PersonCard } from './people-views.ts';
 import { saidText, toDevice } from '../text/visible-text.ts';
 
 const iso = (timeMs: number): string => new Date(timeMs).toISOString();
-/** A text for people, who have one line for it. */
+/** Formats a text as one line for a person. */
 const shown = (text: string): string => saidText(text.replaceAll('\n', ' / ').replaceAll('\t', '  '));
 
 const isSaid = ({ kind }: Line): boolean => kind === 'text' || kind === 'edited' || kind === 'notice';
@@ -24,24 +24,24 @@ const flagsOf = ({ flags = 0 }: Line): string =>
 export const fieldsOf = (it: Line, withFlags = false): string =>
   `${it.id}|${it.conversation}|${it.from}|${iso(it.wallTimeMs)}|${it.kind}${withFlags ? flagsOf(it) : ''}|${it.about}|${toDevice(it.text)}`;
 
-/** The same pushed to a device. */
+/** A line with all its fields, as it is pushed to a device. */
 export const devicePushLine = (it: Line, withFlags = false): string => `@${fieldsOf(it, withFlags)}\n`;
 
 /**
- * What is said in a room, as a person reads it: `mason in #room: hello`. No message and no reply looks like it, for a message begins with a name and
- * a colon, and everything else here with a bracket.
+ * Formats a room's line for a person: `mason in #room: hello`. Nothing else looks like it, because a direct message begins with a name and a colon,
+ * and everything else here with a bracket.
  */
 export const roomPushLine = (it: Line): string =>
   isSaid(it) ? `${it.from} in ${it.conversation}: ${shown(it.text)}\n` : `[${happened(it)}]\n`;
 
-/** A line of history, as a person reads it. `where`: names the conversation. */
+/** Formats a line of history for a person. With `where`, it names the conversation. */
 export const historyLine = (it: Line, where: boolean): string => {
   const head = `${it.id} ${iso(it.wallTimeMs).slice(0, 16).replace('T', ' ')}`;
   const text = isSaid(it) ? `${it.from}: ${shown(it.text)}` : happened(it);
   return `[${head}${where ? ` ${it.conversation}` : ''} ${text}]`;
 };
 
-/** What a line says that is no text. */
+/** Describes an event line for a person. */
 function happened({ kind, from, conversation, about, text }: Line): string {
   switch (kind) {
     case 'text':
@@ -84,11 +84,11 @@ function happened({ kind, from, conversation, about, text }: Line): string {
   }
 }
 
-/** The reactions to a message, as programs read them: `👍 3 ann,bob,zoe|🎉 1 ann`. Nothing in an emoji or a name is taken for a sign between them. */
+/** Formats a message's reactions for programs: `👍 3 ann,bob,zoe|🎉 1 ann`. Emoji and names never contain the separators. */
 export const reactionFields = ({ reactions }: MessageReactions): string =>
   reactions.map(({ emoji, count, names }) => `${emoji} ${count} ${names.join(',')}`).join('|');
 
-/** The same for a person. */
+/** Formats a message's reactions for a person. */
 export const reactionLine = ({ id, reactions }: MessageReactions): string =>
   `[${id} ${reactions.map(({ emoji, count, names }) => `${emoji} ${count}${names.length === 0 ? '' : ': '}${names.join(', ')}`).join('; ')}]`;
 
@@ -115,7 +115,7 @@ const displayOf = ({ displayName }: Pick<ChatSummary, 'displayName'>): string =>
 const marksOf = ({ unreadFrom, isStarred }: ChatSummary): string =>
   `${unreadFrom === 0 ? '' : `;marked=${unreadFrom}`}${isStarred ? ';star=yes' : ''}`;
 
-/** What a room is like without being told takes no words. */
+/** The `writes` field, which is omitted if it has the default. */
 const writersOf = ({ writes }: Pick<RoomSummary, 'writes'>): string =>
   writes === 'all' ? '' : `;writes=${writes}`;
 
@@ -160,7 +160,7 @@ export const memberLine = (it: MemberSummary, reader: 'program' | 'person'): str
   return `${name}|${facts}${fieldIf('picture', it.picture)}${displayName === '' ? '' : `|${shown(displayName)}`}`;
 };
 
-/** A person found by a part of a name. `own`: that is who asks. */
+/** Formats a result of `people`. `own` is set for the caller's own account. */
 export const personLine = (
   it: PersonCard,
   reader: 'program' | 'person',
@@ -212,7 +212,7 @@ export const hookLine = ({ name, bot, by, createdMs, usedMs }: HookSummary, read
     : `[${name}, made by ${by}, ${usedMs === 0 ? 'never used' : `last used ${used.slice(0, 16).replace('T', ' ')}`}]`;
 };
 
-/** A program that logs in with a password of its own. */
+/** Formats an app password in a list. */
 export const appLine = ({ name, createdMs }: AppPassword, reader: 'program' | 'person') =>
   reader === 'program'
     ? `${shown(name)}|created=${iso(createdMs)}`

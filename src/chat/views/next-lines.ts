@@ -9,7 +9,7 @@ import { seen, sees, viewerIn, type LastEdits, type Viewer } from './who-sees.ts
 export interface LinesQuery {
   readonly max: number;
   readonly of: 'all' | 'rooms';
-  /** Lines to look at, including those that the account may not see. */
+  /** The most lines to scan, including those that the account may not see. */
   readonly looks: number;
   /** The read ends once its texts are this long together. */
   readonly characters?: number;
@@ -18,7 +18,7 @@ export interface LinesQuery {
 /** Lines that come next for a connection. */
 export interface NextLines {
   readonly lines: readonly Line[];
-  /** Everything up to this ID was looked at. */
+  /** Everything up to this ID was scanned. */
   readonly upTo: number;
 }
 
@@ -26,7 +26,7 @@ const LOOKS_FOR_A_LINE = 5;
 /** Lines that are read from the disk together. */
 const LOADED = 256;
 
-/** The lines that an account is sent without asking for them, over all its conversations. */
+/** Reads the lines that are pushed to an account, over all its conversations. */
 export class AccountLines {
   readonly #state: ChatState;
   readonly #edits: LastEdits;
@@ -60,7 +60,7 @@ export class AccountLines {
     );
   }
 
-  /** Decodes no texts: a thousand long ones would take a whole turn. */
+  /** Whether more than `max` visible lines follow `after`. It decodes no texts, because a thousand long ones would take a whole turn. */
   *isBehind(after: number, max: number): Generator<Pause, boolean> {
     const { messages } = this.#state;
     if (messages.length - after <= max) return false;

@@ -31,7 +31,7 @@ import { countMentions } from './unread-texts.ts';
 import { isText, seen, viewerOf } from './who-sees.ts';
 import { UPLOAD_KEY, fileLimits, type FileLimits, type FileNews, type StoredFile } from '../state/margins.ts';
 
-/** What a node may read to serve webhooks and to send push notices, as it is now. */
+/** Read-only access to the current state, for serving webhooks and sending push notifications. */
 export class OutsideViews {
   readonly #state: ChatState;
   readonly #subscribers = new Subscribers();
@@ -40,6 +40,7 @@ export class OutsideViews {
     this.#state = state;
   }
 
+  /** Whether this view belongs to `state`. */
   shows(state: ChatState): boolean {
     return this.#state === state;
   }
@@ -77,17 +78,17 @@ export class OutsideViews {
     return this.#state.hooksByKey.count(key) > 0;
   }
 
-  /** Accounts whose browsers may need a push notice about a message. */
+  /** Accounts whose browsers may need a push notification about a message. */
   reachable(id: MessageId): readonly AccountIndex[] {
     return reachable(this.#state, this.#subscribers, id);
   }
 
-  /** The push notice about a message for an account; null: none. */
+  /** The push notification about a message for an account, or null. */
   noticeFor(account: AccountIndex, id: MessageId, concern = NO_CONCERN): PushNotice | null {
     return noticeOf(this.#state, account, id, concern);
   }
 
-  /** Until when the account wants no notices, as times are shown; 0: it takes them. */
+  /** When the account's notification pause or quiet hours end, in displayed time. 0 if it has neither. */
   quietUntilMs(account: AccountIndex, wallTimeMs: number): number {
     const { quietUntilMs, quietHours } = this.#state.people.personOf(account);
     return Math.max(quietUntilMs, endOfQuietHours(quietHours, wallTimeMs));
@@ -98,7 +99,7 @@ export class OutsideViews {
   }
 }
 
-/** A push notice about a message. */
+/** A push notification about a message. */
 export interface PushNotice {
   /** The account that gets it. */
   readonly account: string;
@@ -109,10 +110,10 @@ export interface PushNotice {
   readonly text: string;
 }
 
-/** Lines behind a message in which an answer is looked for. */
+/** How many lines after a message are scanned for the account's own response. */
 const LOOKED_THROUGH = 64;
 
-/** Accounts whose browsers may need a push notice about a message. A cheap first selection. */
+/** A cheap preselection of the accounts whose browsers may need a push notification about a message. */
 function reachable(state: ChatState, subscribers: Subscribers, id: MessageId): readonly AccountIndex[] {
   const { messages, conversations, subscriptionsOf } = state;
   const head = subscriptionsOf.size === 0 ? undefined : messages.lineHead(id);
@@ -124,7 +125,7 @@ function reachable(state: ChatState, subscribers: Subscribers, id: MessageId): r
   return subscribers.in(state, conversation).filter((it) => it !== head.sender);
 }
 
-/** The push notice for an account; null: none, because it has read the message, cannot see it, or does not want notices. */
+/** Builds the push notification for an account. Returns null if it has read the message, cannot see it, or does not want to be notified. */
 function noticeOf(
   state: ChatState,
   account: AccountIndex,
@@ -170,7 +171,7 @@ function levelForLine(
   return (flags & FLAG.thread) === 0 ? level : 'mentions';
 }
 
-/** Writing in a conversation reads what came before, and replying reads only that thread. A room's read mark says nothing about comments. */
+/** Writing in a conversation marks earlier messages as read, and replying marks only that thread. A room's read mark does not cover comments. */
 function hasRead(
   state: ChatState,
   conversation: Readonly<Conversation>,
@@ -191,7 +192,7 @@ function hasRead(
   });
 }
 
-/** The subscribers of a room, as they were found. */
+/** The cached subscribers of a room. */
 interface Known {
   /** The version of all subscriptions when these accounts were found. */
   readonly version: number;
@@ -200,10 +201,10 @@ interface Known {
   upTo: number;
 }
 
-/** Lines of a room that are looked through for people who have joined; if there are more, its members are. */
+/** The most new lines scanned for joins. With more, the room's list is rebuilt. */
 const MAX_LINES = 64;
 
-/** The members of a room with push subscriptions. Cached by the node, so that a message does not cost a look at all members. Some may have left since. */
+/** Caches the members of each room who have push subscriptions, so that a message needs no scan of all members. Some may have left since. */
 class Subscribers {
   readonly #known = new Map<ConversationIndex, Known>();
 
@@ -231,7 +232,7 @@ class Subscribers {
   }
 }
 
-/** What a node may read of the files that messages brought. The bytes are on its disk, and not here. */
+/** Read-only access to the metadata of files. Their bytes are on the node's disk. */
 export class FileViews {
   readonly #state: ChatState;
 
@@ -275,7 +276,7 @@ export class FileViews {
     return message === undefined ? 0 : (this.#state.messages.line(message)?.wallTimeMs ?? 0);
   }
 
-  /** The files that came and went since the last call. */
+  /** The files that were added and removed since the last call. */
   takeNews(): FileNews {
     return this.#state.files.takeNews();
   }

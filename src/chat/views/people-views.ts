@@ -44,9 +44,9 @@ import { isSaidBy, isText } from './who-sees.ts';
 /** A webhook, for an operator. */
 export interface WebhookSummary extends HookSummary {
   readonly room: string;
-  /** `nobody-there`: the account that made it is deleted, banned or no longer in the room, so nobody looks after it. */
+  /** `nobody-there` means that its creator is deleted, banned or no longer in the room, so nobody maintains it. */
   readonly madeBy: 'operator' | 'member' | 'nobody-there';
-  /** Why it takes no posts, if it is banned. */
+  /** The reason for the ban, if its bot is banned. */
   readonly ban?: string;
 }
 
@@ -54,15 +54,15 @@ export interface WebhookSummary extends HookSummary {
 export interface PersonSummary extends Person {
   readonly name: string;
   readonly isOnline: boolean;
-  /** Programs that are logged in as it: devices, and one other. */
+  /** How many clients are logged in: its devices, and at most one other. */
   readonly logins: number;
   readonly password: 'none' | 'own' | 'to-choose';
   /** Unread messages: those to the account, and those that it sent. */
   readonly kept: number;
   readonly unreadByOthers: number;
-  /** The memory that the latter take. */
+  /** The memory that the messages in `unreadByOthers` take. */
   readonly unreadBytes: number;
-  /** Browsers that are told of messages while no page is open. */
+  /** The account's push subscriptions. */
   readonly browsers: readonly Subscription[];
 }
 
@@ -74,7 +74,7 @@ export class PeopleViews {
     this.#state = state;
   }
 
-  /** The version of the rules that the cluster goes by. */
+  /** The cluster's current version of the rules. */
   get rules(): number {
     return this.#state.rules;
   }
@@ -99,12 +99,12 @@ export class PeopleViews {
     return people.invitations.ascending().filter(({ uses, untilMs }) => uses > 0 && untilMs >= atMs);
   }
 
-  /** The operators' journal, the oldest entry first. */
+  /** The audit log, oldest entry first. */
   get journal(): readonly Deed[] {
     return this.#state.people.journal.ascending();
   }
 
-  /** The highest creation index that there ever was. */
+  /** The highest account index ever assigned. */
   get last(): number {
     return this.#state.nameList.length;
   }
@@ -141,13 +141,13 @@ export class PeopleViews {
       .sort((a, b) => (`${a.room} ${a.name}` < `${b.room} ${b.name}` ? -1 : 1));
   }
 
-  /** The account that is called this, by its name or ID. */
+  /** The account with this name or ID. */
   called(name: string): PersonSummary | null {
     const account = accountCalled(this.#state, name);
     return account === undefined ? null : this.#summary(account);
   }
 
-  /** What an account said, by conversation. Yields about every millisecond. */
+  /** The lines that an account wrote, by conversation. Yields about every millisecond. */
   writtenBy(query: WrittenQuery): Generator<Pause, readonly Written[]> {
     return writtenBy(this.#state, query);
   }
@@ -158,7 +158,7 @@ export class PeopleViews {
     return owner === undefined ? null : this.at(owner.account);
   }
 
-  /** Accounts that may be mailed what they missed: nobody is there, and none was since the last such mail. */
+  /** Accounts that may get an email about missed messages. They are offline, and have not been online since an earlier such email would have been needed. */
   awayWithMail(
     wallTimeMs: number,
     /** What the caller has recorded as emailed, but could not send yet. */
@@ -180,7 +180,7 @@ export class PeopleViews {
       .map(({ account }) => account);
   }
 
-  /** Whether some are to be logged out whose last login at their company is too old. */
+  /** Whether an account whose single sign-on has expired is still logged in. */
   get someRest(): boolean {
     const { people, accounts } = this.#state;
     return people.ofCompany().some((it) => {
@@ -189,12 +189,12 @@ export class PeopleViews {
     });
   }
 
-  /** Where people log in with what they have at their company; null: nowhere. */
+  /** The single sign-on provider, or null. */
   get provider(): Provider | null {
     return providerOf(this.#state);
   }
 
-  /** Through which server mail goes out; null: none does. */
+  /** The server for outgoing email, or null. */
   get mailServer(): MailServer | null {
     return mailServerOf(this.#state);
   }
@@ -203,7 +203,7 @@ export class PeopleViews {
     return this.#state.conversations.roomCalled(name) !== undefined;
   }
 
-  /** The account with this creation index, if it is there and has `part` in its name, in lower case. */
+  /** The account with this index, if it exists and its lower-case name contains `part`. */
   at(index: number, part = ''): PersonSummary | null {
     const account = this.#state.accounts.get(accountIndex(index));
     return account?.name.toLowerCase().includes(part) === true ? this.#summary(account) : null;
@@ -242,19 +242,19 @@ export interface PersonCard {
   readonly isOnline: boolean;
 }
 
-/** What only its owner is told of an account. Times are as people are shown them; 0: there is none. */
+/** The details that only an account's owner sees. Times are in displayed time, and 0 if not set. */
 export interface OwnFacts {
-  /** Until when they want to be notified of nothing. */
+  /** When the notification pause ends. */
   readonly quietUntilMs: number;
   /** Empty if there are none. */
   readonly quietHours: string;
   /** Empty if there is none. */
   readonly mail: string;
-  /** Their last login with the company's provider, if such logins grow old. */
+  /** The last single sign-on, if such logins expire. */
   readonly companyMs: number;
-  /** When all logins end, unless its owner logs in with the company's provider before. */
+  /** When all logins end, unless the user signs in through the provider again. */
   readonly lapsesMs: number;
-  /** `none`: only the provider lets them in. */
+  /** `none` means that the account logs in only by single sign-on. */
   readonly password: 'own' | 'none';
 }
 
@@ -262,7 +262,7 @@ export function ownFacts(state: ChatState, account: AccountIndex): OwnFacts {
   const person = state.people.personOf(account);
   const nowMs = shownNow(state);
   const untilMs = loginUntilMs(state, person);
-  /** People are shown other times than those by which logins grow old. */
+  /** Converts cluster time, by which logins expire, to displayed time. */
   const shown = (timeMs: number): number => nowMs + timeMs - state.atMs;
   return {
     quietUntilMs: person.quietUntilMs > nowMs ? person.quietUntilMs : 0,
@@ -275,7 +275,7 @@ export function ownFacts(state: ChatState, account: AccountIndex): OwnFacts {
 }
 
 export interface PeopleQuery {
-  /** As `folded` gives them. A person has it in one of their names. With an `@` before it, it is the whole name of one account. */
+  /** Normalized by `folded`. Matches a part of any of a user's names. With a leading `@`, it is the full name of one account. */
   readonly words: string;
   /** Only accounts that were created after this one, by its number. */
   readonly after: number;
@@ -283,14 +283,14 @@ export interface PeopleQuery {
 
 export interface FoundPeople {
   readonly people: readonly PersonCard[];
-  /** The number of the account to go on from; 0: there are no others. */
+  /** The account index to continue from, or 0 if there are no more. */
   readonly next: number;
 }
 
 const MAX_FOUND = 100;
-/** The most accounts that one answer looks at. The next question continues from there. */
+/** The most accounts that one answer scans. The next question continues from there. */
 const MAX_LOOKS = 10_000;
-/** Accounts that are looked at before others have their turn. */
+/** Accounts scanned in one turn. */
 const SOME_ACCOUNTS = 250;
 
 /** People with these words in one of their names, in the order in which their accounts were created. */
@@ -338,10 +338,10 @@ function cardOf(state: ChatState, { index, name }: Readonly<Account>): PersonCar
   };
 }
 
-/** Lines that are looked at before others have their turn. */
+/** Lines scanned in one turn. */
 const LOOKS = 1_000;
 
-/** What one account said in one conversation, and what is left of that. */
+/** The stored lines that one account wrote in one conversation. */
 export interface Written {
   readonly conversation: ConversationIndex;
   /** Ascending. Nobody has received these. */
@@ -359,8 +359,8 @@ interface WrittenQuery {
 }
 
 /**
- * Finds what an account said, also in rooms that it has left. No index has that: the node looks through all lines of the room, or of the chat. Yields about every
- * millisecond.
+ * Finds the lines that an account wrote, even in rooms that it has left. There is no index for this, so it scans all lines of the room or of the
+ * chat. Yields about every millisecond.
  */
 export function* writtenBy(
   state: ChatState,

@@ -7,7 +7,7 @@ import type { ConversationViews } from './conversation-views.ts';
 import type { Line } from './conversation-types.ts';
 import { fieldsOf, historyLine } from './lines.ts';
 
-/** Who asks, and from what the node answers. */
+/** The context of a question: the account that asks, and the views that answer it. */
 export interface Asker {
   /** The present state: after a `yield` it may have changed. */
   readonly views: ConversationViews;
@@ -15,40 +15,40 @@ export interface Asker {
   readonly reader: 'program' | 'person';
   /** Whether the kinds of lines carry their flags. */
   readonly wantsFlags?: boolean;
-  /** The line with file addresses that can be opened. */
+  /** Returns the line with its file address made absolute. */
   readonly readable: (line: Line) => Line;
   /** Whether the request is about to time out. An answer that can be continued then returns what it has. */
   readonly isLate: () => boolean;
-  /** Whether the connection is to be told who comes and goes. */
+  /** Turns presence updates for the connection on or off. */
   readonly watchPeople: (wanted: 'on' | 'off') => void;
   /** From now on, a device is sent its new entries of Activity. */
   readonly watchActivity: () => void;
 }
 
-/** `words`: the last line, for people. `end`: the same for programs, where they decide by it. */
+/** `words` is the last line for people. `end` replaces it for programs, where they parse it. */
 export type Answer =
   | { readonly lines: Iterable<string>; readonly words: string; readonly end?: string }
   | { readonly refused: Refusal; readonly subject: string };
 
-/** What may take more than a millisecond is a generator, which yields about that often: then others have their turn. */
+/** An answer that may take over a millisecond is a generator. It yields about that often, so that other work can run. */
 export type Answering = Answer | Generator<Pause, Answer>;
 
 type AnswerTo<Asked> = (asker: Asker, asked: Asked) => Answering;
 
 interface Declared<Asked> {
-  /** As it is typed, with the signs of `declare/line.ts` for its parts. */
+  /** The syntax of the request, with the placeholders of `declare/line.ts`. */
   readonly line: string;
-  /** For a line whose parts those signs cannot describe. */
+  /** A custom parser, for a line that those placeholders cannot describe. */
   readonly read?: LineReader<Asked>;
-  /** The version of the rules from which on there is an answer. */
+  /** The first version of the rules that supports the question. */
   readonly since: number;
   readonly help: Help;
   readonly terminal: Terminal;
-  /** `by-node`: it takes more than the state of the chat, and `transport/pipe/answers.ts` answers it. */
+  /** `by-node` if the answer needs more than the chat's state. `transport/pipe/answers.ts` then produces it. */
   readonly answer: AnswerTo<Asked> | 'by-node';
 }
 
-/** A command that changes nothing: a node answers it from its own copy of the state, and the log never sees it. */
+/** A request that only reads. A node answers it from its own copy of the state, and it never enters the log. */
 export interface Question<Asked = unknown> {
   readonly kind: string;
   readonly since: number;
@@ -83,7 +83,7 @@ export function question<const Kind extends string, Asked extends object = objec
 export const counted = (count: number, one: string, several = `${one}s`): string =>
   `${count} ${count === 1 ? one : several}`;
 
-/** A line for each, and their number; or why the subject is not shown. */
+/** Builds an answer with one line per item and their count, or passes on the refusal. */
 export const listed = <It>(
   found: readonly It[] | Refusal,
   subject: string,
@@ -94,13 +94,13 @@ export const listed = <It>(
     ? { refused: found, subject }
     : { lines: lazily(found, lineOf), words: counted(found.length, ...what) };
 
-/** Names: people read them in one line. */
+/** Builds an answer that lists names, in one line for people and one per line for programs. */
 export const named = (names: readonly string[], what: string, reader: Asker['reader']): Answer =>
   reader === 'person'
     ? { lines: [], words: `${what}: ${names.length === 0 ? 'nobody' : names.join(', ')}` }
     : { lines: names, words: counted(names.length, 'name') };
 
-/** Lines of conversations, with all fields for programs. `where`: whether people are told the conversation, too. */
+/** Formats lines of conversations, with all fields for programs. With `where`, lines for people name their conversation. */
 export const linesFor = (
   { reader, readable, wantsFlags }: Pick<Asker, 'reader' | 'readable' | 'wantsFlags'>,
   lines: readonly Line[],
@@ -110,7 +110,7 @@ export const linesFor = (
     reader === 'person' ? historyLine(readable(line), where) : fieldsOf(readable(line), wantsFlags),
   );
 
-/** Each line is made when it is its turn to be written. */
+/** Formats each line only when it is about to be written. */
 export function* lazily<It>(found: Iterable<It>, lineOf: (it: It) => string): Iterable<string> {
   for (const it of found) yield lineOf(it);
 }

@@ -21,7 +21,7 @@ import { pinsOf, type Reaction } from '../state/margins.ts';
 import { emojiOf } from '../text/letters.ts';
 import { seen, seesText, viewerIn, viewerOf, type LastEdits, type Viewer } from './who-sees.ts';
 
-/** Open rooms, and others in which the account has a place. */
+/** Open rooms, and rooms that the account is in or invited to. */
 export function roomsFor(state: ChatState, account: AccountIndex): readonly RoomSummary[] {
   const rooms: RoomSummary[] = [];
   for (const index of state.conversations.roomIndexes()) {
@@ -53,7 +53,7 @@ export function roomNamesOf({ conversations }: ChatState, account: AccountIndex)
   return names;
 }
 
-/** One of these rooms. */
+/** One room by name. Null if it does not exist or is hidden from the account. */
 export function roomFor(state: ChatState, account: AccountIndex, name: string): RoomSummary | null {
   const room = roomNamed(state, name);
   return room === null ? null : summaryFor(state, room, account);
@@ -100,7 +100,7 @@ function summaryFor(state: ChatState, room: Readonly<Room>, account: AccountInde
 const inviterOf = ({ accounts }: ChatState, place: Place | undefined): string | undefined =>
   place?.kind === 'invited' && place.by !== undefined ? accounts.get(place.by)?.name : undefined;
 
-/** The others for whom a talk was begun and who still have an account; null: it is none. */
+/** The other participants of a group conversation who still have an account. Null for an ordinary room. */
 export const talkersIn = (
   { accounts }: ChatState,
   { talk }: Readonly<Room>,
@@ -110,7 +110,7 @@ export const talkersIn = (
     ? null
     : talk.flatMap((it) => (it === account ? [] : (accounts.get(it)?.name ?? []))).toSorted();
 
-/** Looks at the rooms of the account that has fewer, and at no list of members. */
+/** Whether two accounts share a room. It scans the rooms of the account that has fewer, and no member lists. */
 export function shareRoom(state: ChatState, account: AccountIndex, other: AccountIndex): boolean {
   const [ours, theirs] = [state.conversations.of(account), state.conversations.of(other)];
   for (const index of ours.length < theirs.length ? ours : theirs) {
@@ -121,7 +121,7 @@ export function shareRoom(state: ChatState, account: AccountIndex, other: Accoun
   return false;
 }
 
-/** Finds a conversation by this account's name for it, or says why there is none. */
+/** Finds a conversation by this account's name for it, or returns the refusal. */
 export function conversationFor(
   state: ChatState,
   account: AccountIndex,
@@ -131,7 +131,7 @@ export function conversationFor(
   return found === 'not-a-member' && !knowsRoom(state, account, name) ? 'no-room' : found;
 }
 
-/** The members of a room, for one of them. */
+/** The members of a room. Only a member may list them. */
 export function membersOf(
   state: ChatState,
   account: AccountIndex,
@@ -148,7 +148,7 @@ export function membersOf(
     .map(([, it]) => it);
 }
 
-/** One of them. */
+/** One member of a room, by name. */
 export function memberCalled(
   state: ChatState,
   account: AccountIndex,
@@ -198,7 +198,7 @@ export function hooksIn(
 
 const OUTSIDE = { invited: 'invited', barred: 'removed', banned: 'banned' } as const;
 
-/** People with a place in a room who are not members. Only operators can lift bans, so only they see them. */
+/** Users who are invited to a room, or were removed or banned. Only operators see the last two, because only they can lift bans. */
 export function outsidersOf(
   state: ChatState,
   account: AccountIndex,
@@ -231,9 +231,9 @@ function rankIn(room: Readonly<Room>, account: AccountIndex): RoomSummary['rank'
 
 /** How many names are listed for one emoji, except where a single message is asked for. */
 const MAX_NAMES = 5;
-/** Lines that are looked at if nothing else is said. */
+/** The most lines scanned by default. */
 const MAX_LOOKS = 1_000;
-/** So many of the newest lines are looked at if no others are asked for. */
+/** How many of the newest lines are scanned if no range is given. */
 const NEWEST = 100;
 
 /** The reactions to a message, as the account sees them; null if it does not see the message. */
@@ -248,7 +248,7 @@ export function reactionsTo(
   return viewer === null ? null : reactionsFor(viewer, message, MAX_NAMES);
 }
 
-/** Those to some messages of a conversation that have any. `between`: null for the newest ones. */
+/** The reactions to a range of messages in a conversation. `between` is null for the newest messages. */
 export function reactionsIn(
   state: ChatState,
   edits: LastEdits,
@@ -287,7 +287,7 @@ function reactionsFor(viewer: Viewer, id: MessageId, mostNames: number): Message
   const isShown = (it: AccountIndex): boolean => !against(blocks, it).some(({ upTo }) => upTo === null);
   const summary = ({ emoji, by }: Reaction): ReactionSummary[] => {
     const shown = blocks.length === 0 ? by : by.filter(isShown);
-    // The account's own name comes first, so that it always knows what it gave.
+    // The account's own name comes first, so that its own reaction is never cut off.
     const named = new Set([...(shown.includes(account) ? [account] : []), ...shown.slice(0, mostNames)]);
     named.delete(WITHOUT_ACCOUNT);
     const names = [...named].slice(0, mostNames).map((it) => state.accounts.get(it)?.name ?? '');
@@ -300,13 +300,13 @@ function reactionsFor(viewer: Viewer, id: MessageId, mostNames: number): Message
 /** Stands for each person who reacted in an imported chat and has no account here. */
 const WITHOUT_ACCOUNT = 0 as AccountIndex;
 
-/** By a message's reactions, which are replaced and never changed. `deleted`: how many accounts had been deleted then. */
+/** A cache keyed by a message's immutable array of reactions. `deleted` is the number of deleted accounts when the entry was computed. */
 const living = new WeakMap<
   readonly Reaction[],
   { readonly deleted: number; readonly reactions: readonly Reaction[] }
 >();
 
-/** Cached, because each device in a room is sent the reactions whenever they change. */
+/** Drops the reactions of deleted accounts. Cached, because each device in a room is sent the reactions whenever they change. */
 function ofLivingAccounts(
   { accounts, nameList }: ChatState,
   stored: readonly Reaction[],
@@ -322,7 +322,7 @@ function ofLivingAccounts(
   return reactions;
 }
 
-/** Up to version 0.4.0, one emoji could be kept in several ways of writing it. Here it is one. */
+/** Merges different encodings of one emoji, which versions up to 0.4.0 stored separately. */
 function together(reactions: readonly Reaction[]): readonly Reaction[] {
   const known = new Map<string, readonly AccountIndex[]>();
   for (const { emoji: written, by } of reactions) {
@@ -334,7 +334,7 @@ function together(reactions: readonly Reaction[]): readonly Reaction[] {
   return Array.from(known, ([emoji, by]) => ({ emoji, by }));
 }
 
-/** The way in which an emoji stands below a message, so that the rules find it: the account's own, or else that of others. */
+/** Returns the encoding with which an emoji is stored on a message, so that the rules find it. The account's own reaction is preferred. */
 export function writtenBelow(
   state: ChatState,
   account: AccountIndex | null,
@@ -346,7 +346,7 @@ export function writtenBelow(
   return (own ?? same[0])?.emoji ?? emoji;
 }
 
-/** The pinned messages of a conversation that the account sees, the last one pinned last. */
+/** The pinned messages of a conversation that the account sees, in the order of pinning. */
 export function pinnedLines(
   state: ChatState,
   edits: LastEdits,
@@ -359,7 +359,7 @@ export function pinnedLines(
   return viewer === null ? 'not-a-member' : pinnedFor(viewer);
 }
 
-/** The same by the conversation's index, and only their numbers; null if the account does not take part in it. */
+/** The IDs of the pinned messages that the account sees, by the conversation's index. Null if it does not take part in the conversation. */
 export function pinnedIn(
   state: ChatState,
   edits: LastEdits,

@@ -20,26 +20,26 @@ export interface SearchQuery {
   readonly words: readonly string[];
   /** Only lines below this ID. */
   readonly below: number;
-  /** Only lines that show one of these names, in small letters, or that contain what was typed for it: nobody is called so any more, or never was. */
+  /** Only lines from one of these lower-case names. A name without an account maps to its `from:` term, and lines that contain the term match too. */
   readonly from?: ReadonlyMap<string, string | null>;
   readonly hasFile?: boolean;
-  /** Only in these conversations, and there only these lines. */
+  /** Limits the search to these conversations, and to a range of lines in each. */
   readonly spans?: Spans;
-  /** From `shortlistFor`: the only lines to look at. */
+  /** The only lines to scan, from `shortlistFor`. */
   readonly shortlist?: Shortlist | undefined;
 }
 
-/** One step of a search: what was found, and from where to go on. */
+/** One step of a search, with its matches and the cursor. */
 export interface SearchStep {
   readonly found: readonly Line[];
-  /** Everything from here on was looked at; 0: everything was. */
+  /** The cursor. Everything from this ID up was scanned. 0 if the search is complete. */
   readonly below: number;
 }
 
-/** Conversations that are searched for a time before others have their turn. */
+/** How many conversations have their time range resolved in one turn. */
 const SOME_CONVERSATIONS = 25;
 
-/** What to look for, for what somebody typed. Times are looked up once, as places in each conversation. */
+/** Builds a search query from parsed terms. Times are resolved once, to a range of IDs in each conversation. */
 export function* queryFor(
   state: ChatState,
   account: AccountIndex,
@@ -93,7 +93,7 @@ export function* shortlistFor(
   return yield* cold.shortlist(lines, word);
 }
 
-/** A longer text counts as several lines, and so does one in which many words are looked for. */
+/** Each this many characters, for each word tried, cost as much as one more line. */
 const CHARACTERS_OF_LOOK = 200;
 
 /** Looks for lines with all words, from the newest on. */
@@ -123,14 +123,14 @@ export function searchStep(
     const viewer = head === null ? null : viewerAt(head.conversation);
     if (bytes !== undefined && head !== null && viewer !== null && seesText(viewer, id, head)) {
       const text = soughtIn(withFate(state, decodeText(bytes)));
-      // Of a text that lacks one of the first words, little more than these was looked for.
+      // Stop at the first missing word. Only the words tried count as work.
       const missing = words.findIndex((word) => !text.includes(word));
-      // Most lines lack a word: of these, nothing but the text is read.
+      // Most lines lack a word, and for those only the text is decoded.
       const line = missing === -1 ? seen(viewer, id) : null;
       const isWanted =
         line !== null && (!hasFile || fileIn(line.text) !== null) && (!from || isFrom(from, line, text));
       if (isWanted) found.push(line);
-      // Each text is read at least once, and once more for each name that may stand in it.
+      // Each text is scanned at least once, and once more for each `from:` name.
       const tried = Math.max(1, missing === -1 ? words.length : missing + 1) + (from?.size ?? 0);
       looked += Math.floor((text.length * tried) / CHARACTERS_OF_LOOK);
     }

@@ -8,32 +8,32 @@ import { callsOf } from '../text/links.ts';
 
 /** Unread texts are counted up to this number. */
 export const COUNTED = 100;
-/** Lines that are asked of a conversation at a time. */
+/** Lines read from a conversation in one batch. */
 const SOME = 32;
-/** Parts of conversations that are remembered, each of up to 100 texts; for others the node counts anew. */
+/** The most cached counts, one per account and conversation, each with up to 100 texts. Evicted ones are counted again. */
 const MAX_REMEMBERED = 100_000;
 
 /** What an account has not read of a conversation. */
 interface Unread {
   readonly texts: number;
-  /** How many of them mention the account, or answer it. */
+  /** How many of them mention the account, or reply to it. */
   readonly mentions: number;
-  /** The last line that it sees anything of; 0: none. */
+  /** The last line that the account can see, or 0. */
   readonly last: MessageId | 0;
 }
 
-/** Everything that decides what is unread. As long as it is the same, so are the counts. */
+/** The inputs of an unread count. The cached count is valid while they are unchanged. */
 interface Basis {
   readonly lastLine: number;
   readonly lines: number;
-  /** The line about a change or a deletion may be gone already. */
+  /** Counts edits and deletions, because their own lines may have been removed already. */
   readonly rewrites: number;
   readonly readUpTo: number;
-  /** The account marked this message as unread, and all behind it; 0: none. */
+  /** The message from which the account marked the conversation as unread, or 0. */
   readonly unreadFrom: number;
   readonly readsFrom: number;
   readonly name: string;
-  /** `@all` does not mean bots. */
+  /** `@all` does not include bots. */
   readonly isBot: boolean;
   /** Whether mentions are counted: from version 4 of the rules on. */
   readonly hasMentions: boolean;
@@ -41,28 +41,28 @@ interface Basis {
   readonly muted: readonly MessageId[];
 }
 
-/** What was found when an account's part of a conversation was last looked at. */
+/** The cached count of one account in one conversation. */
 interface Counted {
   readonly basis: Basis;
   readonly unread: Unread;
-  /** Blocks hide lines for good, so a change of blocks means counting again. */
+  /** Blocks hide lines permanently, so a change of blocks invalidates the count. */
   readonly blocks: readonly Block[];
-  /** All lines up to this one were looked at, as far down as was needed. */
+  /** The newest line that was scanned. The scan went down only as far as needed. */
   readonly upTo: number;
   /** Unread texts of others, the newest first. */
   readonly texts: readonly MessageId[];
   /** `more`: there may be further ones below the last of them. */
   readonly below: 'more' | 'nothing';
-  /** What the account itself wrote last: below it, nothing is unread as long as it is there. 0: the read mark was reached, or there were enough. */
+  /** The account's own last text. While it exists, nothing below it is unread. 0 if the scan stopped at the read mark or at `COUNTED`. */
   readonly answer: MessageId | 0;
 }
 
 /**
- * Counts what each account has not read. The node remembers what it has counted, so it looks at new lines only, however many of them are hidden or are no
- * texts. It is no part of the state.
+ * Counts each account's unread texts. Counts are cached, so only new lines are scanned, however many older ones are hidden or are not texts. The
+ * cache is not part of the state.
  */
 export class UnreadTexts {
-  /** The most recent caller is last. */
+  /** In least-recently-used order, with the most recent account last. */
   readonly #known = new Map<AccountIndex, Map<ConversationIndex, Counted>>();
   readonly #most: number;
   #remembered = 0;
@@ -72,8 +72,8 @@ export class UnreadTexts {
   }
 
   /**
-   * Others' texts behind the read mark and behind what the account itself wrote last, or from the message on that it marked as unread. And the last line that
-   * it sees.
+   * Counts other users' texts after both the read mark and the account's own last text. If the account marked a message as unread, it counts from
+   * there. Also returns the last visible line.
    */
   count(viewer: Viewer, marks: Marks): Unread {
     const { state, account, conversation, blocks } = viewer;
@@ -82,7 +82,7 @@ export class UnreadTexts {
     const before = remembered !== undefined && isGood(remembered, viewer) ? remembered : undefined;
     const basis = basisOf(viewer, marks);
     if (before !== undefined && isSame(before.basis, basis)) return before.unread;
-    // What was looked at down to another mark says nothing about this one.
+    // A scan for another unread mark cannot be reused.
     const known = before?.basis.unreadFrom === marks.unreadFrom ? before : undefined;
     const { unread: texts, ...counted } = count(viewer, marks, known);
     const unread = {
@@ -140,7 +140,7 @@ const isSame = (one: Basis, other: Basis): boolean =>
 const isGood = ({ blocks, answer }: Counted, viewer: Viewer): boolean =>
   blocks === viewer.blocks && (answer === 0 || viewer.state.messages.has(answer));
 
-/** Goes down from the newest line until everything below is read, or there are enough. What was counted before is not looked through again. */
+/** Scans down from the newest line until the rest is read, or `COUNTED` is reached. Lines that were counted before are not scanned again. */
 function count(
   viewer: Viewer,
   { readUpTo: mark, unreadFrom }: Marks,
@@ -218,7 +218,7 @@ function* linesBelow({ state, conversation }: Viewer, from: number, downTo: numb
   }
 }
 
-/** Counts the texts that mention the account by its name or `@all`, or answer its messages. Computed from the texts, never stored. */
+/** Counts the texts that mention the account by name or `@all`, or reply to its messages. Computed from the texts, never stored. */
 export function countMentions(state: ChatState, account: AccountIndex, texts: readonly MessageId[]): number {
   const { accounts, people, messages } = state;
   const name = accounts.get(account)?.name;

@@ -16,13 +16,13 @@ import type { ChatState } from '../state/chat-state.ts';
 import { fileIn, withFileGone } from '../text/file-address.ts';
 
 /**
- * Decides who sees what, for everything that shows messages: live lines, history, search, lists of conversations, unread counts and reactions. From version 4
- * on, the rules use it, too, for who may answer, react or pin.
+ * Decides who sees what, for everything that shows messages: live lines, history, search, lists of conversations, unread counts and reactions. From
+ * version 4 on, the rules also use it to decide who may reply, react or pin.
  *
- * 1. Place: the line is in a conversation of the account's own, or in a room that it is in, and not older than what its place there shows.
- * 2. Blocks, in rooms: the account was not blocking the author when the message was written, or last edited. An edit that hides a message looks like a
- * deletion.
- * 3. Subject: an edit, a deletion, a reaction or a pin goes by the message that it is about, and not by its own number.
+ * 1. Membership: the line is in the account's direct messages, or in a room that it is in and within the history that it may read there.
+ * 2. Blocks, in rooms: the account was not blocking the author when the message was written, or last edited. An edit that hides a message looks like
+ * a deletion.
+ * 3. Subject: an edit, a deletion, a reaction or a pin is visible if the message that it refers to is. Its own ID does not matter.
  */
 
 /** One account's view of one conversation. */
@@ -34,7 +34,7 @@ export interface Viewer {
   readonly conversation: Readonly<Conversation>;
   /** The first message that it may read. */
   readonly readsFrom: number;
-  /** The first line that its devices are shown by themselves. What a room with open history shows of the time before is to be asked for. */
+  /** The first line that is pushed to the account's devices. Earlier history of a room must be requested. */
   readonly shownFrom: number;
   /** The account's blocks, which may hide lines here. */
   readonly blocks: readonly Block[];
@@ -61,7 +61,7 @@ export function viewerOf(
   return { ...common, readsFrom, shownFrom, blocks: blocksOf(state, account) };
 }
 
-/** The same of a conversation by its index. */
+/** Like `viewerOf`, but takes the conversation's index. */
 export function viewerIn(
   state: ChatState,
   edits: LastEdits | null,
@@ -72,10 +72,10 @@ export function viewerIn(
   return conversation === undefined ? null : viewerOf(state, edits, account, conversation);
 }
 
-/** `taken-back`: the message was changed into one that is hidden, so nothing is left of it. */
+/** `taken-back` means that the message was edited while its author was blocked, so it appears as deleted. */
 type Sight = 'whole' | 'taken-back' | 'unseen';
 
-/** How the viewer sees a message as it reads now. */
+/** Returns how much the viewer sees of a message's current text. */
 function sightOf(viewer: Viewer, message: MessageId, sender: AccountIndex): Sight {
   const { blocks } = viewer;
   if (!isWrittenFor(viewer, message, sender)) return 'unseen';
@@ -85,7 +85,7 @@ function sightOf(viewer: Viewer, message: MessageId, sender: AccountIndex): Sigh
   return lastEdit !== 0 && isHidden(blocks, sender, lastEdit) ? 'taken-back' : 'whole';
 }
 
-/** The line with which a message was last edited; 0: it reads as it was written. Its margin says so, unless versions 2 or 3 of the rules held then. */
+/** Returns the line of a message's last edit, or 0 if it is unedited. The message's metadata has it, except for edits under versions 2 and 3 of the rules. */
 function lastEditOf({ state, edits, conversation }: Viewer, message: MessageId): MessageId | 0 {
   const { marginsFrom } = state.conversations;
   const edit = state.margins.get(message)?.edit ?? 0;
@@ -104,7 +104,7 @@ export const isWrittenFor = (
 export const isText = (kind: LineHead['kind']): boolean =>
   kind === 'text' || kind === 'edited' || kind === 'notice';
 
-/** Kinds of lines that hold words of their sender, or what is left of these. */
+/** The kinds of lines that hold their sender's words, or remnants of them. */
 const WORDS: ReadonlySet<LineHead['kind']> = new Set([
   'text',
   'edited',
@@ -115,11 +115,11 @@ const WORDS: ReadonlySet<LineHead['kind']> = new Set([
   'topic',
 ]);
 
-/** Whether the line goes when everything goes that this account said. */
+/** Whether a purge of this account's messages removes the line. */
 export const isSaidBy = (head: LineHead, by: AccountIndex): boolean =>
   head.sender === by && WORDS.has(head.kind);
 
-/** Whether the viewer can see this text, as it reads now. */
+/** Whether the viewer can see the current text of this message. */
 export const seesText = (viewer: Viewer, id: MessageId, { kind, sender }: LineHead): boolean =>
   isText(kind) && sightOf(viewer, id, sender) === 'whole';
 
@@ -127,7 +127,7 @@ export const seesText = (viewer: Viewer, id: MessageId, { kind, sender }: LineHe
 export function sees(viewer: Viewer, id: MessageId, { kind, sender, about }: LineHead): boolean {
   // A reply is a message of its own.
   if (about === 0 || isText(kind) || kind === 'deleted') return isWrittenFor(viewer, id, sender);
-  // An edit shows how the message reads now, and nothing if the message was removed.
+  // An edit line shows the message's current text, and is hidden if the message was removed.
   return isWrittenFor(viewer, about, sender) && (kind !== 'edit' || viewer.state.messages.has(about));
 }
 
@@ -167,7 +167,7 @@ export function seen(viewer: Viewer, id: MessageId): Line | null {
   }
 }
 
-/** A text whose file had to make room for newer ones says so. */
+/** Marks the file address in a text as gone if the file was removed to free space. */
 export function withFate(state: ChatState, text: string): string {
   // Few texts have a file.
   if (!text.includes('/files/')) return text;
@@ -178,27 +178,27 @@ export function withFate(state: ChatState, text: string): string {
   return withFileGone(text, found.file);
 }
 
-/** Lines that are looked at in one go. */
+/** Lines scanned in one batch. */
 const BATCH = 256;
-/** Conversations that are remembered; beyond it the node looks through them anew. */
+/** The most cached conversations. Beyond that, the cache is cleared. */
 const MAX_CONVERSATIONS = 1_000;
 
-/** Changed messages of a conversation, as far as it was looked through. */
+/** The edited messages that have been found in a conversation so far. */
 interface Known {
-  /** All lines up to this one were looked at. */
+  /** All lines up to this one were scanned. */
   upTo: number;
   /** For each message, the line that changed it last. */
   readonly edits: Map<MessageId, MessageId>;
 }
 
 /**
- * The line with which each message was last edited. Read from the `edit` lines when it is first asked for, and from there on: it is not part of the state,
- * and replicas may have read different parts. From version 4 of the rules on, margins say it: only what was edited before is looked up.
+ * Caches the line of each message's last edit, by scanning `edit` lines on demand. It is not part of the state, and replicas may have scanned
+ * different parts. From version 4 of the rules on, message metadata records edits, so only earlier ones are looked up here.
  */
 export class LastEdits {
   readonly #known = new Map<ConversationIndex, Known>();
 
-  /** 0: the message reads as it was written. */
+  /** Returns the line of the message's last edit, or 0 if it is unedited. */
   of(state: ChatState, conversation: ConversationIndex, message: MessageId): MessageId | 0 {
     return this.#lookedThrough(state, conversation).edits.get(message) ?? 0;
   }

@@ -26,7 +26,7 @@ import type { StoredLine } from '../state/message-codec.ts';
 import { roomEventIn, type RoomEvent } from '../text/room-events.ts';
 import { isText } from './who-sees.ts';
 
-/** An account, for those who move the whole chat elsewhere. */
+/** An account in an export. */
 export interface WholePerson {
   readonly account: AccountIndex;
   readonly name: string;
@@ -38,27 +38,27 @@ export interface WholePerson {
   readonly givenMail: string;
 }
 
-/** A text, with all that was added to it. */
+/** A text with its metadata. */
 export interface WholeLine extends StoredLine {
   readonly margin: Margin | undefined;
   readonly isPinned: boolean;
 }
 
-/** What an import must know of a cluster before it begins. */
+/** The facts about a cluster that an import needs before it begins. */
 export interface ImportFacts {
-  /** Whether the cluster can take one: that began with version 5 of the rules. */
+  /** Whether the cluster supports imports, which need version 5 of the rules. */
   readonly takes: boolean;
   /** Present if the text of history does not count against `stateBytes`. */
   readonly isTextExempt?: true;
-  /** Present if it takes late lines, revocations, display names and reactions without an account. */
+  /** Present if the cluster supports late lines, revocations, display names and reactions without an account. */
   readonly takesUpdates?: true;
   readonly people: readonly KnownPerson[];
   readonly rooms: readonly KnownRoom[];
-  /** Where people find the chat page; not known to the state. */
+  /** The URL of the chat page. It does not come from the state. */
   readonly page?: string | null;
-  /** How many messages are history. They may take half of all. */
+  /** How many messages are history. They may take half of `storedMessages`. */
   readonly history: number;
-  /** Bytes of all files that are there. */
+  /** The total size of all stored files. */
   readonly fileBytes: number;
   readonly limits: {
     /** Lines that are kept of one conversation, and for how many days. */
@@ -67,7 +67,7 @@ export interface ImportFacts {
     readonly storedMessages: number;
     readonly stateBytes: number;
     readonly accounts: number;
-    /** Talks have a limit of their own, which is ten times as high. */
+    /** Group conversations have their own limit, which is ten times as high. */
     readonly rooms: number;
     /** Nodes before 0.5.2 omit it. */
     readonly roomMembers?: number;
@@ -78,11 +78,11 @@ export interface ImportFacts {
   };
 }
 
-/** An account that an import may go on with. */
+/** An existing account, which an import may reuse. */
 export interface KnownPerson {
   readonly account: number;
   readonly name: string;
-  /** What an import brought them for: where it came from, and the ID there. Empty: they came otherwise. */
+  /** The source chat and the ID there. Empty if the account was not imported. */
   readonly origin: string;
   /** Nodes before 0.5.2 omit this and the next field. */
   readonly mail?: string;
@@ -95,7 +95,7 @@ export interface RoomAccess extends Pick<Room, 'entry' | 'writes'> {
   /** Without webhooks, which only post. */
   readonly members: readonly number[];
   readonly invited: readonly number[];
-  /** Those of both lists who were invited here, and by whom. This and the next fields are missing before version 6 of the rules. */
+  /** The members and invited users who were invited here, and by whom. This and the next fields are missing before version 6 of the rules. */
   readonly invitedBy?: readonly (readonly [account: number, by: number])[];
   readonly operators?: readonly number[];
   readonly speakers?: readonly number[];
@@ -115,27 +115,27 @@ export interface ImportedLines {
 
 const LINES_PER_PAGE = 2_000;
 
-/** A conversation that an import may go on with. */
+/** An existing conversation, which an import may continue. */
 export interface KnownRoom {
-  /** Empty for the conversation of two people: only those are listed that an import has brought. */
+  /** Empty for direct messages, which are listed only if they were imported. */
   readonly name: string;
   readonly lines: number;
-  /** The time of its last line; 0: it has none. That people have joined, left and the like since the import does not count. */
+  /** The time of its last line, or 0. Joins, leaves and similar events since the import do not count. */
   readonly lastMs: number;
-  /** The time of the last line that an import has brought; 0: none has. */
+  /** The time of the last imported line, or 0. */
   readonly broughtMs: number;
-  /** The original time of the last line that came, for the next late one. Missing if the cluster takes none, or if that line is gone. */
+  /** The original time of the last imported line, after which late lines continue. Missing if the cluster does not support them, or if that line is gone. */
   readonly lateMs?: number;
   readonly displayName?: string;
-  /** Whether an import still brings lines for it, and nobody is in it. */
+  /** Whether the room's import is incomplete, so that it has no members yet. */
   readonly isComing: boolean;
-  /** What an import brought it for, as of a person. */
+  /** The source chat and the ID there. Empty if the conversation was not imported. */
   readonly origin: string;
   /** Only for an imported room with a name of its own. Nodes before 0.5.2 omit it. */
   readonly access?: RoomAccess;
 }
 
-/** Everything that is stored, and not what one account may see of it. For an export, and for what an import must know. */
+/** Read-only access to everything that is stored, regardless of what an account may see. For exports and imports. */
 export class WholeViews {
   readonly #state: ChatState;
 
@@ -143,7 +143,7 @@ export class WholeViews {
     this.#state = state;
   }
 
-  /** A secret that only this chat has, also after it was restored; empty: it has none yet. */
+  /** A secret that is unique to this chat and survives a restore. Empty if there is none yet. */
   get secret(): string {
     return this.#state.settings.get(UPLOAD_KEY)?.value ?? '';
   }
@@ -157,7 +157,7 @@ export class WholeViews {
     }
   }
 
-  /** All rooms, in the order in which they were founded. */
+  /** All rooms, in order of creation. */
   rooms(): readonly Readonly<Room>[] {
     return this.#all().filter((it): it is Readonly<Room> => it.kind === 'room');
   }
@@ -194,7 +194,7 @@ export class WholeViews {
     return this.#state.conversations.lines.size(conversation);
   }
 
-  /** For each text that was answered, directly or not, all its answers. Texts whose first message is gone begin anew. */
+  /** Maps the first message of each thread to all its direct and indirect replies. A reply whose parent is gone starts a new thread. */
   threadsIn(conversation: ConversationIndex): ReadonlyMap<MessageId, readonly MessageId[]> {
     const { conversations, messages } = this.#state;
     const threads = new Map<MessageId, MessageId[]>();
@@ -221,7 +221,7 @@ export class WholeViews {
     }
   }
 
-  /** Null for what is no text. */
+  /** Returns null if the line is not a text. */
   text(id: MessageId): WholeLine | null {
     const line = this.#state.messages.line(id);
     if (line === undefined || !isText(line.kind)) return null;
@@ -243,7 +243,7 @@ export class WholeViews {
     return { ...this.bounds(), people, rooms };
   }
 
-  /** The same without people and rooms, of which there may be many. */
+  /** Like `facts`, but without the accounts and rooms, of which there may be many. */
   bounds(): Omit<ImportFacts, 'people' | 'rooms'> {
     const { limits, conversations } = this.#state;
     const { historyLines, historyDays, rooms, roomMembers } = conversations.limits;
@@ -270,7 +270,7 @@ export class WholeViews {
     };
   }
 
-  /** May be read with pauses, while the state changes. Undefined: a number that nobody has any more. */
+  /** Yields each account, or undefined for a deleted one. The caller may pause between items, while the state changes. */
   *knownPeople(): Generator<KnownPerson | undefined> {
     const { accounts, people } = this.#state;
     for (let index = 1; index < this.#state.nextAccount; index += 1) {
@@ -280,7 +280,7 @@ export class WholeViews {
     }
   }
 
-  /** As for people. Undefined also for what people say to each other, unless an import has brought it. */
+  /** Yields each conversation, or undefined for deleted ones and for direct messages that were not imported. The caller may pause between items. */
   *knownRooms(): Generator<KnownRoom | undefined> {
     const { conversations } = this.#state;
     for (let index = 1; index < conversations.next; index += 1) {
