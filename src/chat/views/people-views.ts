@@ -158,7 +158,7 @@ export class PeopleViews {
     return owner === undefined ? null : this.at(owner.account);
   }
 
-  /** Accounts that may get an email about missed messages. They are offline, and have not been online since an earlier such email would have been needed. */
+  /** Accounts that may get an email about missed messages. They are offline, and have had no such email since they were last online. */
   awayWithMail(
     wallTimeMs: number,
     /** What the caller has recorded as emailed, but could not send yet. */
