@@ -12,9 +12,9 @@ import { counted, dayOf, section, someOf, type Commands } from './report.ts';
 export interface Differences {
   readonly review: AccessReview;
   readonly gaps: readonly Gap[];
-  /** What the import takes away. `review` describes the cluster after that. */
+  /** The rights that the import revokes. `review` describes the cluster after that. */
   readonly lost?: LostRights;
-  /** By the origin of a room that allows more than the export: who joined it, including people who have left it again. */
+  /** The people who joined each room that allows more than the export, by room origin. Includes those who have left again. */
   readonly joined: ReadonlyMap<string, readonly string[]>;
 }
 
@@ -111,7 +111,7 @@ const STALE: Readonly<Record<StaleAccount['standing'], string>> = {
 
 function toFix({ format }: Archive, { review, joined }: Differences, commands: Commands): readonly string[] {
   const { vanished, accounts, owners, isIncomplete } = review;
-  // These may be wanted, so the command that fixes the other rooms does not remove them.
+  // These members may be intended, so the command that fixes the other rooms does not remove them.
   const widened = review.exposures.filter(
     ({ room, access, isOpen, isWritable, outsiders }) =>
       !isOpen &&
@@ -180,7 +180,7 @@ function describe(
   ];
 }
 
-/** Direct conversations and group conversations are summed up, because their names would say who talks to whom. */
+/** Direct and group conversations are reported as one total, because their names would reveal who talks to whom. */
 function gapLines(gaps: readonly Gap[], adjective: string): readonly string[] {
   const line = (where: string, some: readonly Gap[]): string => {
     const count = some.reduce((sum, gap) => sum + gap.count, 0);

@@ -2,19 +2,17 @@ import type { ImportFacts, KnownPerson, KnownRoom, RoomAccess } from '../chat/vi
 import type { Archive, ArchivePerson, ArchiveRoom } from './archive.ts';
 import { originOf, type Plan, type PlannedRoom } from './plan.ts';
 
-/*
- * Compares the access that an earlier import granted with the access that an export grants. `lost-rights.ts` chooses what an import takes away by itself.
- */
+/* Compares the access that an earlier import granted with the access that an export grants. `lost-rights.ts` chooses what an import revokes automatically. */
 
-/** An imported room that allows more here than in the export. */
+/** An imported room that allows more in the cluster than in the export. */
 export interface Exposure {
   readonly room: KnownRoom;
   readonly access: RoomAccess;
-  /** Anybody can join it here, but not there. */
+  /** Anybody can join it in the cluster, but not in the export. */
   readonly isOpen: boolean;
-  /** It is archived there, but not here. */
+  /** It is archived in the export, but not in the cluster. */
   readonly isWritable: boolean;
-  /** Members and invited people who cannot read it there. Banned accounts are left out, and so are those known to be invited here. */
+  /** Members and invited people without access in the export. Excludes banned accounts, and those known to have been invited in the cluster. */
   readonly outsiders: readonly KnownPerson[];
   /** The export does not say who belongs in it, so nobody counts as an outsider. */
   readonly hasUnknownMembers?: boolean;
@@ -32,13 +30,13 @@ export interface AccessReview {
   readonly accounts: readonly StaleAccount[];
   /** Open rooms of an earlier import that this export lacks. A channel that became private disappears from a standard export. */
   readonly vanished: readonly Exposure[];
-  /** Rooms whose owner here is an ordinary member there. */
+  /** Rooms whose owner in the cluster is an ordinary member in the export. */
   readonly owners: readonly { readonly room: string; readonly owner: string; readonly rightful: string }[];
   /** The node that answered is too old to report access. */
   readonly isIncomplete: boolean;
 }
 
-/** Whether people can read the room who should not. It gets no new messages until that is fixed. */
+/** Whether people without access in the export can read the room. Nothing more is imported into it until that is fixed. */
 export const leaks = ({ isOpen, outsiders }: Exposure): boolean => isOpen || outsiders.length > 0;
 
 /** Some exports list no members of a private channel, which says nothing about who belongs in it. */
@@ -105,7 +103,7 @@ export function reviewAccess(
       const owner = accounts.get(access.owner);
       const id = exported.get(owner?.origin ?? '')?.id;
       if (owner === undefined || id === undefined || there === undefined || there.hasFallbackOwner) return [];
-      // Anybody but the first member got the room by a transfer here.
+      // Any owner other than the first member got the room by a transfer in the cluster.
       const isArbitrary =
         there.what.owners?.includes(id) === false &&
         there.what.members.find((it) => plan.admitted.has(it)) === id;

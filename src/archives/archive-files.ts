@@ -8,8 +8,8 @@ import { visibleText } from '../chat/text/visible-text.ts';
 import { ArchiveError, type ArchiveNotes } from './archive.ts';
 
 /**
- * The files of an archive: a zip, the folder into which somebody has unpacked one, or a single file. They are only read. Their names are keys and lead nowhere, so
- * nothing is ever written where an archive wants it.
+ * Read-only access to the files of an export, which is a zip, an unpacked folder or a single file. Names are only lookup keys, so an export cannot
+ * cause a write to any path.
  */
 export interface ArchiveFiles {
   /** With `/` between folders. */
@@ -20,7 +20,7 @@ export interface ArchiveFiles {
   close(): void;
 }
 
-/** What people's computers put beside the files. */
+/** Metadata files that operating systems add. */
 const CLUTTER = /(?:^|\/)(?:__MACOSX\/|\.DS_Store$|\._|Thumbs\.db$|desktop\.ini$)/;
 /** More than any export has. */
 const MAX_FILES = 5_000_000;
@@ -71,7 +71,7 @@ function singleFile(path: string, bytes: number): ArchiveFiles {
   };
 }
 
-/** Links are passed over: they could lead anywhere. */
+/** Lists a folder. Symbolic links are skipped, because they could point anywhere. */
 async function folderFiles(folder: string): Promise<ArchiveFiles> {
   const sizes = new Map<string, number>();
   const open: string[] = [''];
@@ -99,7 +99,7 @@ async function folderFiles(folder: string): Promise<ArchiveFiles> {
   };
 }
 
-/** What a folder lists can be opened by that name, unless the name has bytes that are no text. */
+/** Reports a listed file that cannot be opened. `ENOENT` means that its name is not valid UTF-8. */
 function notThere({ path = '', code }: NodeJS.ErrnoException): never {
   throw new ArchiveError(
     code === 'ENOENT'
@@ -113,7 +113,7 @@ const tooMany = (path: string): ArchiveError =>
     `${path} has more than ${MAX_FILES.toLocaleString('en')} files, which is too many for an export. Check the path.`,
   );
 
-/** Of an entry, what is needed to read it: an export may have some hundred thousand. */
+/** The fields needed to read a zip entry. Only these are kept, because an export may have hundreds of thousands of entries. */
 type Place = Pick<
   Entry,
   | 'relativeOffsetOfLocalHeader'
@@ -191,7 +191,7 @@ const placeOf = (entry: Entry): Place => ({
 
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 
-/** Many programs write UTF-8 without saying so. Macs write umlauts as two characters. */
+/** Decodes and normalizes an entry's name. Many programs write UTF-8 without declaring it, and macOS decomposes umlauts. */
 function nameOf({ fileNameRaw, generalPurposeBitFlag, extraFields }: Entry): string {
   let name: string;
   try {
@@ -204,7 +204,7 @@ function nameOf({ fileNameRaw, generalPurposeBitFlag, extraFields }: Entry): str
 
 /** Code page 437, which zip readers assume for names without a declared encoding. */
 const CP437 = yauzl.getFileNameLowLevel(0, Buffer.from(Array.from({ length: 256 }, (_, at) => at)), [], true);
-/** What zip programs write in its place. */
+/** The encodings that zip programs actually use instead of code page 437. */
 const ENCODINGS = [
   'utf-8',
   'shift_jis',
@@ -217,7 +217,7 @@ const ENCODINGS = [
   'windows-1252',
 ];
 
-/** What a garbled file name can have been before it was decoded with the wrong code page. */
+/** The possible originals of a file name that was decoded with the wrong code page. */
 export function otherSpellings(name: string): readonly string[] {
   const readings = [Array.from(name, (it) => CP437.indexOf(it)), Array.from(name, (it) => it.charCodeAt(0))];
   return readings
@@ -260,7 +260,7 @@ export async function readJson(
 
 const MEGABYTE = 2 ** 20;
 
-/** A part of an archive that is not read into memory. The message ends a sentence that begins with its name. */
+/** A part of an export is too large to read into memory. The message continues a sentence that begins with the part's name. */
 export class TooLargeError extends Error {
   constructor(bytes: number, most: number) {
     const needed = Math.ceil(bytes / MEGABYTE);
@@ -270,10 +270,10 @@ export class TooLargeError extends Error {
   }
 }
 
-/** Some editors begin a file with an invisible character. */
+/** Removes the byte order mark that some editors write. */
 const withoutMark = (text: string): string => (text.startsWith('\ufeff') ? text.slice(1) : text);
 
-/** The lines of a file, one at a time. For one with more than `most` bytes, an error stands in its place. */
+/** Yields the lines of a file. For a line of more than `most` bytes, it yields an error instead. */
 export async function* linesOf(
   files: ArchiveFiles,
   name: string,

@@ -1,6 +1,4 @@
-/*
- * What archives of other chats have in common. Each format has a reader, which gives people and rooms, and then line after line.
- */
+/* The common model of all export formats. Each format has a reader, which provides the people and rooms, and then streams the lines. */
 
 /** A file or folder that cannot be imported at all. The message is a sentence that says what to do. */
 export class ArchiveError extends Error {
@@ -9,13 +7,13 @@ export class ArchiveError extends Error {
 }
 
 export interface ArchivePerson {
-  /** As the archive refers to them. */
+  /** The ID in the export. */
   readonly id: string;
-  /** What they log in as there. */
+  /** Their username in the source chat. */
   readonly name: string;
-  /** Empty: none. */
+  /** Empty if there is none. */
   readonly displayName: string;
-  /** Empty: none. */
+  /** Empty if there is none. */
   readonly mail: string;
   /** People who are `here` get an account. A `guest` or `external` person gets one only if the operator names them. */
   readonly standing: 'here' | 'guest' | 'external' | 'left' | 'bot';
@@ -30,7 +28,7 @@ export interface ArchiveTeam {
 
 export interface ArchiveRoom {
   readonly id: string;
-  /** `direct`: of one person or two. `group`: a conversation of several people that has no name of its own. */
+  /** `direct` has one or two people. `group` is an unnamed conversation of several people. */
   readonly kind: 'open' | 'invited' | 'direct' | 'group';
   /** Without `#`; empty for the last two kinds. */
   readonly name: string;
@@ -38,7 +36,7 @@ export interface ArchiveRoom {
   readonly title?: string;
   readonly topic: string;
   readonly team?: ArchiveTeam;
-  /** People, by their IDs: the owner first. */
+  /** The members' IDs, with the owner first. */
   readonly members: readonly string[];
   /** The people who may own it, best first: its creator or admins, then those of its workspace. */
   readonly owners?: readonly string[];
@@ -47,34 +45,34 @@ export interface ArchiveRoom {
   /** `nobody`: it is archived. */
   readonly writes: 'all' | 'operators' | 'nobody';
   readonly topics: 'all' | 'operators';
-  /** What those read who join later. */
+  /** How much history new members can read. */
   readonly shows: 'all' | 'joining';
 }
 
-/** What is usual for a room. */
+/** The default settings of a room. */
 export const USUAL = { ranks: new Map(), writes: 'all', topics: 'all', shows: 'all' } as const;
 
 /** A file that was sent with a line. */
 export interface ArchiveFile {
-  /** As the archive refers to it: the same file has the same one in a later export. */
+  /** The ID in the export. It stays the same in later exports. */
   readonly id: string;
   readonly name: string;
   /** 0: unknown. */
   readonly bytes: number;
-  /** Where it is: in the archive, by its path, or on a server. */
+  /** Whether `at` is a path inside the export, or a URL. */
   readonly from: 'archive' | 'web';
   readonly at: string;
 }
 
 export interface ArchiveReaction {
   readonly emoji: string;
-  /** People, by their IDs. */
+  /** The IDs of the people who reacted. */
   readonly by: readonly string[];
 }
 
 export interface ArchiveLine {
   readonly atMs: number;
-  /** A person, by their ID; empty: nobody whom the archive lists. */
+  /** The author's ID; empty if the export does not list the author. */
   readonly by: string;
   /** The name to show if they get no account. */
   readonly from: string;
@@ -85,17 +83,17 @@ export interface ArchiveLine {
   readonly isPinned: boolean;
 }
 
-/** Takes the lines of an archive, in any order. */
+/** Receives the lines of an export, in any order. */
 export interface LineTaker {
   /**
-   * @param room its place among the rooms.
-   * @param answers the number of the line that this one answers; -1: none.
+   * @param room the index of the room.
+   * @param answers the number of the line that this one replies to; -1 for none.
    * @returns the number of the line.
    */
   add(room: number, line: ArchiveLine, answers: number): number;
 }
 
-/** How people and rooms are called here, by the IDs of the archive: texts mention them. */
+/** Maps the export's IDs of people and rooms to their names in the cluster, for rewriting mentions. */
 export interface Names {
   person(id: string): string | undefined;
   room(id: string): string | undefined;
@@ -103,15 +101,15 @@ export interface Names {
 
 export interface Archive {
   readonly format: 'Slack' | 'Mattermost' | 'Conclave';
-  /** Tells one workspace from another. A later export of the same one has the same. */
+  /** Identifies the workspace. It stays the same in later exports. */
   readonly origin: string;
   /** Whether an earlier import of the same workspace can have used this origin. */
   couldHaveOrigin(origin: string): boolean;
-  /** The IDs under which people are stored whose own ID belonged to somebody else in an earlier import. */
+  /** Replacement IDs for people whose own ID belonged to somebody else in an earlier import. */
   readonly storedIds?: ReadonlyMap<string, string>;
   readonly people: readonly ArchivePerson[];
   readonly rooms: readonly ArchiveRoom[];
-  /** What is odd or does not come, as far as it was read. */
+  /** The malformed and unsupported content found so far. */
   readonly notes: ArchiveNotes;
   /** Reads all lines, a day or a file at a time. */
   readLines(into: LineTaker, names: Names): Promise<void>;
@@ -120,7 +118,7 @@ export interface Archive {
   close(): Promise<void>;
 }
 
-/** A message as an archive has it: here it becomes a line for each of its texts and files. */
+/** A message of an export. It becomes one line for each of its texts and files. */
 interface ArchiveMessage extends Omit<ArchiveLine, 'text' | 'file'> {
   readonly texts: readonly string[];
   readonly files: readonly ArchiveFile[];
@@ -148,7 +146,7 @@ export function linesOfMessage({
   return lines.map((line, at) => (at === 0 ? line : { ...line, reactions: [], isPinned: false }));
 }
 
-/** Adds the lines of a message, the first as the answer to another line. @returns the number of the first; -1: there are none. */
+/** Adds the lines of a message, the first as a reply to line `answers`. @returns the number of the first line; -1 if there are none. */
 export function addMessage(
   into: LineTaker,
   room: number,
@@ -162,16 +160,16 @@ export function addMessage(
   return number;
 }
 
-/** Odd records are named up to this one. */
+/** How many malformed records are listed individually. */
 const MAX_NAMED = 10;
 
-/** What there is in an archive that does not come, or was not understood. Never ends an import. */
+/** Collects the malformed and unsupported content of an export for the report. Such content never stops an import. */
 export class ArchiveNotes {
   readonly #odd: string[] = [];
   #oddCount = 0;
   readonly #lost = new Map<string, number>();
 
-  /** Something that should be otherwise. @param where a file, and the place in it. @param what ends the sentence: `has no time`. */
+  /** Records a malformed record. @param where the file and the position in it. @param what the rest of the sentence, such as `has no time`. */
   odd(where: string, what: string): void {
     this.#oddCount += 1;
     if (this.#odd.length < MAX_NAMED) this.#odd.push(`${where} ${what}`);
@@ -186,18 +184,18 @@ export class ArchiveNotes {
     return this.#oddCount;
   }
 
-  /** The first ones. */
+  /** The descriptions of the first malformed records. */
   get oddities(): readonly string[] {
     return this.#odd;
   }
 
-  /** What is lost, and how many of each. */
+  /** The count of each kind of content that cannot be imported. */
   get lost(): ReadonlyMap<string, number> {
     return this.#lost;
   }
 }
 
-/** An object of JSON. */
+/** A JSON object. */
 export type Fields = Readonly<Record<string, unknown>>;
 
 export const fieldsOf = (value: unknown): Fields =>
@@ -205,22 +203,22 @@ export const fieldsOf = (value: unknown): Fields =>
 
 export const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');
 
-/** More of a name nobody reads. It stands in each line of its owner, and wherever somebody mentions them. */
+/** Names are truncated, because they are repeated in each of their owner's lines and in every mention. */
 const MAX_NAME_LENGTH = 100;
 export const nameOf = (value: unknown): string => textOf(value).slice(0, MAX_NAME_LENGTH);
 
 export const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 
-/** Texts of a list, and nothing else that is in it. */
+/** The strings in a list. Other values are dropped. */
 export const textsOf = (value: unknown): readonly string[] =>
   listOf(value).filter((it): it is string => typeof it === 'string');
 
-/** Of a message's text, more would fill dozens of lines. */
+/** The limit for a message's text. More would fill dozens of lines. */
 export const MAX_CHARACTERS = 100_000;
 
 const CODE = /```[^]*?```|`[^`\n]+`/g;
 
-/** Rewrites a text: what stands in code otherwise than all else. */
+/** Rewrites a text with `inCode` for code spans and blocks, and with `plain` for the rest. */
 export function rewritten(
   text: string,
   plain: (part: string) => string,
@@ -235,7 +233,7 @@ export function rewritten(
   return written + plain(text.slice(from));
 }
 
-/** What a line can hold here, in bytes. A few are left for what surrounds it. */
+/** The maximum text of a line, in bytes. It leaves space for the other fields. */
 const MAX_TEXT_BYTES = 8_000;
 
 const FENCE = '```';
@@ -257,11 +255,11 @@ export function* partsOf(text: string): Generator<string> {
   yield rest;
 }
 
-/** Signs for machines that some programs leave in their messages. */
+/** Control characters that some programs leave in their messages. */
 const UNSEEN = /(?![\n\t])\p{Cc}/gu;
 
 const encoder = new TextEncoder();
 const room = new Uint8Array(MAX_TEXT_BYTES);
 
-/** How much of the text fits, whole characters only. */
+/** The length of the longest prefix that fits into a line without splitting a character. */
 const charactersInLine = (text: string): number => encoder.encodeInto(text, room).read;

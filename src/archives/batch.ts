@@ -4,7 +4,7 @@ import type { PlacedLine } from './survey.ts';
 
 /* The body of `POST /import`: some lines of one conversation. */
 
-/** A file that the nodes have, as messages bring it. */
+/** A file that is stored on the nodes, in the form in which messages refer to it. */
 export interface UploadedFile {
   readonly id: string;
   readonly name: string;
@@ -15,7 +15,7 @@ export interface UploadedFile {
   readonly height: number | null;
 }
 
-/** A line as the cluster takes it: see the command `bring`. */
+/** A line in the format of the command `bring`. */
 export interface BatchLine {
   readonly by: number;
   readonly laterMs: number;
@@ -27,11 +27,13 @@ export interface BatchLine {
   readonly isPinned: boolean;
 }
 
+/** What to create if the conversation does not exist yet. */
 export type Beginning =
   | { readonly kind: 'room'; readonly name: string; readonly topic: string; readonly aside: string }
   | { readonly kind: 'pair'; readonly one: number; readonly other: number }
   | { readonly kind: 'talk'; readonly people: number[]; readonly names: string[]; readonly topic: string };
 
+/** The members and settings that a room gets once its history is imported. */
 export interface Opening extends Pick<ArchiveRoom, 'shows' | 'writes' | 'topics'> {
   readonly members: { account: number; rank: 'member' | 'speaker' | 'operator' }[];
   readonly entry: 'open' | 'invited';
@@ -41,7 +43,7 @@ export interface Opening extends Pick<ArchiveRoom, 'shows' | 'writes' | 'topics'
 export interface Batch {
   readonly origin: string;
   readonly beginning: Beginning;
-  /** The time of the conversation's last line. If it has another, nothing is done. */
+  /** The expected time of the conversation's last line. If it differs, the batch is not applied. */
   readonly after: number;
   readonly authors: { account: number; name: string }[];
   readonly lines: BatchLine[];
@@ -59,7 +61,7 @@ interface Destination {
   readonly beginning: Beginning;
   /** The time of its last imported line. */
   readonly lastMs: number;
-  /** The lines go behind those that were written here, and get the present time. */
+  /** Whether the lines are appended after posts made in the cluster. They then get the current time. */
   readonly isLate?: boolean;
   readonly displayName?: string;
 }
@@ -121,7 +123,7 @@ export class BatchMaker {
   }
 }
 
-/** A code block, quote or list must begin its line. */
+/** Prefixes a text with its original time. A line break follows where needed, because a code block, quote or list must begin its line. */
 const withTime = (text: string, atMs: number): string =>
   `[${new Date(atMs).toISOString().slice(0, 16).replace('T', ' ')} UTC]${/^(?:[\p{L}@]|\/files\/)/u.test(text) ? ' ' : '\n'}${text}`;
 

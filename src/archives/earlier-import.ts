@@ -6,12 +6,12 @@ import type { Archive } from './archive.ts';
 import { isUnwritten, lateAfter, originOf } from './plan.ts';
 import type { Survey } from './survey.ts';
 
-/* What an earlier import of the same workspace means for this one. */
+/* Reconciles an import with an earlier import of the same workspace. */
 
 /** The workspace in the origin of a person or room, such as `slack T0001`. */
 export const workspaceOf = (origin: string): string => origin.split(' ', 2).join(' ');
 
-/** The export under the origin that an earlier import used for it. Exports have no reliable ID, so it is recognized by its rooms. */
+/** Gives the export the origin that an earlier import used for it. Exports have no reliable ID, so the workspace is recognized by its rooms. */
 export function withEarlierOrigin(archive: Archive, facts: Pick<ImportFacts, 'people' | 'rooms'>): Archive {
   const known = new Set([...facts.rooms, ...facts.people].map(({ origin }) => origin));
   const workspaces = new Set(Array.from(known, workspaceOf));
@@ -28,9 +28,9 @@ export function withEarlierOrigin(archive: Archive, facts: Pick<ImportFacts, 'pe
 }
 
 /**
- * Mattermost's format identifies people only by username, which can pass to somebody else. A username with another email address than its account here is
- * therefore another person.
- * @param same the accounts for which the operator says otherwise.
+ * Detects reused usernames. Mattermost's format identifies people only by username, which can be reassigned. A username whose email address differs
+ * from that of its existing account is therefore treated as another person.
+ * @param same the accounts that the operator has confirmed as the same person.
  */
 export function withReusedNames(
   archive: Archive,
@@ -55,7 +55,13 @@ export function withReusedNames(
 export interface Gap {
   /** Empty for a direct conversation. */
   readonly room: string;
-  /** `older`: than the last imported message. `written`: somebody has posted here since. `exposed`: the wrong people could read them. `late`: they are added, but behind the posts here. */
+  /**
+   * Why they are missing:
+   * - `older`: they predate the last imported message.
+   * - `written`: somebody has posted in the cluster since the import.
+   * - `exposed`: people without access could read them.
+   * - `late`: they are imported, but after the cluster's own posts.
+   */
   readonly reason: 'older' | 'written' | 'exposed' | 'late';
   readonly count: number;
   readonly firstMs: number;
@@ -64,10 +70,10 @@ export interface Gap {
   readonly isRemovable: boolean;
 }
 
-/** Reads the lines that the cluster has of one conversation. */
+/** Reads the cluster's lines of one conversation. */
 export type LinesHere = (origin: string) => Promise<Omit<ImportedLines, 'next'> | null>;
 
-/** A conversation takes messages only at its end, so its history cannot be filled in later. */
+/** Finds the messages that cannot be imported in order. Messages can only be appended, so history cannot be filled in later. */
 export async function findGaps(
   archive: Archive,
   { lines }: Survey,

@@ -7,7 +7,7 @@ import iamcal from 'emojibase-data/en/shortcodes/iamcal.json' with { type: 'json
 const TONE_NAMES = ['light', 'medium_light', 'medium', 'medium_dark', 'dark'];
 const TONE_SUFFIX =
   /::skin-tone-([2-6])(?:-([2-6]))?$|(?:_(?:medium_)?(?:light|medium|dark)_skin_tone){1,2}$/;
-/** Mattermost ends an import at a longer name. */
+/** Mattermost aborts an import at a longer name. */
 const MAX_NAME = 64;
 const FIRST_TONE = 0x1f3fb;
 const TONES = /[\u{1f3fb}-\u{1f3ff}]/gu;

@@ -28,66 +28,70 @@ export type { Batch, UploadedFile };
 export type BatchAnswer =
   /** `lastMs`: the time of the conversation's last line. */
   | { readonly kind: 'done'; readonly lastMs: number }
-  /** Its name was taken meanwhile, or the two have written to each other. */
+  /** The room's name was taken meanwhile, or the two users have already written to each other. */
   | { readonly kind: 'taken' }
   | { readonly kind: 'full' };
 
-/** The cluster that an archive is brought into. What it does may be asked of it again. */
+/** The cluster that an export is imported into. Every operation is safe to repeat. */
 export interface ImportTarget {
   facts(): Promise<ImportFacts>;
-  /** Makes accounts, and remembers for whom. */
+  /** Creates accounts, and records which person of the export each belongs to. */
   welcome(people: readonly PlannedPerson[], from: string, tell: (people: number) => void): Promise<void>;
   bring(batch: Batch): Promise<BatchAnswer>;
-  /** Null if there is no such file any more. */
+  /** Returns null if the file no longer exists. */
   upload(file: ArchiveFile, account: number): Promise<UploadedFile | null>;
 }
 
-/** How many accounts were made, or how many lines are done. */
+/** The number of accounts created, or of lines processed. */
 export type Progress = { readonly people: number } | { readonly lines: number };
 
-/** What became of an import. */
+/** The result of an import. */
 export interface Imported {
   readonly lines: number;
   /** Lines that are not newer than the last imported line of their conversation. */
   readonly known: number;
-  /** Oldest lines for which there was no space. */
+  /** The number of oldest lines skipped for lack of space. */
   readonly leftBehind: number;
-  /** Rooms in which somebody has written since the last import: what is newer in the archive does not come. */
+  /** Rooms in which somebody has posted since the last import, so that newer lines of the export were skipped. */
   readonly changed: readonly string[];
-  /** Rooms by invitation that nobody is left to read. */
+  /** The number of private rooms skipped because no member has an account. */
   readonly deserted: number;
   readonly missingFiles: number;
 }
 
-/** Conversations that are brought at the same time. */
+/** How many conversations are imported concurrently. */
 const AT_ONCE = 6;
-/** History takes so much of what a cluster can hold. */
+/** The share of a cluster's capacity that history may use. */
 export const HISTORY_SHARE = 1 / 2;
 
-/** What is known of a conversation while it is brought. */
+/** The state of a conversation during its import. */
 interface RoomProgress {
   readonly planned: PlannedRoom;
   readonly origin: string;
   beginning: Beginning;
-  /** People of the archive, by their accounts here. */
+  /** Maps the members' accounts to their IDs in the export. */
   readonly members: ReadonlyMap<number, string>;
-  /** The room, if people were in it before. */
+  /** The room, if an earlier import has already opened it to its members. */
   readonly opened: KnownRoom | null;
-  /** The time of its last line that came from there. */
+  /** The time of its last imported line. */
   lastMs: number;
-  /** `written`: somebody has written behind that one, so nothing can come there. `changed`: and something would have. `exposed`: the wrong people can read it. */
+  /**
+   * - `written`: somebody has posted after the last imported line, so nothing can be appended.
+   * - `changed`: lines of the export were skipped for that reason.
+   * - `exposed`: people without access in the export can read it.
+   */
   standing: 'open' | 'written' | 'changed' | 'deserted' | 'exposed';
-  /** How many of its oldest lines would not be kept. */
+  /** How many of its oldest lines exceed the history limit. */
   toSkip: number;
   isToOpen: boolean;
-  /** Accounts that wrote there. */
+  /** The accounts that wrote its imported lines. */
   readonly wrote: Set<number>;
-  /** Its lines go behind those that were written here. */
+  /** Whether its lines are appended after posts made in the cluster. */
   readonly isLate: boolean;
   readonly displayName: string;
 }
 
-/** Brings an archive into a cluster. It may be broken off at any time, and run again: what is there is not brought twice. */
+/** Imports an export into a cluster. It can be interrupted at any time and run again, without importing anything twice. */
 export class ImportRun {
   readonly #archive: Archive;
   readonly #found: Survey;
@@ -103,7 +107,7 @@ export class ImportRun {
   #leftBehind = 0;
   #missingFiles = 0;
 
-  /** @param tell how far it is. */
+  /** @param tell called with the progress. */
   constructor(
     archive: Archive,
     found: Survey,
@@ -137,7 +141,7 @@ export class ImportRun {
     for (const progress of this.#rooms) if (exposed.has(progress.origin)) progress.standing = 'exposed';
     await this.#letIn(newcomers);
     await this.#bringAll(tooMany(this.#found.lines.size, this.#archive.origin, facts));
-    // Nobody is in a room before all are complete.
+    // Add members only after all rooms are complete.
     for (const progress of this.#rooms)
       if (progress.isToOpen)
         await this.#send(progress, new BatchMaker(progress).made(this.#openingOf(progress)));
@@ -190,13 +194,13 @@ export class ImportRun {
       lastMs: there?.lateMs ?? there?.broughtMs ?? 0,
       standing: isDeserted ? 'deserted' : isWritten ? 'written' : 'open',
       toSkip: lines - facts.limits.historyLines,
-      // Archives list conversations in which nobody ever said a word.
+      // Exports also list conversations that have no messages.
       isToOpen: as !== 'pair' && !isDeserted && there?.isComing !== false && (as === 'room' || lines > 0),
       wrote: new Set(),
     };
   }
 
-  /** What several people said to each other, or what somebody said to one who has left. The topic names those who are not in it. */
+  /** Describes a group conversation, or a direct conversation with somebody who has no account. The topic names the missing participants. */
   #talkOf(room: ArchiveRoom, members: RoomProgress['members']): Beginning {
     const there = new Set(members.values());
     const nameOf = (id: string): string =>
@@ -212,7 +216,7 @@ export class ImportRun {
     };
   }
 
-  /** Who came with this export is put into the rooms that an earlier one has brought. */
+  /** Adds the people who are new in this export to the rooms of an earlier import. */
   async #letIn(newcomers: readonly PlannedPerson[]): Promise<void> {
     const coming = new Set(newcomers.map(({ what }) => what.id));
     for (const progress of this.#rooms) {
@@ -226,7 +230,7 @@ export class ImportRun {
     }
   }
 
-  /** Month after month, several rooms at a time. @param toSkip how many of the oldest lines would not be kept. */
+  /** Imports all lines, period by period and several rooms at a time. @param toSkip how many of the oldest lines do not fit. */
   async #bringAll(toSkip: number): Promise<void> {
     const running = new Set<Promise<void>>();
     const latest = new Map<number, Promise<void>>();
@@ -285,7 +289,7 @@ export class ImportRun {
         return;
       }
       case 'taken':
-        // Somebody was quicker. It gets another name, and the two a room of their own.
+        // It was created meanwhile. A room gets another name, and a direct conversation becomes a group conversation.
         progress.beginning =
           progress.beginning.kind === 'pair'
             ? this.#talkOf(progress.planned.what, progress.members)
@@ -299,7 +303,7 @@ export class ImportRun {
     }
   }
 
-  /** An open room without listed members gets its authors, or else any one account. */
+  /** The members and settings that a room opens with. An open room without listed members gets its authors, or else any one account. */
   #openingOf(progress: RoomProgress): Opening {
     const { planned, members, wrote } = progress;
     const { what, entry } = planned;
@@ -334,7 +338,10 @@ export class ImportRun {
     });
   }
 
-  /** A file that is gone is still named. One that several messages share comes with each, as it goes with its message. */
+  /**
+   * Uploads a line's file. A missing file is still named in the text. A file that several messages share is uploaded for each, because it is deleted
+   * with its message.
+   */
   async #fileOf(
     { file, by, atMs }: PlacedLine,
     { id }: ArchiveRoom,
@@ -361,7 +368,7 @@ export async function letInto(
 ): Promise<void> {
   const batch = {
     origin: room.origin,
-    // The cluster ignores the beginning and the settings for a room that it has.
+    // For an existing room, the cluster ignores `beginning` and the settings.
     beginning: { kind: 'talk', people: [] as number[], names: [] as string[], topic: '' },
     opening: { members, entry: 'invited', shows: 'all', writes: 'all', topics: 'all' },
   } as const;
@@ -380,7 +387,7 @@ export class FullError extends Error {
 }
 
 const MAX_MEMBERS = 10_000;
-/** People may write just then. */
+/** Attempts to add members, because a concurrent post makes one fail. */
 const TRIES = 10;
 const MAX_EMOJI = 20;
 const MAX_REACTIONS = 50;
@@ -392,11 +399,11 @@ function anotherName({ beginning, planned }: RoomProgress, plan: Plan): Beginnin
   return { kind: 'room', name: `#${name}`, topic: topicOf(planned), aside: '' };
 }
 
-/** How many of the oldest lines have no space, given what the cluster has, and what of it came from there. */
+/** How many of the oldest lines do not fit beside the cluster's history from other sources. */
 const tooMany = (lines: number, origin: string, facts: ImportFacts): number =>
   Math.max(0, lines - Math.floor(facts.limits.storedMessages * HISTORY_SHARE - otherLines(origin, facts)));
 
-/** Lines in the history of the cluster that did not come from there. */
+/** The number of lines in the cluster's history that did not come from this origin. */
 export function otherLines(origin: string, { history, rooms }: ImportFacts): number {
   const own = rooms.filter((room) => room.origin.startsWith(`${origin} `));
   return Math.max(0, history - own.reduce((sum, room) => sum + room.lines, 0));

@@ -8,10 +8,13 @@ import { originOf, type Plan, type PlannedRoom } from './plan.ts';
 import { counted, someOf } from './report.ts';
 import type { Survey } from './survey.ts';
 
-/* The rights that an earlier import granted and a newer export does not. What people have decided here stays, and `access.ts` reports it. */
+/*
+ * Revokes the rights that an earlier import granted and a newer export does not. Changes that people made in the cluster are kept, and `access.ts`
+ * reports them.
+ */
 
 interface Revoked extends Pick<KnownPerson, 'account' | 'name'> {
-  /** The most that they keep. */
+  /** The highest rank that they keep. */
   readonly rank: 'none' | 'member' | 'speaker';
 }
 
@@ -26,7 +29,7 @@ export interface LostRights {
   readonly rooms: readonly RoomLoss[];
   /** The accounts of people who were deactivated. */
   readonly banned: readonly string[];
-  /** Why nothing is taken away although the export says so, as a sentence. */
+  /** A sentence that explains why nothing is revoked, although the export grants less. */
   readonly doubt?: string;
 }
 
@@ -67,7 +70,7 @@ export async function findLostRights(
     if (!exposures.has(room.origin) && demoted.length === 0) continue;
     const { joined = [], events = [] } = (await linesHere(room.origin)) ?? {};
     const closes = isOpen && !events.some(({ kind }) => kind === 'opened');
-    // Releases before version 6 did not store who was invited here. In a room by invitation, they are the ones who joined.
+    // Releases before version 6 did not store who was invited in the cluster. In a private room, everybody who joined was invited.
     const isImported = (it: KnownPerson): boolean =>
       isOurs(it) && !joined.includes(it.name) && !access.invited.includes(it.account);
     const removed = isOpen && !closes ? [] : outsiders.filter((it) => closes || isImported(it));
@@ -119,7 +122,7 @@ function demotedIn(
   });
 }
 
-/** Takes the rights away. It may be repeated. */
+/** Revokes the rights. It is safe to repeat. */
 export async function revokeLostRights(
   { rooms, banned }: LostRights,
   format: Archive['format'],
@@ -147,7 +150,7 @@ export async function revokeLostRights(
   }
 }
 
-/** The cluster as it will be, for a dry run. Pure. */
+/** Returns the cluster's facts as they would be after revoking, for a dry run. Pure. */
 export function afterRevoking(facts: ImportFacts, { rooms, banned }: LostRights): ImportFacts {
   const losses = new Map(rooms.map((it) => [it.room.origin, it]));
   const isBanned = new Set(banned);
@@ -173,7 +176,7 @@ export function afterRevoking(facts: ImportFacts, { rooms, banned }: LostRights)
   };
 }
 
-/** A sentence for each loss. They are true before and after the import. */
+/** One sentence for each revocation, worded to fit both a dry run and a finished import. */
 export function lostRightsReport(
   { rooms, banned, doubt }: LostRights,
   format: Archive['format'],

@@ -18,22 +18,23 @@ import { linesOf, type ArchiveFiles } from './archive-files.ts';
 import { PostReader } from './mattermost-posts.ts';
 
 /*
- * Mattermost's bulk export: JSON, an object a line. Other programs write it, too, and so does `conclave export`, which adds what the format lacks in `props.conclave`.
+ * Reads Mattermost's bulk export, which has one JSON object per line. Other programs write this format too. `conclave export` adds what the format
+ * lacks in `props.conclave`.
  */
 
-/** The name of the file with the records; null: this is no such export. */
+/** The name of the file with the records; null if this is not a Mattermost export. */
 export function mattermostFile(files: ArchiveFiles): string | null {
   const names = [...files.names].filter((name) => /\.jsonl?$/i.test(name));
   const [named] = names.filter((name) => /\.jsonl$/i.test(name)).toSorted((a, b) => a.length - b.length);
   return named ?? (names.length === 1 ? (names[0] ?? null) : null);
 }
 
-/** What `conclave export` calls itself in the first record. */
+/** The generator name that `conclave export` writes in the first record. */
 export const GENERATOR = 'conclave';
-/** Addresses that lead nowhere: Mattermost wants one for each person. */
+/** The domain of placeholder addresses. Mattermost requires an email address for each person. */
 export const NOWHERE = '@conclave.invalid';
 
-/** Takes a record: what kind it is, its fields, and in which line of the file it stands. */
+/** Receives a record's type, its fields and its line number in the file. */
 type Taker = (kind: string, record: Fields, place: number) => void;
 
 /** @param most how many bytes a record may have. */
@@ -86,7 +87,7 @@ class Records {
     this.#notes = notes;
   }
 
-  /** Reads the file once. What is odd is noted when posts are read. */
+  /** Makes one pass over the file. Malformed lines are noted only in the pass for posts. */
   async each(take: Taker, what: 'lists' | 'posts'): Promise<void> {
     let place = 0;
     for await (const line of linesOf(this.#files, this.#name, this.#most)) {
@@ -95,7 +96,7 @@ class Records {
         if (what === 'posts') this.#notes.odd(`${this.#name}, line ${place}`, why);
       };
       if (typeof line !== 'string') note(line.message);
-      // Most lines are posts, and take time to read.
+      // The pass for lists skips posts, which are most of the lines and slow to parse.
       else if (line.trim() !== '' && !(what === 'lists' && line.startsWith('{"type":"post"'))) {
         const record = recordIn(line);
         if (record === null) note('is not valid JSON');

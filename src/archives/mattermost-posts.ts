@@ -36,7 +36,7 @@ interface PostSource {
 const NAMED =
   /(?<![\w@./])@([a-z0-9._-]{1,64})|(?<![\w~])~([a-z0-9_-]{1,64})(?![\w~])|:([a-z0-9_+-]{1,100}):/gi;
 
-/** A text of Mattermost as it is written here: names, rooms and emoji are written otherwise. */
+/** Converts the user mentions, channel mentions and emoji codes in a Mattermost text. */
 const wordsOfMattermost = (text: string, names: Names, team: string): string =>
   rewritten(text, (part) =>
     part.replace(NAMED, (all: string, person = '', room?: string, emoji?: string) => {
@@ -51,7 +51,7 @@ const wordsOfMattermost = (text: string, names: Names, team: string): string =>
     }),
   );
 
-/** A text of our own export is as it was, but for people who are called otherwise here. */
+/** Converts a text from `conclave export`. Only mentions of people who get another name are changed. */
 const wordsOfOurs = (text: string, names: Names): string =>
   text.replace(NAMED, (all: string, person = '') => {
     const [name, end] = mentioned(person);
@@ -59,14 +59,14 @@ const wordsOfOurs = (text: string, names: Names): string =>
     return called === undefined || called.toLowerCase() === name.toLowerCase() ? all : `@${called}${end}`;
   });
 
-/** The name in a mention, and the signs behind it that end a sentence: `ann` and `.` of `ann.` */
+/** Splits a mention into the name and trailing punctuation, so `ann.` becomes `ann` and `.`. */
 function mentioned(person: string): readonly [name: string, end: string] {
   const name = person.replace(/[._-]+$/, '');
   return [name, person.slice(name.length)];
 }
 
 const START_OF_TIME_MS = Date.UTC(1990, 0);
-/** No year has five digits. Some programs write nanoseconds. */
+/** Rejects five-digit years, which occur because some programs write nanoseconds. */
 const END_OF_TIME_MS = Date.UTC(10_000, 0);
 
 export class PostReader {
@@ -84,9 +84,9 @@ export class PostReader {
     this.#names = names;
   }
 
-  /** A post with its answers. */
+  /** Adds a post and its replies. */
   take(room: number, post: Fields, where: string): void {
-    /** Lines by their numbers in the chat that wrote them: an answer may answer another one. */
+    /** Maps message numbers in the source chat to line numbers, because a reply may refer to another reply. */
     const known = new Map<unknown, number>();
     const team = textOf(post['team']);
     const first = this.#add(room, post, team, where, -1);
@@ -101,7 +101,7 @@ export class PostReader {
     }
   }
 
-  /** @returns the number of its first line; -1: it has none. */
+  /** @returns the number of the post's first line; -1 if it has none. */
   #add(room: number, post: Fields, team: string, where: string, answers: number): number {
     const atMs = Math.floor(Number(post['create_at']));
     if (!(atMs > 0 && atMs < END_OF_TIME_MS)) {
@@ -156,7 +156,7 @@ export class PostReader {
     return post['type'] === 'me' ? `/me ${text.replace(/^\*([^]*)\*$/, '$1')}` : text;
   }
 
-  /** What `conclave export` adds to a post. In Mattermost, the author of a post can set any property. */
+  /** The properties that `conclave export` adds to a post. They are ignored in other exports, because a Mattermost author can set any property. */
   #ours(post: Fields): Fields {
     return this.#source.isOurs ? fieldsOf(fieldsOf(post['props'])['conclave']) : {};
   }
@@ -170,7 +170,7 @@ export class PostReader {
     if (name === '') return [];
     if (at === undefined) {
       this.#notes.lose('files that are not in the export');
-      // Its message names it.
+      // Keep a placeholder, so that the message still names the file.
       return [{ id: plain, name, bytes: 0, from: 'web', at: '' }];
     }
     return [{ id: plain, name, bytes: this.#files.sizeOf(at) ?? 0, from: 'archive', at }];

@@ -19,7 +19,7 @@ export interface Exported {
   readonly rooms: number;
   readonly messages: number;
   readonly files: number;
-  /** Files that did not lie beside the backup. */
+  /** The number of files that were missing next to the backup. */
   readonly missing: number;
   /** Open rooms that were written as private channels, because Mattermost cannot ban people from a public one. */
   readonly closed: readonly string[];
@@ -31,16 +31,16 @@ export interface Exported {
 
 export interface ExportSource {
   readonly chat: WholeViews;
-  /** Tells this chat from others: hex digits. */
+  /** Hex digits that identify this chat. */
   readonly identity: string;
   readonly version: string;
   /** The folder with the files of the chat, each under its ID. */
   readonly files: string;
-  /** The IDs of those that are there. */
+  /** The IDs of the files that exist in that folder. */
   readonly there: ReadonlySet<string>;
 }
 
-/** Writes the whole chat as a bulk import of Mattermost. The file takes its name when it is complete. */
+/** Writes the whole chat as a Mattermost bulk import. The file gets its final name only when it is complete. */
 export async function writeMattermost(source: ExportSource, path: string): Promise<Exported> {
   const part = `${path}.part`;
   const zip = new yazl.ZipFile();
@@ -56,7 +56,7 @@ export async function writeMattermost(source: ExportSource, path: string): Promi
     const records = Readable.from(gathered(writer.records()), { objectMode: false });
     records.on('error', (error) => out.destroy(error));
     zip.addReadStream(records, 'import.jsonl');
-    // Which files there are is known before: `data` is where Mattermost looks for them.
+    // The list of files is known in advance. Mattermost looks for them in `data`.
     for (const { id, at } of writer.files())
       zip.addFile(join(source.files, id), `data/${at}`, { compress: false });
     zip.end();
@@ -70,7 +70,7 @@ export async function writeMattermost(source: ExportSource, path: string): Promi
 
 const GATHERED = 65_536;
 
-/** Many small texts as fewer large ones. */
+/** Serializes the records as JSON lines, batched into large buffers. */
 function* gathered(records: Iterable<object>): Generator<Buffer> {
   let texts: string[] = [];
   let characters = 0;
@@ -86,7 +86,7 @@ function* gathered(records: Iterable<object>): Generator<Buffer> {
   yield Buffer.from(texts.join(''));
 }
 
-/** An answer in the log may be an answer to another one; Mattermost knows only one level. */
+/** A Mattermost post. Conclave's replies can be nested, but Mattermost has only one level. */
 interface Post {
   readonly user: string;
   readonly type: string;
@@ -114,7 +114,7 @@ const RESERVED_USERNAMES = ['all', 'channel', 'here', 'matterbot', 'system', 'sy
 
 const cut = (text: string, characters: number): string => Array.from(text).slice(0, characters).join('');
 
-/** The messages that a text becomes. Mattermost's database rejects NUL. */
+/** Splits a text into Mattermost messages. NUL is removed, because Mattermost's database rejects it. */
 const messagesOf = (text: string): readonly string[] =>
   text.length > MAX_MESSAGE ? [...partsOf(text)] : [text.replaceAll('\0', '')];
 
@@ -219,7 +219,7 @@ class RecordWriter {
     return entry === 'open' && !keepsOut;
   }
 
-  /** In the order that Mattermost wants. */
+  /** Yields all records, in the order that Mattermost requires. */
   *records(): Generator<object> {
     const { version } = this.#source;
     const created = new Date().toISOString();
@@ -306,7 +306,7 @@ class RecordWriter {
     }
   }
 
-  /** The messages of a conversation, each with all its answers. */
+  /** The messages of a conversation, each with all its replies. */
   *#posts(conversation: ConversationIndex): Generator<object> {
     const threads = this.#chat.threadsIn(conversation);
     const answers = new Set([...threads.values()].flat());
@@ -393,7 +393,7 @@ class RecordWriter {
     };
   }
 
-  /** Those of all messages, with their places in the archive. */
+  /** The files of all messages, with their paths in the export. */
   *files(): Generator<{ readonly id: string; readonly at: string }> {
     for (const { index } of [...this.#rooms, ...this.#chat.pairs()])
       for (const { margin } of this.#chat.textsIn(index)) {

@@ -3,24 +3,24 @@ import { mailKey } from '../chat/state/people.ts';
 import type { ImportFacts, KnownPerson, KnownRoom } from '../chat/views/whole-views.ts';
 import type { Archive, ArchivePerson, ArchiveRoom, Names } from './archive.ts';
 
-/** What is decided where names meet. */
+/** The operator's choices for name conflicts and guests. */
 export interface Choices {
-  /** Accounts that belong to the people of that name in the archive; null: nobody has said it. */
+  /** Existing accounts that belong to the people of the same name in the export; null if the operator has not decided. */
   readonly same: readonly string[] | null;
-  /** Rooms of the archive get their names, and those that have them now get others. */
+  /** Whether imported rooms keep their names, so that existing rooms with those names are renamed. */
   readonly takeNames: boolean;
   /** Guests and external people who get an account, by their names in the export. `all` admits every one. */
   readonly guests?: readonly string[];
 }
 
-/** What becomes of a person or a room. `new`: made. `known`: an earlier import made it. `same`: somebody has said so. */
+/** The plan for a person or room. `new`: to be created. `known`: created by an earlier import. `same`: matched to an existing account by the operator. */
 export interface Planned<What> {
   readonly what: What;
   readonly name: string;
   readonly is: 'new' | 'known' | 'same';
 }
 
-/** `pair`: the conversation of two people, or notes to oneself. A talk has no name of its own, either. */
+/** `pair` is a direct conversation, or notes to oneself. `talk` is a group conversation. Neither has a name. */
 export type RoomForm = 'room' | 'pair' | 'talk';
 
 export interface PlannedPerson extends Planned<ArchivePerson> {
@@ -51,23 +51,23 @@ export interface Plan extends Names {
   readonly rooms: readonly PlannedRoom[];
   /** See `ImportFacts`. */
   readonly takesUpdates?: boolean;
-  /** People of the archive whose names others have here, or the same people. */
+  /** Existing accounts that have the name of a person in the export, and may or may not belong to that person. */
   readonly doubtful: readonly string[];
-  /** Those of them who were imported before, with another email address. */
+  /** The accounts in `doubtful` that were imported before, with another email address. */
   readonly readdressed: readonly { readonly name: string; readonly here: string; readonly there: string }[];
-  /** Rooms that have a name of the archive here. */
+  /** Existing rooms that have the name of a room in the export. */
   readonly met: readonly KnownRoom[];
-  /** What a room that has to give way is called then. */
+  /** The new names of the existing rooms that are renamed, by old name. */
   readonly aside: ReadonlyMap<string, string>;
 }
 
-/** The mark of something that an import brought. In Mattermost, the ID of a direct conversation is a list of its members' IDs. */
+/** The key that links an imported person or room to the export. In Mattermost, the ID of a direct conversation is a list of its members' IDs. */
 export const originOf = (
   { origin, storedIds }: Pick<Archive, 'origin' | 'storedIds'>,
   { id }: { readonly id: string },
 ): string => [origin, ...id.split(' ').map((it) => storedIds?.get(it) ?? it)].join(' ');
 
-/** Finds a name for everybody and everything. An account that exists is never taken for the same person by its name alone. Pure. */
+/** Plans an import by choosing a name for every person and room. A matching name alone never links a person to an existing account. Pure. */
 export function planFor(
   archive: Pick<Archive, 'origin' | 'storedIds' | 'people' | 'rooms'>,
   facts: Pick<ImportFacts, 'people' | 'rooms' | 'takesUpdates'>,
@@ -84,7 +84,7 @@ export function planFor(
   const { people, doubtful, readdressed } = planPeople(archive, facts.people, choices.same ?? [], admitted);
   const accounts = new Map(people.map(({ what, name }) => [what.id, name]));
   const taken = new Set([...facts.people, ...people].map(({ name }) => name.toLowerCase()));
-  // People without an account are mentioned, too, and must not pass for an account with their name.
+  // People without an account are mentioned too, and must not be mistaken for an account with their name.
   const personNames = new Map([
     ...archive.people.map(({ id, name }): [string, string] => [
       id,
@@ -150,10 +150,10 @@ function withSharedMail(
   return people.map((it) => (isShared(it.what) ? { ...it, hasSharedMail: true } : it));
 }
 
-/** As many can be in a talk. */
+/** The maximum size of a group conversation. */
 const MAX_TALKERS = 20;
 
-/** Two who both have accounts have a conversation. Who has none cannot be in one: so the other has a talk. */
+/** Chooses the form of a conversation. A direct conversation needs accounts for both people, and otherwise becomes a group conversation. */
 function formOf({ kind, members }: ArchiveRoom, accounts: ReadonlySet<string>): RoomForm {
   if (kind === 'open' || kind === 'invited' || members.length > MAX_TALKERS) return 'room';
   return kind === 'direct' && members.length <= 2 && members.every((id) => accounts.has(id))
@@ -161,17 +161,17 @@ function formOf({ kind, members }: ArchiveRoom, accounts: ReadonlySet<string>): 
     : 'talk';
 }
 
-/** What is there, by its name in any case, and by what it was brought for. */
+/** Allocates free names, and finds existing accounts or rooms by case-insensitive name or by origin. */
 class NamesInUse<Known extends { readonly name: string; readonly origin: string }> {
   readonly #byName: Map<string, Known>;
   readonly #byOrigin: Map<string, Known>;
   readonly #taken: Set<string>;
-  /** The next number to try behind each name that was wanted more than once: thousands may want the same one. */
+  /** The next suffix to try for each contested name. This avoids rescanning when thousands want the same name. */
   readonly #numbers = new Map<string, number>();
   readonly #sign: string;
   readonly #from: string;
 
-  /** @param sign with which all names begin. @param from the origin of the archive. */
+  /** @param sign the prefix of all names. @param from the origin of the export. */
   constructor(known: readonly Known[], sign: '' | '#', from: string) {
     this.#from = `${from} `;
     this.#byName = new Map(known.map((it) => [it.name.toLowerCase(), it]));
@@ -184,7 +184,7 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
     return this.#byOrigin.get(origin);
   }
 
-  /** Who has the name that this one would get if it were free. Not what came from the same archive: that is known. */
+  /** The current holder of the wanted name, unless it was imported from the same workspace. */
   called(wanted: readonly string[]): Known | undefined {
     const known = this.#byName.get(`${this.#sign}${accountName(wanted, () => false)}`.toLowerCase());
     return known?.origin.startsWith(this.#from) === true ? undefined : known;
@@ -205,7 +205,7 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
     return `${this.#sign}${name}`;
   }
 
-  /** Its name is free from now on. */
+  /** Releases a name. */
   giveUp({ name }: Known): void {
     this.#taken.delete(name.toLowerCase());
   }
@@ -228,7 +228,7 @@ function planPeople(
   const doubtful = readdressed.map(({ name }) => name);
   const people = archive.people.flatMap((what): readonly Planned<ArchivePerson>[] => {
     const brought = there.broughtFor(originOf(archive, what));
-    // Also who has left there since.
+    // This includes people who have since left the source chat.
     if (brought !== undefined) return [{ what, name: brought.name, is: 'known' }];
     if (!admitted.has(what.id)) return [];
     const wanted = [what.name, what.mail.split('@')[0] ?? '', what.displayName, 'person'];
@@ -278,7 +278,7 @@ function planRooms(
   return { rooms, met, aside };
 }
 
-/** So much of a name leaves space for `.old`, behind its `#`. */
+/** Where a name is cut, counting its `#`, to leave space for `.old`. */
 const MAX_BEFORE_OLD = 29;
 
 const lettersOf = (name: string): string =>
@@ -304,13 +304,14 @@ function withDisplayNames(
   });
 }
 
-/** Whether its last line is an imported one with its own time, so that more can follow it. */
+/** Whether the room's last line was imported with its original time, so that more lines can follow in order. */
 export const isUnwritten = ({ lastMs, broughtMs, lateMs = broughtMs }: KnownRoom): boolean =>
   lastMs === broughtMs && lateMs === broughtMs;
 
 /**
- * The original time after which lines go behind those that were written here. Null if they need not or cannot: they must displace none.
- * @param lines how many the export has for the conversation.
+ * The original time after which lines are appended behind posts made in the cluster. Null if that is not needed or not possible, as when they would
+ * displace existing lines.
+ * @param lines the number of lines that the export has for the conversation.
  */
 export function lateAfter(room: KnownRoom | undefined, lines: number, historyLines: number): number | null {
   return room === undefined || isUnwritten(room) || room.lines + lines > historyLines
@@ -318,7 +319,7 @@ export function lateAfter(room: KnownRoom | undefined, lines: number, historyLin
     : (room.lateMs ?? null);
 }
 
-/** The topic of a room. It begins with the original name if the names here do not show it. */
+/** The topic of a room. It begins with the original name if the new names do not show it. */
 export function topicOf({
   what: { name, title = name, topic },
   name: here,
@@ -338,7 +339,7 @@ const MAX_AUTHOR = 31;
 export const authorName = (...wanted: readonly string[]): string =>
   `${accountName([...wanted, 'somebody'], () => false).slice(0, MAX_AUTHOR)}~`;
 
-/** Such names for people of the export, by ID. No two people get the same one. */
+/** Unique author names for people without an account, by their ID in the export. */
 export function authorNames(people: readonly ArchivePerson[]): ReadonlyMap<string, string> {
   const names = new NamesInUse([], '', '');
   return new Map(

@@ -22,23 +22,23 @@ export interface Commands {
 const PLAIN: Pick<Commands, 'cluster'> = { cluster: (words) => `npx --no conclave ${words}` };
 
 const COLUMN = 16;
-/** Names in one sentence. */
+/** How many names one sentence lists. */
 const MAX_NAMES = 12;
 const DAY_MS = 86_400_000;
 const MEGABYTE = 2 ** 20;
-/** What a line counts against the memory limit besides its text, about; and what it counts where its text is exempt. */
+/** A line's approximate overhead against the memory limit. `INDEX_BYTES` is its whole cost if text is exempt from the limit. */
 const LINE_BYTES = 120;
 const INDEX_BYTES = 24;
-/** What a line takes in a snapshot besides its text. Snapshots, the log and the history file need up to seven times as much. */
+/** A line's overhead in a snapshot. Snapshots, the log and the history file together need up to seven times a line's stored size. */
 const STORED_BYTES = 40;
 const DISK_FACTOR = 7;
-/** Less disk space than this is not worth a line. */
+/** Smaller disk requirements are not reported. */
 const NOTABLE_BYTES = 100 * MEGABYTE;
-/** Once history is full, each message that people write displaces an old one: so there is space for half as many again. */
+/** Suggested limits have 50% headroom, because once history is full, each new message displaces an old one. */
 const SPARE = 1.5;
 const NEARLY_FULL = 1.1;
 
-/** All of it. `facts`: null if no cluster answers. */
+/** The whole report. `facts` is null if no cluster responds. */
 export function reportOn(
   archive: Archive,
   found: Survey,
@@ -134,7 +134,7 @@ function whatChanges({ format, people }: Archive, { answers }: Survey, plan: Pla
 const sameName = (there: string, here: string): boolean =>
   there.toLowerCase() === here.replace(/^#/, '').toLowerCase();
 
-/** The first ones, and how many more there are. */
+/** Lists the first names, and counts the rest. */
 export function someOf(names: readonly string[]): string {
   const more = names.length - MAX_NAMES;
   return `${names.slice(0, MAX_NAMES).join(', ')}${more > 0 ? `, and ${more.toLocaleString('en')} more` : ''}`;
@@ -165,7 +165,7 @@ function whatIsOdd({ notes }: Archive): readonly string[] {
   ];
 }
 
-/** What the limits of the cluster leave behind, and the commands that raise them. */
+/** Lists the cluster limits that the export exceeds, and the commands that raise them. */
 function tooMuch(
   archive: Archive,
   { lines, linesOf, textBytes, largestFile, largestShare, fileBytes }: Survey,
@@ -242,10 +242,10 @@ function tooMuch(
   return found;
 }
 
-/** Who has set so many days knows that messages end. */
+/** A retention of at least this many days gets no warning. */
 const LONG_DAYS = 3_650;
 
-/** Asks about accounts that have the names of people in the archive. */
+/** The question to the operator about existing accounts that have the same names as people in the export. */
 export const whoIsWho = ({ doubtful, readdressed }: Plan): string =>
   [
     `Accounts here have the same names as people in the export: ${someOf(doubtful)}.`,

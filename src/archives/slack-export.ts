@@ -58,7 +58,7 @@ interface SlackRoom extends ArchiveRoom, Pick<RoomDays, 'pinned'> {
   readonly folders: readonly string[];
 }
 
-/** @param most how many bytes of the export are read at once. */
+/** @param most the maximum number of bytes read into memory at once. */
 export async function openSlack(files: ArchiveFiles, root: string, most: number): Promise<Archive> {
   const notes = new ArchiveNotes();
   const list = async (name: string): Promise<readonly Fields[]> =>
@@ -137,7 +137,7 @@ function isHiddenIn({ kind, members }: ArchiveRoom, mentioned: ArchiveRoom | und
   return kind === 'open' || !members.every((id) => insiders.has(id));
 }
 
-/** The list decides, unless a flag restricts the room further: slackdump puts private channels into `channels.json`. */
+/** A room's kind follows from its list, unless a flag restricts it further. slackdump puts private channels into `channels.json`. */
 function kindOf(channel: Fields, listed: ArchiveRoom['kind']): ArchiveRoom['kind'] {
   if (listed === 'direct' || hasFlag(channel, 'is_im')) return 'direct';
   if (listed === 'group' || hasFlag(channel, 'is_mpim')) return 'group';
@@ -187,7 +187,7 @@ function writersOf(channel: Fields, admins: readonly string[]): readonly string[
   return isRestricted || hasFlag(channel, 'is_read_only') ? [...admins, ...users] : null;
 }
 
-/** The export does not say which workspaces share a channel. A workspace counts only if a member of the channel is in no other. */
+/** Infers who can join a shared channel, because the export does not list its workspaces. A workspace counts only if a channel member belongs to no other. */
 function sharedTeam(channel: Fields, grid: readonly Workspace[]): ArchiveTeam | null {
   if (grid.length === 0 || channel['is_global_shared'] === true) return null;
   const members = textsOf(channel['members']);
@@ -201,7 +201,7 @@ function sharedTeam(channel: Fields, grid: readonly Workspace[]): ArchiveTeam | 
   return { name: '', members: new Set([...members, ...others]) };
 }
 
-/** A room can be in several lists. The private entry wins, and several workspaces add up. */
+/** Merges two entries for one room. The private entry wins, and the workspaces' members are combined. */
 function merged(first: SlackRoom | undefined, second: SlackRoom): SlackRoom {
   if (first === undefined) return second;
   const [one, other] = [first.team?.members, second.team?.members];

@@ -33,13 +33,13 @@ export const wordsOfSlack = (text: string, names: Names): string =>
   rewritten(
     text,
     (part) => marked(part, names),
-    // Slack escapes links and a few signs everywhere.
+    // Slack encodes links and a few characters even inside code.
     (code) => unescaped(code.replace(LINK, linkInCode)),
   );
 
 const linkInCode = (_: string, inside: string): string => inside.split('|').at(-1) ?? '';
 
-/** Links are taken out while marks are read: an address may have the same signs. */
+/** Converts markup outside code. Links are set aside meanwhile, because a URL may contain markup characters. */
 function marked(text: string, names: Names): string {
   const links: string[] = [];
   const held = text.replaceAll('\0', '').replace(LINK, (_, inside: string) => {
@@ -74,13 +74,13 @@ export interface RoomDays {
   readonly pinned: ReadonlySet<string>;
 }
 
-/** What Slack says of rooms by messages. Here, lines of their own say it from now on. */
+/** The subtypes of Slack's system messages, which are not imported. Conclave has its own event lines. */
 const NEWS =
   /^(?:channel_|group_|im_|mpim_|bot_(?:add|remove|enable|disable)|(?:un)?pinned_item|app_conversation|joiner_notification|reminder_(?:add|delete)|sh_room_|huddle_|tombstone$)/;
-/** So many files are read at once, if they are small. */
+/** How many small files are read ahead. */
 const AHEAD = 8;
 const SMALL_BYTES = 262_144;
-/** Nobody is behind it: Slack hides those whom the exporter may not see. */
+/** Slack's placeholder ID for users whom the exporter may not see. */
 export const HIDDEN = 'U00';
 
 export class SlackMessages {
@@ -89,7 +89,7 @@ export class SlackMessages {
   readonly #most: number;
   readonly #people: ReadonlyMap<string, ArchivePerson>;
   readonly #notes: ArchiveNotes;
-  /** Files that are in the archive, by their IDs: some programs put them there. */
+  /** The paths of the files inside the export, by ID. Some export tools include them. */
   readonly #attached = new Map<string, string>();
 
   constructor(
@@ -137,7 +137,7 @@ export class SlackMessages {
     }
   }
 
-  /** Reads small files ahead: an export has some ten thousand, and each takes several turns of the disk. */
+  /** Reads small files ahead, because an export has around ten thousand, and each takes several disk round trips. */
   async *#read(days: readonly string[]): AsyncGenerator<{ readonly day: string; readonly content: unknown }> {
     const coming: Promise<unknown>[] = [];
     let next = 0;
@@ -172,7 +172,7 @@ export class SlackMessages {
     where: string,
   ): readonly ArchiveLine[] {
     const { type, subtype, hidden } = message;
-    // Until 2018, what somebody said of a file was a comment.
+    // Until 2018, a message about a file was stored as a comment.
     const user = message['user'] ?? fieldsOf(message['comment'])['user'];
     if ((type !== undefined && type !== 'message') || NEWS.test(textOf(subtype))) return [];
     if (hidden === true || user === HIDDEN) return [];
@@ -218,7 +218,7 @@ export class SlackMessages {
     return message['subtype'] === 'me_message' && words !== '' ? `/me ${words}` : words;
   }
 
-  /** A file that lies elsewhere is a link: a text. */
+  /** Yields the files of a message. An externally hosted file is yielded as a link text. */
   *#filesOf(message: Fields): Generator<ArchiveFile | string> {
     for (const one of [...listOf(message['files']), message['file']]) {
       if (!isObject(one)) continue;
@@ -277,7 +277,7 @@ function botName(message: Fields, person: ArchivePerson | undefined): string {
   return textOf(message['username']) || textOf(profile['name']) || person?.name || fallback;
 }
 
-/** Messages say a little of who wrote them: it is all that there is when the export lists no people. */
+/** The author's name from the message itself. It is the only source if the export lists no people. */
 function authorOf(message: Fields): string {
   const profile = fieldsOf(message['user_profile']);
   const names = [profile['name'], profile['display_name'], profile['real_name'], message['user']];

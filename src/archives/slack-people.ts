@@ -2,7 +2,7 @@ import { fieldsOf, nameOf, textOf, textsOf, type ArchivePerson, type Fields } fr
 
 export const SLACKBOT = 'USLACKBOT';
 
-/** Tells the members of the exported workspace or organization from guests and from people of other companies. */
+/** Distinguishes the members of the exported workspace or organization from guests and from people of other companies. */
 export class SlackHome {
   /** The ID of the exported workspace. Empty if no user has one. */
   readonly team: string;
@@ -57,7 +57,7 @@ export const teamOf = (user: Fields): string =>
 
 const enterpriseOf = (user: Fields): Fields => fieldsOf(user['enterprise_user']);
 
-/** A user of the exported workspace: one of the team that most users belong to, counting only teams with an admin if there are any. */
+/** A representative user of the exported workspace, taken from the largest team. If any teams have an admin, only those count. */
 function typicalMember(users: readonly Fields[]): Fields {
   const candidates = users.filter((user) => teamOf(user) !== '' && !isStranger(user));
   const withAdmins = new Set(candidates.filter((user) => adminRank(user) > 0).map(teamOf));

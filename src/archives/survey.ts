@@ -9,8 +9,8 @@ import { grown } from '../base/memory.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 
 /**
- * Opens the export of another chat, or one of `conclave export`: a zip, a folder, or a single file.
- * @param mostBytes how much of it is read into memory at once.
+ * Opens an export of another chat or of `conclave export`. It can be a zip, a folder or a single file.
+ * @param mostBytes the maximum number of bytes read into memory at once.
  * @throws {ArchiveError} if it is none of these.
  */
 export async function openArchive(path: string, mostBytes: number): Promise<Archive> {
@@ -20,7 +20,7 @@ export async function openArchive(path: string, mostBytes: number): Promise<Arch
     const hasDays = names.some((name) => /\d{4}-\d\d-\d\d\.json$|\.jsonl$/.test(name));
     if (!hasDays && names.some((name) => SLACKDUMP.test(name))) throw slackdumpArchive(path);
     const [folder, file] = [slackFolder(files), mattermostFile(files)];
-    // Further below lies what somebody has sent, which may be called like a part of the other format.
+    // The shallower match wins. Deeper files are attachments, which may be named like a file of the other format.
     if (folder !== null && (file === null || levelsIn(folder) <= levelsIn(file)))
       return await openSlack(files, folder, mostBytes);
     if (file !== null) return await openMattermost(files, file, mostBytes);
@@ -41,23 +41,23 @@ const SLACKDUMP = /(?:^|\/)(?:slackdump\.sqlite|[CDG][A-Z0-9]{6,}(?:-[\d.]+)?\.j
 
 const levelsIn = (name: string): number => name.split('/').length;
 
-/** Texts are written in pieces of this size. */
+/** Texts are written in chunks of this size. */
 const WRITE_BYTES = 1_048_576;
-/** What is read at once: the next lines often lie behind one. */
+/** The size of the read buffer. Consecutive lines are often adjacent in the file. */
 const READ_BYTES = 16_384;
 const FIRST_SIZE = 16_384;
-/** Each stretch is a command at least. */
+/** The target average size of a `Stretch`, because each one costs at least one command. */
 const FEW_LINES = 250;
-/** Texts of far more messages than a cluster holds. */
+/** Far more text than any cluster holds. */
 const MAX_BYTES = 64 * 2 ** 30;
 
-/** A line at its place in its room. */
+/** A line with its final position in its room. */
 export interface PlacedLine extends ArchiveLine {
-  /** When the line was written that this one answers; 0: it answers none. No two lines of a room have the same time. */
+  /** The time of the line that this one replies to; 0 for none. Times are unique within a room. */
   readonly answersMs: number;
 }
 
-/** Lines of one room and one time, by their places in the order. */
+/** The lines of one room in one period, as a range of positions in the sorted order. */
 export interface Stretch {
   readonly room: number;
   readonly start: number;
@@ -65,8 +65,8 @@ export interface Stretch {
 }
 
 /**
- * The lines of an archive, which may have them in any order, in the order of time. Their texts lie in a temporary file, so a million lines take some thirty megabytes
- * of memory. The file has no name: nothing is left of it, however the program ends.
+ * Sorts the lines of an export by time. Their texts are kept in a temporary file, so a million lines take about 30 MB of memory. The file is unlinked
+ * at once, so nothing is left behind however the program ends.
  */
 export class LineStore implements LineTaker {
   readonly #folder: string;
@@ -78,14 +78,14 @@ export class LineStore implements LineTaker {
   #count = 0;
   #rooms = new Uint32Array(FIRST_SIZE);
   #times = new Float64Array(FIRST_SIZE);
-  /** The numbers of the answered lines, plus one; 0: none. */
+  /** For each line, the number of the line that it replies to, plus one; 0 for none. */
   #answers = new Uint32Array(FIRST_SIZE);
   #starts = new Float64Array(FIRST_SIZE);
   #sizes = new Uint32Array(FIRST_SIZE);
 
-  /** Lines are brought so many months at a time: more, where people write little. */
+  /** The length of a period in months. It is longer if there are few messages. */
   #months = 1;
-  /** Numbers of lines: one time after the other, in each room after room, in each by time. */
+  /** Line numbers, sorted by period, then by room, then by time. */
   #order = new Uint32Array(0);
 
   readonly #read = Buffer.alloc(READ_BYTES);
@@ -94,7 +94,7 @@ export class LineStore implements LineTaker {
 
   readonly #fewLines: number;
 
-  /** @param fewLines so many or more are in a stretch, on average. */
+  /** @param fewLines the target for the average number of lines in a `Stretch`. */
   constructor(fewLines = FEW_LINES) {
     this.#fewLines = fewLines;
     this.#folder = mkdtempSync(join(tmpdir(), 'conclave-import-'));
@@ -102,12 +102,12 @@ export class LineStore implements LineTaker {
     this.#removeFolder();
   }
 
-  /** Systems that do not remove an open file keep it until the end. */
+  /** Unlinks the temporary file. On systems that cannot remove an open file, it stays until `close`. */
   #removeFolder(): void {
     try {
       rmSync(this.#folder, { recursive: true, force: true });
     } catch {
-      // It is tried again in the end.
+      // `close` tries again.
     }
   }
 
@@ -132,7 +132,7 @@ export class LineStore implements LineTaker {
     return number;
   }
 
-  /** Puts all lines into their order. None is added after that. */
+  /** Sorts the lines. No line may be added afterwards. */
   finish(): void {
     this.#write();
     const count = this.#count;
@@ -144,7 +144,7 @@ export class LineStore implements LineTaker {
     for (const number of byTime) {
       const isNext = rooms[number] !== room;
       if (isNext) [room, latest] = [rooms[number] ?? 0, 0];
-      // In a conversation, each line is later than the one before.
+      // Make times strictly increasing within a conversation.
       latest = Math.max(latest + 1, times[number] ?? 0);
       times[number] = latest;
       const itsMonth = monthOf(latest);
@@ -166,7 +166,7 @@ export class LineStore implements LineTaker {
     return Math.floor(monthOf(ms) / this.#months);
   }
 
-  /** One time after the other, room after room. */
+  /** Yields the lines of each room, period by period. */
   *stretches(): Generator<Stretch> {
     let start = 0;
     for (let at = 1; at <= this.#count; at += 1) {
@@ -181,7 +181,7 @@ export class LineStore implements LineTaker {
     }
   }
 
-  /** When the line at this place of the order was written. In one room, no two have the same time. */
+  /** The time of the line at this position in the sorted order. Times are unique within a room. */
   timeAt(place: number): number {
     return this.#times[this.#order[place] ?? 0] ?? 0;
   }
@@ -190,7 +190,7 @@ export class LineStore implements LineTaker {
     return this.#rooms[this.#order[place] ?? 0] ?? 0;
   }
 
-  /** The line at this place of the order. */
+  /** The line at this position in the sorted order. */
   lineAt(place: number): PlacedLine {
     const number = this.#order[place] ?? 0;
     const [by, from, kind, text, reactions, file, isPinned] = JSON.parse(
@@ -208,7 +208,7 @@ export class LineStore implements LineTaker {
       reactions,
       file,
       isPinned: isPinned === 1,
-      // Clocks may have said that an answer came first.
+      // With skewed clocks, a reply can be older than its parent.
       answersMs: answersMs < atMs ? answersMs : 0,
     };
   }
@@ -258,34 +258,34 @@ export class LineStore implements LineTaker {
   }
 }
 
-/** Counts months. */
+/** The number of months since year 0. */
 function monthOf(ms: number): number {
   const date = new Date(ms);
   return date.getUTCFullYear() * 12 + date.getUTCMonth();
 }
 
-/** What an archive holds, counted while it is read. */
+/** The lines of an export, and statistics collected while reading it. */
 export interface Survey {
   readonly lines: LineStore;
   readonly firstMs: number;
   readonly lastMs: number;
-  /** By the place of the room. */
+  /** The number of lines, by room index. */
   readonly linesOf: readonly number[];
   readonly textBytes: number;
   readonly files: number;
   readonly fileBytes: number;
   readonly largestFile: number;
-  /** Bytes of the files of whoever has sent most. */
+  /** The largest total file size of any one sender, in bytes. */
   readonly largestShare: number;
   readonly answers: number;
   /** The number of reactions by each person. */
   readonly reactions: ReadonlyMap<string, number>;
 }
 
-/** How often somebody is told how far it is. */
+/** The interval between progress reports. */
 const TELL_EACH_MS = 1_000;
 
-/** Reads all lines of an archive. @param tell how many it has read; called about once a second. */
+/** Reads all lines of an export. @param tell called about once a second with the number of lines read. */
 export async function survey(archive: Archive, names: Names, tell: (lines: number) => void): Promise<Survey> {
   const counter = new Counter(archive.rooms.length, tell);
   try {
@@ -310,7 +310,7 @@ class Counter implements LineTaker, Survey {
   fileBytes = 0;
   largestFile = 0;
   largestShare = 0;
-  /** Bytes of files, by who sent them. */
+  /** Total file size by sender, in bytes. */
   readonly #shares = new Map<string, number>();
   answers = 0;
   readonly reactions = new Map<string, number>();
