@@ -32,7 +32,7 @@ export function subjectOf(
   return { head, conversation: viewer.conversation, reads };
 }
 
-/** Like `seesMessage`, but the text must not be deleted, and in a direct conversation the other person must not have blocked the account. */
+/** Like `subjectOf`, but refuses a deleted message, and a direct message if the other user has blocked the account. */
 export function openSubject(
   state: ChatState,
   by: Readonly<Account>,
