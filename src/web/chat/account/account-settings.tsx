@@ -13,7 +13,7 @@ import { locale } from '../words/say.ts';
 import { factOf, hasEntry } from './arrival.ts';
 import { CompanyButton, companyHere, enterFromCompany } from './company.tsx';
 
-/** What came of something. */
+/** A success or error message for the user. */
 interface Told {
   readonly kind: 'done' | 'refused';
   readonly text: string;
@@ -24,7 +24,7 @@ interface LoginSettingsProps {
   readonly session: ChatSession;
 }
 
-/** How the user and their programs get into the account. */
+/** The settings for how the user and their clients log in. */
 export function LoginSettings({ state, session }: LoginSettingsProps): JSX.Element {
   const { own, hasVersion5 } = state;
   const company = hasVersion5 ? companyHere() : null;
@@ -47,11 +47,11 @@ export function LoginSettings({ state, session }: LoginSettingsProps): JSX.Eleme
 
 interface CompanySettingsProps {
   readonly company: string;
-  /** As an ISO-8601 time; empty: the user has not signed in with it yet. */
+  /** When the single sign-on expires, as an ISO-8601 time; empty if the user has not used it yet. */
   readonly lapses: string;
 }
 
-/** The login that the user has at the company. */
+/** The user's single sign-on settings. */
 function CompanySettings({ company, lapses }: CompanySettingsProps): JSX.Element {
   const day = new Date(lapses || 0).toLocaleDateString(locale, { day: 'numeric', month: 'long' });
   return (
@@ -113,12 +113,12 @@ interface MailSettingsProps {
   readonly session: ChatSession;
 }
 
-/** The address to which the user gets mail. It counts once they have opened the link that is sent there. */
+/** The form for the user's email address. An address takes effect once the user opens the link sent to it. */
 function MailSettings({ own, session }: MailSettingsProps): JSX.Element {
   const [typed, setTyped] = useState<string | null>(null);
   const [said, setSaid] = useState<Told | null>(null);
   useEffect(() => {
-    // The link is opened in another tab.
+    // Reloads on focus, because the confirmation link opens in another tab.
     const look = (): void => void session.lists.load();
     addEventListener('focus', look);
     return () => removeEventListener('focus', look);
@@ -153,7 +153,7 @@ function MailSettings({ own, session }: MailSettingsProps): JSX.Element {
 }
 
 interface AppPasswordsProps {
-  /** Its name. */
+  /** The account's name. */
   readonly account: string;
   readonly session: ChatSession;
 }
@@ -210,13 +210,13 @@ function AppPasswords({ account, session }: AppPasswordsProps): JSX.Element {
 
 const REMINDS_BEFORE_MS = 7 * 86_400_000;
 
-/** Whether the next login at the company is due: in the last week, or the last quarter of a shorter time. */
+/** Whether the single sign-on should be renewed: in its last week, or in the last quarter of its lifetime if that is shorter. */
 function isDue({ company, lapses }: OwnAccount): boolean {
   const untilMs = Date.parse(lapses);
   return Date.now() > untilMs - Math.min(REMINDS_BEFORE_MS, (untilMs - Date.parse(company)) / 4);
 }
 
-/** For who is signed in: asks for the next login at the company before the last one is too old, and says what came of it. */
+/** Reminds a signed-in user to renew the single sign-on before it expires, and shows the outcome. */
 export function CompanyReminder({ state, session }: LoginSettingsProps): JSX.Element | null {
   const [told, setTold] = useState<Told | null>(null);
   const company = companyHere();

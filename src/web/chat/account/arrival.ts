@@ -1,10 +1,10 @@
 import { Store } from '../session/store.ts';
 
-/** What the server says of the chat in the head of its page; null: nothing. */
+/** Reads a setting that the server put into a `<meta>` element of the page; null if it is absent. */
 export const factOf = (name: 'registration' | 'invitations' | 'company' | 'mail'): string | null =>
   globalThis.document?.querySelector(`meta[name="conclave-${name}"]`)?.getAttribute('content') ?? null;
 
-/** A link in a mail to somebody who has forgotten the password. The ticket serves as a one-time password. */
+/** A password reset link from an email. The ticket serves as a one-time password. */
 export interface ForgottenLink {
   readonly name: string;
   readonly ticket: string;
@@ -12,12 +12,12 @@ export interface ForgottenLink {
 
 /** `#password=ann|TICKET` */
 const PASSWORD = /^#password=([\w.-]+)(?:\||%7C)([\w.-]+)$/;
-/** `#entry=TICKET`, with which the browser comes back from the company. */
+/** `#entry=TICKET`, with which the browser returns from the single sign-on provider. */
 const ENTRY = /^#entry=([\w.-]+)$/;
 
 const isSecret = (hash: string): boolean => PASSWORD.test(hash) || ENTRY.test(hash);
 
-/** Null: none has led here, or it was used or put aside. */
+/** The password reset link that opened the page; null if there is none, or it was used or dismissed. */
 export const forgottenLink = new Store<ForgottenLink | null>(null);
 
 let entry: string | null = null;
@@ -28,18 +28,18 @@ if ('document' in globalThis) {
   const [, name, ticket] = PASSWORD.exec(hash) ?? [];
   if (name !== undefined && ticket !== undefined) forgottenLink.change(() => ({ name, ticket }));
   entry = ENTRY.exec(hash)?.[1] ?? null;
-  // Nobody is to find it in the address, or in the history.
+  // Removes the secret from the address bar and the history.
   if (isSecret(hash)) history.replaceState(null, '', location.pathname);
-  // An installed page that is open already is only told of another address.
+  // An installed page that is already open gets only a hash change, and is not reloaded.
   addEventListener('hashchange', () => {
     if (isSecret(location.hash)) location.reload();
   });
 }
 
-/** Whether the browser has just come back from the company. */
+/** Whether the browser has just returned from the single sign-on provider. */
 export const hasEntry = (): boolean => entry !== null;
 
-/** It is good once. */
+/** Returns the single sign-on ticket, only once. */
 export function takeEntry(): string | null {
   const taken = entry;
   entry = null;

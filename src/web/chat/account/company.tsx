@@ -7,7 +7,7 @@ import { browserStorage } from '../session/device-storage.ts';
 import { say } from '../words/say.ts';
 import { factOf, takeEntry } from './arrival.ts';
 
-/** Under this name the tab keeps its code while the browser is at the company: without it, a ticket is worth nothing. */
+/** Storage key for the tab's code while the browser is at the provider. A ticket is only valid with this code. */
 const CODE = 'conclave.company-code';
 
 /** Set from a sign-out until the next single sign-on. The provider still knows the last user, and would sign them in without a question. */
@@ -19,20 +19,20 @@ export function askWhoIsThere(isWanted: boolean): void {
   else storage.removeItem(ASK);
 }
 
-/** What people call the company with whose login they get in; null: there is none. */
+/** The display name of the single sign-on provider; null if there is none. */
 export const companyHere = (): string | null => factOf('company');
 
 interface CompanyButtonProps {
   readonly company: string;
   readonly look?: 'plain' | 'primary';
-  /** If it says something else than usual. */
+  /** Replaces the default label. */
   readonly says?: string;
 }
 
-/** Leads to the company, which sends the browser back to this page. */
+/** Starts single sign-on. The provider redirects the browser back to this page. */
 export function CompanyButton({ company, look = 'primary', says }: CompanyButtonProps): JSX.Element {
   const [isLeaving, setIsLeaving] = useState(false);
-  // The page may come back from the browser's memory as it was left.
+  // The browser may restore the page from its back/forward cache with the old state.
   useEffect(() => {
     const back = (): void => setIsLeaving(false);
     addEventListener('pageshow', back);
@@ -59,7 +59,7 @@ async function leaveForCompany(): Promise<void> {
   location.assign(`/login?for=${text.replaceAll('+', '-').replaceAll('/', '_').replace(/=$/, '')}${ask}`);
 }
 
-/** Signs in with what the browser has brought back from the company. */
+/** Completes single sign-on with the ticket that the browser returned with. */
 export async function enterFromCompany(session: ChatSession): Promise<SignInOutcome> {
   const code = sessionStorage.getItem(CODE) ?? 'none';
   sessionStorage.removeItem(CODE);

@@ -21,7 +21,7 @@ interface SignInProps {
   readonly queue: QueuePlace | null;
 }
 
-/** `choose`: the user replaces a one-time password from an operator. `linked`: likewise, with a link from a mail. */
+/** In `choose`, the user replaces a one-time password from an operator. In `linked`, the user sets a password through an emailed link. */
 type Mode = 'create' | 'sign-in' | 'choose' | 'linked' | 'forgotten';
 
 const BUTTONS = {
@@ -39,7 +39,7 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
   const [invitation, setInvitation] = useState(invitationHere);
   const isKnown = lastName !== null || registration === 'closed';
   const linked = useStore(forgottenLink);
-  /** In this browser, somebody is signed in already. */
+  /** The account that is already signed in here, if any. */
   const present = session.state.value.account;
   const company = companyHere();
   const [mode, setMode] = useState<Mode>(
@@ -60,7 +60,8 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
   );
   const [problem, setProblem] = useState('');
   const card = useRef<HTMLDivElement>(null);
-  // On a phone the keyboard would cover half of the card. Before anything can be typed: the rest of a name would get into the field for the password.
+  // No focus on a phone, where the keyboard would cover half of the card. A layout effect runs before the next key press, so the focus cannot move in
+  // the middle of a name.
   useLayoutEffect(() => {
     const stops = [...(card.current?.querySelectorAll<HTMLElement>('input, .primary') ?? [])];
     const next = stops.find((stop) => !(stop instanceof HTMLInputElement) || stop.value === '');
@@ -183,7 +184,7 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
             {mode === 'linked' ? (
               <>
                 <p>{sayWith('chooseFor', { name: <strong>{linked?.name}</strong> })}</p>
-                {/* So that the browser keeps the new password under this name. */}
+                {/* Lets the browser save the new password under this name. */}
                 <input hidden autocomplete="username" value={linked?.name} readOnly />
               </>
             ) : (
@@ -264,7 +265,7 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
   );
 }
 
-/** Asks for a link to a new password. It says the same whether the address is known or not: others must not learn that. */
+/** Requests a password reset link. The response does not reveal whether the address is known. */
 function Forgotten({ session }: { readonly session: ChatSession }): JSX.Element {
   const [mail, setMail] = useState('');
   const [isBusy, setIsBusy] = useState(false);
@@ -308,7 +309,7 @@ const Queue = ({ place, seconds }: QueuePlace): JSX.Element => (
   </p>
 );
 
-/** Who may create an account, as the server said when it sent the page. */
+/** Who may create an account, according to the page that the server sent. */
 export type Registration = 'open' | 'invited' | 'closed';
 
 const TIMEOUT_MS = 5_000;
@@ -318,7 +319,7 @@ function registrationHere(): Registration {
   return said === 'invited' || said === 'closed' ? said : 'open';
 }
 
-/** The same, as it is now. The browser may have kept an old page, and shown that. */
+/** Fetches the current registration mode, because the browser may be showing a cached page. */
 async function registrationNow(): Promise<Registration> {
   try {
     const page = await (await fetch('/', { signal: AbortSignal.timeout(TIMEOUT_MS) })).text();
@@ -335,7 +336,7 @@ const INVITATION = /^#invitation=([\w-]+)$/;
 /** The invitation in the page's address; empty if there is none. */
 const invitationHere = (): string => INVITATION.exec(location.hash)?.[1] ?? '';
 
-/** It has been used. */
+/** Removes a used invitation from the page's address. */
 function forgetInvitation(): void {
   if (INVITATION.test(location.hash)) history.replaceState(null, '', location.pathname);
 }

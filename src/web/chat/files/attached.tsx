@@ -12,7 +12,7 @@ interface AttachedProps {
   readonly attachments: Attachments | null;
 }
 
-/** The files that are about to be sent, above the field for writing. */
+/** The files that are about to be sent, above the composer. */
 export function Attached({ talk, files, attachments }: AttachedProps): JSX.Element | null {
   if (files.length === 0 || attachments === null) return null;
   return (
@@ -105,7 +105,7 @@ function AttachmentState(props: AttachmentStateProps): JSX.Element {
   }
 }
 
-/** A photo can be sent as it is, or smaller. */
+/** The button that switches between a photo's original and its smaller version. */
 function Versions({ talk, file, attachments }: AttachmentStateProps): JSX.Element | null {
   const { smaller, original, sends } = file;
   if (smaller === null) return null;
@@ -127,7 +127,7 @@ interface LargePictureProps {
   readonly onClose: () => void;
 }
 
-/** One picture above the page. The arrow keys lead to those before and after it. */
+/** A full-size picture above the page. The arrow keys show the previous and next one. */
 export function LargePicture({ shown, pictures, onTurn, onClose }: LargePictureProps): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null);
   const place = pictures.findIndex(({ id }) => id === shown.id);

@@ -9,13 +9,13 @@ import { withoutPlace } from '../../../client/location-metadata/video.ts';
 import { webNodes } from '../session/connection.ts';
 import { say } from '../words/all.ts';
 
-/** What files need of the session. */
+/** The part of the session that sending files needs. */
 export interface FileSession {
-  /** @param answers what the file answers. */
+  /** @param answers the message that the file replies to. */
   readonly ask: (line: string, answers?: Answered | null) => Promise<ClientReply>;
   /** A refusal as a sentence for the user. */
   readonly explain: (text: string) => string;
-  /** The drafts of the present account. */
+  /** Returns the drafts of the signed-in account. */
   readonly drafts: () => Drafts;
 }
 
@@ -25,8 +25,8 @@ export type Waiting = ReadonlyMap<string, readonly Attachment[]>;
 const PREVIEWED = /^image\/(png|jpeg|gif|webp|avif)$/;
 
 /**
- * The files that are about to be sent, and those on their way, which continue while the user reads other conversations. The words that go with a file stay with
- * it until they are sent. If it is removed, they return to the field.
+ * Manages attached files and their uploads, which continue while the user reads other conversations. A caption stays with its file until it is sent.
+ * If the file is removed, the caption returns to the composer.
  */
 export class Attachments {
   readonly #waiting: Store<Waiting>;
@@ -37,7 +37,7 @@ export class Attachments {
   readonly #held = new Map<number, Held>();
   /** For each file that is being sent: the keys of all files of its message. */
   readonly #messages = new Map<number, readonly number[]>();
-  /** For each conversation: resolves when what was sent there has been dealt with. */
+  /** For each conversation, a promise that resolves when its queued uploads have finished. */
   readonly #sent = new Map<string, Promise<void>>();
   #last = 0;
   /** Resolves when all files that were added are ready. */
@@ -84,8 +84,8 @@ export class Attachments {
   }
 
   /**
-   * Uploads what is attached, and then posts all files together. The text goes with the first one. What is written next is another message.
-   * @param answers what all of them answer.
+   * Uploads the attached files, and then posts them together. The text becomes the first one's caption. Later input starts a new message.
+   * @param answers the message that the files reply to.
    */
   send(talk: string, text: string, answers: Answered | null = null): void {
     const keys = this.#of(talk)
@@ -100,19 +100,19 @@ export class Attachments {
     }
   }
 
-  /** Tries a file again that has failed. */
+  /** Retries a failed file. */
   again(talk: string, { key }: Attachment): void {
     this.#change(key, { state: { kind: 'waiting' } });
     this.#sendInTurn(talk, key);
   }
 
-  /** Another account has signed in. */
+  /** Removes all files when another account signs in. */
   forget(): void {
     this.#messages.clear();
     for (const [talk, all] of this.#waiting.value) for (const file of all) this.remove(talk, file);
   }
 
-  /** The room has another name now. */
+  /** Moves the files of a room that was renamed. */
   move(from: string, to: string): void {
     const files = this.#of(from);
     if (files.length === 0) return;
@@ -171,7 +171,7 @@ export class Attachments {
     this.#messages.set(key, [key]);
     const where = answers === null ? `file|${talk}` : `answer|${answers.id}`;
     const reply = this.#session.ask(`${where}|${id}|${escapeText(caption)}`, answers);
-    // From here on the client keeps the words.
+    // From here on, the client library stores the caption.
     this.#release(key);
     const { code, text } = await reply;
     if (code === 'ok') return this.#drop(key);
@@ -185,7 +185,7 @@ export class Attachments {
     return /[?&]ticket=([^&]*)/.exec(text)?.[1] ?? '';
   }
 
-  /** One after the other: a large photo takes fifty megabytes while it is made smaller. */
+  /** Prepares files one at a time, because scaling a large photo takes 50 MB of memory. */
   #prepareInTurn(talk: string, key: number, file: File): void {
     this.#allPrepared = this.#allPrepared.then(() => this.#prepare(key, file));
     this.#prepared.set(key, this.#allPrepared);
@@ -207,7 +207,7 @@ export class Attachments {
     }
   }
 
-  /** Tells before the message is sent that a file is too large. */
+  /** Checks the file's size with the cluster, so that a file that is too large is rejected before the message is sent. */
   async #askRoom(talk: string, key: number): Promise<void> {
     const file = this.#of(talk).find((it) => it.key === key);
     if (file?.state.kind !== 'ready') return;
@@ -217,7 +217,7 @@ export class Attachments {
       this.#refuse(key, this.#session.explain(text));
   }
 
-  /** It cannot be sent as it is, so it takes no words along. */
+  /** Marks a file as permanently failed, and returns its caption to the composer. */
   #refuse(key: number, why: string): void {
     this.#returnWords(this.#find(key)[0], key);
     this.#change(key, { caption: '', state: { kind: 'failed', why, isFinal: true } });
@@ -250,7 +250,7 @@ export class Attachments {
     return this.#waiting.value.get(keyOf(talk)) ?? [];
   }
 
-  /** Where it is now, as its room may have been renamed; undefined if it was removed. */
+  /** Finds a file and its current conversation, which may have been renamed. The file is undefined if it was removed. */
   #find(key: number): readonly [talk: string, file: Attachment | undefined] {
     for (const [talk, all] of this.#waiting.value) {
       const file = all.find((it) => it.key === key);
@@ -291,7 +291,7 @@ export interface Prepared {
 
 /** Removes the location from photos and films, and makes a smaller version of large photos. */
 export async function prepare(file: File): Promise<Prepared> {
-  // Some systems do not know HEIC by name.
+  // Some systems report no MIME type for HEIC.
   const type = file.type === '' && /\.hei[cf]$/i.test(file.name) ? 'image/heic' : file.type;
   if (FILMS.test(type)) return { original: await withoutPlace(file), smaller: null };
   if (!PICTURES.test(type) || type === 'image/svg+xml') return { original: file, smaller: null };
@@ -300,7 +300,7 @@ export async function prepare(file: File): Promise<Prepared> {
   return { original, smaller: PHOTOS.has(type) && !isAnimated(bytes) ? await smallerOne(original) : null };
 }
 
-/** Whether it is a WebP that moves: its first chunk says so. A canvas would keep only one picture of it. */
+/** Whether this is an animated WebP, according to its first chunk. A canvas would keep only one frame. */
 const isAnimated = (bytes: Uint8Array): boolean =>
   String.fromCharCode(...bytes.subarray(8, 16)) === 'WEBPVP8X' && ((bytes[20] ?? 0) & 2) !== 0;
 
@@ -314,7 +314,7 @@ async function smallerOne(photo: Blob): Promise<Blob | null> {
   }
   const { width, height } = picture;
   const scale = Math.min(1, LONGEST_SIDE / Math.max(width, height));
-  // A browser that can read it makes a JPEG, because most others cannot.
+  // HEIC is always converted to JPEG here, because most other browsers cannot decode it.
   const isHeic = HEIC.test(photo.type);
   if (scale === 1 && photo.size < LARGE_BYTES && !isHeic) {
     picture.close();
@@ -344,7 +344,7 @@ interface Answer {
   readonly code?: string;
 }
 
-/** By the code of the node's answer. */
+/** The keys of the error texts, by the code of the node's response. */
 const UPLOAD_REFUSALS = new Map<
   string,
   'uploadTooLarge' | 'uploadNoSpace' | 'uploadBusy' | 'connectionBroke'
@@ -375,7 +375,7 @@ async function upload(
   throw failure;
 }
 
-/** `fetch` does not report progress. */
+/** Uploads with `XMLHttpRequest`, because `fetch` does not report progress. */
 function send(
   content: Blob,
   url: string,

@@ -11,11 +11,11 @@ import { say } from '../words/say.ts';
 
 const Attached = laterInPlace((all) => all.Attached);
 
-/** The file functions of the field for writing. */
+/** The composer's interface to attached files. */
 export interface FileField {
-  /** Some go with the message that is being written. */
+  /** Whether files are attached to the message that is being written. */
   readonly isReady: boolean;
-  /** A file can answer a message, as words do. */
+  /** Whether a file can be sent as a reply. */
   readonly canAnswer: boolean;
   readonly attached: JSX.Element | null;
   readonly onFiles: (files: readonly File[]) => void;
@@ -32,7 +32,7 @@ interface UsedFiles {
   };
 }
 
-/** Files of one conversation, or of the answers beside it. @param isOn whether they can be sent there. */
+/** Handles the attachments of a conversation or thread. @param isOn whether files can be sent there. */
 export function useFiles(
   talk: string,
   { files: pending, state }: Pick<ChatSession, 'files' | 'state'>,
@@ -48,7 +48,7 @@ export function useFiles(
   const files = pending.of(talk);
   const onFiles = (added: readonly File[]): void => {
     void pending.add(talk, added).then((why) => onProblem(why ?? ''));
-    // For the words that go with them.
+    // Focuses the composer for the caption.
     const field = talk.startsWith('/') ? '.thread textarea' : '.composer textarea';
     if (hasKeyboard()) document.querySelector<HTMLElement>(field)?.focus();
   };
@@ -120,13 +120,13 @@ export function FileButton({ onFiles }: Pick<FileField, 'onFiles'>): JSX.Element
 export const withoutFile = (line: ConversationLine | null): ConversationLine | null =>
   line?.file === undefined ? line : { ...line, text: line.file.caption };
 
-/** The text of a changed message: it keeps the file that it had. */
+/** Returns the new text of an edited message, with the file that it had. */
 export const withItsFile = (before: ConversationLine | null, text: string): string =>
   before?.file === undefined ? text : textWithFile(text, before.file);
 
 /**
- * Takes files from the clipboard. Office programs put a picture beside their text, which is pasted as text; file managers put the names of their files there as
- * plain text only.
+ * Attaches files from the clipboard. Office programs copy a picture along with rich text, and then the text is pasted instead. File managers add the
+ * file names only as plain text.
  */
 export function pasteFiles(event: ClipboardEvent, onFiles: (files: readonly File[]) => void): void {
   const { files = [], types = [] } = event.clipboardData ?? {};

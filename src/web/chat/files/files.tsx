@@ -5,7 +5,7 @@ import type { SentFile } from '../../../client/messages.ts';
 import { opened, webNodes } from '../session/connection.ts';
 import { locale, say } from '../words/say.ts';
 
-/** Pictures are no higher than this in a conversation, in pixels, and no wider. */
+/** The maximum size of a picture in a conversation, in pixels. */
 const MAX_HEIGHT = 320;
 const MAX_WIDTH = 420;
 /** Formats that all browsers show. Others are tried, and offered for download if that fails. */
@@ -19,7 +19,7 @@ export const isPicture = ({ type, width, isGone }: SentFile): boolean =>
 export function FileView({ file }: { readonly file: SentFile }): JSX.Element {
   const { address, status, onError } = useSource(file);
   const gallery = useContext(GalleryContext);
-  /** Where a film was when its node died. */
+  /** The playback position, to resume a video after its node fails. */
   const place = useRef(0);
   if (file.isGone) return <FileLine file={file} address="" />;
   if (status !== 'shown') return <FileLine file={file} address={address} status={status} />;
@@ -121,7 +121,7 @@ export function sizeText(bytes: number): string {
   }).format(value);
 }
 
-/** Its size in the conversation, which is set before it is loaded, so that nothing moves. */
+/** Returns a picture's display size. It is set before loading, so that the layout does not shift. */
 function fitted({ width, height }: SentFile): { readonly width: number; readonly height: number } {
   const [wide, high] = [width ?? MAX_WIDTH, height ?? MAX_HEIGHT];
   const scale = Math.min(1, MAX_WIDTH / wide, MAX_HEIGHT / high);
@@ -136,12 +136,12 @@ const RETRY_AFTER_MS = 15_000;
 
 interface Source {
   readonly address: string;
-  /** `unreachable`: no node gives it at the moment. `unknown`: this browser does not know its kind. */
+  /** `unreachable`: no node serves the file at the moment. `unknown`: the browser cannot decode its format. */
   readonly status: 'shown' | 'unreachable' | 'unknown';
   readonly onError: () => void;
 }
 
-/** From where a picture, film or sound is loaded: from the next node if one fails, and again when a node can be reached. */
+/** Chooses the URL of a picture, video or sound. Tries the next node after a failure, and retries when a node can be reached again. */
 export function useSource(file: Pick<SentFile, 'id' | 'name'>): Source {
   const addresses = addressesOf(file);
   const [tries, setTries] = useState(0);
@@ -165,7 +165,7 @@ export function useSource(file: Pick<SentFile, 'id' | 'name'>): Source {
     if (next % addresses.length !== 0) return setTries(next);
     const isThere = await isAnyThere(addresses);
     setTries(next);
-    // The nodes may have been away only until now, so one more round decides.
+    // The nodes may have only just come back, so each is tried a second time.
     if (!isThere) setStatus('unreachable');
     else if (next >= 2 * addresses.length) setStatus('unknown');
   };
@@ -176,7 +176,7 @@ export function useSource(file: Pick<SentFile, 'id' | 'name'>): Source {
   };
 }
 
-/** Whether a node has the file: then the browser cannot show it. */
+/** Whether any node serves the file. If so, the failure means that the browser cannot decode it. */
 async function isAnyThere(addresses: readonly string[]): Promise<boolean> {
   for (const address of addresses) {
     try {
@@ -193,7 +193,7 @@ async function isAnyThere(addresses: readonly string[]): Promise<boolean> {
 const addressesOf = (file: Pick<SentFile, 'id' | 'name'>): readonly string[] =>
   webNodes().map(({ url }) => url + pathOf(file));
 
-/** A message that is being answered, and where it was said. */
+/** The message that is being replied to, and its conversation. */
 export interface Answered {
   readonly id: number;
   readonly to: string;
@@ -203,22 +203,22 @@ export interface Answered {
 export interface Attachment {
   readonly key: number;
   readonly name: string;
-  /** As it was given, without the place where a photo was taken. */
+  /** The file as it was chosen, with its location metadata removed. */
   readonly original: Blob;
   /** A smaller version of a photo; null: not needed. */
   readonly smaller: Blob | null;
   readonly sends: 'smaller' | 'original';
-  /** The words that go with it, once it is being sent. */
+  /** The caption, set once the file is being sent. */
   readonly caption: string;
-  /** What it answers; null: nothing. */
+  /** The message that it replies to, if any. */
   readonly answers: Answered | null;
-  /** The address of a picture of it; null for other files. */
+  /** The URL of a preview image; null for other files. */
   readonly preview: string | null;
   readonly state:
     | { readonly kind: 'being-prepared' }
     /** It goes with the message that is being written. */
     | { readonly kind: 'ready' }
-    /** Its message has been sent, and its turn comes. */
+    /** Its message has been sent, and the upload is queued. */
     | { readonly kind: 'waiting' }
     /** `part`: from 0 to 1. */
     | { readonly kind: 'on-its-way'; readonly part: number }
@@ -226,11 +226,11 @@ export interface Attachment {
     | { readonly kind: 'uploaded'; readonly id: string }
     /** All nodes have it, and the message is being saved: it cannot be cancelled any more. */
     | { readonly kind: 'being-saved' }
-    /** `isFinal`: it will never be sent like this. */
+    /** `isFinal` means that a retry cannot succeed. */
     | { readonly kind: 'failed'; readonly why: string; readonly isFinal: boolean };
 }
 
-/** Which version is sent. */
+/** Returns the version of the file that is sent. */
 export const contentOf = ({ sends, smaller, original }: Attachment): Blob =>
   sends === 'smaller' ? (smaller ?? original) : original;
 
@@ -238,6 +238,6 @@ export const contentOf = ({ sends, smaller, original }: Attachment): Blob =>
 export const isHardToShow = (file: Attachment): boolean =>
   contentOf(file) === file.original && /\.hei[cf]$/i.test(file.name);
 
-/** Whether the next message takes it along. */
+/** Whether the file will be sent with the next message. */
 export const isAttached = ({ state }: Attachment): boolean =>
   state.kind === 'being-prepared' || state.kind === 'ready';

@@ -20,7 +20,7 @@ interface ActivityEntryProps {
   readonly isOpen: boolean;
 }
 
-/** The way to the list, with the number of what is new there. */
+/** The sidebar's link to Activity, with the number of new entries. */
 export function ActivityEntry({ state, isOpen }: ActivityEntryProps): JSX.Element | null {
   const { activity } = state;
   if (activity === null) return null;
@@ -56,7 +56,7 @@ interface ActivityViewProps {
   readonly session: ChatSession;
 }
 
-/** What concerns the user in all rooms, by day. Users who have written in a thread can also list their threads. */
+/** The user's mentions and thread replies from all rooms, by day. Users who have written in a thread can also list their threads. */
 export function ActivityView({ state, session }: ActivityViewProps): JSX.Element {
   const { activity } = state;
   const [view, setView] = useState<'activity' | 'threads'>('activity');
@@ -65,7 +65,7 @@ export function ActivityView({ state, session }: ActivityViewProps): JSX.Element
   const isThreads = view === 'threads' && threads.lines.length > 0;
   const groups = useMemo(() => {
     const lines = isThreads ? threads.lines.filter(({ id, thread }) => id !== thread) : entriesOf(state);
-    // What was imported room by room has its place by its time.
+    // Sorts by time, because an import assigns IDs room by room.
     const sorted = lines.toSorted((a, b) => Date.parse(b.time) - Date.parse(a.time) || b.id - a.id);
     return groupsOf(sorted, isThreads ? null : me);
   }, [isThreads, threads.lines, activity?.lines, activity?.muted, me]);
@@ -162,7 +162,7 @@ interface ActivityRowProps extends ActivityViewProps {
   readonly quote: ConversationLine | null | undefined;
 }
 
-/** Who wrote something, where, when, and what it answers. Leads to the message in its room, or to the thread. */
+/** A row of Activity with author, room, time and quote. It links to the message in its room, or to the thread. */
 function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.Element {
   const { kind, newest, lines } = group;
   const { id, conversation, from, time, text, thread } = newest;

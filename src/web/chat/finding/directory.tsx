@@ -38,7 +38,7 @@ export function Directory({ of, state, session, onClose }: DirectoryProps): JSX.
   const [sought, setSought] = useState('');
   useEffect(() => void session.lists.load(), [session]);
   useEffect(() => {
-    // The page only loads some of many people.
+    // Asks the cluster, because the page may not have loaded all profiles.
     if (of === 'rooms' || sought.trim() === '') return undefined;
     const timer = setTimeout(() => void session.people.find(sought.trim()), ASK_AFTER_MS);
     return () => clearTimeout(timer);
@@ -111,7 +111,7 @@ function roomsOf(state: ChatState, sought: string, onOpen: () => void): readonly
 /** One letter would match too many people. */
 const LEAST_LETTERS = 2;
 
-/** Names that begin with what was typed come first, as Enter opens the first; and a person comes before those with whom they talk. */
+/** Sorts prefix matches first, because Enter opens the first result. A person comes before the group conversations that include them. */
 export function bestFirst(
   state: Pick<ChatState, 'people' | 'rooms'>,
   names: readonly string[],
@@ -219,21 +219,21 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
   );
 }
 
-/** What narrows a search down stands in no text. */
+/** Search filters, which are not highlighted in the results. */
 const NO_WORD = /^(?:from|in|after|before|has):/;
 /** A quoted phrase, or a word. `folded` has replaced all kinds of quotation marks. */
 const TERM = /"([^"]+)"|\S+/g;
 const SPECIAL = /[\\^$.*+?()[\]{}|]/g;
-/** From here on, a text begins shortly before the first word that was found: only some lines of it are shown. */
+/** If the first match lies beyond this offset, the text starts shortly before it, because only a few lines are shown. */
 const FAR = 60;
 
-/** A text with the words marked that were looked for. */
+/** A text with the search terms highlighted. */
 function Found({ text, sought }: { readonly text: string; readonly sought: string }): JSX.Element {
   const words = Array.from(folded(sought).matchAll(TERM), ([word, phrase]) => phrase?.trim() ?? word).filter(
     (word) => word !== '' && !NO_WORD.test(word),
   );
   const plain = folded(text);
-  // Where a letter has become two, nobody knows which is which.
+  // If folding changed the length, the offsets of matches do not apply to the original text.
   if (words.length === 0 || plain.length !== text.length) return <>{text}</>;
   const pattern = new RegExp(`(${words.map((word) => word.replaceAll(SPECIAL, '\\$&')).join('|')})`);
   const first = plain.search(pattern);
@@ -301,7 +301,7 @@ interface PersonEntryProps {
   readonly onOpen?: () => void;
 }
 
-/** A person in a list: names and status. Or several, who have a conversation of their own. */
+/** A list entry for a person, with names and status, or for a group conversation. */
 function PersonEntry({ name, state, otherwise = '', onOpen }: PersonEntryProps): JSX.Element {
   const isOfSeveral = othersIn(state, name) !== null;
   const shown = isOfSeveral ? talkName(state, name) : displayName(state.people, name);

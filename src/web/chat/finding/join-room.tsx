@@ -9,7 +9,7 @@ import type { ChatSession } from '../session/chat-session.ts';
 import { RefusedMessages, type Refusals } from '../view/message-menu.tsx';
 import { say } from '../words/all.ts';
 
-/** In place of the field where one may only read. What was typed before can be copied. */
+/** Replaces the composer in a read-only room. An earlier draft can still be copied. */
 export function ReadOnlyNotice({
   room,
   draft,
@@ -36,7 +36,7 @@ interface JoinRoomProps {
   readonly name: string;
   readonly state: ChatState;
   readonly session: ChatSession;
-  /** What the user wrote here, and what was only typed. It can be read and copied from outside, too. */
+  /** The user's refused messages and draft for this room. They can be read and copied without being a member. */
   readonly refusals: Refusals;
   readonly draft: string;
   /** Why the last attempt to enter failed. */
@@ -49,7 +49,7 @@ interface JoinRoomProps {
 export function JoinRoom(props: JoinRoomProps): JSX.Element {
   const { name, state, session, refusals, draft, problem, onEnter } = props;
   const [hasLooked, setHasLooked] = useState(false);
-  // It may be newer than the list.
+  // Reloads the list of rooms, because this room may be newer.
   useEffect(() => void session.lists.load().then(() => setHasLooked(true)), [session, name]);
   const room = state.rooms.get(keyOf(name));
   const mayJoin = room?.rank !== 'banned' && (room?.entry === 'open' || room?.role === 'invited');

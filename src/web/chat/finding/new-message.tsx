@@ -20,7 +20,10 @@ interface NewMessageDialogProps {
   readonly onClose: () => void;
 }
 
-/** Chooses to whom one writes: one person, or several, who then have a talk of their own. Enter adds whoever is typed, and begins when the field is empty. */
+/**
+ * Chooses the recipients of a new message. Several of them form a group conversation. Enter adds the typed name, or opens the conversation if the
+ * field is empty.
+ */
 export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
   const { state, session, drafts, members = [], onClose } = props;
   const [typed, setTyped] = useState('');
@@ -32,11 +35,11 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
       now.some((one) => keyOf(one) === keyOf(name)) ? now : [...now, name];
     // Another one may have been chosen in the list meanwhile.
     setChosen(withName);
-    // The next name may have been begun while the cluster was asked about this one.
+    // The user may have started typing the next name during the lookup.
     setTyped((now) => (now.startsWith(typed) ? now.slice(typed.length) : now));
     return withName(chosen);
   };
-  /** @returns all who were chosen; null: it is not clear who is meant. */
+  /** @returns all chosen people; null if the typed name does not identify one person. */
   const addTyped = async (): Promise<readonly string[] | null> => {
     if (typed.trim() === '') return chosen;
     const named = await whoIsNamed(session, typed);

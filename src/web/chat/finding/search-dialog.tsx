@@ -13,13 +13,13 @@ import { parseConversationLine } from '../../../client/server-line.ts';
 interface SearchDialogProps {
   readonly state: ChatState;
   readonly session: ChatSession;
-  /** What stands in the search field. */
+  /** The text of the search field. */
   readonly sought: string;
   readonly onSearch: (typed: string) => void;
   readonly onClose: () => void;
 }
 
-/** A form for what can also be typed into the search field, such as `from:ann`: so one learns it by using the form. */
+/** A form for the search filters, such as `from:ann`. It fills the search field, which shows users the syntax. */
 export function SearchDialog({ state, session, sought, onSearch, onClose }: SearchDialogProps): JSX.Element {
   const begun = readTyped(sought);
   const [wanted, setWanted] = useState<Wanted>({
@@ -125,12 +125,12 @@ export function SearchDialog({ state, session, sought, onSearch, onClose }: Sear
   );
 }
 
-/** What one looks for, field by field. Empty ones do not matter. */
+/** The parts of a search. Empty ones are ignored. */
 interface Wanted {
   readonly words: string;
   /** The name of an account. */
   readonly from: string;
-  /** A room, or a person: the other one of the conversation. */
+  /** A room, or the other person of a direct conversation. */
   readonly within: string;
   /** Days, as `2026-03-01`. The second one is not included. */
   readonly after: string;
@@ -141,7 +141,7 @@ interface Wanted {
 const TERM = /^(from|in|after|before|has):(.+)$/i;
 const DAY = /^(\d{4})-(\d{1,2})-(\d{1,2})$/;
 
-/** `tea from:ann in:#lobby after:2026-03-01`, as it stands in the search field. */
+/** Formats a search for the search field: `tea from:ann in:#lobby after:2026-03-01`. */
 export const asTyped = ({ words, from, within, after, before, hasFile }: Wanted): string =>
   [
     words.trim(),
@@ -154,7 +154,7 @@ export const asTyped = ({ words, from, within, after, before, hasFile }: Wanted)
     .filter(Boolean)
     .join(' ');
 
-/** The same, field by field. What is none of these terms is a word. */
+/** Parses the search field's text into its parts. Anything that is not a filter is a search word. */
 export function readTyped(typed: string): Wanted {
   const found = { words: [] as string[], from: '', in: '', after: '', before: '', has: '' };
   for (const word of typed.split(/\s+/)) {
@@ -182,7 +182,7 @@ function accountMeant(typed: string, { people, account }: Known): string {
   return only !== undefined && other === undefined ? only.name : name;
 }
 
-/** As it stands behind `search|`. Days begin where the reader lives, and only conversations that there are can be searched. */
+/** Builds the arguments of the `search` request. Days begin in the user's time zone, and only existing conversations can be searched. */
 export function queryOf(typed: string, state: Known): string {
   const { talks } = state;
   let within = '';
@@ -208,10 +208,10 @@ export function queryOf(typed: string, state: Known): string {
   return within === '' ? terms.join(' ') : `${terms.join(' ')}|${within}`;
 }
 
-/** The present search. */
+/** The text of the current search. */
 let sought = '';
 
-/** Looks for lines, and shows them as `found`, newest first. An empty text ends the search. @param below goes on behind this message. */
+/** Searches messages, and stores them in `found`, newest first. An empty text ends the search. @param below continues below this message ID. */
 export async function search({ state, ask }: ChatSession, typed: string, below = 0): Promise<void> {
   sought = typed;
   const set = (change: Partial<ChatState>): void => state.change((now) => ({ ...now, ...change }));

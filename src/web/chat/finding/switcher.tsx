@@ -86,13 +86,13 @@ export function Switcher(props: SwitcherProps): JSX.Element {
   const id = useId();
   const list = useRef<HTMLUListElement>(null);
   const field = useRef<HTMLInputElement>(null);
-  // Also on a tablet: the user has just pressed keys.
+  // Focuses the field even on a tablet, because the user has just used a keyboard.
   useEffect(() => field.current?.focus(), []);
   // New messages must not reorder the list just before Enter.
   const [recent] = useState(() => recentTalks(state, visited, open));
   const sought = typed.trim();
   useEffect(() => {
-    // The page only loads some of many people.
+    // Asks the cluster, because the page may not have loaded all profiles.
     if (sought === '') return undefined;
     const timer = setTimeout(() => void session.peopleWith(sought), ASK_AFTER_MS);
     return () => clearTimeout(timer);

@@ -1,10 +1,10 @@
 /*
- * The texts of the chat page, a text a line; those of the first view are in `first/`. `{name}` is a place that the page fills.
- * A text with a number has a form for each case that the language knows (`Intl.PluralRules`).
- * The other languages have the same texts: what is missing there does not compile.
+ * The English texts of the chat page, one per line. Those of the first view are in `first/`. `{name}` is a placeholder.
+ * A text with a number has one form for each plural category of the language (`Intl.PluralRules`).
+ * The other languages have the same keys, and a missing one is a compile error.
  */
 
-/** What is said later: it comes with the pieces that say it. */
+/** The texts that are loaded lazily, with the code that uses them. */
 // prettier-ignore
 export const rest = {
   // Dialogs
@@ -71,7 +71,7 @@ export const rest = {
   notSent: 'Not sent. {why}',
   rewrite: 'Rewrite',
   throwAway: 'Discard this text?',
-  // Answers beside a conversation
+  // Threads
   answers: 'Replies',
   answersTo: 'Replies to {name}',
   closeAnswers: 'Close the replies',
@@ -142,7 +142,7 @@ export const rest = {
   linkForAll: 'Anyone with this link can create an account.',
   linkForCompany: 'Colleagues open this link and sign in with {name}.',
   linkForOne: 'This link works once, within 7 days. Copy it now, because it won’t be shown again.',
-  // A room that one is not in
+  // A room that the user is not in
   bannedFrom: 'You are banned from {room}.',
   join: 'Join {room}',
   lookingFor: 'Looking for {room}…',
@@ -238,7 +238,7 @@ export const rest = {
   blockMeans: 'If you block {name}, they can’t send you messages, and you won’t see their messages in rooms.',
   blockedNow: 'You blocked {name}. They can’t send you messages, and you don’t see their messages in rooms.',
   unblock: 'Unblock {name}',
-  // Of what one is told
+  // Notification levels
   everyMessage: 'Every message',
   myName: 'Mentions and replies',
   myNameAndAll: 'Mentions, @all and replies',

@@ -15,7 +15,7 @@ const TEXTS = {
   'topics-operators': 'operatorsSetTopic',
 } as const;
 
-/** A line of the kind `room` in the reader's language. An event of a later version keeps the node's words. */
+/** Translates a line of the kind `room`. An event from a later version keeps the node's text. */
 export function roomEventText(name: string, text: string, shown: (account: string) => string): string {
   const event = roomEventIn(text);
   if (event === null) return `${name} ${text}`;

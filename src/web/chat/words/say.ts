@@ -3,39 +3,39 @@ import { jsonFromAny } from '../../shared/connections/open-connection.ts';
 import type { rest } from './en.ts';
 import { first } from './first/en.ts';
 
-/** A text with a number: one form for each case that the language knows. */
+/** A text with a number. It has one form for each plural category of the language. */
 type Forms = Readonly<Partial<Record<Intl.LDMLPluralRule, string>>> & { readonly other: string };
 type Texts = Readonly<Record<string, string | Forms>>;
 type Translated<English> = {
   readonly [Name in keyof English]: English[Name] extends string ? string : Forms;
 };
 
-/** A text without a name: it stands in English where it is said. Names begin with a small letter. */
+/** A text without a key, written inline in English. It begins with a capital, while keys begin with a lowercase letter. */
 export type Unnamed = Capitalize<string>;
 
-/** A language has all texts of the English one, and as many of those without a name as somebody has translated. */
+/** A translation. It must have every key of the English texts, and may also translate inline texts. */
 export interface Language {
   readonly first: Translated<typeof first>;
   readonly rest: Translated<typeof rest> & { readonly [Text in Unnamed]?: string };
 }
 
-/** By their codes, as their speakers call them. */
+/** The native names of the languages, by code. */
 export const LANGUAGES = { en: 'English', de: 'Deutsch', fr: 'Français', es: 'Español' } as const;
 export type LanguageCode = keyof typeof LANGUAGES;
 
 const CHOSEN = 'conclave.language';
 
-/** The language that was chosen in the settings; null: that of the browser. */
+/** Returns the language chosen in the settings; null to use the browser's. */
 export function chosenLanguage(): LanguageCode | null {
   try {
     return codeOf(globalThis.localStorage?.getItem(CHOSEN) ?? '');
   } catch {
-    // The browser keeps nothing.
+    // The browser's storage is unavailable.
     return null;
   }
 }
 
-/** From the next time on that the page is loaded. */
+/** Stores the language. It takes effect on the next page load. */
 export function chooseLanguage(code: LanguageCode | null): void {
   if (code === null) localStorage.removeItem(CHOSEN);
   else localStorage.setItem(CHOSEN, code);
@@ -47,7 +47,7 @@ function codeOf(tag: string): LanguageCode | null {
   return Object.hasOwn(LANGUAGES, code) ? (code as LanguageCode) : null;
 }
 
-/** Some browsers on Linux say `en-US@posix`, which is none. */
+/** Whether a text is a valid language tag. Some browsers on Linux report `en-US@posix`, which is not. */
 const isTag = (text: string): boolean => {
   try {
     return Intl.getCanonicalLocales(text).length > 0;
@@ -58,7 +58,7 @@ const isTag = (text: string): boolean => {
 const tags = (globalThis.navigator?.languages ?? []).filter(isTag);
 export const language = chosenLanguage() ?? tags.map(codeOf).find((code) => code !== null) ?? 'en';
 
-/** How dates and numbers are written: in the language of the texts, and as in the country of the reader. */
+/** The locale for dates and numbers. It combines the page's language with the user's region. */
 export const locale =
   tags.find((tag) => codeOf(tag) === language) ??
   [language, ...(/-([A-Z]{2})\b/.exec(tags[0] ?? '')?.slice(1) ?? [])].join('-');
@@ -66,21 +66,21 @@ export const locale =
 const rules = new Intl.PluralRules(language);
 const numbers = new Intl.NumberFormat(locale);
 
-/** The English texts, which are there in any case, and those of another language. */
+/** The English texts, which are the fallback. `own` holds those of the user's language. */
 let english: Texts = first;
 let own: Texts = {};
 let said: Readonly<Record<string, string>> = {};
 
-/** Adds English texts that came later. */
+/** Adds the lazily loaded English texts. */
 export const learnEnglish = (texts: Texts, answers: typeof said): void => {
   said = { ...answers, ...said };
   english = { ...english, ...texts };
 };
 
-/** Where the other languages are: `bin/build/web.js` writes it here. */
+/** The URLs of the translations. `bin/build/web.js` defines this constant. */
 declare const WORDS: Readonly<Record<string, Readonly<Record<'first' | 'rest', string>>>>;
 
-/** Loads texts of the reader's language, from any node that is up. Without them, the page speaks English. */
+/** Loads the texts of the user's language from any node that is up. If that fails, the page stays in English. */
 export async function loadWords(part: 'first' | 'rest'): Promise<void> {
   const address = language === 'en' ? undefined : WORDS[language]?.[part];
   if (address === undefined) return;
@@ -95,7 +95,7 @@ export async function loadWords(part: 'first' | 'rest'): Promise<void> {
 type PlacesIn<Text> = Text extends `${string}{${infer Place}}${infer Rest}` ? Place | PlacesIn<Rest> : never;
 type PlacesOf<Text> = Text extends string ? PlacesIn<Text> : 'n' | PlacesIn<Text[keyof Text]>;
 
-/** Says a text. Whoever forgets one of its places gets no program. `Free`: what may be said without a name. */
+/** The type of `say`. A missing placeholder value is a compile error. `Free` is the type of the inline texts allowed. */
 export type Say<English, Value = string | number, Said = string, Free extends string = never> = <
   const Name extends (keyof English & string) | Free,
 >(
@@ -107,7 +107,7 @@ export type Say<English, Value = string | number, Said = string, Free extends st
 
 const PLACE = /\{(\w+)\}/;
 
-/** `n` chooses the form. */
+/** Looks up a text and fills its placeholders. The value `n` selects the plural form. */
 function filled(
   name: string,
   places: Readonly<Record<string, ComponentChildren>> = {},
@@ -120,9 +120,10 @@ function filled(
   });
 }
 
-/** The text with elements in its places, such as links. */
+/** Returns a translated text with elements, such as links, in its placeholders. */
 export const sayWith = filled as Say<typeof first, ComponentChildren, ComponentChildren[]>;
 
+/** Returns a text in the user's language, with its placeholders filled. */
 export const say = ((name: string, places?: Readonly<Record<string, string | number>>) =>
   filled(name, places).map(String).join('')) as Say<typeof first>;
 
@@ -130,6 +131,6 @@ export const say = ((name: string, places?: Readonly<Record<string, string | num
 const list = new Intl.ListFormat(language === 'en' ? 'en-GB' : language);
 export const listed = (names: readonly string[]): string => list.format(names);
 
-/** The text of `answers.ts` with this key; null: there is none, or it is not loaded. */
+/** Returns the text of `answers.ts` with this key; null if there is none, or it is not loaded. */
 export const answer = (key: string, places: Readonly<Record<string, string>> = {}): string | null =>
   said[key]?.replaceAll(/\{(\w+)\}/g, (_, name: string) => places[name] ?? '').trim() ?? null;

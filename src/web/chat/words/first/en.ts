@@ -1,4 +1,4 @@
-/** What the first view says: it comes with the page. */
+/** The texts of the first view, which are loaded with the page. */
 // prettier-ignore
 export const first = {
   // Everywhere
@@ -52,7 +52,7 @@ export const first = {
   tooManyLinks: 'Too many links were requested. Use the last one, or try again in an hour.',
   usedOnce: 'That was a one-time password. Choose a new one.',
   wrongPassword: 'Wrong name or password. If you forgot your password, ask an operator to reset it.',
-  // Why one is signed out, or the page has stopped
+  // Why the user was signed out, or the page has stopped
   accountDeleted: 'Your account has been deleted.',
   browserForgotten: 'Your session has ended, because you were away for a long time or the server was restored. Sign in again.',
   browserFull: 'This browser’s storage is full, so unsent messages can’t be saved.',
@@ -86,7 +86,7 @@ export const first = {
   draft: 'Draft',
   favourites: 'Favourites',
   forYou: 'For you',
-  /** Behind a number, read aloud. */
+  /** Follows a number, for screen readers. */
   forYouCounted: 'for you',
   loadingTalks: 'Loading your conversations…',
   newRoom: 'New room',
@@ -98,7 +98,7 @@ export const first = {
   search: 'Search',
   searchAll: 'Search people, rooms and messages',
   talks: 'Conversations',
-  /** Behind a number, read aloud. */
+  /** Follows a number, for screen readers. */
   unreadCounted: 'unread',
   youAreInvited: 'You are invited',
   private: 'Invitation-only',
@@ -147,7 +147,7 @@ export const first = {
   saved: 'Saved',
   sending: 'Sending',
   you: 'you',
-  // What happened in a conversation
+  // Events in a conversation
   clearedTopic: '{name} cleared the topic',
   clearedWords: 'An operator deleted messages from {name}',
   closedRoom: '{name} made the room invitation-only',
