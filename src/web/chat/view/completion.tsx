@@ -18,7 +18,7 @@ const MAX_SHOWN = 7;
 const LIST = 'completion';
 
 interface Choice {
-  /** What it is replaced by. */
+  /** The text that replaces the typed word. */
   readonly text: string;
   readonly picture: JSX.Element | null;
   readonly name: string;
@@ -27,11 +27,11 @@ interface Choice {
   readonly names: readonly string[];
 }
 
-/** @returns whether the key was for the list. */
+/** @returns whether the list handled the key. */
 export type PressKey = (event: KeyboardEvent) => boolean;
 
 interface CompletionProps {
-  /** Takes the keys of the field first. */
+  /** Receives the list's key handler, which the composer calls first. */
   readonly keys: { current: PressKey | null };
   readonly field: { readonly current: HTMLTextAreaElement | null };
   readonly text: string;
@@ -42,11 +42,11 @@ interface CompletionProps {
   readonly session: ChatSession;
 }
 
-/** The list above the field, while one types `@name`, `#room`, `:emoji:` or `/command`. */
+/** The autocomplete list above the composer for `@name`, `#room`, `:emoji:` and `/command`. */
 export function Completion(props: CompletionProps): JSX.Element | null {
   const { keys, field, text, caret } = props;
   const unfinished = unfinishedAt(text, caret);
-  /** To which one the user has moved, for this word. */
+  /** The option that the user has moved to, and the word for which that applies. */
   const [choice, setChoice] = useState<{ readonly of: string; readonly at: number } | null>(null);
   /** The word for which the user has closed the list. */
   const [closedAt, setClosedAt] = useState<number | null>(null);
@@ -57,7 +57,7 @@ export function Completion(props: CompletionProps): JSX.Element | null {
   const word = `${unfinished?.start} ${unfinished?.word}`;
   const moved = choice?.of === word ? choice.at : null;
   const move = (to: number): void => setChoice({ of: word, at: (to + choices.length) % choices.length });
-  /** What Enter takes; -1: nothing, it sends the message. */
+  /** The index of the option that Enter picks; -1 if Enter sends the message. */
   const at = moved === null ? (isMeant ? 0 : -1) : Math.min(moved, choices.length - 1);
   useEffect(() => {
     if (unfinished === null) setClosedAt(null);
@@ -82,7 +82,7 @@ export function Completion(props: CompletionProps): JSX.Element | null {
     else return false;
     return true;
   };
-  // What a screen reader is told of the field.
+  // Sets the field's ARIA attributes for screen readers.
   useLayoutEffect(() => {
     const tell = (name: string, value: string): void =>
       value === '' ? field.current?.removeAttribute(name) : field.current?.setAttribute(name, value);
@@ -133,7 +133,7 @@ function useChoices(
     return () => {
       isWanted = false;
     };
-    // Once for each word: to load them changes the page, and that may make another function of `people`.
+    // `people` is not a dependency. Loading re-renders the page, which may create a new function and load again.
   }, [kind]);
   if (unfinished === null) return [];
   const { word } = unfinished;
@@ -190,7 +190,7 @@ const roomChoice = ({ name }: Nameable): Choice => ({
   names: [name],
 });
 
-/** The text with the emoji that it names, if these have been loaded. */
+/** Replaces each `:name:` by its emoji, if the emoji list has been loaded. */
 export const withKnownEmoji = (text: string): string => withEmoji(text, knownEmoji() ?? []);
 
 /** With its second colon, `:tada:` becomes the emoji. Undo brings the name back. */
@@ -206,22 +206,22 @@ export function writeEmoji(field: HTMLTextAreaElement): void {
 /** The word at the caret that can be completed from a list: `@an`, `#lob`, `:ta` or `/jo`. */
 interface Unfinished {
   readonly kind: 'person' | 'room' | 'emoji' | 'command';
-  /** Without its sign. */
+  /** The word without its prefix character. */
   readonly word: string;
-  /** The position of the sign in the text. */
+  /** The offset of the prefix character in the text. */
   readonly start: number;
   readonly end: number;
 }
 
-/** The longest name, with its sign and the character before it, which may have two units. */
+/** UTF-16 code units to look back: the longest name, its prefix, and the character before that, which may take two. */
 const MAX_UNITS = 70;
 const PERSON = /(?:^|[^\w.-])@([\p{L}\p{M}\p{N}_.-]{0,32})$/u;
-/** `#17` is the number of something elsewhere, and a space behind the sign makes it a heading. */
+/** `#17` is an issue number or the like, and `#` followed by a space is a heading. */
 const ROOM = /(?:^|[^\w.#&/-])#(?!\d+$)([\w.-]{1,32})$/;
-/** Its colon begins a word: `10:30` and `Re:` have none that does. */
+/** The colon must begin a word, so `10:30` and `Re:` do not match. */
 const EMOJI =
   /(?:^|[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}]|[^\p{L}\p{M}\p{N}\p{Pe}:;=_./\\-]):([a-z0-9_+\u00df-\u00ff-]{2,32})$/iu;
-/** `:D`, `:DD`, `:-P`, `:xD`, `:oo`, `:33`: nobody looks for an emoji with them. */
+/** Emoticons that must not open the emoji list: `:D`, `:DD`, `:-P`, `:xD`, `:oo`, `:33`. */
 const SMILEY = /^(?:-(?!1$).*|[a-z]?[A-Z]+|[A-Z][a-z]|([a-z0-9])\1+)$/;
 
 const PATTERNS = [
@@ -254,7 +254,7 @@ export function completed(
   return { text: `${text.slice(0, start)}${choice}${space}${rest}`, caret: start + choice.length + 1 };
 }
 
-/** Whether this is the beginning of the name, or of one of its words: then Enter takes it without another key. */
+/** Whether the typed word is a prefix of a name, or of one of its words. If so, Enter picks it directly. */
 export const isBegun = ({ kind, word }: Unfinished, names: readonly string[]): boolean =>
   word !== '' &&
   names.some((name) =>
@@ -263,17 +263,17 @@ export const isBegun = ({ kind, word }: Unfinished, names: readonly string[]): b
     ),
   );
 
-/** Replaces a piece of a field's text as if it had been typed: it can be undone with the keys for that. */
+/** Replaces part of a field's text as if it had been typed, so that undo works. */
 export function typeInto(field: HTMLTextAreaElement, start: number, end: number, text: string): void {
   field.focus();
   field.setSelectionRange(start, end);
-  // Nothing else keeps what can be undone. It is deprecated, and every browser has it.
+  // `execCommand` is deprecated, but every browser has it, and nothing else preserves the undo history.
   if (document.execCommand('insertText', false, text)) return;
   field.setRangeText(text, start, end, 'end');
   field.dispatchEvent(new InputEvent('input', { bubbles: true }));
 }
 
-/** Puts signs around what is selected, as for `**bold**`, or takes them away. */
+/** Adds or removes markup around the selection, as for `**bold**`. */
 export function surround(field: HTMLTextAreaElement, sign: string): void {
   const { selectionStart: start, selectionEnd: end, value } = field;
   const [before, after] = [start - sign.length, end + sign.length];
@@ -293,7 +293,7 @@ export function linkOver(text: string, start: number, end: number, pasted: strin
   const selected = text.slice(start, end);
   const words = selected.trim();
   if (words === '' || !/^https?:\/\/\S+$/.test(pasted.trim())) return null;
-  // The part of the text, said or not, in which the selection begins must contain all of it.
+  // The selection must lie within one part of `splitSaid`.
   let partEnd = 0;
   const part = splitSaid(text).findIndex(({ length }) => (partEnd += length) > start);
   const isLabel = /^[^[\n]*\]\(http/.test(text.slice(end));
@@ -312,7 +312,7 @@ export function pasteLink(event: ClipboardEvent & { readonly currentTarget: HTML
   typeInto(event.currentTarget, start, end, link);
 }
 
-/** What is typed goes to the message field. Alt with the arrows leads to the next conversation, and with Shift to the next one with something new. */
+/** Installs the global keys. Typing goes to the composer. Alt+Up and Alt+Down switch conversations, and with Shift only among unread ones. */
 export const listenForShortcuts = (): void => addEventListener('keydown', press);
 
 function press(event: KeyboardEvent): void {
@@ -327,7 +327,7 @@ function press(event: KeyboardEvent): void {
   }
 }
 
-/** Whoever types, or pastes, means the message field, wherever the focus is but for another field. */
+/** Whether a key press types or pastes outside any field, and so should go to the composer. */
 function isForField({ key, altKey, ctrlKey, metaKey, target }: KeyboardEvent): boolean {
   if (target instanceof Element && target.closest('input, textarea, select') !== null) return false;
   const isOrder = ctrlKey || metaKey;

@@ -21,19 +21,19 @@ const MentionedOutsiders = laterInPlace((all) => all.MentionedOutsiders, 'silent
 const SlashCommands = laterInPlace((all) => all.SlashCommands, 'silently');
 const EmojiPicker = later((all) => all.EmojiPicker);
 
-/** What stands around a text in a command: its kind, the longest name, and the ID of a file. */
+/** Bytes of a command besides its text: the command name, the longest conversation name, and a file ID. */
 const AROUND_BYTES = 96;
 const MAX_BYTES = defaultLimits.maxCommandBytes - AROUND_BYTES;
 /** From this length on, the remaining characters are shown. */
 const COUNTED_BYTES = 1_000;
-/** With Ctrl, or ⌘: what is put around the text that is selected. */
+/** The markup that Ctrl or ⌘ with these keys puts around the selection. */
 const SIGNS: Readonly<Record<string, string>> = { b: '**', i: '*', e: '`' };
 
 interface ComposerProps {
   /** Where the draft is kept: the conversation, or one of its threads. */
   readonly talk: string;
   readonly conversation: string;
-  /** The room to which mentioned people can be invited; null: this is no such room. */
+  /** The room to which mentioned people can be invited; null if there is none. */
   readonly room: string | null;
   readonly session: ChatSession;
   /** What the field is for. */
@@ -47,19 +47,19 @@ interface ComposerProps {
   readonly onStopAnswering: () => void;
   /** The message that is being changed. */
   readonly editing: ConversationLine | null;
-  /** Files can be sent: those that wait stand above the field. Null where the cluster knows none yet. */
+  /** The attached files, shown above the field; null if files cannot be sent here. */
   readonly files: FileField | null;
   readonly onSend: (text: string) => void;
   readonly onChange: (line: ConversationLine, text: string) => void;
   readonly onDelete: (line: ConversationLine) => void;
   readonly onStopEditing: () => void;
-  /** Goes on with a change that was left unfinished; null: there is none. */
+  /** Resumes an unfinished edit; null if there is none. */
   readonly onGoOn: (() => void) | null;
-  /** The arrow up in an empty field: one's message before the one that is being changed, or the last one. */
+  /** Called for the Up key in an empty field. Edits the user's last message, or the one before the message being edited. */
   readonly onEarlier: () => void;
 }
 
-/** The field for writing messages. Enter sends; with Shift, or on the glass of a phone, it begins a new line. Ctrl+Enter always sends. */
+/** The field for writing messages. Enter sends. With Shift, or on an on-screen keyboard, it starts a new line. Ctrl+Enter always sends. */
 export function Composer(props: ComposerProps): JSX.Element {
   const { talk, conversation, room, session, label, drafts, recentEmoji, people, answering, editing, files } =
     props;
@@ -70,7 +70,7 @@ export function Composer(props: ComposerProps): JSX.Element {
   /** The last message that may mention people. */
   const [sent, setSent] = useState<{ readonly text: string } | null>(null);
   const submitText = useRef<(() => void) | null>(null);
-  /** A command waits for the part of the page that runs it. */
+  /** Whether a slash command is held back because the code that runs it has not loaded. */
   const [isStuck, setIsStuck] = useState(false);
   const keys = useRef<PressKey | null>(null);
   const isWhole = editing === null || editing.text !== text;
@@ -82,7 +82,7 @@ export function Composer(props: ComposerProps): JSX.Element {
   useLayoutEffect(() => {
     if (editing === null) setText(drafts.of(talk));
   }, [talk, editing, returned]);
-  // Before anything else is typed.
+  // A layout effect, so that the text is set before the next key press.
   useLayoutEffect(() => {
     const begun = drafts.editIn(talk);
     if (editing !== null) setText(begun?.id === editing.id ? begun.text : editing.text);
@@ -149,7 +149,7 @@ export function Composer(props: ComposerProps): JSX.Element {
     >
       {room !== null && sent !== null && <MentionedOutsiders room={room} sent={sent} session={session} />}
       <SlashCommands
-        // It is loaded again if that failed at first.
+        // The key remounts it once its code has loaded after a failed attempt.
         key={knownPieces() === null}
         submit={submitText}
         text={text}
@@ -298,7 +298,7 @@ function EmojiButton({
           anchor={anchor}
           recentEmoji={recentEmoji}
           onPick={(emoji) => {
-            // First the card gives up the focus, then the field takes it.
+            // The picker must close before the field can take the focus.
             setAnchor(null);
             setTimeout(() => onPick(emoji));
           }}
@@ -309,32 +309,32 @@ function EmojiButton({
   );
 }
 
-/** With the keyboard, one leaves the field for the messages above it, and comes back in the same way. */
+/** Moves the keyboard focus from the composer to the messages above it. */
 const toMessages = (field: Element): void =>
   field.closest('.talk')?.querySelector<HTMLElement>('.scroller')?.focus();
 
-/** As high as its text. The style sheet says where it ends. */
+/** Resizes the field to fit its text. The style sheet sets the maximum height. */
 function grow(field: HTMLTextAreaElement | null): void {
   if (field === null) return;
   field.style.height = 'auto';
   field.style.height = `${field.scrollHeight + 2}px`;
 }
 
-/** What the field for writing is about: nothing, a message that is answered, or one of the user's own that is changed. */
+/** The composer's target, if any: the message being replied to, or the user's own message being edited. */
 export interface Subject {
   readonly answering: ConversationLine | null;
   readonly editing: ConversationLine | null;
-  /** The user has left a change unfinished. */
+  /** Whether the user has left an edit unfinished. */
   readonly hasStopped: boolean;
   readonly answer: (line: ConversationLine | null) => void;
   readonly edit: (line: ConversationLine) => void;
-  /** Goes on with the unfinished change. */
+  /** Resumes the unfinished edit. */
   readonly goOn: () => void;
-  /** The change is done with. `unfinished`: what was typed can be taken up again. */
+  /** Ends the edit. With `unfinished`, the typed text is kept so that it can be resumed. */
   readonly stop: (how: 'unfinished' | 'done') => void;
 }
 
-/** The subject of what is written in a conversation. It outlives a reload, as the text does. */
+/** Tracks the message being replied to or edited in a conversation. Like the draft, it survives a reload. */
 export function useSubject(talk: Talk, session: ChatSession, drafts: Drafts): Subject {
   const { name } = talk;
   const [answered, setAnswered] = useState<ConversationLine | null>(null);
@@ -344,7 +344,7 @@ export function useSubject(talk: Talk, session: ChatSession, drafts: Drafts): Su
   const editing = edited !== null && isThere(talk, edited) ? edited : null;
   const answering = answered !== null && isThere(talk, answered) ? answered : null;
 
-  /** The message to be changed is gone, but not what was typed. */
+  /** Moves the typed text into the draft when the message being edited is gone. */
   const rescue = (): void => {
     const text = drafts.editIn(name)?.text ?? '';
     drafts.keepEdit(name, null);
@@ -422,7 +422,7 @@ type SubjectProps = Pick<
   | 'onGoOn'
 >;
 
-/** What the field shows of its subject, and does to it. `conversation`: where the message stands, also if only a thread of it is open. */
+/** Returns the composer's props for replying and editing. `conversation` is the message's conversation, even in a thread view. */
 export function useSubjectProps(
   subject: Subject,
   conversation: string,

@@ -10,7 +10,7 @@ interface AskFirstProps {
   readonly children: ComponentChildren;
   /** What will happen, and cannot be undone. */
   readonly question: string;
-  /** Answers the question with yes. */
+  /** The label of the button that confirms. */
   readonly yes: string;
   readonly no?: string;
   /** How the button looks before the question. */
@@ -61,7 +61,7 @@ interface AskProps {
   readonly label: string;
   readonly button: string;
   readonly value?: string;
-  /** What it is about, if there are several such fields. */
+  /** Distinguishes this field from others with the same label. */
   readonly about?: string;
   /** Whether an empty field is allowed. */
   readonly empty?: 'allowed' | 'not-sent';
@@ -69,7 +69,7 @@ interface AskProps {
   /** A note on the text while it is typed; empty: none. */
   readonly hintFor?: (text: string) => string;
   readonly onAnswer: (text: string) => Promise<Outcome>;
-  /** What else there is to choose: then the button below is what the dialog is for. */
+  /** Further controls. If present, the button goes below them as the dialog's main action. */
   readonly children?: ComponentChildren;
 }
 
@@ -136,7 +136,7 @@ export function Copyable({ label, text }: { readonly label: string; readonly tex
         {label}
         <input readOnly value={text} onFocus={({ currentTarget }) => currentTarget.select()} />
       </label>
-      {/* Only pages that came by HTTPS, or from this machine, may copy. */}
+      {/* The Clipboard API is only available over HTTPS or from localhost. */}
       {'clipboard' in navigator && (
         <Button onClick={() => void navigator.clipboard.writeText(text).then(() => setCopied(text))}>
           {say(copied === text ? 'copied' : 'copy')}
@@ -149,7 +149,7 @@ export function Copyable({ label, text }: { readonly label: string; readonly tex
 /** What was typed into dialogs that were closed before it was sent. */
 const kept = new Map<string, string>();
 
-/** A text that is still there when its dialog is opened again. @param name unlike that of any other field. */
+/** Text state that survives closing and reopening its dialog. @param name a key that is unique among all fields. */
 export function useKept(name: string, value: string): readonly [string, (text: string) => void, () => void] {
   const [text, setText] = useState(kept.get(name) ?? value);
   const type = (typed: string): void => {
@@ -194,7 +194,7 @@ export interface Section {
   readonly content: JSX.Element;
 }
 
-/** Parts of a dialog, one at a time. The arrows lead from one to the next. */
+/** The tabs of a dialog. The arrow keys switch between them. */
 export function Sections({
   sections,
   first = 0,
@@ -208,7 +208,7 @@ export function Sections({
   const panel = useRef<HTMLDivElement>(null);
   const isByMouse = useRef(false);
   useEffect(() => {
-    // With the keyboard, one stays among the titles.
+    // For keyboard users, the focus stays on the tabs.
     if (isByMouse.current && hasKeyboard()) panel.current?.querySelector<HTMLElement>(FIELDS)?.focus();
   }, [chosen]);
   const move = (event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void => {
@@ -263,7 +263,7 @@ interface PopupProps {
   readonly children: ComponentChildren;
 }
 
-/** A small card for one choice. The browser keeps the focus in it, and gives it back; Escape or a click beside it closes it. */
+/** A small popup for one choice. The browser traps the focus and restores it afterwards. Escape or a click outside closes it. */
 export function Popup({ label, anchor, onClose, children }: PopupProps): JSX.Element {
   const element = useRef<HTMLDialogElement>(null);
   useEffect(() => {
@@ -294,7 +294,7 @@ export function Popup({ label, anchor, onClose, children }: PopupProps): JSX.Ele
   );
 }
 
-/** The arrows lead through buttons that stand in rows, from the field above them and back. */
+/** Moves the focus with the arrow keys through a grid of buttons and the field above it. */
 export function moveInGrid(event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void {
   const { key, target, currentTarget } = event;
   const stops = [...currentTarget.querySelectorAll<HTMLElement>('input, button')];

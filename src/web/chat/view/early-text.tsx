@@ -17,7 +17,7 @@ export function openTalk(talk: string): void {
 interface EarlyText {
   /** The field; null until the user has to wait. Enter in it submits the form around it. */
   readonly field: JSX.Element | null;
-  /** What has been typed so far is a message, to be sent when the conversation opens. */
+  /** Marks the text typed so far as a message, to be sent when the conversation opens. */
   readonly send: () => void;
   /** Shows the field while `prepare` runs, and then opens the conversation that it returns. With null, the dialog stays open. */
   readonly open: (prepare: (hasMessage: () => boolean) => Promise<string | null>) => Promise<void>;

@@ -50,7 +50,7 @@ export function Icon({ name }: { readonly name: IconName }): JSX.Element {
 
 const TINTS = 8;
 
-/** Always the same for the same name: which of the colours in `messages.css` it has. */
+/** Hashes a name to one of the colours in `messages.css`. */
 export function tintOf(name: string): number {
   let sum = 0;
   for (const character of keyOf(name)) sum = (sum * 31 + (character.codePointAt(0) ?? 0)) % 9973;
@@ -61,7 +61,7 @@ interface AvatarProps {
   readonly name: string;
   /** The display name. */
   readonly shown?: string;
-  /** For a talk of several people: the first letters of some of them. */
+  /** For a group conversation, the initials of some members. */
   readonly letters?: string;
   readonly presence?: 'online' | 'offline';
 }
@@ -81,7 +81,7 @@ export function Avatar({ name, shown = name, letters = '', presence = 'offline' 
   );
 }
 
-/** Fields for typing. A space would change a box, and a digit a date. */
+/** Selects text fields. Excludes controls that a stray key would change, such as checkboxes and dates. */
 export const FIELDS =
   'input:not([type=radio], [type=checkbox], [type=datetime-local], [readonly]), textarea:not([readonly])';
 
@@ -92,8 +92,8 @@ interface DialogProps {
 }
 
 /**
- * A card above the page. The browser keeps the focus in it, closes it with Escape, and gives the focus back. One can type at once; without a field, the card
- * itself has the focus, so that no key presses a button.
+ * A modal dialog. The browser traps the focus, closes it on Escape, and restores the focus. The first field gets the focus. Without one, the dialog
+ * itself does, so that no key presses a button.
  */
 export function Dialog({ title, onClose, children }: DialogProps): JSX.Element {
   const element = useRef<HTMLDialogElement>(null);
@@ -110,7 +110,7 @@ export function Dialog({ title, onClose, children }: DialogProps): JSX.Element {
       tabIndex={-1}
       onClose={onClose}
       onClick={({ target }) => {
-        // Beside the card.
+        // A click on the backdrop.
         if (target === element.current) element.current?.close();
       }}
     >
@@ -167,10 +167,10 @@ export function Field(props: FieldProps): JSX.Element {
   );
 }
 
-/** On-screen keyboards are higher than this. The bar above a field, for those who type on keys, is lower. */
+/** On-screen keyboards are taller than this. The accessory bar shown with a hardware keyboard is shorter. */
 const LEAST_COVERED_PX = 150;
 
-/** The greatest height that was seen at each width: a phone can be turned. */
+/** The greatest viewport height seen at each width, because a phone can be rotated. */
 const heights = new Map<number, number>();
 
 const lookAtHeight = (): number => {
@@ -186,20 +186,20 @@ if ('document' in globalThis) {
   lookAtHeight();
 }
 
-/** Whether the device has keys: then a field may take the focus by itself. On glass, the keyboard would cover the content. */
+/** Whether the device seems to have a hardware keyboard, so that fields can be focused automatically. An on-screen keyboard would cover the content. */
 export const hasKeyboard = (): boolean =>
   matchMedia('(pointer: fine)').matches || !matchMedia('(any-pointer: coarse)').matches;
 
-/** Whether a key was pressed on a real keyboard, such as that of an iPad. Keys on glass have no place, and cover a part of the page. */
+/** Whether a key came from a hardware keyboard, such as an iPad's. On-screen keyboards report no `code`, or cover part of the page. */
 export const isOfKeys = ({ code }: Pick<KeyboardEvent, 'code'>): boolean =>
   hasKeyboard() || (code !== '' && code !== 'Unidentified' && lookAtHeight() < LEAST_COVERED_PX);
 
-/** What browsers say of a key that an input method has taken. */
+/** The `keyCode` of a key that an input method has handled. */
 const TAKEN = 229;
 
 /**
- * Whether a key belongs to an input method, as for Chinese or Japanese: Enter then chooses a word, and sends nothing. Safari tells of that key after the
- * composition is over, when `isComposing` is false already; only the old `keyCode` still shows it (WebKit bug 165004).
+ * Whether a key belongs to an input method, as for Chinese or Japanese. Enter then picks a word, and must not send. Safari reports that key after the
+ * composition ends, when `isComposing` is already false. Only the old `keyCode` still shows it (WebKit bug 165004).
  */
 export const isOfInputMethod = ({
   isComposing,

@@ -19,7 +19,7 @@ interface EmojiPickerProps {
   readonly onClose: () => void;
 }
 
-/** All emoji: those one uses first, or those that a word finds. */
+/** The emoji picker. It lists recent emoji first, or the results of a search. */
 export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPickerProps): JSX.Element {
   const [categories, setCategories] = useState(knownEmoji());
   const [hasFailed, setHasFailed] = useState(false);
@@ -104,7 +104,7 @@ function shownEmoji(
   return [{ name: say('emojiYours'), all: used }, ...categories];
 }
 
-/** Where the list is, in each language: `bin/build/web.js` writes it here. */
+/** The URL of the emoji list for each language. `bin/build/web.js` defines this constant. */
 declare const EMOJI: Readonly<Record<LanguageCode, string>>;
 
 let known: readonly EmojiCategory[] | null = null;
@@ -113,7 +113,7 @@ let loading: Promise<readonly EmojiCategory[] | null> | null = null;
 /** The list, if it has been loaded. */
 export const knownEmoji = (): readonly EmojiCategory[] | null => known;
 
-/** All emoji. They are loaded on first use, from any node that is up. null: no node has answered; it can be tried again. */
+/** Loads the emoji list on first use, from any node that is up. Resolves with null if no node responds, and the next call retries. */
 export function loadEmoji(): Promise<readonly EmojiCategory[] | null> {
   loading ??= load().finally(() => {
     if (known === null) loading = null;
@@ -132,7 +132,7 @@ export interface Emoji {
   readonly emoji: string;
   readonly names: readonly string[];
   readonly words: readonly string[];
-  /** In the reader's language. */
+  /** Its name in the user's language. */
   readonly called: string;
 }
 
@@ -141,7 +141,7 @@ export interface EmojiCategory {
   readonly all: readonly Emoji[];
 }
 
-/** As `bin/build/emoji.js` writes them. */
+/** The format that `bin/build/emoji.js` writes. */
 export type EmojiFile = readonly (readonly [
   category: string,
   all: readonly (readonly [
@@ -163,7 +163,7 @@ export const readEmoji = (file: EmojiFile): readonly EmojiCategory[] =>
     })),
   }));
 
-/** Emoji with this word, best first: one that is called so, then those whose names begin like it, then all others. */
+/** Finds emoji by a word. Exact names come first, then name prefixes, then other matches. */
 export function findEmoji(categories: readonly EmojiCategory[], typed: string, most: number): Emoji[] {
   const word = typed.trim().toLowerCase().replaceAll(/\s+/g, '_');
   const found: Emoji[][] = [[], [], []];
@@ -182,7 +182,7 @@ function rankOf({ names, words, called }: Emoji, word: string): number | null {
   return [...own, ...words].some((name) => name.replaceAll(' ', '_').includes(word)) ? 2 : null;
 }
 
-/** Names in a row, each between colons of its own. */
+/** One or more adjacent `:name:` codes. */
 const NAMED = /(?::[a-z0-9_+-]+:)+/gi;
 
 /** Writes the emoji for each `:name:`, where there is one. Code, addresses and `key:value:more` stay as they were typed. */

@@ -31,7 +31,7 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
   const [comment, setComment] = useState('');
   const word = typed.trim().replace(/^[@#]/, '');
   useEffect(() => {
-    // The people that it finds become part of the state.
+    // The search adds the people that it finds to the state.
     const timer = setTimeout(() => void (word !== '' && session.peopleWith(word)), ASK_AFTER_MS);
     return () => clearTimeout(timer);
   }, [word, session]);

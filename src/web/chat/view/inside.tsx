@@ -29,7 +29,7 @@ export interface InsideProps {
   readonly state: ChatState;
 }
 
-/** What one sees when one is signed in: the list of conversations, and the one that is open. */
+/** The signed-in view, with the list of conversations and the open one. */
 export function Inside({ tab, state }: InsideProps): JSX.Element {
   const { session } = tab;
   const alarms = useStore(tab.alarms);
@@ -49,16 +49,16 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
   useEffect(() => {
     if (renamed !== undefined) location.replace(talkAddress(renamed));
   }, [renamed]);
-  // Where there is room beside the list, the page opens where the user was. A link may lead to another place.
+  // On a wide screen, the page reopens the last conversation, unless a link points elsewhere.
   const hasBegun = useRef(false);
   useEffect(() => {
     if (!state.isLoaded || hasBegun.current) return;
     hasBegun.current = true;
-    // What was marked as unread waits until somebody opens it.
+    // Skips conversations marked as unread, which only the user should open.
     const talks = listedTalks(state).filter(({ unreadFrom }) => unreadFrom === 0);
     const last = talks.find((talk) => keyOf(talk.name) === keyOf(tab.lastOpen ?? '')) ?? talks[0];
     const hasRoom = matchMedia('(min-width: 46.01rem)').matches;
-    // As it is now: the user may have followed a link just before.
+    // Reads the current address, because the user may have just followed a link.
     const now = readPlace(location.hash);
     if (now !== ACTIVITY && now.talk === null && now.line === null && last !== undefined && hasRoom)
       location.replace(talkAddress(last.name));
@@ -104,7 +104,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
       </main>
       <p class="for-readers" aria-live="polite">
         {heard !== null && (
-          // Another element, so that the same words are read again.
+          // A new key makes screen readers announce the same text again.
           <span key={heard.id}>
             {say('someoneSaid', { name: names.shown(heard.from), text: spokenText(heard.text, names.shown) })}
           </span>
@@ -157,7 +157,7 @@ function useWaitingSign({ calls, others }: Waiting): void {
   }, [calls, others]);
 }
 
-/** The user's place, from the page's address, so that the back button of a phone leads to the list. Changes whenever a link is followed. */
+/** The current route. It is kept in the page's address, so that a phone's back button leads to the list. Changes whenever a link is followed. */
 function usePlace(): Place {
   const [place, setPlace] = useState(() => readPlace(location.hash));
   useEffect(() => {
@@ -166,7 +166,7 @@ function usePlace(): Place {
     return () => removeEventListener('hashchange', look);
   }, []);
   useEffect(() => {
-    // The same link can be followed again, and a reload leads to the newest lines.
+    // Drops the line from the address, so that the same link works again and a reload shows the newest lines.
     if (place.talk !== null && place.line !== null) history.replaceState(null, '', talkAddress(place.talk));
   }, [place]);
   return place;

@@ -87,7 +87,7 @@ export function useGroups(text: string, conversation: string, session: ChatSessi
   };
 }
 
-/** Each name costs a question to the cluster. */
+/** Limits the lookups, because each name takes one request. */
 const MAX_NAMES = 10;
 
 interface MentionedOutsidersProps {
@@ -137,7 +137,7 @@ async function outsidersIn(text: string, room: string, session: ChatSession): Pr
   const called = named.filter((name) => name !== 'all' && mentions(text, name, { all: false }));
   if (called.length === 0) return [];
   const members = new Set((await session.members(room)).map(({ name }) => keyOf(name)));
-  // The user is a member, so an empty list means that there was no answer.
+  // The user is a member, so an empty list means that the request failed.
   if (members.size === 0) return [];
   const others = called.filter((name) => !members.has(name));
   await session.people.need(others.slice(0, MAX_NAMES));

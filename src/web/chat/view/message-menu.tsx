@@ -25,27 +25,27 @@ interface MessageMenuProps {
   readonly line: ConversationLine;
   readonly anchor: Element;
   readonly isMine: boolean;
-  /** Operators of a room delete what others wrote there. */
+  /** Whether the user may delete other people's messages, as room operators can. */
   readonly mayDelete: boolean;
   readonly me: string;
   readonly recentEmoji: RecentEmoji;
   readonly reactions: readonly Reaction[];
   /** null: the reader may not pin anything here. */
   readonly pin: 'pinned' | 'not-pinned' | null;
-  /** Whether the cluster knows answers, reactions and pins. */
+  /** Whether the cluster supports replies, reactions and pins. */
   readonly has: 'everything' | 'basics';
   readonly onReact: (emoji: string) => void;
   readonly onPickEmoji: () => void;
   /** null: the reader may not write here. */
   readonly onAnswer: (() => void) | null;
-  /** Shows all answers to what this message answers; null: it answers nothing. */
+  /** Opens the thread that this message replies in; null if it is not a reply. */
   readonly onThread: (() => void) | null;
   readonly onEdit: (() => void) | null;
   readonly onForward: () => void;
   readonly session: ChatSession;
-  /** null: the cluster knows no such marks yet. */
+  /** Marks the message as unread; null if the cluster does not support that. */
   readonly onUnread: (() => void) | null;
-  /** Sends a line of the pipe protocol, and tells the reader if it is refused. */
+  /** Sends a line of the pipe protocol, and shows any refusal. */
   readonly onCommand: (line: string) => void;
   readonly onClose: () => void;
 }
@@ -71,7 +71,7 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
   };
   const then = (act: () => void) => (): void => {
     onClose();
-    // First the card gives up the focus.
+    // Waits until the popup has released the focus.
     setTimeout(act);
   };
   const given = new Set(reactions.filter((one) => isBy(one, me)).map(({ emoji }) => emoji));
@@ -156,7 +156,7 @@ const Item = ({ icon, says, onUse }: ItemProps): JSX.Element => (
   </button>
 );
 
-/** The clipboard is there only for pages that came by HTTPS or from this machine. The older way works everywhere. */
+/** Copies a text. The Clipboard API needs HTTPS or localhost, so this falls back to `execCommand`. */
 async function copyText(text: string): Promise<boolean> {
   try {
     await navigator.clipboard.writeText(text);
@@ -164,7 +164,7 @@ async function copyText(text: string): Promise<boolean> {
   } catch {
     const field = document.createElement('textarea');
     field.value = text;
-    // A card that has the focus keeps it.
+    // An open modal dialog traps the focus, so the field must be inside it.
     (document.querySelector('dialog[open]') ?? document.body).append(field);
     field.select();
     const isDone = document.execCommand('copy');
@@ -175,7 +175,10 @@ async function copyText(text: string): Promise<boolean> {
 
 const WHEN = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short' });
 
-/** Copies several messages with who said them, and when. Of one message, the browser copies what is selected. @param me how others read the user's name. */
+/**
+ * Copies a selection of several messages with their authors and times. A selection within one message is left to the browser. @param me the user's
+ * display name.
+ */
 export function copyMessages(
   event: ClipboardEvent & { readonly currentTarget: HTMLElement },
   me: string,
@@ -197,11 +200,11 @@ export function copyMessages(
   event.preventDefault();
 }
 
-/** The message in which something happened. */
+/** Returns the message row that contains an event's target. */
 export const rowOf = (target: EventTarget | null): HTMLElement | null =>
   target instanceof Element ? target.closest<HTMLElement>('.message[data-id]') : null;
 
-/** The arrows lead from message to message, and Enter opens the menu of one. */
+/** Moves between messages with the arrow keys. Enter opens a message's menu. */
 export function moveAmongMessages(
   event: KeyboardEvent & { readonly currentTarget: HTMLElement },
   onMenu: (row: HTMLElement) => void,

@@ -28,7 +28,7 @@ import { listed, say } from '../words/say.ts';
 
 const NONE: readonly Reaction[] = [];
 
-/** Tells a page whether it is near the visible part. */
+/** Observes whether an element is near the viewport. Returns a function that stops observing. */
 export type Watch = (element: Element, onMove: (near: boolean, height: number) => void) => () => void;
 
 interface MessagePageProps {
@@ -45,9 +45,9 @@ interface MessagePageProps {
   /** ID of a line that is shown even if it was deleted: the target of a link, or the start of a thread. */
   readonly keptId: number | null;
   readonly watch: Watch;
-  /** Messages that others answer. */
+  /** The messages that replies quote. */
   readonly quoted: ChatState['quoted'];
-  /** How messages are to read that are being changed, by their IDs. */
+  /** The new texts of pending edits, by message ID. */
   readonly changes: ReadonlyMap<number, string>;
   readonly reactions: Talk['reactions'];
   readonly onFound: (row: Element, line: ConversationLine) => void;
@@ -74,7 +74,7 @@ export function MessagePage(props: MessagePageProps): JSX.Element {
   const received = Math.min(receivedUpTo, last);
   const unread = page.lines.some(({ id }) => id === firstUnread) ? firstUnread : 0;
   const isFar = height !== null;
-  // The same rows as before are not even compared.
+  // Memoized rows let Preact skip diffing them.
   const { shown } = useContext(NamesContext);
   const arrived = useMemo(() => arrivals(page.lines, shown), [page.lines, shown]);
   const rows = useMemo(
@@ -111,7 +111,7 @@ interface RowProps {
   readonly run: Run;
   readonly before: ConversationLine | undefined;
   readonly isFirstUnread: boolean;
-  /** For a line about joining: its text; null: none, as a later line has it. */
+  /** The text of a line about joining; null if it is merged into a later line. */
   readonly arrived: string | null | undefined;
   readonly known: Pick<MessagePageProps, 'me' | 'changes' | 'quoted' | 'reactions'> & {
     /** Messages up to here have been received. */
@@ -258,7 +258,7 @@ interface WriterProps extends Pick<MessageProps, 'line'> {
   readonly place: 'first' | 'follows';
 }
 
-/** Beside a message: the avatar of who wrote it, or room for it, with the time for whoever points there. */
+/** The gutter beside a message. It shows the author's avatar or, for follow-up messages, the time on hover. */
 function Writer({ line: { from, time }, place }: WriterProps): JSX.Element {
   const { shown } = useContext(NamesContext);
   if (place === 'first') return <Avatar name={from} shown={shown(from)} />;
@@ -281,7 +281,7 @@ function Head({
         class="author"
         href={talkAddress(from)}
         title={from}
-        // The list of members has the same links, with fewer stops.
+        // Not a tab stop, because the member list has the same links.
         tabIndex={-1}
       >
         {shown(from)}
@@ -347,10 +347,10 @@ function givers({ by, count }: Reaction, { me, shown }: Names): string {
   return listed(others > 0 ? [...names, say('others', { n: others })] : names);
 }
 
-/** The answers to the messages that are shown. */
+/** The reply summaries of the messages that are shown. */
 export const AnswersContext = createContext<AllAnswers>(new Map());
 
-/** Below a message with answers: leads to them. */
+/** The button below a message that opens its replies. */
 function Answered({ id }: Pick<ConversationLine, 'id'>): JSX.Element | null {
   const answers = useContext(AnswersContext).get(id);
   const { onThread } = useContext(MessageActionsContext);
@@ -367,7 +367,7 @@ function Answered({ id }: Pick<ConversationLine, 'id'>): JSX.Element | null {
 
 /** What a reader can do with a message. */
 export interface MessageActions {
-  /** The cluster is too old for answers, reactions and pins. */
+  /** `basics` if the cluster is too old for replies, reactions and pins. */
   readonly has: 'everything' | 'basics';
   readonly onMenu: (line: ConversationLine, anchor: Element) => void;
   /** null: the reader may not write here. */
@@ -422,7 +422,7 @@ interface ToolProps {
 const Tool = ({ icon, says, onUse }: ToolProps): JSX.Element => (
   <button
     type="button"
-    // Enter on the message itself opens the same menu, with one stop for all of them.
+    // Not a tab stop, because Enter on the message opens a menu with the same actions.
     tabIndex={-1}
     title={says}
     onClick={({ currentTarget }) => onUse(currentTarget)}
@@ -445,7 +445,7 @@ function MessageState({ name }: { readonly name: keyof typeof ICONS }): JSX.Elem
 }
 
 interface WaitingMessageProps extends Pick<Outgoing, 'text'> {
-  /** What it answers, as far as that is known, so that nothing moves when it is saved. */
+  /** The message that it replies to, if known. Showing it now keeps the layout from shifting on confirmation. */
   readonly quoted: ConversationLine | null | undefined;
   readonly repeatsQuote: boolean;
   /** The user wrote the message above it, too. */

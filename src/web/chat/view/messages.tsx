@@ -33,18 +33,18 @@ interface MessagesProps {
   readonly me: string;
   readonly stop: Stop;
   readonly waiting: readonly Outgoing[];
-  /** How messages are to read that are being changed, by their IDs. */
+  /** The new texts of pending edits, by message ID. */
   readonly changes: ReadonlyMap<number, string>;
   readonly refusals: Refusals;
-  /** What stands above the first message. */
+  /** The element above the first message. */
   readonly beginning: JSX.Element;
-  /** Whether a certain line is to be shown, and marked for a moment. */
+  /** The route. If it names a line, that line is shown and briefly highlighted. */
   readonly sought: Place;
   readonly onOlder: () => void;
   readonly onNewer: () => void;
   /** The user wants to return to the newest lines. */
   readonly onNewest: () => void;
-  /** Messages that others answer. */
+  /** The messages that replies quote. */
   readonly quoted: ChatState['quoted'];
   /** The menu of a message was requested by keyboard or touch. */
   readonly onMenu: (line: ConversationLine, anchor: Element) => void;
@@ -55,8 +55,8 @@ interface MessagesProps {
 }
 
 /**
- * The lines of a conversation. The scroller counts from its end (`column-reverse`): so lines added at the top shift nothing, and a user at the end stays
- * there.
+ * The lines of a conversation. The scroll position is measured from the bottom (`column-reverse`), so lines added at the top shift nothing, and a
+ * user at the bottom stays there.
  */
 export function Messages(props: MessagesProps): JSX.Element {
   const { talk, me, stop, waiting, changes, refusals, beginning, sought } = props;
@@ -93,9 +93,9 @@ export function Messages(props: MessagesProps): JSX.Element {
     setIsAtEnd(distance < AT_END_PX);
   }, []);
   const isAtNewest = isAtEnd && !isExcerpt;
-  /** Whether the view stands where the reader has stopped. */
+  /** Whether the view has been scrolled to where the user stopped reading. */
   const [isPlaced, setIsPlaced] = useState(false);
-  /** The reader has scrolled, or is about to. Only then are lines read: the view opens where the reader has stopped, however often. */
+  /** Whether the user has scrolled, or is about to. Only then are lines marked as read, so reopening shows the same position. */
   const hasMoved = useRef(false);
   const placedAtMs = useRef(0);
   const move = (): void => {
@@ -103,7 +103,7 @@ export function Messages(props: MessagesProps): JSX.Element {
   };
   const [found, setFound] = useState<{ readonly place: Place; readonly id: number } | null>(null);
   const isOnItsWay = sought.line !== null && found?.place !== sought;
-  // The view stands at the end until the line is there that the reader wants to see.
+  // The view stays at the bottom until the target line is loaded.
   const isSettled = isPlaced && (!isOnItsWay || hasMoved.current);
   const sight = useSight(scroller, isSettled, (seen) => {
     const isFollowing = !isExcerpt && Math.abs(scroller.current?.scrollTop ?? 0) < AT_END_PX;
@@ -124,7 +124,7 @@ export function Messages(props: MessagesProps): JSX.Element {
   const seeksUnread = stop.isKnown && !isPlaced && firstUnread > 0 && sought.line === null;
   useLayoutEffect(() => {
     if (!stop.isKnown || seeksUnread) return;
-    // Nobody sees what arrives: the view stays where the reader has stopped.
+    // While the user is away, the view stays at the first unread message.
     if (isPlaced && isAway()) showUnread(scroller.current);
     look();
     setIsPlaced(true);
@@ -132,13 +132,13 @@ export function Messages(props: MessagesProps): JSX.Element {
   const toEnd = (): void => {
     move();
     onNewest();
-    // Pages that are drawn on the way would end a long journey in Safari.
+    // In Safari, pages rendered on the way would interrupt a long smooth scroll.
     const isFar = isExcerpt || Math.abs(scroller.current?.scrollTop ?? 0) > MAX_SMOOTH_PX;
     if (isFar) sight.jumped();
     scroller.current?.scrollTo({ top: 0, behavior: isFar ? 'instant' : 'smooth' });
   };
   useLayoutEffect(() => {
-    // Scroll to the user's own new message, unless they read on here while they answer beside it.
+    // Scrolls to the user's own new message, unless it was written in the thread panel.
     const isBeside = document.activeElement?.closest('.thread') instanceof Element;
     if (waiting.length === 0 || isBeside) return;
     sight.jumped();
@@ -291,12 +291,12 @@ function useSteadyPlace(
   }, [isExcerpt, pages]);
 }
 
-/** Tells elements inside a scroller whether they are near its visible part. */
+/** Reports to elements inside a scroller whether they are near its visible part. */
 function useNearness(scroller: { readonly current: HTMLElement | null }): Watch {
   const observer = useRef<IntersectionObserver | null>(null);
   const watched = useMemo(() => new Map<Element, (near: boolean, height: number) => void>(), []);
   useEffect(() => {
-    // On paper, everything is near.
+    // Renders all pages for printing.
     const drawAll = (): void => {
       for (const tell of watched.values()) tell(true, 0);
     };
@@ -333,13 +333,13 @@ function showUnread(scroller: HTMLElement | null): void {
 
 /** Where the reader of a conversation has stopped. */
 interface Stop {
-  /** The first message that was not read then; 0: none. The line above it stays until the reader leaves the conversation. */
+  /** The first unread message at that time; 0 if none. The divider above it stays until the user leaves the conversation. */
   readonly firstUnread: number;
   /** Whether that is known. */
   readonly isKnown: boolean;
 }
 
-/** Looks when the conversation is opened, and when something is said while nobody reads it. @param isLoaded the unread messages have been counted. */
+/** Finds the first unread message when the conversation opens, and when a message arrives unseen. @param isLoaded whether the unread counts are loaded. */
 export function useWhereStopped(talk: Talk, history: HistoryLoader, me: string, isLoaded: boolean): Stop {
   const [isKnown, setIsKnown] = useState(false);
   const [readUpTo, setReadUpTo] = useState<number | null>(null);
@@ -374,7 +374,7 @@ export function useWhereStopped(talk: Talk, history: HistoryLoader, me: string, 
   return { firstUnread, isKnown };
 }
 
-/** Who does not move for so long is not there, even if the page can be seen. */
+/** After this long without input, the user counts as away, even if the page is visible. */
 const IDLE_MS = 5 * 60_000;
 
 let movedAtMs = Date.now();
@@ -387,6 +387,6 @@ for (const sign of ['pointermove', 'pointerdown', 'keydown', 'wheel', 'focus'])
     { capture: true, passive: true },
   );
 
-/** Whether nobody sees what arrives now. */
+/** Whether the user is away, and so does not see new messages. */
 const isAway = (): boolean =>
   document.visibilityState === 'hidden' || (!document.hasFocus() && Date.now() - movedAtMs > IDLE_MS);

@@ -17,15 +17,15 @@ interface PersonFieldProps {
   readonly current?: string;
   readonly onType: (typed: string) => void;
   readonly session: ChatSession;
-  /** They are not suggested. */
+  /** People who are not suggested. */
   readonly but: readonly string[];
-  /** Somebody was chosen among those who are suggested. `clear`: what names nobody else. */
+  /** Called when a suggestion is chosen. `clear` is a name that identifies the person unambiguously. */
   readonly onChoose: (person: Nameable, clear: string) => void;
-  /** Enter, if nobody is marked, and a whole name was typed or one that nobody has. Without it, the form is sent. */
+  /** Called on Enter if no suggestion is highlighted, and the text is a full name or matches nobody. Without it, the form is submitted. */
   readonly onEnter?: (() => void) | undefined;
 }
 
-/** A field for a person, by either name, with those who are meant below it. */
+/** A field for a person's account name or display name, with suggestions below it. */
 export function PersonField(props: PersonFieldProps): JSX.Element {
   const { label, typed, current = typed, onType, session, but, onChoose, onEnter } = props;
   const [people, setPeople] = useState<readonly Nameable[]>([]);
@@ -53,10 +53,10 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
           MAX_SHOWN,
         )
       : [];
-  /** Enter adds the first who is shown, unless what was typed is the whole name of somebody. */
+  /** The suggestion that Enter adds. There is none if the text is already somebody's full name. */
   const best = onEnter !== undefined && personMeant(people, word).kind === 'nobody' ? shown[0] : undefined;
   const choose = (person: Nameable): void => {
-    // Two people may be called the same.
+    // Two people may have the same display name.
     const isClear = personMeant(people, person.displayName).kind === 'one';
     setIsOpen(false);
     onChoose(person, person.displayName !== '' && isClear ? person.displayName : person.name);
@@ -119,10 +119,10 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
   );
 }
 
-/** What is typed, without the sign before a name. */
+/** Returns the typed text without a leading `@`. */
 const wordIn = (typed: string): string => typed.trim().replace(/^@/, '');
 
-/** Who is meant by what was typed: `one`; `perhaps`, if it is only a part of a name. */
+/** The person that a typed name resolves to. `one` is an exact match, and `perhaps` a partial one. */
 type Named =
   | { readonly kind: 'one' | 'perhaps'; readonly name: string; readonly shown: string }
   | { readonly kind: 'unclear'; readonly why: string };
@@ -137,7 +137,7 @@ export async function whoIsNamed(session: ChatSession, typed: string): Promise<N
   const [only, other] = people;
   if (only !== undefined && other === undefined)
     return { kind: 'perhaps', name: only.name, shown: only.displayName || only.name };
-  // The cluster may know somebody who was not among those that it named.
+  // The account may exist although the search did not return it.
   if (await session.exists(word)) return { kind: 'one', name: word, shown: word };
   const names = people
     .slice(0, MAX_SHOWN)
@@ -155,9 +155,9 @@ interface AskPersonProps extends Pick<PersonFieldProps, 'label' | 'session' | 'b
   readonly about: string;
   /** Several names are separated by commas. */
   readonly takes: 'one' | 'several';
-  /** @param name of the account. */
+  /** @param name the account's name. */
   readonly onAnswer: (name: string) => Promise<Outcome>;
-  /** All names have been dealt with. */
+  /** Called after all names have been processed. */
   readonly onDone: () => void;
 }
 

@@ -11,7 +11,7 @@ import { keyOf, talkAddress } from '../model/talk.ts';
 import { Avatar } from './elements.tsx';
 import { say } from '../words/all.ts';
 
-/** From this number on, there is a search field. */
+/** The number of members from which a search field is shown. */
 const MANY = 15;
 const MAX_SHOWN = 100;
 
@@ -130,7 +130,7 @@ interface MemberRowProps {
   readonly member: Member;
   readonly room: Room;
   readonly me: string;
-  /** Sends a command about them. */
+  /** Sends a command that concerns this member. */
   readonly onChange: (line: string) => void;
   readonly onOpen: () => void;
 }

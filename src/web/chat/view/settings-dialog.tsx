@@ -134,7 +134,7 @@ function ProfileForm({ state, session }: ProfileFormProps): JSX.Element {
   );
 }
 
-/** The language of the page in this browser. What has been typed outlives that the page is loaded anew. */
+/** Chooses the page's language in this browser. That reloads the page, and drafts survive it. */
 function LanguageChoice(): JSX.Element {
   return (
     <label class="field">
@@ -240,7 +240,7 @@ function NotificationSettings({ notifier }: { readonly notifier: Notifier }): JS
 const HOUR_MS = 3_600_000;
 const MORNING = 8;
 
-/** The next morning, where the user is. */
+/** Returns the next morning in the user's time zone. */
 function morning(): Date {
   const now = new Date();
   return new Date(
@@ -267,7 +267,7 @@ function QuietSettings({ state, session }: ProfileFormProps): JSX.Element {
     setProblem(outcome.kind === 'done' ? '' : outcome.why);
     await session.lists.load();
   };
-  /** Chosen in the calendar, as browsers write it: `2026-12-24T08:00`. */
+  /** The value of the date and time input, such as `2026-12-24T08:00`. */
   const [chosen, setChosen] = useState('');
   return (
     <>
@@ -310,7 +310,7 @@ function QuietSettings({ state, session }: ProfileFormProps): JSX.Element {
   );
 }
 
-/** Begins anew, as after a holiday. */
+/** The button that marks all conversations as read. */
 function ReadAll({ state, session }: ProfileFormProps): JSX.Element | null {
   const unread = [...state.talks.values()].filter((talk) => talk.unread > 0);
   if (unread.length === 0) return null;

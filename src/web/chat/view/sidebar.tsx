@@ -37,12 +37,12 @@ interface SidebarProps {
   readonly open: string | null;
   readonly showsActivity: boolean;
   readonly drafts: Drafts;
-  /** The browser gives no more notices while the page is closed. */
+  /** Whether push notifications have stopped working in this browser. */
   readonly hasStopped: boolean;
   readonly onAccount: () => void;
 }
 
-/** The list of conversations, with the search. Rooms keep their places, whatever is said in them. */
+/** The list of conversations, with the search. New messages do not reorder the rooms. */
 export function Sidebar(props: SidebarProps): JSX.Element {
   const { state, session, open, showsActivity, drafts, hasStopped, onAccount } = props;
   const [sought, setSought] = useState('');
@@ -72,7 +72,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
   const list = useRef<HTMLDivElement>(null);
   const hasBegun = useRef(false);
   useEffect(() => {
-    // At first, what waits for the user matters more than where they were last: it stands at the top.
+    // At startup, the unread mentions at the top take priority over scrolling to the open conversation.
     if (hasBegun.current || waiting.length === 0)
       list.current?.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest' });
     hasBegun.current ||= state.isLoaded && open !== null;
@@ -100,7 +100,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
       )}
     </li>
   );
-  // At once: later, it would take the focus from where somebody types.
+  // A layout effect, because focusing later could take the focus from a field that the user is typing in.
   useLayoutEffect(() => {
     if (open === null && !showsActivity && hasKeyboard()) search.current?.focus();
   }, []);
@@ -258,7 +258,7 @@ function useWaiting(talks: readonly Talk[], isOpen: (talk: Talk) => boolean): re
   return waiting;
 }
 
-/** The arrows lead from the search through the list, and Enter in the search opens the first that was found. */
+/** Moves from the search field through the list with the arrow keys. Enter in the search field opens the first result. */
 function moveInList(event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void {
   const { key, target, currentTarget } = event;
   const stops = [
@@ -297,7 +297,7 @@ function Invitations({ state }: { readonly state: ChatState }): JSX.Element | nu
 const FOLDED = 'conclave.folded.';
 
 interface TalkListProps {
-  /** Under which the browser remembers whether it is folded. */
+  /** The key under which the browser stores whether the list is collapsed. */
   readonly name: 'Rooms' | 'People' | 'Archived';
   readonly title: string;
   readonly talks: readonly Talk[];
@@ -352,7 +352,7 @@ const ListButton = ({ icon, says, onUse }: ListButtonProps): JSX.Element => (
 interface RoomLinkProps {
   readonly talk: Talk;
   readonly isOpen: boolean;
-  /** Something was typed there, and not sent. */
+  /** Whether the conversation has an unsent draft. */
   readonly hasDraft: boolean;
 }
 
@@ -381,13 +381,13 @@ const RoomLink = memo(
 interface PersonLinkProps extends RoomLinkProps {
   /** The display name. */
   readonly shown: string;
-  /** Of a talk of several people; empty: it is a person. */
+  /** The initials for a group conversation; empty for a person. */
   readonly letters: string;
   readonly isOnline: boolean;
   readonly people: ChatState['people'];
 }
 
-/** A person in the list, with what was said last. */
+/** A person in the list, with a preview of the last message. */
 const PersonLink = memo(
   ({ talk, shown, letters, isOnline, people, isOpen, hasDraft }: PersonLinkProps): JSX.Element => {
     const { name } = talk;
@@ -403,7 +403,7 @@ const PersonLink = memo(
         <span class="about">
           <span class="name">{shown}</span>
           {isOnline && <span class="for-readers">, {say('online')}</span>}
-          {/* It keeps its place until it is known. */}
+          {/* Reserves the space until the preview is loaded. */}
           {(preview !== '' || talk.older === 'unknown') && (
             <span class="preview" dir="auto">
               {withNames(preview, (name) => shownName(people, name))}
@@ -428,7 +428,7 @@ export const Lock = (): JSX.Element => (
   </span>
 );
 
-/** A text waits there to be sent. */
+/** Marks a conversation that has an unsent draft. */
 const DraftSign = (): JSX.Element => (
   <span class="draft" title={say('draft')}>
     <Icon name="edit" />

@@ -9,7 +9,7 @@ import { NamesContext } from './text.tsx';
 import { say } from '../words/all.ts';
 
 interface SlashCommandsProps {
-  /** Is set to what the field calls to send its text. */
+  /** Receives the function that the composer calls to submit its text. */
   readonly submit: { current: (() => void) | null };
   readonly text: string;
   /** The text replaces that of a message, so it is not a command. */

@@ -85,7 +85,7 @@ interface RoomAboutProps {
   /** Whether the cluster supports notification levels. */
   readonly has: 'everything' | 'basics';
   readonly hasStars: boolean;
-  /** What it is called: a talk has no name of its own. */
+  /** The title to show, because a group conversation has no name of its own. */
   readonly shown: string;
   readonly onClose: () => void;
 }
@@ -153,7 +153,7 @@ export function whatLeavingMeans({ name, members, entry, role, past }: Room): st
 interface RoomSettingsProps {
   readonly room: Room;
   readonly session: ChatSession;
-  /** Whether the cluster lets operators say who writes. */
+  /** Whether the cluster lets room operators restrict who may write. */
   readonly hasWriters: boolean;
 }
 
@@ -241,7 +241,7 @@ interface RoomHooksProps {
   readonly session: ChatSession;
 }
 
-/** For the owner and the operators: addresses at which other programs post into a room. */
+/** Manages a room's webhooks. For its owner and operators. */
 function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
   const { shown } = useContext(NamesContext);
   const [hooks, setHooks] = useState<readonly Hook[] | null>(null);
@@ -316,7 +316,7 @@ function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
 const dateOf = (time: string): string =>
   new Date(time).toLocaleString(locale, { dateStyle: 'medium', timeStyle: 'short' });
 
-/** The address cannot be looked up again. */
+/** Shows a new webhook's URL, which cannot be retrieved later. */
 function NewAddress({ name, address }: { readonly name: string; readonly address: string }): JSX.Element {
   return (
     <div class="new-address" role="status">
@@ -334,7 +334,7 @@ interface NewRoomDialogProps {
   readonly onClose: () => void;
 }
 
-/** Makes a room, and opens it. In open rooms, newcomers may read what was said before. */
+/** Creates a room, and opens it. In open rooms, new members can read the earlier history. */
 export function NewRoomDialog({ session, drafts, onClose }: NewRoomDialogProps): JSX.Element {
   const [entry, setEntry] = useState<'open' | 'invited'>('open');
   const early = useEarlyText(session, drafts, onClose);
@@ -419,10 +419,10 @@ export function PersonDialog({ talk, state, session, onClose }: PersonDialogProp
   );
 }
 
-/** Whether the conversation stands at the top of the list, on all devices. */
+/** Sets whether the conversation is a favourite, shown at the top of the list on all devices. */
 function StarChoice({ talk, session }: NotifyChoiceProps): JSX.Element {
   const [problem, setProblem] = useState('');
-  /** What was chosen, until the cluster has it. */
+  /** The optimistic value, until the cluster replies. */
   const [chosen, setChosen] = useState<boolean | null>(null);
   const choose = async (isStarred: boolean): Promise<void> => {
     setChosen(isStarred);

@@ -41,13 +41,13 @@ const ThreadView = laterInPlace((all) => all.ThreadView);
 
 interface TalkViewProps {
   readonly name: string;
-  /** Whether a certain line is to be shown. */
+  /** The route, which may name a line to show. */
   readonly place: Place;
   readonly state: ChatState;
   readonly session: ChatSession;
   readonly drafts: Drafts;
   readonly recentEmoji: RecentEmoji;
-  /** What of the conversation is in sight. */
+  /** Reports which lines are on screen. */
   readonly onSeen: (seen: Seen) => void;
 }
 
@@ -93,7 +93,7 @@ export function TalkView(props: TalkViewProps): JSX.Element {
     onThread: thread.open,
     onOutcome: (outcome) => setProblem(outcome.kind === 'done' ? '' : outcome.why),
   });
-  // Not when it is marked while it is open: then the reader leaves it.
+  // Runs only on opening. A conversation that is marked as unread while it is open must stay unread.
   useLayoutEffect(() => {
     if (stop.isKnown) session.marks.opened(talk);
   }, [stop.isKnown]);
@@ -122,7 +122,7 @@ export function TalkView(props: TalkViewProps): JSX.Element {
     const answered = answering === null ? null : { id: answering.id, to: talk.name };
     if (hasFiles && (answered === null || state.hasVersion5))
       return session.files.attachments?.send(talk.name, text, answered);
-    // In a cluster of older rules, the words answer, and the files follow.
+    // With older rules a file cannot be a reply, so the text is sent as the reply, and the files follow.
     const isAnswer = answered !== null && text.trim() !== '';
     if (!hasFiles || isAnswer) session.send({ to: talk.name, text, about: answered?.id ?? 0 });
     if (hasFiles) session.files.attachments?.send(talk.name, isAnswer ? '' : text);
@@ -264,7 +264,7 @@ interface OpenThread {
 
 const threadHere = (): number => (history.state as { readonly thread?: number } | null)?.thread ?? 0;
 
-/** The answers that are shown beside the conversation. They have a place of their own in the browser's history, so that the back button of a phone closes them. */
+/** The thread that is open beside the conversation. It has its own entry in the browser's history, so that a phone's back button closes it. */
 function useOpenThread(): OpenThread {
   const [first, setFirst] = useState(threadHere);
   useEffect(() => {
@@ -280,10 +280,10 @@ function useOpenThread(): OpenThread {
   return { first, open, close: () => history.back() };
 }
 
-/** Pages from here are for nobody else. */
+/** Whether the page came from a loopback address, which other people cannot open. */
 const isOnlyHere = /^(localhost|127\.|\[::1\])/.test(location.hostname);
 
-/** Above the first message: where one is and, as long as nobody else is there, what to do next. */
+/** The introduction above the first message. It names the conversation, and suggests next steps while the user is alone. */
 function Beginning({ name, state }: Pick<TalkViewProps, 'name' | 'state'>): JSX.Element {
   const isAlone = state.people.size < 2 && state.online.size < 2;
   // Older lines may be hidden from later members, and expire.
@@ -319,7 +319,7 @@ function TalkHeader({ talk, state, session, onMore }: TalkHeaderProps): JSX.Elem
   const { name } = talk;
   const shown = talkName(state, name);
   const others = othersIn(state, name);
-  // The name of the account stands beside it in any case.
+  // The account name is always shown beside the title.
   const title = others === null ? displayName(state.people, name) : shown;
   const more = isRoom(name)
     ? say(others === null ? 'aboutRoom' : 'aboutTalk')
@@ -389,7 +389,7 @@ function useWebhooks(room: Room | undefined, session: ChatSession): number {
   return Math.min(bots, (room?.members ?? 1) - 1);
 }
 
-/** The name may be mistyped, or the link outdated. */
+/** Whether no account has this name, because it was mistyped or the link is outdated. */
 function useIsNobody({ name, last }: Talk, session: ChatSession): boolean {
   const [isNobody, setIsNobody] = useState(false);
   useEffect(() => {

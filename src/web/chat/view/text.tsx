@@ -15,7 +15,7 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 
 const CALLED = /(^|[^\w.-])@(\w[\w.-]*)/g;
 
-/** A text with the names that people read, for those of accounts. @param shown the name of one. */
+/** Replaces the account names in mentions by display names. @param shown returns an account's display name. */
 export const withNames = (text: string, shown: (name: string) => string): string =>
   text.replaceAll(CALLED, (_, before: string, called: string) => {
     // A full stop behind a name ends the sentence.
@@ -24,11 +24,11 @@ export const withNames = (text: string, shown: (name: string) => string): string
     return `${before}@${shown(called.slice(0, end))}${called.slice(end)}`;
   });
 
-/** The same in one line, without its marks. */
+/** Returns a message as one line of plain text, with display names in its mentions. */
 export const spokenText = (text: string, shown: (name: string) => string): string =>
   withNames(plainText(text), shown);
 
-/** The newest message of a conversation as it reads now, as far as that is loaded. */
+/** Returns the newest loaded message of a conversation. */
 function newestIn({ pages }: Talk): ConversationLine | undefined {
   for (const { lines } of pages.toReversed()) {
     const line = lines.findLast((one) => isText(one) || one.kind === 'deleted');
@@ -37,17 +37,17 @@ function newestIn({ pages }: Talk): ConversationLine | undefined {
   return undefined;
 }
 
-/** What the list shows of the conversation. */
+/** Returns the conversation's preview text for the sidebar. */
 export function previewOf(talk: Talk): string {
   const line = newestIn(talk);
   if (line === undefined) return '';
   return line.kind === 'deleted' ? say('deletedMessage') : plainText(line.text);
 }
 
-/** When that was said. An invitation or a change behind it is no message. */
+/** Returns the time of the newest message. Later events, such as invitations and edits, do not count. */
 export const saidAt = (talk: Talk): string => newestIn(talk)?.time ?? talk.time;
 
-/** More than these stand in a line of their usual size. */
+/** A message of more emoji than this is shown at normal size. */
 const MAX_LARGE_EMOJI = 3;
 
 interface TextProps {
@@ -56,7 +56,7 @@ interface TextProps {
   readonly from?: string | undefined;
 }
 
-/** A message's text, with its markup. If it cannot be shown like that, it stands there as it was typed. */
+/** A message's text with its markup. If rendering fails, the raw text is shown. */
 export const Text = ({ text, from }: TextProps): JSX.Element => (
   <ErrorBoundary of={text} fallback={<AsTyped text={text} />}>
     <Marked text={text} from={from} />
