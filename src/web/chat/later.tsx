@@ -12,24 +12,24 @@ import { Store } from './session/store.ts';
 import type { Attachments, FileSession, Waiting } from './files/attachments.ts';
 import type { Attachment } from './files/files.tsx';
 
-/** What is not needed to begin with. */
+/** The exports of the lazily loaded bundle. */
 type Pieces = typeof all;
 
-/** Why it cannot be loaded. `outdated`: the servers have a newer page, and nothing of this one any more. */
+/** Why a bundle cannot be loaded. `outdated` means that the servers have a newer page, and no longer serve this one's files. */
 type Missing = 'unreachable' | 'outdated';
 
 const TIMEOUT_MS = 5_000;
 const RETRY_AFTER_MS = 5_000;
 
-/** A part of the page that is loaded later: a script and a style. */
+/** A lazily loaded bundle, which is a script and a style sheet. */
 interface Part<Exports> {
-  /** What has been loaded by now. */
+  /** Returns the exports; null if they are not loaded yet. */
   readonly known: () => Exports | null;
-  /** Loads it from the server of this page: browsers run no scripts of others. */
+  /** Loads the bundle from this page's server, because the browser runs no scripts from other nodes. */
   readonly load: () => Promise<Exports | Missing>;
 }
 
-/** @param name `bin/build/web.js` writes its addresses into the page's head under this name. */
+/** @param name the name under which `bin/build/web.js` writes the bundle's URLs into the page's head. */
 function partOf<Exports>(name: string, first: () => Promise<Exports>): Part<Exports> {
   const [script = '', style = ''] =
     globalThis.document
@@ -50,7 +50,7 @@ function partOf<Exports>(name: string, first: () => Promise<Exports>): Part<Expo
     try {
       return await complete(first());
     } catch {
-      // Some browsers remember for ever that a script could not be loaded, so it is asked for under another address.
+      // Some browsers cache a failed import permanently, so the retry uses a different URL.
       tries += 1;
     }
     try {
@@ -72,7 +72,7 @@ function partOf<Exports>(name: string, first: () => Promise<Exports>): Part<Expo
   };
 }
 
-/** Without its style a dialog is no beauty, but it works. So nothing waits for a style that is not to be had now. */
+/** Loads a style sheet. On failure it resolves anyway and retries in the background, because dialogs work without their style. */
 function loadStyle(address: string): Promise<unknown> {
   const link = document.createElement('link');
   link.rel = 'stylesheet';
@@ -95,12 +95,12 @@ const pieces = partOf<Pieces>('pieces', async () => {
 export const knownPieces = pieces.known;
 export const loadPieces = pieces.load;
 
-/** What one sees when one is signed in. */
+/** The bundle of the signed-in view. */
 const inside = partOf('inside', () => import('./view/inside.tsx'));
 
 const SIGNS_OF_LIFE = ['pointermove', 'pointerdown', 'keydown', 'input'];
 
-/** Somebody is about to sign in: loads what they will see then, as soon as they move. */
+/** Preloads the signed-in view at the user's first input on the sign-in page. */
 export function expectSomebody(): () => void {
   const load = (): void => {
     for (const sign of SIGNS_OF_LIFE) removeEventListener(sign, load);
@@ -112,7 +112,7 @@ export function expectSomebody(): () => void {
 
 let early: Promise<Pieces | null> | null = null;
 
-/** Loads it in advance, as the server of this page may be gone when it is wanted. null: the page is outdated. */
+/** Preloads the lazy bundle with retries, because this page's server may be down when it is needed. Resolves with null if the page is outdated. */
 export function loadPiecesEarly(): Promise<Pieces | null> {
   early ??= (async () => {
     for (;;) {
@@ -127,7 +127,7 @@ export function loadPiecesEarly(): Promise<Pieces | null> {
   return early;
 }
 
-/** What is loaded later, as soon as it is there; else why it is not; null: it is on its way. */
+/** Loads a bundle. The result is its exports, the reason for a failure, or null while it is loading. */
 function usePart<Exports>(part: Part<Exports>): readonly [found: Exports | Missing | null, load: () => void] {
   const [found, setFound] = useState<Exports | Missing | null>(part.known);
   const load = (): void => {
@@ -140,7 +140,7 @@ function usePart<Exports>(part: Part<Exports>): readonly [found: Exports | Missi
   return [found, load];
 }
 
-/** Why a part of the page is not there, and what to do. */
+/** Explains why a bundle failed to load, with a button to retry or reload. */
 function Missed({ why, load }: { readonly why: Missing; readonly load: () => void }): JSX.Element {
   return why === 'outdated' ? (
     <p class="hint">
@@ -156,7 +156,7 @@ function Missed({ why, load }: { readonly why: Missing; readonly load: () => voi
   );
 }
 
-/** A dialog that may have to be loaded first. */
+/** Wraps a dialog from the lazy bundle. Shows a placeholder dialog until it is loaded. */
 export function later<Props extends { readonly onClose: () => void }>(
   choose: (all: Pieces) => (props: Props) => JSX.Element | null,
 ): (props: Props) => JSX.Element {
@@ -174,7 +174,7 @@ export function later<Props extends { readonly onClose: () => void }>(
   };
 }
 
-/** A part of the page without a frame of its own. `silently`: the page can be used without it. */
+/** Wraps an inline component from the lazy bundle. With `silently`, a failed load shows nothing, because the page works without it. */
 export function laterInPlace<Props extends object>(
   choose: (all: Pieces) => (props: Props) => JSX.Element | null,
   missed: 'silently' | 'aloud' = 'aloud',
@@ -188,7 +188,7 @@ export function laterInPlace<Props extends object>(
   };
 }
 
-/** The page of somebody who is signed in. */
+/** Loads and renders the signed-in view. */
 export function Inside(props: InsideProps): JSX.Element {
   const [found, load] = usePart(inside);
   if (found !== null && typeof found !== 'string') return <found.Inside {...props} />;
@@ -225,7 +225,7 @@ export function LinkLine({ link, waiting }: { readonly link: Link; readonly wait
   );
 }
 
-/** Whether something is so for longer than people expect. */
+/** Whether a condition has been true for `LONG_MS`. */
 export function useIsLong(isSo: boolean): boolean {
   const [isLong, setIsLong] = useState(false);
   useEffect(() => {
@@ -274,7 +274,7 @@ function troubleText(trouble: Trouble, kept: string): string {
 const NOTHING: readonly Attachment[] = [];
 const MISSING = { unreachable: 'filesUnreachable', outdated: 'filesOutdated' } as const;
 
-/** Where files of all conversations wait. What prepares and sends them is loaded later. */
+/** Holds the pending files of all conversations. The code that prepares and sends them is loaded lazily. */
 export class PendingFiles {
   readonly waiting = new Store<Waiting>(new Map());
   /** null: no file has been chosen yet. */
@@ -289,7 +289,7 @@ export class PendingFiles {
     return this.waiting.value.get(keyOf(talk)) ?? NOTHING;
   }
 
-  /** Adds files to the message that is being written. @returns why that cannot be done; null: they are there. */
+  /** Adds files to the message that is being written. @returns an error message, or null on success. */
   async add(talk: string, files: readonly File[]): Promise<string | null> {
     const pieces = await loadPieces();
     if (typeof pieces === 'string') return say(MISSING[pieces]);
@@ -298,7 +298,7 @@ export class PendingFiles {
     return null;
   }
 
-  /** Whether files would be forgotten if the page were closed now. */
+  /** Whether closing the page now would lose files. */
   get hasUnsent(): boolean {
     return [...this.waiting.value.values()].flat().some(({ state }) => state.kind !== 'failed');
   }

@@ -35,7 +35,7 @@ async function keepPage(): Promise<void> {
   try {
     await navigator.serviceWorker.register(ownScript('/service-worker.js'));
   } catch {
-    // A private window keeps nothing.
+    // Private windows may not allow service workers.
   }
 }
 
@@ -53,7 +53,7 @@ function App({ tab }: { readonly tab: Tab }): JSX.Element {
         <div class="card">
           <h1>Conclave</h1>
           <p>{state.link.why}</p>
-          {/* They may not have been saved. */}
+          {/* Shows the refused texts, because the browser may not have saved them. */}
           {state.refused.map(({ text }) => (
             <pre key={text}>{text}</pre>
           ))}
@@ -63,7 +63,7 @@ function App({ tab }: { readonly tab: Tab }): JSX.Element {
         </div>
       </main>
     );
-  // Somebody who is signed in may have forgotten the password all the same.
+  // A password reset link also works for a user who is signed in.
   if (state.account === null || link !== null)
     return (
       <>

@@ -1,4 +1,4 @@
-/** What is not needed to begin with: one file, which `later.tsx` loads. */
+/** The code that the first view does not need. It is built into one bundle, which `later.tsx` loads. */
 export { Attached, LargePicture } from './files/attached.tsx';
 export { Attachments } from './files/attachments.ts';
 export { BrowserNotices, Notifier, PushNotices } from './session/notifications.ts';

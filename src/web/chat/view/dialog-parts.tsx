@@ -69,7 +69,7 @@ interface AskProps {
   /** A note on the text while it is typed; empty: none. */
   readonly hintFor?: (text: string) => string;
   readonly onAnswer: (text: string) => Promise<Outcome>;
-  /** Further controls. If present, the button goes below them as the dialog's main action. */
+  /** Further controls, shown above the button. With them, the button is styled as the dialog's main action. */
   readonly children?: ComponentChildren;
 }
 

@@ -213,7 +213,7 @@ function targetOf(url: string): { readonly href: string; readonly target?: strin
     : { href: hash };
 }
 
-/** `@ann` or `#lobby`, if there is one. */
+/** Renders `@ann` or `#lobby` as a mention or link, if that account or room exists. */
 function Name({ name }: { readonly name: string }): JSX.Element {
   const { me, shown, isPerson, isRoom } = useContext(NamesContext);
   if (name.startsWith('#')) return isRoom(name) ? <a href={talkAddress(name)}>{name}</a> : <>{name}</>;
@@ -233,7 +233,7 @@ function Name({ name }: { readonly name: string }): JSX.Element {
 }
 
 interface ErrorBoundaryProps {
-  /** What is shown. If that changes, it is tried again. */
+  /** The value being rendered. Rendering is retried when it changes. */
   readonly of: unknown;
   /** What is shown in its place if it fails. */
   readonly fallback: ComponentChildren;
@@ -244,7 +244,7 @@ interface ErrorBoundaryState {
   readonly failed: readonly [of: unknown] | null;
 }
 
-/** Whatever goes wrong in here leaves the rest of the page as it is. */
+/** Catches rendering errors of its children, so that the rest of the page keeps working. */
 export class ErrorBoundary extends Component<ErrorBoundaryProps, ErrorBoundaryState> {
   override state: ErrorBoundaryState = { failed: null };
 
@@ -258,7 +258,7 @@ export class ErrorBoundary extends Component<ErrorBoundaryProps, ErrorBoundarySt
   }
 }
 
-/** What messages need to know about names in them. */
+/** The name lookups that rendering a message needs. */
 export interface Names {
   /** The user's account. */
   readonly me: string;
@@ -267,7 +267,7 @@ export interface Names {
   readonly isPerson: (name: string) => boolean;
   readonly isBot: (name: string) => boolean;
   readonly isRoom: (name: string) => boolean;
-  /** All rooms that the user can see, without their sign. */
+  /** All rooms that the user can see, without the `#`. */
   readonly rooms: readonly Nameable[];
 }
 
@@ -313,7 +313,7 @@ const startOfDay = (date: Date): number =>
 export const isSameDay = (a: string, b: string): boolean =>
   startOfDay(new Date(a)) === startOfDay(new Date(b));
 
-/** Above the first message of a day. */
+/** Returns the date label above the first message of a day. */
 export function dayName(time: string, now = new Date()): string {
   const ago = daysAgo(time, now);
   if (ago === 0) return say('today');
@@ -321,7 +321,7 @@ export function dayName(time: string, now = new Date()): string {
   return (ago < 300 ? DAY : DAY_AND_YEAR).format(new Date(time));
 }
 
-/** Beside a conversation: the time if it was today, else the day. */
+/** Returns the sidebar's timestamp, which is the time for today, and otherwise the day. */
 export function shortTime(time: string): string {
   if (time === '') return '';
   const ago = daysAgo(time, new Date());
@@ -330,7 +330,7 @@ export function shortTime(time: string): string {
   return ago < 7 ? WEEKDAY.format(new Date(time)) : shortDay(time);
 }
 
-/** Whether somebody wrote something just before. Then their name is not repeated. */
+/** Whether the previous line is a recent message by the same author, so that the name is not repeated. */
 export const isTogether = (before: ConversationLine | undefined, from: string, atMs: number): boolean =>
   before !== undefined &&
   isText(before) &&
@@ -340,8 +340,8 @@ export const isTogether = (before: ConversationLine | undefined, from: string, a
 const MAX_NAMED = 3;
 
 /**
- * Combines people who joined one after the other on one day into a sentence at the last line: `ann, ben and carla joined`. By the IDs of the lines; null: a
- * later line has the sentence.
+ * Merges consecutive joins on one day into one sentence, such as `ann, ben and carla joined`. Returns a map by line ID, with the sentence for the
+ * last line of each run and null for the others.
  */
 export function arrivals(
   lines: readonly ConversationLine[],

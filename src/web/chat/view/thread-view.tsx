@@ -33,10 +33,10 @@ interface ThreadViewProps {
 }
 
 const NO_ANSWERS = new Map();
-/** All of it is drawn: few threads are long. */
+/** A thread is always rendered in full, because few threads are long. */
 const watchNothing = () => (): void => undefined;
 
-/** A message with all that answers it, beside the conversation, and a field for one more answer. */
+/** The thread panel beside the conversation. It shows a message, all its replies, and a composer. */
 export function ThreadView(props: ThreadViewProps): JSX.Element {
   const { first, talk, state, session, drafts, recentEmoji, refusals, onClose } = props;
   const { shown, me } = useContext(NamesContext);
@@ -91,7 +91,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
     return () => removeEventListener('focus', sight.checkSoon);
   }, [lines, state.activity?.lines]);
   const card = useRef<HTMLElement>(null);
-  // Before the field takes the focus, which returns to where it was.
+  // Records the focused element before the field takes the focus, to restore it on closing.
   const [before] = useState(() => document.activeElement);
   useLayoutEffect(() => {
     if (!hasKeyboard()) card.current?.focus();
@@ -168,7 +168,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
                     {waitingFor(state, talk)
                       .filter(isHere)
                       .map(({ text, about }, at) => (
-                        // What answers the first message needs no quote of it.
+                        // A direct reply to the first message does not quote it.
                         <WaitingMessage
                           key={at}
                           text={text}
@@ -210,11 +210,11 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   );
 }
 
-/** What answers the first message needs no quote of it. */
+/** Removes the quote from a direct reply to the thread's first message. */
 const asAnswer = (line: ConversationLine, first: number): ConversationLine =>
   line.about === first ? { ...line, about: 0 } : line;
 
-/** What the cluster says of a thread, page by page; until then, what of it is loaded. */
+/** Loads a thread from the cluster, page by page. Until then, returns its first message if that is loaded. */
 function useThread(
   first: number,
   talk: Talk,
@@ -240,7 +240,7 @@ function useThread(
     return () => {
       isWanted = false;
     };
-    // Lines may have been missed.
+    // Reloads after a reconnection or a gap, because lines may have been missed.
   }, [first, session, isConnected, talk.gaps]);
   return known;
 }
