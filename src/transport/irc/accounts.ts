@@ -7,17 +7,17 @@ import type { IrcSession, Person } from './session.ts';
 
 /* Logins, nick changes and new accounts. */
 
-/** A name that new accounts may have: IRC's own, and the chat's. */
+/** The form of a new account's name, valid both in IRC and in the chat. */
 export const NEW_NICK = /^[A-Za-z_][A-Za-z0-9_-]{0,31}$/;
 export const NEW_NICK_FORM =
   'A new nick must start with a letter or _, and have up to 32 characters of A-Z a-z 0-9 _ -';
-/** `ann@phone`: the account, and which of its devices this is. */
+/** `ann@phone` is the account `ann` on its device `phone`. */
 const LOGIN = /^([^@/]+)(?:[@/]([A-Za-z0-9_.-]{1,32}))?$/;
 
-/** What a client gives to log in. */
+/** The credentials that a client logs in with. */
 export interface Login {
   readonly account: string;
-  /** Empty: a free device, for clients that do not name theirs. */
+  /** The device name. If empty, a free device slot is used. */
   readonly device: string;
   readonly password: string;
 }
@@ -104,7 +104,7 @@ function* replaceGuest(session: IrcSession, guest: Person, login: Flow<ChatReply
   return reply;
 }
 
-/** Tells a former guest its new nick and rooms. */
+/** Sends a former guest its new nick and rooms. */
 function announceNick(session: IrcSession, formerMask: string): void {
   const { rooms, feed, watch, nick } = session;
   session.answer({ source: formerMask, command: 'NICK', params: [nick] });
@@ -114,7 +114,7 @@ function announceNick(session: IrcSession, formerMask: string): void {
   feed.open();
 }
 
-/** The client of this person goes, and a guest with it. `then`: the IRC clients of all nodes know. */
+/** Records that this person's client has quit, and notifies the other nodes. `then` is called once they have been notified. */
 export function noteGone(
   session: IrcSession,
   { name, isGuest }: Person,
@@ -182,7 +182,7 @@ function* keepGuest(session: IrcSession, guest: Person, password: string): Flow<
   const { context } = session;
   const reply = yield* askWithRetries(session, `password||${password}`);
   if (reply.code !== 'ok') return reply;
-  // The account's next client continues where this one is, because the chat knows which guest it was.
+  // The account's next client continues at this read position, because the guest's client ID can be derived from the nick.
   session.person = { ...guest, isGuest: false };
   context.guestList.forget(guest.name);
   context.localClients.hasAccount(guest.name);

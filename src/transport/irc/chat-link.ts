@@ -1,16 +1,16 @@
 import { withoutBrackets } from '../../chat/text/read-replies.ts';
 import type { IrcSession } from './session.ts';
 
-/** What the pipe service says on a connection. */
+/** Receives the pipe service's output on one connection. */
 export interface ChatListener {
   received(text: string): void;
   /** The service has ended the connection. */
   ended(): void;
-  /** So much waits that nothing more should be read for the moment. */
+  /** Whether so much is buffered that reading should pause. */
   readonly isBusy: boolean;
 }
 
-/** The other direction. */
+/** The sending side of a connection to the pipe service. */
 export interface ChatPipe {
   write(text: string): void;
   /** Closes the connection once the service has taken what was written. */
@@ -29,14 +29,14 @@ export interface ChatReply {
   readonly lines: readonly string[];
 }
 
-/** Lines that the chat sends by itself. */
+/** A push from the pipe service. */
 export type ChatPush =
   | { readonly kind: 'line'; readonly text: string }
   | { readonly kind: 'notice'; readonly word: string; readonly rest: string };
 
-/** How often the chat is told that results have arrived, as it keeps a limited number of them. */
+/** After this many commands, the link acknowledges their results. The chat stores only a limited number of them. */
 const SETTLE_EVERY = 256;
-/** What may wait to be taken. With more, the connection is not read. */
+/** The most characters to buffer. Above that, the connection is not read. */
 const MAX_WAITING_CHARACTERS = 16 * 1_024;
 
 const LINE_BREAK: ChatReply = { code: 'invalid', text: 'line breaks are not allowed', lines: [] };
@@ -52,12 +52,12 @@ export class ChatLink implements ChatListener {
   >();
   #next = 1;
   #settledBelow = 1;
-  /** `client`: the service remembers the result of each number until it is told that the answer has arrived. */
+  /** For a `client`, the service stores each command's result until the link acknowledges it. */
   #as: 'stranger' | 'client' = 'stranger';
-  /** What the chat has said, from `#from` on. */
+  /** Text received from the service. The unprocessed part starts at `#from`. */
   #heard = '';
   #from = 0;
-  /** `ended`: by the service, and nobody was told yet. `cut-off`: likewise, and whoever waited for an answer knows. */
+  /** `ended`: the service has closed the connection. `cut-off`: the pending commands have been failed, too. `over`: closed from this side. */
   #state: 'open' | 'ended' | 'cut-off' | 'over' = 'open';
 
   constructor(open: OpenChat, onPush: (push: ChatPush) => void) {
@@ -67,7 +67,7 @@ export class ChatLink implements ChatListener {
 
   /** Sends a command to the chat. `then` is called once. */
   ask(command: string, then: (reply: ChatReply) => void): void {
-    // A SASL message may hold any bytes: what follows a line break would be a command of its own.
+    // A SASL message may contain any bytes, and a line break would inject another command.
     if (/[\r\n]/.test(command)) {
       then(LINE_BREAK);
       return;
@@ -83,7 +83,7 @@ export class ChatLink implements ChatListener {
     if (this.#as === 'client' && this.#next >= this.#settledBelow + SETTLE_EVERY) this.#settle();
   }
 
-  /** From now on the service treats this connection as a client with numbered commands. This is its next number. */
+  /** Marks the connection as a client with numbered commands. `next` is its next command number. */
   becomeClient(next: number): void {
     this.#as = 'client';
     this.#next = next;
@@ -96,7 +96,7 @@ export class ChatLink implements ChatListener {
     this.#from = 0;
   }
 
-  /** How much waits to be taken. */
+  /** The number of received characters that are not processed yet. */
   get heldCharacters(): number {
     return this.#heard.length - this.#from;
   }
@@ -105,7 +105,7 @@ export class ChatLink implements ChatListener {
     return this.#heard.includes('\n', this.#from);
   }
 
-  /** Takes the next line that has arrived whole, if there is one. */
+  /** Processes the next complete line, if there is one. */
   takeLine(): void {
     const end = this.#heard.indexOf('\n', this.#from);
     if (end === -1) return;
@@ -118,7 +118,7 @@ export class ChatLink implements ChatListener {
     return this.heldCharacters > MAX_WAITING_CHARACTERS;
   }
 
-  /** The service has ended the connection. What it has said may tell why, so that is taken first. */
+  /** Records that the service has closed the connection. Buffered lines are still processed first, because they may give the reason. */
   ended(): void {
     if (this.#state === 'open') this.#state = 'ended';
   }
@@ -135,7 +135,7 @@ export class ChatLink implements ChatListener {
     return this.#state === 'cut-off' || this.#state === 'over';
   }
 
-  /** Nothing more will be answered. */
+  /** Fails all pending and future commands. */
   cutOff(): void {
     this.#state = 'cut-off';
     const waiting = [...this.#waiting.values()];
@@ -151,7 +151,7 @@ export class ChatLink implements ChatListener {
   }
 
   /**
-   * Deletes the account of a guest, and closes the connection. A guest leaves nothing behind: unread mail would prevent the deletion.
+   * Deletes a guest's account, and closes the connection. Acknowledges all messages first, because unread ones would prevent the deletion.
    * @param deleted called when that is done.
    */
   endGuest(name: string, deleted: () => void = () => undefined): void {
@@ -163,7 +163,7 @@ export class ChatLink implements ChatListener {
     });
   }
 
-  /** Lets the chat forget earlier results. */
+  /** Acknowledges earlier results, so that the chat can discard them. */
   #settle(): void {
     const [oldest = String(this.#next)] = this.#waiting.keys();
     this.#settledBelow = Number(oldest);
@@ -190,7 +190,10 @@ export class ChatLink implements ChatListener {
   }
 }
 
-/** The connections of one client. The first one is in use. While a guest becomes somebody else there are two, as the pipe service knows one client on each. */
+/**
+ * One IRC client's connections to the pipe service. The first is in use. There are two while a guest switches to another account, because each
+ * connection can have only one client.
+ */
 export class ChatLinks {
   readonly #open: () => ChatLink;
   #links: readonly [ChatLink, ...ChatLink[]];
@@ -204,12 +207,12 @@ export class ChatLinks {
     return this.#links[0];
   }
 
-  /** Opens another one, which is the first from now on. */
+  /** Opens another connection, which becomes the first. */
   add(): void {
     this.#links = [this.#open(), ...this.#links];
   }
 
-  /** The one before is in use again. */
+  /** Closes the newer connection, and returns to the older one. */
   dropFirst(): void {
     const [first, ...others] = this.#links;
     const [second] = others;
@@ -218,7 +221,7 @@ export class ChatLinks {
     this.#links = [second];
   }
 
-  /** Deletes the account of the guest who used the one before. */
+  /** Deletes the account of the guest on the older connection. */
   endGuest(name: string, then: () => void = () => undefined): void {
     const [first, before] = this.#links;
     before?.endGuest(name, () => {
@@ -243,12 +246,12 @@ export class ChatLinks {
     this.#links.find((it) => it.hasLine)?.takeLine();
   }
 
-  /** Whether a connection has ended that was in use, or the one that was left to go on with. */
+  /** Whether the service has just closed a connection, or the only remaining one is cut off. */
   get hasEnded(): boolean {
     return this.#links.some((it) => it.hasEnded) || (this.#links.length === 1 && this.first.isCutOff);
   }
 
-  /** The service has ended a connection, and what waits for its answers is told so. `one`: there is another one to go on with. */
+  /** Fails the pending commands of a connection that the service has closed. Returns `one` if another connection remains. */
   lose(): 'all' | 'one' {
     const remains = this.#links.length > 1 ? 'one' : 'all';
     this.#links.find((it) => it.hasEnded)?.cutOff();
@@ -265,7 +268,7 @@ const cut = (text: string): readonly [string, string] => {
   return bar === -1 ? [text, ''] : [text.slice(0, bar), text.slice(bar + 1)];
 };
 
-/** `id=17;at=…;state=said` */
+/** Parses key-value pairs such as `id=17;at=…;state=said`. */
 export const factsOf = (text: string): ReadonlyMap<string, string> =>
   new Map(
     text.split(';').map((fact) => {
@@ -274,7 +277,7 @@ export const factsOf = (text: string): ReadonlyMap<string, string> =>
     }),
   );
 
-/** Tells the client what the chat says by itself. */
+/** Handles a push from the chat on behalf of an IRC client. */
 export function takePush(session: IrcSession, push: ChatPush): void {
   if (session.state === 'ended') return;
   if (push.kind === 'line') {
@@ -323,5 +326,5 @@ const WHY: Readonly<Record<string, string>> = {
   lapsed: 'you were logged out: single sign-on has expired; sign in again on the web page',
 };
 
-/** The chat's own words, without the brackets in which people at a terminal read them. */
+/** The reply's text without the brackets that the pipe protocol adds for terminal users. */
 export const whyNot = ({ text }: ChatReply): string => withoutBrackets(text);

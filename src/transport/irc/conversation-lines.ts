@@ -9,12 +9,12 @@ import { CONCATENATED, MULTILINE } from './ircv3.ts';
 import type { IrcSession } from './session.ts';
 import type { PersonCard } from '../../chat/views/people-views.ts';
 
-/** Clients show it behind the name of who did it. */
+/** The default reason of a KICK, which clients display after the name. */
 export const NO_REASON = 'no reason given';
 /** Older lines get their time as text, for clients without `server-time`. */
 const OLD_AFTER_MS = 60_000;
 
-/** What IRC says of an event in a room. */
+/** The IRC mode change for each room event. */
 const MODES: Readonly<Partial<Record<RoomEvent['kind'], string>>> = {
   'made-operator': '+o',
   'made-member': '-o',
@@ -84,7 +84,7 @@ export function conversationLines(session: IrcSession, line: Line): readonly Ser
       ];
     }
     case 'clearing':
-      // From the server: nobody is called that.
+      // Sent from the server, because `from` is not a nick here.
       return [{ tags: tagsOf(session, line), command: 'NOTICE', params: [target, `${from} ${text}`] }];
     case 'invitation':
       return session.isMe(from) ? [] : event('INVITE', session.nick, text);
@@ -107,16 +107,16 @@ export function conversationLines(session: IrcSession, line: Line): readonly Ser
   }
 }
 
-/** Where the client shows the line: a room, or the other person. */
+/** The IRC target of a line, which is a room or the recipient's nick. */
 const targetOf = (session: IrcSession, { conversation, from }: Line): string =>
   conversation.startsWith('#') || session.isMe(from) ? conversation : session.nick;
 
-/** How much is quoted of a message that is answered. */
+/** The most characters quoted from a message. */
 const MAX_QUOTED = 40;
 
-/** `(on "lunch at 12?") `, for clients that do not show themselves what a message answers; empty if it is no answer. */
+/** Returns a prefix such as `(on "lunch at 12?") ` for clients that cannot display replies. Empty if none is needed. */
 function answering(session: IrcSession, { about, kind, from, conversation, text }: Line): string {
-  // Clients that delete or answer single messages show which one is answered, too.
+  // Clients that support redaction, or have sent a reply, also display replies.
   const isShown = session.hasReplied || session.capabilities.has('draft/message-redaction');
   if (about === 0 || kind === 'edit' || isShown || session.isMe(from) || text.startsWith('/me ')) return '';
   const before = session.views.line(session.account, about);
@@ -124,14 +124,14 @@ function answering(session: IrcSession, { about, kind, from, conversation, text 
   return `(on "${quoted(before.text)}") `;
 }
 
-/** The beginning of a message, by which people know it. */
+/** Returns the beginning of a message, for quoting. */
 export function quoted(text: string): string {
   const [first = ''] = plainFileText(withoutFences(text)).split('\n', 1);
   const beginning = firstCharacters(first, MAX_QUOTED);
   return `${beginning}${beginning === first ? '' : '…'}`;
 }
 
-/** Lines of ` ``` ` around code, which only say something to programs that show it in a box. */
+/** Matches Markdown code fences, which IRC clients do not render. */
 const FENCES = /^```[\w+#.-]*$\n?/gm;
 
 function withoutFences(text: string): string {
@@ -139,7 +139,7 @@ function withoutFences(text: string): string {
   return /\S/.test(rest) ? rest : text;
 }
 
-/** A text, in as many lines as it takes. */
+/** Converts a text into as many IRC messages as it needs. */
 function said(
   session: IrcSession,
   line: Line,
@@ -180,7 +180,7 @@ function said(
   }));
 }
 
-/** `place`: of a text that takes several lines, the first one has its ID. */
+/** Returns a line's IRCv3 tags. `place` is the piece's index in a split text, and only the first piece gets the `msgid`. */
 function tagsOf(session: IrcSession, line: Line, place = 0): Readonly<Record<string, string>> {
   const { capabilities } = session;
   const hasTags = capabilities.has('message-tags');
@@ -215,19 +215,19 @@ export function awayText({ away, isOnline }: PersonCard): string | null {
   return isOnline ? null : 'offline, messages are saved';
 }
 
-/** IRC's real name. Of an account only what it says itself counts, as its clients may say different things. */
+/** Returns IRC's real name. An account uses its display name, because its clients may send different real names. A guest falls back to the one from `USER`. */
 export const realNameOf = ({ context }: IrcSession, { name, displayName }: PersonCard): string =>
   displayName === '' ? (context.guestList.guest(name)?.realName ?? name) : displayName;
 
 /** For how many messages the last known reactions are kept, to find out who has changed one. */
 const MAX_REMEMBERED = 100;
 
-/** `👍 ann` */
+/** A message's reactions, each in the form `👍 ann`. */
 type Given = ReadonlySet<string>;
 
 /**
- * Sends reactions as `TAGMSG`. The chat sends the present reactions, while IRC needs each change. Clients that know no tags are told in words, and only those
- * whose message it is.
+ * Sends reactions as `TAGMSG`. The chat sends the current set of reactions, while IRC needs each change. Clients without tag support get a NOTICE
+ * instead, and only for their own messages.
  */
 export class Reactions {
   readonly #session: IrcSession;
@@ -262,12 +262,12 @@ export class Reactions {
     for (const it of before) if (!now.has(it)) this.#tell('+draft/unreact', it, conversation, id);
   }
 
-  /** Of a message that is new to this client, only a single reaction is certainly the one that was just given. */
+  /** Guesses the previous reactions of a message that is not cached. Only a lone reaction is known to be new. */
   #beforeFirst(now: Given): Given {
     return now.size === 1 ? new Set() : now;
   }
 
-  /** Says it as a notice, which no program answers. */
+  /** Sends a reaction as a NOTICE, which bots do not reply to. */
   #say(given: string, { conversation, text }: Line): void {
     const session = this.#session;
     const [emoji = '', name = ''] = given.split(' ');

@@ -12,19 +12,19 @@ import type { IrcSession } from './session.ts';
 const PAGE = 100;
 /** If more messages were missed, only the last ones of each conversation are shown. */
 const MAX_MISSED = 5_000;
-/** So many of each conversation are shown in any case. */
+/** The minimum number of missed messages shown for each conversation. */
 const FEWEST_OF_ONE = 50;
-/** Of all messages in the chat, the last ones in which the missed ones are looked for. */
+/** Missed messages are searched for only among this many of the chat's latest IDs. */
 const MAX_LOOKED_AT = 100_000;
-/** A line's text is read, too. */
+/** The work charged for examining one line, which includes reading its text. */
 const LOOKS_AT_A_LINE = 10;
-/** Characters that are held back at a time. */
+/** The most characters buffered while the feed is held. */
 const MAX_HELD = 64 * 1_024;
 
 /** How long a client with `chathistory` has to fetch the messages in its mailbox. */
 const FETCH_WITHIN_MS = 10_000;
 
-/** Lines above one ID and up to another. */
+/** A range of line IDs. `after` is exclusive, and `upTo` inclusive. */
 interface Range {
   readonly after: number;
   readonly upTo: number;
@@ -33,13 +33,13 @@ interface Range {
 /** Sends a client the lines of its conversations, in the order of IDs. */
 export class Feed {
   readonly #session: IrcSession;
-  /** Lines that wait until the client may see them: until its rooms are known, and while its own message is being sent. */
+  /** Lines buffered until the client has been sent its rooms, or while its own message is being submitted. */
   #held: string[] = [];
   #heldCharacters = 0;
-  /** Further ones, which are found in history again. */
+  /** Lines that did not fit into the buffer. They are read from history later. */
   #unheld: Range | null = null;
   #holds = 1;
-  /** Lines that were sent on this connection. The answer shows them, if anything does. */
+  /** IDs of lines sent on this connection. They are echoed in the reply, if at all, so the feed skips them. */
   readonly #own = new Set<number>();
   #shownUpTo = 0;
   /** Messages in the mailbox that a client with `chathistory` has not fetched yet, and when they are sent anyway. */
@@ -51,10 +51,10 @@ export class Feed {
     this.receipts = new Receipts(session);
   }
 
-  /** The client knows its rooms. */
+  /** Starts the feed once the client has been sent its rooms. */
   open(): void {
     const { capabilities, registration, views } = this.#session;
-    // It requests missed messages itself. Sending them, too, would show them twice.
+    // Such a client requests missed messages itself, and would otherwise get them twice.
     const fetchesMissed = capabilities.has('draft/chathistory');
     const after = fetchesMissed ? views.last : registration.after;
     this.#shownUpTo = after;
@@ -97,7 +97,7 @@ export class Feed {
     this.receipts.release();
   }
 
-  /** Something is under way that the client sees as a whole. */
+  /** Whether the feed is paused for an operation that must not be interleaved with other lines. */
   get isHeld(): boolean {
     return this.#holds > 0;
   }
@@ -112,7 +112,7 @@ export class Feed {
       this.#session.begin(this.#showHeld());
   }
 
-  /** A command of this connection has added the line with this ID; 0: none. */
+  /** Echoes the line that a command of this connection has added. An `id` of 0 means none. */
   showOwn(id: number): void {
     const session = this.#session;
     const line = id === 0 ? null : session.views.line(session.account, id as Line['id']);
@@ -123,7 +123,7 @@ export class Feed {
     for (const it of this.#linesOf(line)) session.answer(it);
   }
 
-  /** A line as the pipe service pushes it to a device. */
+  /** Handles a line that the pipe service has pushed. */
   take(text: string): void {
     if (this.#holds === 0) this.#show(text);
     else if (this.#unheld === null && this.#heldCharacters < MAX_HELD) {
@@ -135,7 +135,10 @@ export class Feed {
     }
   }
 
-  /** Lines were left out, because there were too many. Clients that know history fetch them. Before the welcome, that is what was missed anyway. */
+  /**
+   * Handles a gap notice by reading the skipped lines from history. Not needed for clients with `chathistory`, or before `open`, which sends all
+   * missed lines.
+   */
   gap(text: string): void {
     if (this.#session.state !== 'open' || this.#session.capabilities.has('draft/chathistory')) return;
     const [after = 0, upTo = 0] = text.split('|').map(Number);
@@ -150,13 +153,13 @@ export class Feed {
     if (chat === null || chat.readUpTo === 0) return 0;
     const page = views.page(account, conversation, { direction: 'before', from: chat.readUpTo + 1, max: 1 });
     const line = typeof page === 'string' ? undefined : page.lines.at(-1);
-    // Who joins has read nothing yet, and the mark stands at that line.
+    // Joining puts the read mark at the join line, although nothing has been read.
     return line === undefined || (line.kind === 'joined' && this.#session.isMe(line.from))
       ? 0
       : line.wallTimeMs;
   }
 
-  /** Another device of the account has read on: `#lobby|17`. */
+  /** Handles a read mark that another device of the account has moved, such as `#lobby|17`. */
   readElsewhere(text: string): void {
     if (this.#session.state !== 'open' || !this.#session.capabilities.has('draft/read-marker')) return;
     this.#session.rooms.tellMark(text.slice(0, text.lastIndexOf('|')));
@@ -207,7 +210,7 @@ export class Feed {
       case 'edited':
       case 'notice':
       case 'edit':
-        // The person's own private messages from other devices are left out for clients that cannot show them.
+        // The user's own direct messages from other devices are left out for clients that cannot show them.
         return conversation.startsWith('#') ||
           !session.isMe(from) ||
           session.isMe(conversation) ||
@@ -249,13 +252,13 @@ export class Feed {
   }
 
   /**
-   * What was said while no client of this device was connected, by conversation. Programs pass over a batch of the type `chathistory`, and do not carry out old
-   * commands in it.
+   * Sends the messages that this device missed, grouped by conversation. They go in `chathistory` batches, which bots skip, so that they do not run
+   * old commands.
    */
   *#showMissed({ after, upTo }: Range): Steps {
     const session = this.#session;
     const { views, account, capabilities, responses } = session;
-    // This device may be behind another one of the same client.
+    // This device may be behind what the client has already been sent.
     const seen = Math.max(after, this.#shownUpTo);
     const start = Math.max(seen, upTo - MAX_LOOKED_AT);
     const missed = new Map<string, MessageId[]>();
@@ -280,7 +283,7 @@ export class Feed {
       session.looked(LOOKS_AT_A_LINE * lines.length);
       for (const { id, conversation, kind, about } of lines)
         if (id <= upTo && kind === 'invitation') invitations.push(id);
-        // A changed message is shown as it reads now.
+        // A message in the range already has its edited text, so only edits of older messages are shown.
         else if (id <= upTo && (isSaid(kind) || (kind === 'edit' && about <= start))) add(conversation, id);
       from = lines.length < PAGE ? upTo : (lines.at(-1)?.id ?? upTo);
     }

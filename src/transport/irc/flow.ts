@@ -1,4 +1,4 @@
-/* A command that waits several times is written as one generator function, which reads from the client's line to the reply. */
+/* Coroutines for IRC commands that wait several times. Each such command is one generator function, from the client's line to the reply. */
 
 import { wait, type Steps } from '../pipe/connection.ts';
 import type { ChatReply } from './chat-link.ts';

@@ -1,6 +1,6 @@
 import { RecentMap } from '../../base/memory.ts';
 
-/** A guest, as their client introduces them. Of an account only the account itself says who it is. */
+/** A guest's names, as sent in `NICK` and `USER`. Accounts use their profile instead. */
 export interface Guest {
   readonly name: string;
   readonly user: string;
@@ -14,9 +14,9 @@ interface Gone extends Guest {
   readonly why: string;
 }
 
-/** Actions with a reason, which the chat does not store. */
+/** Builds the keys under which reasons for actions are cached. The chat does not store reasons. */
 export const actions = {
-  /** Also if they were removed by others. */
+  /** Covers both a part and a kick. */
   leaves: (name: string, room: string): string => `leaves ${name} ${room}`.toLowerCase(),
   renamed: (room: string): string => `renamed ${room}`.toLowerCase(),
   deleted: (id: number): string => `deleted ${id}`,
@@ -29,11 +29,11 @@ const MAX_GONE = 200;
 const MAX_REASONS = 200;
 const REASON_FOR_MS = 10_000;
 
-/** What IRC clients know and no account stores: why something was done, and who the guests are. */
+/** Keeps IRC data that the chat does not store: guests' names, quit messages, and reasons for actions. */
 export class GuestList {
   readonly #here = new RecentMap<string, Guest>(MAX_GUESTS);
   #gone: readonly Gone[] = [];
-  /** The last time of each account. */
+  /** The last quit of each account. */
   readonly #quits = new RecentMap<string, Gone>(MAX_GUESTS);
   readonly #reasons = new RecentMap<string, { readonly why: string; readonly atMs: number }>(MAX_REASONS);
 
@@ -57,19 +57,19 @@ export class GuestList {
     this.#gone = [guest, ...this.#gone].slice(0, MAX_GONE);
   }
 
-  /** A client of an account has gone. */
+  /** Records that an account's client has quit. */
   quit(person: Gone): void {
     this.#quits.set(person.name.toLowerCase(), person);
   }
 
-  /** Notes the reason, which may be empty, of a `deed` that happens now. @returns whether that is news. */
+  /** Records the reason for an action that is about to happen. An empty reason clears it. @returns whether other nodes must be notified. */
   explain(deed: string, why: string, atMs: number): boolean {
     if (why === '') return this.#reasons.delete(deed);
     this.#reasons.set(deed, { why, atMs });
     return true;
   }
 
-  /** The reason that was just given; empty: none. */
+  /** Returns the reason recently given for an action, or an empty string. */
   whyWas(deed: string, nowMs: number): string {
     const reason = this.#reasons.get(deed);
     return reason !== undefined && nowMs - reason.atMs < REASON_FOR_MS ? reason.why : '';
@@ -81,7 +81,7 @@ export class GuestList {
     return this.#gone.filter((it) => it.name.toLowerCase() === key);
   }
 
-  /** When a client of this account has gone last. */
+  /** The last quit of one of this account's clients. */
   lastQuit(name: string): Gone | undefined {
     return this.#quits.get(name.toLowerCase());
   }

@@ -14,9 +14,9 @@ export interface IrcContext {
   /** Whether the replica holds all that was stored before this node started. */
   readonly isCurrent: () => boolean;
   readonly clock: PipeClock;
-  /** A name that no other client of the chat has. */
+  /** Generates a unique client ID. */
   readonly newId: () => string;
-  /** The server's name: this node's. */
+  /** The IRC server name, which is this node's name. */
   readonly server: string;
   readonly version: string;
   readonly startedAtMs: number;
@@ -28,10 +28,10 @@ export interface IrcContext {
   readonly topics: TopicSetters;
   readonly readMarks: ReadMarks;
   readonly localClients: LocalClients;
-  /** Tells the IRC clients of other nodes what these know. */
+  /** Forwards IRC-only events to the other nodes. */
   readonly otherNodes: OtherNodes;
   readonly counts: IrcCounts;
-  /** An error in the program has ended one client's connection, and nothing else. */
+  /** Reports an unexpected exception. It closes only the affected client's connection. */
   failed(error: unknown): void;
 }
 
@@ -41,5 +41,5 @@ export const NETWORK = 'Conclave';
 
 export const isSameName = (one: string, other: string): boolean => one.toLowerCase() === other.toLowerCase();
 
-/** The form of an IRC message's time. */
+/** Formats a time for the IRCv3 `time` tag. */
 export const timeTag = (timeMs: number): string => new Date(timeMs).toISOString();

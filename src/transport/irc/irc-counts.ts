@@ -1,13 +1,13 @@
 /** What IRC clients of this node did since it started, for its metrics. */
 export class IrcCounts {
-  /** How many there were with each result: `ok`, or the code with which the chat refused. */
+  /** Logins by result, which is `ok` or the chat's refusal code. */
   readonly logins = new Map<string, number>();
   /** Lines `in` from clients, and `out` to them. */
   readonly lines = new Map<string, number>([
     ['in', 0],
     ['out', 0],
   ]);
-  /** People who were online at one time. */
+  /** The peak number of users online. */
   mostOnline = 0;
   /** How often a client had to wait because it sent too much. */
   slowed = 0;

@@ -26,7 +26,7 @@ const CLIENT_TAG_BYTES = 4_096;
 
 const NO_TAGS: ReadonlyMap<string, string> = new Map();
 
-/** Takes a line apart; null if there is no command in it. A source is skipped: clients have no reason to send one. */
+/** Parses a line. Returns null if it has no command. A source prefix is ignored, because clients have no reason to send one. */
 export function parseIrcLine(text: string): IrcLine | null {
   let rest = text.trimStart();
   let tags = NO_TAGS;
@@ -78,12 +78,12 @@ function parseTags(text: string): ReadonlyMap<string, string> {
   return tags;
 }
 
-/** Clients expect these as they are. */
+/** Commands that clients expect without a source prefix. */
 const UNSOURCED: ReadonlySet<string> = new Set(['AUTHENTICATE', 'ERROR', 'PING']);
 
 /**
- * So many parameters stand before the text, which has a colon also where it is a single word: programs that were written in an afternoon look for it. Of
- * numbers, the client's nick counts.
+ * How many parameters precede a command's trailing text. That text gets a colon even if it is one word, because simple bots rely on it. For numerics,
+ * the count includes the client's nick.
  */
 const BEFORE_TEXT: ReadonlyMap<string, number> = new Map([
   ...(['PING', 'QUIT', 'AWAY', 'SETNAME'] as const).map((it) => [it, 0] as const),
@@ -94,8 +94,8 @@ const BEFORE_TEXT: ReadonlyMap<string, number> = new Map([
 ]);
 
 /**
- * The line as it is sent, with `\r\n`. Only the last parameter may hold spaces. What could act on a terminal is written out, and a line that would be longer
- * than IRC allows is cut.
+ * Serializes a line, including `\r\n`. Only the last parameter may contain spaces. Terminal control characters are escaped, and a line above IRC's length
+ * limit is truncated.
  */
 export function formatIrcLine({ tags = {}, source, command, params }: ServerLine, server: string): string {
   const written = Object.entries(tags).map(([key, value]) =>
@@ -118,12 +118,12 @@ export function formatIrcLine({ tags = {}, source, command, params }: ServerLine
 
 const SAID: ReadonlySet<string> = new Set(['PRIVMSG', 'NOTICE']);
 /**
- * What somebody can say in one line of their client is one for others, too. Who said it comes on top, as clients read longer lines than they may send, and a
- * colon, which the sender may have left out.
+ * The length limit of a relayed message, chosen so that one line from the sender stays one line. It excludes the source prefix, because clients
+ * accept longer lines than they may send. It allows for a colon that the sender may have omitted.
  */
 const SAID_BYTES = LINE_BYTES - 1;
 
-/** How much text such a line has room for, and how much if the line counts as a whole. */
+/** Returns the bytes available for text. `line` excludes the source prefix from the limit. `piece` includes it, and applies to split texts. */
 export function roomForText(
   command: string,
   target: string,
@@ -133,21 +133,21 @@ export function roomForText(
   return { line, piece: line - Buffer.byteLength(`:${source} `) - 1 };
 }
 
-/** No character takes more than three bytes for each of its places in a string. */
+/** Whether the line fits into `most` bytes. The fast path relies on a UTF-16 code unit taking at most three bytes. */
 const isShort = (line: string, most: number): boolean =>
   line.length <= most / 3 || Buffer.byteLength(line) <= most;
 
-/** A parameter before the last one: it has no spaces, is not empty, and does not begin like a text. */
+/** Sanitizes a parameter other than the last. It must have no spaces, not be empty, and not begin with a colon. */
 function middleParam(text: string): string {
   const word = visibleText(text.replace(/\s+/g, '')).replace(/^:+/, '');
   return word === '' ? '*' : word;
 }
 
-/** Stands at both ends of requests between programs, and of actions. */
+/** The delimiter of CTCP requests and actions. */
 const CTCP = '\u{1}';
 
 function shownIn(command: string, text: string): string {
-  // What a client sends to find out whether the server is there must come back as it was.
+  // A PONG must echo the client's token unchanged.
   if (command === 'PONG') return text;
   const isCtcp =
     (command === 'PRIVMSG' || command === 'NOTICE') &&
@@ -242,7 +242,7 @@ const FORMATTING = new RegExp(
 
 const ACTION = `${CTCP}ACTION `;
 
-/** A text as the chat stores it; null if it is a request between programs, which is not passed on. */
+/** Converts an IRC text for the chat. Returns null for a CTCP request other than ACTION, which is not forwarded. */
 export function fromIrc(text: string): string | null {
   const plain = text.replace(FORMATTING, '');
   if (!plain.startsWith(CTCP)) return plain;
@@ -251,8 +251,8 @@ export function fromIrc(text: string): string | null {
 }
 
 /**
- * The pieces in which a text is sent to an IRC client, each of at most `bytes` bytes: a text of the chat may have several lines, and be longer than a line of
- * IRC. Breaks between words where possible, and never inside a character.
+ * Splits a chat text into IRC texts of at most `bytes` bytes, because it may have several lines or be too long. Breaks between words where possible,
+ * and never inside a character.
  */
 export function toIrc(text: string, bytes: number): readonly string[] {
   const isAction = text.startsWith(ME);
@@ -263,11 +263,11 @@ export function toIrc(text: string, bytes: number): readonly string[] {
 
 export interface Piece {
   readonly text: string;
-  /** Does the line of the piece before go on in it? */
+  /** Whether this piece continues the previous piece's line. */
   readonly goesOn: boolean;
 }
 
-/** The same for clients that put them together again; null if the text is short enough, or not for them. */
+/** Splits a text for clients with `draft/multiline`. Returns null if it fits into one line or is an action. */
 export function toMultiline(text: string, bytes: number): readonly Piece[] | null {
   const pieces = text.startsWith(ME) ? [] : piecesOf(text, bytes);
   return pieces.length > 1 ? pieces : null;
@@ -275,10 +275,10 @@ export function toMultiline(text: string, bytes: number): readonly Piece[] | nul
 
 /** A message with more lines than this would fill everybody's screen. */
 const MAX_LINES = 100;
-/** Stands for a line break in such a message, whose lines share those of IRC. */
+/** Replaces line breaks in a message with more than `MAX_LINES` lines. */
 const BREAK = ' ⏎ ';
 
-/** Also empty lines. */
+/** Splits a text into pieces, and keeps empty lines. */
 function piecesOf(text: string, bytes: number): readonly Piece[] {
   const lines = saidLines(text).replaceAll('\t', '  ').split('\n');
   const shown = lines.length > MAX_LINES ? [lines.filter(Boolean).join(BREAK)] : lines;
@@ -287,7 +287,7 @@ function piecesOf(text: string, bytes: number): readonly Piece[] {
   );
 }
 
-/** Words with something between them, in as many lines as they take. */
+/** Joins words with a separator, wrapped into lines of at most `characters` characters. */
 export function inLines(words: readonly string[], between: string, characters: number): readonly string[] {
   const lines: string[] = [];
   for (const word of words) {
@@ -302,7 +302,7 @@ export function inLines(words: readonly string[], between: string, characters: n
 const firstLetters = (text: string, bytes: number): string =>
   text.slice(0, new Letters(text).endOf(0, bytes));
 
-/** The beginning of a text, of at most so many characters as the chat counts them. */
+/** Truncates a text to at most `most` code points, at a grapheme boundary. */
 export function firstCharacters(text: string, most: number): string {
   const { length } = Array.from(text.slice(0, 2 * most))
     .slice(0, most)
@@ -326,11 +326,11 @@ function split(line: string, bytes: number): readonly string[] {
 
 const graphemes = new Intl.Segmenter(undefined, { granularity: 'grapheme' });
 
-/** Finds where a text may be cut. Looks at the letters around a cut only, as going through all of them takes a thousand times as long. */
+/** Finds grapheme boundaries at which to cut a text. Segments only around each cut, because segmenting the whole text takes a thousand times as long. */
 class Letters {
   readonly #text: string;
   readonly #segments: Intl.Segments;
-  /** The letter at the last cut. It may be long: any number of marks can stand on one. */
+  /** The grapheme at the last cut. It is cached because it can have any number of combining marks. */
   #letter = { start: 0, end: 0 };
 
   constructor(text: string) {
@@ -338,12 +338,12 @@ class Letters {
     this.#segments = graphemes.segment(text);
   }
 
-  /** Where the letters end that take at most so many bytes. One that is longer by itself is cut. */
+  /** Returns the end of the graphemes that fit into `bytes` bytes. A single longer grapheme is cut. */
   endOf(from: number, bytes: number): number {
     return this.borderAt(from, this.#placeAfter(from, bytes));
   }
 
-  /** This place, or the beginning of the letter in which it is. */
+  /** Moves `end` back to the start of its grapheme, provided that is after `from`. */
   borderAt(from: number, end: number): number {
     if (end === this.#text.length) return end;
     if (end >= this.#letter.end) {
@@ -360,7 +360,7 @@ class Letters {
     while (at < this.#text.length) {
       const code = this.#text.codePointAt(at) ?? 0;
       left -= utf8Bytes(code);
-      // At least one character, so that it goes on.
+      // Take at least one character, to guarantee progress.
       if (left < 0 && at > from) break;
       at += code < 0x1_00_00 ? 1 : 2;
     }

@@ -1,16 +1,16 @@
 import { z } from 'zod';
 import type { IrcContext } from './irc-context.ts';
 
-/* What IRC clients of one node know and no account stores, such as the reason of a kick, is told to those of the other nodes beside the log. It may get lost. */
+/* IRC-only events that the chat does not store, such as the reason for a kick. Nodes exchange them outside the log, so they may get lost. */
 
 const text = z.string().max(1_000);
 const oneOfThem = z.discriminatedUnion('kind', [
-  /** The reason of a deed that is about to happen. Empty: there is none. */
+  /** The reason for an action that is about to happen. Empty if there is none. */
   z.object({ kind: z.literal('why'), deed: text, why: text }),
-  /** A guest comes in, and leaves. */
+  /** A guest has connected (`guest`) or left (`gone`). */
   z.object({ kind: z.literal('guest'), name: text, user: text, realName: text }),
   z.object({ kind: z.literal('gone'), name: text, user: text, realName: text, why: text }),
-  /** A client of an account has gone. */
+  /** An account's client has quit. */
   z.object({ kind: z.literal('quit'), name: text, user: text, realName: text, why: text }),
   z.object({ kind: z.literal('invited'), by: text, name: text, room: text }),
   /** A guest has become an account. */
@@ -21,7 +21,7 @@ const oneOfThem = z.discriminatedUnion('kind', [
 
 export type IrcNews = Readonly<z.infer<typeof oneOfThem>>;
 
-/** Takes what another node has told. What a later release may tell besides is passed over. */
+/** Applies events from another node. Unknown events from newer releases are ignored. */
 export function takeNews({ guestList, localClients, readMarks, clock }: IrcContext, body: string): void {
   const atMs = clock.wallTimeMs();
   for (const news of newsIn(body))

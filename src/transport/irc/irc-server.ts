@@ -1,4 +1,4 @@
-/* Connections of IRC clients. `session.ts` is what one client says and hears, and `commands` has what it can say. */
+/* Accepts IRC connections. `session.ts` holds one client's protocol state, and `commands` has the command handlers. */
 
 import { Socket, createServer, type AddressInfo, type Server } from 'node:net';
 import { TLSSocket } from 'node:tls';
@@ -13,20 +13,20 @@ import { PATIENT_FOR_MS } from './registration.ts';
 import { IrcSession, type SessionOutput } from './session.ts';
 
 const TICK_EVERY_MS = 100;
-/** The most bytes that wait for one client. Above it, nothing more is done for it. */
+/** The most output bytes buffered for one client. Above that, its session is paused. */
 const MAX_WAITING_BYTES = 64 * 1_024;
-/** The same for all clients, and what they have said. Above it, the connection with the most is closed. */
+/** The most bytes buffered for all clients, input included. Above that, the connection with the most is closed. */
 const MAX_HELD_BYTES = 128 * 1_024 * 1_024;
-/** A client that takes nothing for so long, while something waits for it, is gone. */
+/** A client that reads none of its pending output for this long is disconnected. */
 const STALLED_AFTER_MS = 120_000;
 /** The work for all clients in one turn of the event loop: some milliseconds. */
 const LINES_PER_TURN = 512;
 const LINES_AT_A_TIME = 64;
-/** The same as time: in a large chat, one line can take a millisecond. */
+/** The time budget of one turn. It is needed because one line can take a millisecond in a large chat. */
 const TURN_MS = 5;
-/** How long an ended connection may take what it was sent last. */
+/** How long an ended connection may take to read its last output. */
 const LINGER_MS = 2_000;
-/** Some clients stay away for good if a connection ends this soon after its login. */
+/** Some clients never reconnect if a connection ends this soon after its login. */
 const YOUNG_FOR_MS = 6_000;
 /** The interval between closed connections when the node stops, as checking passwords takes time on the other nodes. */
 const END_ONE_EVERY_MS = 100;
@@ -36,11 +36,11 @@ export interface IrcServerParts {
   readonly pipe: PipeServer;
   /** Where accounts without a password may be created. It may change. */
   readonly openAccounts: 'loopback' | 'everywhere' | 'nowhere';
-  /** Whether this node leads the cluster: it deletes what guests of all nodes have left behind. */
+  /** Whether this node is the leader, which deletes the abandoned guest accounts of all nodes. */
   readonly isLeader: () => boolean;
 }
 
-/** A connection that has come in. */
+/** An incoming connection. */
 export interface IrcAccepted {
   readonly stream: Duplex;
   readonly tcp: Socket;
@@ -51,11 +51,11 @@ export interface IrcAccepted {
   readonly from?: () => string;
 }
 
-/** IRC's sockets and timer. Each connection has one to the pipe service, in this process, whose limits hold for both. */
+/** Owns the IRC sockets and timer. Each IRC connection has an in-process connection to the pipe service, whose limits apply to both. */
 export class IrcServer {
   readonly #parts: IrcServerParts;
   readonly #connections = new Set<IrcConnection>();
-  /** Those with something to do. The next one is first. */
+  /** The run queue of connections with work. */
   readonly #waiting = new Set<IrcConnection>();
   #areTurnsDue = false;
   readonly #servers: Server[] = [];
@@ -73,12 +73,12 @@ export class IrcServer {
     return this.#connections.size;
   }
 
-  /** What waits in this process for clients, and of what they have said. */
+  /** The bytes of input and output buffered for all clients. */
   get heldBytes(): number {
     return Array.from(this.#connections, (it) => it.heldBytes).reduce((sum, bytes) => sum + bytes, 0);
   }
 
-  /** Listens, and gives the real port. @throws {ListenError} that names the address. */
+  /** Listens, and returns the address with the actual port. @throws {ListenError} that names the address. */
   async listen(address: Address, hosts: readonly string[], reach: 'loopback' | 'network'): Promise<Address> {
     let { port } = address;
     for (const host of hosts) {
@@ -106,7 +106,7 @@ export class IrcServer {
         openAccounts === 'everywhere' || (openAccounts === 'loopback' && accepted.reach === 'loopback');
       return areWelcome ? 'welcome' : 'refused';
     };
-    // Limnoria and others read 1,024 bytes, and wait for more of the network while the rest of a larger piece lies with them.
+    // Limnoria and others read 1,024 bytes and then wait on the socket, even if the rest of a larger TLS record is buffered.
     if (stream instanceof TLSSocket) stream.setMaxSendFragment(1_024);
     const listener = {
       get reach() {
@@ -119,7 +119,7 @@ export class IrcServer {
     } as const;
     const connectToChat = (onClose: () => void): Duplex => {
       const [toChat, ofChat] = duplexPair();
-      // A pair of streams does not tell one side that the other was destroyed.
+      // Destroying one side of a `duplexPair` does not notify the other.
       ofChat.on('close', onClose);
       pipe.accept({ stream: ofChat, tcp, listener, remoteAddress });
       return toChat;
@@ -155,7 +155,7 @@ export class IrcServer {
       await new Promise((resolve) => setTimeout(resolve, TICK_EVERY_MS));
   }
 
-  /** Deletes the accounts of guests who are gone without that. */
+  /** Deletes the accounts of guests who disconnected without their account being deleted. */
   endLeftGuests(): void {
     const { context, pipe, isLeader } = this.#parts;
     if (!isLeader() || !context.isCurrent()) return;
@@ -163,7 +163,7 @@ export class IrcServer {
     if (names.length === 0) return;
     const [toChat, ofChat] = duplexPair();
     const listener = { reach: 'loopback', framing: 'lines', by: 'irc' } as const;
-    // No network is below this connection.
+    // This connection has no real socket.
     pipe.accept({ stream: ofChat, tcp: new Socket(), listener, remoteAddress: 'this node' });
     toChat.on('error', () => undefined).resume();
     // An account with unread mail cannot be deleted.
@@ -186,7 +186,7 @@ export class IrcServer {
     if (heldBytes > MAX_HELD_BYTES) greediest?.cut();
   }
 
-  /** The connection has something to do. All take turns, with other work of the node in between. */
+  /** Queues a connection that has work. Connections run in rotation, with the node's other work in between. */
   #wake(connection: IrcConnection): void {
     this.#waiting.add(connection);
     if (this.#areTurnsDue) return;
@@ -201,7 +201,7 @@ export class IrcServer {
     let left = LINES_PER_TURN;
     const untilMs = performance.now() + TURN_MS;
     const hasTime = (): boolean => performance.now() < untilMs;
-    // Whoever is not done comes again behind the others.
+    // A connection with more work goes to the back of the queue.
     for (const connection of this.#waiting) {
       if (left <= 0 || !hasTime()) break;
       this.#waiting.delete(connection);
@@ -222,7 +222,7 @@ class IrcConnection implements SessionOutput {
   readonly #failed: (error: unknown) => void;
   readonly #guests: () => 'welcome' | 'refused';
   #isGathering = false;
-  /** What the client had not taken when it was last looked at, and since when it takes nothing. */
+  /** The unsent bytes at the last tick, and the time since which the client has read nothing. */
   #untakenBytes = 0;
   #stalledSinceMs: number;
 
@@ -255,7 +255,7 @@ class IrcConnection implements SessionOutput {
     stream.on('close', () => session.clientEnded());
   }
 
-  /** Goes on for some lines. @returns how many it were. */
+  /** Does up to `lines` lines of work. @returns how many were done. */
   work(lines: number, hasTime: () => boolean): number {
     let done = 0;
     this.#safely(() => {
@@ -266,7 +266,7 @@ class IrcConnection implements SessionOutput {
     return done;
   }
 
-  /** What one client sends must never end the node for all. */
+  /** Closes only this connection on an exception, so that one client cannot crash the node. */
   #safely(action: () => void): void {
     try {
       action();
@@ -285,7 +285,7 @@ class IrcConnection implements SessionOutput {
     else this.#steer();
   }
 
-  /** What waits in this process for the client, and of it. */
+  /** The bytes of input and output buffered for this client. */
   get heldBytes(): number {
     return this.#stream.writableLength + this.session.heldBytes;
   }
@@ -294,7 +294,7 @@ class IrcConnection implements SessionOutput {
     this.#stream.destroy();
   }
 
-  // ---- what the session asks for ----
+  // ---- calls from the session ----
 
   wake(): void {
     this.#steer();
@@ -308,7 +308,7 @@ class IrcConnection implements SessionOutput {
     return this.#guests();
   }
 
-  /** All lines of one moment go out together. */
+  /** Corks the stream, so that lines written in the same tick go out together. */
   toClient(text: string): void {
     if (!this.#isGathering) {
       this.#isGathering = true;
@@ -340,7 +340,7 @@ class IrcConnection implements SessionOutput {
       end: () => {
         this.#toChat.delete(toChat);
         toChat.end();
-        // The chat waits for what it has said to be taken.
+        // The pipe service waits until its output has been read.
         toChat.resume();
       },
     };
@@ -348,12 +348,12 @@ class IrcConnection implements SessionOutput {
 
   end(): void {
     this.#stream.end();
-    // What is still under way is thrown away: a closed socket with unread bytes would lose the last lines.
+    // Read and discard further input. Closing a socket with unread bytes would lose the last lines.
     this.#stream.resume();
     setTimeout(() => this.#stream.destroy(), LINGER_MS).unref();
   }
 
-  /** Both sides are read as far as their lines can be processed. */
+  /** Applies backpressure to the client and the pipe service, and schedules pending work. */
   #steer(): void {
     const { session } = this;
     if (session.state === 'ended') return;

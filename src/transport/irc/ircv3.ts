@@ -2,7 +2,7 @@ import { isSameName } from './irc-context.ts';
 import { inLines, type IrcLine, type ServerLine } from './irc-line.ts';
 import type { IrcSession } from './session.ts';
 
-/** As many as fit a line of the chat even if each is written with a backslash. */
+/** The size limit of a multiline message. It fits into one pipe protocol line even if every character is escaped. */
 const MAX_BYTES = 4_000;
 const MAX_LINES = 100;
 export const MULTILINE = 'draft/multiline';
@@ -16,7 +16,7 @@ interface OpenBatch {
   command: string | null;
   text: string;
   lines: number;
-  /** `refused`: the client was told, and what else comes of it is thrown away. */
+  /** `refused`: the client has been sent an error, and the rest of the batch is discarded. */
   state: 'open' | 'refused';
 }
 
@@ -29,7 +29,7 @@ export class MultilineInput {
     this.#session = session;
   }
 
-  /** Gives the line itself if it belongs to no batch, the whole message at the end of one, and null as long as there is more to come. */
+  /** Returns a line outside any batch unchanged. For a batch, returns null until it ends, and then the combined message. */
   take(line: IrcLine): IrcLine | null {
     if (!this.#session.capabilities.has(MULTILINE)) return line;
     const reference = line.tags.get('batch');
@@ -147,7 +147,7 @@ export class Capabilities {
     return this.#on.has(name);
   }
 
-  /** All that there are, in lines of names, as this version of the negotiation says it. The client keeps the highest one that it asked for. */
+  /** Returns the lines of `CAP LS` for this negotiation version. Also remembers the highest version that the client has requested. */
   offeredIn(version: number): readonly string[] {
     this.#version = Math.max(this.#version, version);
     if (this.#version >= 302) this.#on.add('cap-notify');
@@ -180,14 +180,14 @@ const linesOf = (names: readonly string[]): readonly string[] =>
   names.length === 0 ? [''] : inLines(names, ' ', LIST_BYTES);
 
 /**
- * Marks the answer to a command with the label that the client gave it: on its one line, on a batch of several, or on an `ACK` if there is none. Holds back
- * as few lines as it can, because an answer may be long.
+ * Implements IRCv3 `labeled-response`. The label goes on a single-line reply, on a batch around several lines, or on an `ACK` if there is no reply.
+ * Buffers as few lines as possible, because a reply may be long.
  */
 export class Responses {
   readonly #write: (line: ServerLine) => void;
-  /** null: the client has given none, or was told already. */
+  /** Null if the client gave no label, or the label has been sent. */
   #label: string | null = null;
-  /** What may turn out to be the whole answer: one line, or one batch. */
+  /** Buffered lines that may turn out to be the whole reply, either one line or one batch. */
   #held: ServerLine[] = [];
   /** The batch around an answer of several lines. */
   #around: string | null = null;

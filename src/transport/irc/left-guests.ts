@@ -4,11 +4,11 @@ import { clientKeyOf, guestIdsOf, guestOf } from '../pipe/client-identity.ts';
 import type { IrcContext } from './irc-context.ts';
 
 /*
- * A guest's account ends with the connection. Where nobody could see to that, as the node has died or the client went while its account was made, the leader
- * does it a little later. It finds these accounts by the client IDs of guests, which follow from the nick and a secret of the cluster.
+ * A guest's account is deleted when its connection ends. That can fail if the node dies, or the client leaves while the account is being created. The
+ * leader then deletes it a little later. It recognizes such accounts by their client IDs, which are derived from the nick and a cluster secret.
  */
 
-/** The client ID for a guest of this nick. Nodes that let one in at the same moment take different ones, nearly always. */
+/** Picks an unused client ID for a guest at random, so that two nodes admitting the same nick at once rarely collide. */
 export function guestId({ chat, newId }: Pick<IrcContext, 'chat' | 'newId'>, nick: string): string {
   const other = newId();
   const ids = [...guestIdsOf(chat, nick)].filter((it) => chat.client(clientKeyOf(it)) === undefined);
@@ -16,12 +16,12 @@ export function guestId({ chat, newId }: Pick<IrcContext, 'chat' | 'newId'>, nic
 }
 
 export const POLL_EVERY_MS = 1_000;
-/** Their own node, or the next client with this nick, may see to them first. */
+/** The grace period, in which the guest's own node or the next client with this nick may clean up first. */
 const LEFT_FOR_MS = 10_000;
-/** Accounts in one look, and those among them for which it takes a millisecond of hashing. */
+/** The most accounts in one scan, and the most without a password, which each take a millisecond of hashing. */
 const MAX_NAMES = 1_000;
 const MAX_WITHOUT_PASSWORD = 8;
-/** Deleted at a time. */
+/** The most accounts deleted at a time. */
 const MAX_AT_ONCE = 50;
 
 /** Finds accounts of guests who are gone. */
@@ -35,7 +35,7 @@ export class LeftGuests {
     this.#chat = chat;
   }
 
-  /** Looks at some of all accounts, and goes on from there the next time. @returns those to delete. */
+  /** Scans the next batch of accounts. @returns the names of those to delete. */
   look(nowMs: number): readonly string[] {
     this.#lookFurther(nowMs);
     const due: string[] = [];
@@ -59,7 +59,7 @@ export class LeftGuests {
     if (this.#place >= names.length) this.#place = 0;
   }
 
-  /** An account without a password and without a connection; null if it is none. */
+  /** Returns the account if it has no password and is offline, and otherwise null. */
   #accountLeft(name: string): AccountIndex | null {
     const credential = this.#chat.credentialById(`${name}123`);
     if (credential === undefined || credential.passwordHash !== null) return null;

@@ -1,7 +1,7 @@
 import type { IrcSession } from './session.ts';
 import { isSameName } from './irc-context.ts';
 
-/** Tells the IRC clients of this node about events that the chat only reports to the people concerned. */
+/** Notifies this node's IRC clients of events that the chat reports only to the users involved. */
 export class LocalClients {
   readonly #sessions = new Set<IrcSession>();
 
@@ -13,7 +13,7 @@ export class LocalClients {
     this.#sessions.delete(session);
   }
 
-  /** For members who want to know about invitations. */
+  /** Notifies the room's members that have `invite-notify`. */
   invited({ by, name, room }: { readonly by: string; readonly name: string; readonly room: string }): void {
     for (const session of this.#others('invite-notify', by))
       if (!isSameName(session.nick, name) && session.rooms.has(room))
@@ -27,7 +27,7 @@ export class LocalClients {
         session.write({ source: session.maskOf(name), command: 'ACCOUNT', params: [name] });
   }
 
-  /** A client has read on, here or on another node: tells the others of the same person. */
+  /** Sends a read mark to the user's other clients, after one client has moved it on this node or another. */
   read(by: IrcSession | string, conversation: string): void {
     const name = typeof by === 'string' ? by : by.nick;
     for (const session of this.#sessions)
@@ -35,7 +35,7 @@ export class LocalClients {
         session.rooms.tellMark(conversation);
   }
 
-  /** For those who watch a guest who leaves. */
+  /** Notifies the clients that monitor a guest who has left. */
   gone(name: string): void {
     for (const session of this.#sessions) session.watch.gone(name);
   }

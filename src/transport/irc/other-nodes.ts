@@ -1,9 +1,9 @@
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { IrcNews } from './irc-news.ts';
 
-/** How long a client waits until the others know. */
+/** The longest time that a client waits for the other nodes to be notified. */
 const WAIT_MS = 300;
-/** A node that could not be told is left alone for so long, as it may be gone. */
+/** An unreachable node is skipped for this long, because it may be down. */
 const REST_MS = 10_000;
 const MAX_WAITING = 500;
 const MAX_AT_ONCE = 100;
@@ -14,7 +14,7 @@ export interface OtherNodesParts {
   readonly nowMs: () => number;
 }
 
-/** Tells the other nodes. */
+/** Broadcasts IRC-only events to the other nodes, without a delivery guarantee. */
 export class OtherNodes {
   readonly #parts: OtherNodesParts;
   readonly #queues = new Map<NodeId, NodeQueue>();
@@ -24,7 +24,7 @@ export class OtherNodes {
     this.#parts = parts;
   }
 
-  /** @param then called once the others know, or have had time to. It must not throw. */
+  /** @param then called once the other nodes have the event, or after a timeout. It must not throw. */
   tell(news: IrcNews, then: () => void = () => undefined): void {
     const others = this.#state === 'open' ? this.#parts.others() : [];
     for (const id of this.#queues.keys()) if (!others.includes(id)) this.#queues.delete(id);
@@ -47,7 +47,7 @@ export class OtherNodes {
     for (const queue of queues) queue.add(news, told);
   }
 
-  /** Nobody waits for it any more. */
+  /** Stops broadcasting, so that later callers do not wait. */
   close(): void {
     this.#state = 'closed';
   }
@@ -59,13 +59,13 @@ export class OtherNodes {
   }
 }
 
-/** News for one node, and whom to tell once that node has it. */
+/** An event for one node, with the callback for when sending has finished. */
 interface Item {
   readonly news: IrcNews;
   readonly told: () => void;
 }
 
-/** The way to one node. Goes once at a time, and takes along what has come up meanwhile. */
+/** The send queue for one node. It has one request in flight at a time, and batches the events that arrive meanwhile. */
 class NodeQueue {
   readonly #to: NodeId;
   readonly #parts: OtherNodesParts;

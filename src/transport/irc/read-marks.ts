@@ -2,9 +2,7 @@ import { RecentMap } from '../../base/memory.ts';
 
 const MAX_MARKS = 10_000;
 
-/**
- * Up to when people have read, as precisely as their clients have said it. The chat knows up to which message, which may be long before or be none yet.
- */
+/** Caches the exact timestamps that clients have sent in `MARKREAD`. The chat stores only the last read message, which may be much older or not exist. */
 export class ReadMarks {
   readonly #marks = new RecentMap<string, number>(MAX_MARKS);
 
@@ -14,7 +12,7 @@ export class ReadMarks {
     this.#marks.set(key, Math.max(timeMs, this.#marks.get(key) ?? 0));
   }
 
-  /** 0: none. */
+  /** Returns the mark's time, or 0 if there is none. */
   find(account: string, conversation: string): number {
     return this.#marks.get(`${account} ${conversation}`.toLowerCase()) ?? 0;
   }

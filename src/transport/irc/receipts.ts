@@ -1,25 +1,25 @@
 import type { IrcSession } from './session.ts';
 
-/** The shortest interval between two questions. */
+/** The shortest interval between two receipt PINGs. */
 const ASK_EVERY_MS = 300;
-/** The same for clients that limit how much they send, such as irssi and HexChat: their answers would delay what their user says. */
+/** The PING interval for clients that throttle their output, such as irssi and HexChat. Frequent PONGs would delay their user's messages. */
 const ASK_RARELY_MS = 3_000;
-/** Even these are asked so many times in a row without a break, as long as there was a rest before. */
+/** After a quiet period, even throttling clients get this many PINGs at the short interval. */
 const QUICK_QUESTIONS = 3;
 const REST_MS = 30_000;
-/** An answer that takes longer has waited in the client. */
+/** A slower PONG indicates that the client throttles its output. */
 const PROMPT_MS = 1_000;
 const MARK = 'upto-';
 
 /**
- * Finds out up to which line a client has read. IRC has no receipts, so a `PING` follows the lines, and its `PONG` proves that they have arrived. Only then they
- * are acknowledged. If the connection breaks before, the next one gets the lines again.
+ * Tracks which lines a client has received. IRC has no receipts, so a `PING` follows the lines, and its `PONG` proves that they have arrived. Only
+ * then are they acknowledged. If the connection breaks earlier, the next one gets the lines again.
  */
 export class Receipts {
   readonly #session: IrcSession;
   #shownUpTo = 0;
   #confirmedUpTo = 0;
-  /** The last line of somebody else. */
+  /** The last line from another user. */
   #othersUpTo = 0;
   /** The last direct message from another user. */
   #directUpTo = 0;
@@ -27,7 +27,7 @@ export class Receipts {
   #heldFrom = Infinity;
   #unconfirmedSinceMs = 0;
   #asking: number | null = null;
-  /** When the last questions were asked, the newest first. */
+  /** The times of the last PINGs, newest first. */
   #askedAtMs: readonly number[] = [];
   #answers: 'at-once' | 'limited' = 'at-once';
 
@@ -40,11 +40,11 @@ export class Receipts {
     this.#shownUpTo = after;
     this.#confirmedUpTo = after;
     this.#othersUpTo = after;
-    // It concerned what the client was sent as a guest.
+    // Any pending PING was about lines that the client got as a guest.
     this.#asking = null;
   }
 
-  /** The client was sent all lines up to this one. What its user has said or done can wait to be confirmed. */
+  /** Records that all lines up to this one were sent. Confirming the user's own lines is less urgent. */
   shown(upTo: number, whose: 'own' | 'others' | 'direct'): void {
     this.#shownUpTo = Math.max(this.#shownUpTo, upTo);
     if (whose !== 'own') this.#othersUpTo = this.#shownUpTo;
@@ -82,7 +82,10 @@ export class Receipts {
     if (this.#asking === null && !this.areAll && nowMs >= this.#dueAtMs) this.ask(nowMs);
   }
 
-  /** A guest does not return. A client with `chathistory` fetches what it missed, but its direct messages need proof, because senders see a receipt. */
+  /**
+   * Whether lines can be acknowledged without a PING. A guest never returns, and a client with `chathistory` fetches what it missed. Its direct
+   * messages still need proof, because senders see a receipt.
+   */
   get #needsNone(): boolean {
     const { person, capabilities } = this.#session;
     if (person?.isGuest === true) return true;

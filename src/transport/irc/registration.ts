@@ -10,7 +10,7 @@ import { askForPassword } from './commands/services.ts';
 import { REAL_NAME_CHARACTERS, greet, welcome } from './commands/server.ts';
 import type { IrcSession } from './session.ts';
 
-/** The names of all accounts. */
+/** The form of any existing account's name. */
 const NICK = /^[A-Za-z0-9_.-]{1,32}$/;
 const MAX_USER_CHARACTERS = 32;
 const MAX_SASL_CHARACTERS = 4_096;
@@ -30,13 +30,13 @@ const DELETED: ChatReply = {
 /** The registration of a client, from its first line to the welcome. */
 export class Registration {
   readonly #session: IrcSession;
-  /** What the client wants to be called, as long as nothing speaks against it. */
+  /** The requested nick; null if there is none, or it was refused. */
   nick: string | null = null;
   #hasAskedForNick = false;
-  /** What the client calls its user; null: nothing yet. */
+  /** The names from `USER`; null until that arrives. */
   #user: Pick<Guest, 'user' | 'realName'> | null = null;
   #password: string | null = null;
-  /** The client negotiates, and says when it is done. */
+  /** Whether capability negotiation is in progress. `CAP END` finishes it. */
   #negotiates = false;
   #sasl: string | null = null;
   /** The client has seen everything up to this ID, on this device or another. */
@@ -65,7 +65,7 @@ export class Registration {
     this.#hasAskedForNick ||= nick !== '';
     if (nick === '') session.reply('431', 'No nickname given');
     else if (session.state === 'open') run(changeNick(session, nick));
-    // Who logs in is told the nick by the welcome, whatever the client asks for.
+    // A client that logs in gets its nick from the welcome, so any requested nick is accepted.
     else if (!NICK.test(nick) && !this.#hasLogin)
       session.reply('432', nick, 'A nick must have 1 to 32 characters of A-Z a-z 0-9 _ - .');
     else {
@@ -78,12 +78,12 @@ export class Registration {
     }
   }
 
-  /** Whether the client says who it is, besides its nick. */
+  /** Whether the client has logged in, sent a password, or may still use SASL. */
   get #hasLogin(): boolean {
     return this.#session.person !== null || this.#password !== null || this.#negotiates;
   }
 
-  /** The names are shown for guests only. */
+  /** Handles `USER`. Its names are shown only for guests. */
   takeUser(user: string, realName: string): void {
     const [name = ''] = user
       .replace(/[^A-Za-z0-9_.@-]/g, '')
@@ -100,14 +100,14 @@ export class Registration {
       if (session.person !== null) welcome(session);
       return;
     }
-    // Who has logged in needs no other nick than the account's, even if the wanted one was refused before.
+    // A logged-in client uses the account's name, even if its requested nick was refused.
     const hasNick = session.person === null ? this.nick !== null : this.#hasAskedForNick;
     if (session.state !== 'registering' || this.#negotiates || !hasNick || this.#user === null) return;
     if (session.person !== null) welcome(session);
     else run(this.#logIn());
   }
 
-  /** Welcomes a client without a password, as people and bots may send it to NickServ once they are in. Until then they see nothing of the chat. */
+  /** Welcomes a client that sent no password, because users and bots may identify to NickServ afterwards. Until then it sees nothing of the chat. */
   #visit(nick: string): void {
     const session = this.#session;
     session.visit();
@@ -162,7 +162,7 @@ export class Registration {
     yield* untilCurrent(session);
     const [authorized = '', name = '', password = ''] = decoded(message).split('\0');
     const named = loginOf(name, password);
-    // HexChat sends what it calls the user name, which is often that of the computer.
+    // HexChat sends its "user name", which is often the computer's login name, so fall back to the nick.
     const byNick = this.nick === null ? null : loginOf(this.nick, password);
     const login = named !== null && (this.#exists(named.account) || byNick === null) ? named : byNick;
     if (
@@ -172,7 +172,7 @@ export class Registration {
       session.reply('904', 'SASL authentication failed');
       return;
     }
-    // The client learns the name of the account behind these.
+    // Keep the current nick for these replies, because the client learns the account's name after them.
     const { nick, mask } = session;
     const say = (number: string, ...params: readonly string[]): void =>
       session.answer({ command: number, params: [nick, ...params] });

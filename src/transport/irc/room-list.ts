@@ -9,7 +9,7 @@ import type { IrcSession } from './session.ts';
 /** Bytes of names in one line of `NAMES`. */
 const NAMES_BYTES = 380;
 const LINES_WITHIN_MS = 500;
-/** How many names of deleted accounts are kept. Each leaves several rooms at once, which is a single message in IRC. */
+/** How many names of deleted accounts are kept, so that leaving several rooms produces only one QUIT. */
 const MAX_QUIT = 100;
 
 /** A room as the client knows it. */
@@ -18,12 +18,12 @@ interface Joined {
   readonly owner: string | null;
 }
 
-/** The rooms that this client knows it is in. They belong to the account, so any of its devices may join or leave them. */
+/** Tracks the rooms that this client has been sent a JOIN for. Membership belongs to the account, so any of its devices may change it. */
 export class RoomList {
   readonly #session: IrcSession;
   readonly #joined = new Map<string, Joined>();
   readonly #quit = new Set<string>();
-  /** When something has changed that was not looked at yet. */
+  /** The time of a change that is not processed yet. */
   #changedAtMs: number | null = null;
 
   constructor(session: IrcSession) {
@@ -42,11 +42,11 @@ export class RoomList {
     this.#changedAtMs = nowMs;
   }
 
-  /** Lines say who removed somebody, or renamed a room, and may arrive a little later than the news of it. */
+  /** Refreshes the rooms shortly after a change. The delay lets the lines arrive that name who removed the user or renamed a room. */
   tick(nowMs: number): void {
     if (this.#changedAtMs === null || nowMs - this.#changedAtMs < LINES_WITHIN_MS) return;
     this.#changedAtMs = null;
-    // All clients are ticked in one turn of the event loop, so the work waits for this one's turn.
+    // All clients are ticked in one turn of the event loop, so the work is queued as a job.
     this.#session.begin(this.#refreshLater());
   }
 
@@ -55,7 +55,7 @@ export class RoomList {
     this.refresh();
   }
 
-  /** Tells the client of rooms that its account has joined or left by now. */
+  /** Sends JOIN and PART for the rooms that the account has joined or left meanwhile. */
   refresh(): void {
     this.#changedAtMs = null;
     const { views, account } = this.#session;
@@ -78,7 +78,7 @@ export class RoomList {
     if (room !== null && (room.role === 'owner' || room.role === 'member')) this.#join(room);
   }
 
-  /** The client leaves the room under the name that it has had. It is told again if its account is there. */
+  /** Sends a PART under the client's former mask. A later refresh rejoins the room if the account is a member. */
   forget(name: string, mask: string): void {
     if (this.#joined.delete(name.toLowerCase()))
       this.#session.answer({ source: mask, command: 'PART', params: [name] });
@@ -134,7 +134,7 @@ export class RoomList {
     this.#join(room);
   }
 
-  /** Another person has left a room. A deleted account leaves all rooms, which is a `QUIT` in IRC. `lines`: what is said otherwise. */
+  /** Returns the IRC lines for another user leaving a room. `lines` is the default. A deleted account leaves all rooms, which is one `QUIT` in IRC. */
   someoneLeft({ from, text, conversation }: Line, lines: readonly ServerLine[]): readonly ServerLine[] {
     const key = from.toLowerCase();
     const reason = this.#session.whyWas(actions.leaves(from, conversation));
@@ -159,7 +159,7 @@ export class RoomList {
     this.#quit.delete(name.toLowerCase());
   }
 
-  /** When its owner leaves, a room passes to a member. */
+  /** Returns a `MODE +o` if the room has a new owner, as happens when its owner leaves. */
   newOwner(name: string): readonly ServerLine[] {
     const before = this.#joined.get(name.toLowerCase());
     const owner = before === undefined ? null : this.#ownerOf(name);
@@ -215,7 +215,7 @@ export class RoomList {
     this.#session.reply('366', name, 'End of /NAMES list');
   }
 
-  /** Who is in the room. Nothing for a room that this person may not see. */
+  /** Sends the room's member list, which is empty for a room that the user may not see. */
   *membersIn(name: string): Steps {
     const session = this.#session;
     const { capabilities } = session;
@@ -233,7 +233,7 @@ export class RoomList {
     }
   }
 
-  /** Up to where the account has read the conversation. */
+  /** Replies with the account's read mark in the conversation. */
   mark(name: string): void {
     this.#session.answer(this.#markOf(name));
   }
@@ -244,7 +244,7 @@ export class RoomList {
     return { command: 'MARKREAD', params: [name, readMs === 0 ? '*' : `timestamp=${timeTag(readMs)}`] };
   }
 
-  /** The same without being asked, because another client has read on. */
+  /** Pushes the read mark after another client has moved it. */
   tellMark(name: string): void {
     this.#session.write(this.#markOf(name));
   }
@@ -254,13 +254,13 @@ export class RoomList {
     return typeof members === 'string' ? [] : members;
   }
 
-  /** The room as this person sees it, also by its last name; null if it does not exist for them. */
+  /** Returns the room as this user sees it, also by its previous name. Null if it does not exist or is hidden. */
   find(name: string): RoomSummary | null {
     return this.#session.views.room(this.#session.account, name);
   }
 }
 
-/** `PART #room :why`, or `KICK #room name :why` in place of who did it. */
+/** Sets the reason of a `PART` or `KICK` line. */
 const withReason = (line: ServerLine, why: string): ServerLine => ({
   ...line,
   params: [...line.params.slice(0, line.command === 'KICK' ? 2 : 1), why],
@@ -277,11 +277,11 @@ export const isOperator = ({ role, rank }: RoomSummary): boolean => role === 'ow
 
 export const MAX_WATCHED = 100;
 
-/** Tells a client who comes and goes: those whom it named with `MONITOR`, and by `away-notify` the members of its rooms. */
+/** Sends a client presence changes of the users it named with `MONITOR`, and with `away-notify` of the members of its rooms. */
 export class Watch {
   readonly #session: IrcSession;
   readonly #names = new Map<string, string>();
-  /** Those of them who were online when the client was last told. */
+  /** The monitored users that were last reported as online. */
   readonly #here = new Set<string>();
   #isTold = false;
 
@@ -314,20 +314,20 @@ export class Watch {
     this.#here.clear();
   }
 
-  /** Clients may want to know who comes and goes, and what people call themselves, without naming anybody. */
+  /** Subscribes to presence and profile changes if the client's capabilities need them, even without `MONITOR`. */
   beginIfWanted(): void {
     const { capabilities } = this.#session;
     if (capabilities.has('away-notify') || capabilities.has('setname')) this.begin();
   }
 
-  /** The client is somebody else, on another connection to the chat. */
+  /** Subscribes again after the client has switched to another account and connection. */
   beginAnew(): void {
     this.#isTold = false;
     if (this.#names.size > 0) this.begin();
     else this.beginIfWanted();
   }
 
-  /** From now on the chat reports who comes and goes. */
+  /** Subscribes to the chat's presence notices. */
   begin(): void {
     if (this.#isTold || this.#session.person === null) return;
     this.#isTold = true;
@@ -337,12 +337,12 @@ export class Watch {
   changed(name: string, now: 'online' | 'offline'): void {
     const session = this.#session;
     if (session.state !== 'open' || session.isMe(name)) return;
-    // A guest who leaves is gone before the chat says so.
+    // A departed guest may have been reported as offline already.
     if (this.has(name) && (now === 'online' || this.#here.has(name.toLowerCase()))) this.#tell(name, now);
     if (session.capabilities.has('away-notify') && this.sharesRoom(name)) this.#tellAway(name);
   }
 
-  /** A guest's account ends with the connection, and the chat reports nothing of accounts that are gone. */
+  /** Reports deleted accounts, such as departed guests, as offline. The chat sends no presence notices for them. */
   tick(): void {
     for (const name of this.#here)
       if (this.#session.context.chat.credentialById(`${name}123`) === undefined) this.#tell(name, 'offline');
@@ -353,7 +353,7 @@ export class Watch {
     if (this.#here.has(name.toLowerCase())) this.#tell(name, 'offline');
   }
 
-  /** The client is told that this person is here. */
+  /** Records that this user was reported as online. */
   isHere(name: string): void {
     if (this.has(name)) this.#here.add(name.toLowerCase());
   }

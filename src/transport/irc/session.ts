@@ -22,16 +22,16 @@ import { Jobs, type Steps } from './commands/command.ts';
 import { Registration } from './registration.ts';
 import { RoomList, Watch } from './room-list.ts';
 
-/** Floods are slowed down, not punished, as a reconnecting client sends several commands for each room. */
+/** Floods are throttled instead of disconnected, because a reconnecting client sends several commands for each room. */
 const PACE = { perSecond: 10, atOnce: 60 };
-/** What each line of a long answer costs, in commands, and also each that was only looked through. */
+/** The rate-limit cost, in commands, of each line that is sent in a reply or only examined. */
 const COST_OF_LINE = 1 / 100;
-/** What may wait of the client's lines. With more they are not read. */
+/** The most input bytes to buffer. Above that, the socket is not read. */
 const MAX_WAITING_BYTES = 16 * 1_024;
 const REGISTER_WITHIN_MS = 30_000;
-/** How long a visitor may take, who has to type it. */
+/** How long a welcomed client may take to log in, which allows for typing the password. */
 const VISIT_FOR_MS = 120_000;
-/** Commands that a visitor may send before. Each has 512 bytes at most. */
+/** The most commands queued before a login. Each has at most 512 bytes. */
 const MAX_POSTPONED = 30;
 /** How long a client may take to confirm what it was sent last. */
 const FAREWELL_MS = 1_000;
@@ -62,8 +62,8 @@ export interface Person {
 }
 
 /**
- * One connection of an IRC client. Without I/O: takes lines, ticks and the chat's lines, and returns lines. What came in is only kept, until `work` goes on with
- * it: some lines at a time, so that no client delays others, and nothing while the client does not read what it was sent.
+ * The state of one IRC connection, without I/O. Input from the client and the chat is buffered until `work` processes it. That happens a few lines at
+ * a time, so that no client delays others, and pauses while the client does not read its output.
  */
 export class IrcSession {
   readonly context: IrcContext;
@@ -77,30 +77,30 @@ export class IrcSession {
   readonly #multiline = new MultilineInput(this);
   readonly openedAtMs: number;
   person: Person | null = null;
-  /** The guest that the client still is while it becomes somebody else, on the older connection to the chat. */
+  /** The previous guest identity, on the older chat connection, while the client switches to another account. */
   leaving: Person | null = null;
-  /** The client has answered a message by its ID, or reacted to it. */
+  /** Whether the client has replied or reacted to a message by its ID. */
   hasReplied = false;
-  /** `visiting`: the client was welcomed although nobody is logged in yet, as people may tell NickServ their password. */
+  /** `visiting`: the client was welcomed without a login, so that it can identify to NickServ. */
   state: 'registering' | 'visiting' | 'open' | 'ended' = 'registering';
   readonly #output: SessionOutput;
   readonly links: ChatLinks;
   readonly #reader = new LineReader();
   readonly #bucket: TokenBucket;
   readonly #jobs = new Jobs();
-  /** Lines written and looked through in the present step. */
+  /** Lines written or examined in the current step. */
   #spent = 0;
-  /** Questions to the chat that the present command waits for. */
+  /** How many pending operations the current command waits for. */
   #asked = 0;
-  /** What the present command has asked the chat so far. */
+  /** How many chat commands the current command has sent. */
   #questions = 0;
   #farewell: { readonly why: string; readonly told: string; readonly untilMs: number } | null = null;
   #input: 'open' | 'ended' = 'open';
-  /** Commands of a visitor, which are carried out after the login. */
+  /** Commands received before the login, to run after it. */
   #postponed: IrcLine[] = [];
   #later: { readonly atMs: number; readonly run: () => void }[] = [];
   #heardAtMs: number;
-  /** When its login must be over. Waiting for the chat does not count. */
+  /** The login deadline. Time spent waiting for the chat does not count. */
   #loginDueAtMs: number;
   #silence: 'none' | 'asked' = 'none';
 
@@ -120,9 +120,9 @@ export class IrcSession {
     this.reactions = new Reactions(this);
   }
 
-  // ---- what comes in ----
+  // ---- input ----
 
-  /** Bytes of the client. */
+  /** Buffers bytes from the client. */
   received(bytes: Buffer): void {
     if (this.state === 'ended') return;
     this.#heardAtMs = this.context.clock.nowMs();
@@ -132,7 +132,7 @@ export class IrcSession {
     if (this.#asked === 0 && this.#bucket.isEmpty(this.#heardAtMs)) this.context.counts.slowed += 1;
   }
 
-  /** What the client has read is noted at once, as its connection may end before its other lines have their turn. */
+  /** Processes a receipt PONG at once, because the connection may end before its other lines are processed. */
   #takeReceipts(): void {
     if (this.state === 'open' && this.feed.receipts.isAsking && this.#reader.begins('PONG ')) {
       const line = this.#reader.next();
@@ -141,7 +141,7 @@ export class IrcSession {
     }
   }
 
-  /** Some time has passed. */
+  /** Runs the session's timers. */
   tick(): void {
     if (this.state === 'ended') return;
     const nowMs = this.context.clock.nowMs();
@@ -151,7 +151,7 @@ export class IrcSession {
     }
     if (this.#farewell !== null && nowMs >= this.#farewell.untilMs) this.#endFarewell();
     this.#doLater(nowMs);
-    // Whoever has to wait for an answer is not silent.
+    // A client whose lines are still queued does not count as silent.
     if (this.#reader.hasLine) this.#heardAtMs = nowMs;
     const silentMs = nowMs - this.#heardAtMs;
     if (silentMs > 2 * SILENT_AFTER_MS) this.close('ping timeout');
@@ -159,7 +159,7 @@ export class IrcSession {
       this.#silence = 'asked';
       this.write({ command: 'PING', params: [this.context.server] });
     }
-    // While a guest becomes somebody else, nothing else may be said on the new connection to the chat: its numbers would be taken.
+    // While a guest switches accounts, other commands on the new chat connection would use up its command numbers.
     if (!this.feed.isHeld) {
       if (this.state === 'open') this.rooms.tick(nowMs);
       this.feed.tick(nowMs);
@@ -167,12 +167,12 @@ export class IrcSession {
     this.watch.tick();
   }
 
-  /** Whether so much waits that this side should not be read for the moment. */
+  /** Whether so much input from this side is buffered that reading should pause. */
   isBusyWith(side: 'client' | 'chat'): boolean {
     return side === 'client' ? this.#reader.heldBytes > MAX_WAITING_BYTES : this.links.isBusy;
   }
 
-  /** What waits to be worked on. */
+  /** The size of the buffered input. */
   get heldBytes(): number {
     return this.#reader.heldBytes + this.links.heldCharacters;
   }
@@ -183,11 +183,11 @@ export class IrcSession {
   }
 
   #loseLink(): void {
-    // Without a second one, the client goes on as the guest that it was.
+    // If only the second connection was lost, the client stays a guest.
     if (this.links.lose() === 'all') this.close('this node is restarting or unavailable');
   }
 
-  /** The client says nothing more. What it has said is still done. */
+  /** The client has ended its input. Commands already received are still run. */
   inputEnded(): void {
     this.#input = 'ended';
     if (!this.#reader.hasLine && this.#asked === 0 && this.#jobs.areDone) this.clientEnded();
@@ -202,9 +202,9 @@ export class IrcSession {
     if (this.#farewell !== null) this.close(this.#farewell.why, this.#farewell.told);
   }
 
-  // ---- one thing after the other ----
+  // ---- scheduling ----
 
-  /** Whether `work` would go on with something now. */
+  /** Whether `work` can make progress now. */
   get hasWork(): boolean {
     if (this.state === 'ended') return false;
     // A client that reads nothing must not keep a node from stopping.
@@ -213,7 +213,7 @@ export class IrcSession {
     return !this.#jobs.areDone || this.links.hasLine || this.links.hasEnded || this.#mayTakeCommand;
   }
 
-  /** Goes on until so many lines were written or looked through, give or take one step. @returns how many it were. */
+  /** Works until about `lines` lines were written or examined. @returns the actual number. */
   work(lines: number): number {
     let done = 0;
     while (done < lines && this.hasWork) {
@@ -227,12 +227,12 @@ export class IrcSession {
     return done;
   }
 
-  /** Goes on with this, before anything else is taken up. */
+  /** Starts a job, which runs before any further input is processed. */
   begin(steps: Steps): void {
     this.#jobs.begin(steps);
   }
 
-  /** So many things were looked at that do not show in the answer, such as members of a room. Ten take as long as a line. */
+  /** Charges for items that were examined but not sent, such as members of a room. Ten cost as much as one line. */
   looked(things: number): void {
     const lines = things / 10;
     this.#spent += lines;
@@ -261,12 +261,12 @@ export class IrcSession {
     return this.#asked === 0 && hasCommand && isFree;
   }
 
-  /** Ends the answer to the present command if nothing more comes of it. */
+  /** Ends the reply to the current command if nothing is pending. */
   #settle(): void {
     if (this.#asked === 0 && this.#jobs.areDone) this.responses.end();
   }
 
-  // ---- what goes out ----
+  // ---- output ----
 
   write(line: ServerLine): void {
     if (this.state === 'ended') return;
@@ -281,12 +281,12 @@ export class IrcSession {
     this.responses.add(line);
   }
 
-  /** A numbered reply: the client's nick comes first. */
+  /** Sends a numeric reply, with the client's nick as the first parameter. */
   reply(number: string, ...params: readonly string[]): void {
     this.answer({ command: number, params: [this.nick, ...params] });
   }
 
-  /** A refusal that programs can read (IRCv3 standard replies). */
+  /** Sends a machine-readable error (IRCv3 standard replies). */
   fail(command: string, code: string, ...params: readonly string[]): void {
     this.answer({ command: 'FAIL', params: [command, code, ...params] });
   }
@@ -295,7 +295,7 @@ export class IrcSession {
   ask(command: string, then: (reply: ChatReply) => void): void {
     this.#asked += 1;
     this.#questions += 1;
-    // `JOIN #a,#b,#c` is as much as three commands.
+    // `JOIN #a,#b,#c` costs as much as three commands.
     if (this.#questions > 1) this.#bucket.take();
     this.links.first.ask(command, (reply) => {
       this.#asked -= 1;
@@ -309,13 +309,13 @@ export class IrcSession {
     this.#loginDueAtMs = this.context.clock.nowMs() + ms;
   }
 
-  /** The client is welcomed before anybody is logged in. */
+  /** Marks the client as welcomed but not logged in. */
   visit(): void {
     this.state = 'visiting';
     this.#allowTime();
   }
 
-  /** The same for what adds a line to a conversation: the client sees that line as the answer, and not a second time. */
+  /** Sends a chat command that adds a line to a conversation. The client gets that line in the reply, and not again from the feed. */
   act(command: string, refused: (reply: ChatReply) => void, done: () => void = () => undefined): void {
     this.feed.hold();
     this.ask(command, (reply) => {
@@ -327,7 +327,7 @@ export class IrcSession {
     });
   }
 
-  /** Does something a little later. The client waits. */
+  /** Runs a callback after a delay. The client's next command waits for it. */
   later(ms: number, run: () => void): void {
     this.#asked += 1;
     this.#later.push({ atMs: this.context.clock.nowMs() + ms, run });
@@ -344,7 +344,7 @@ export class IrcSession {
     this.#settle();
   }
 
-  /** The same without making the client wait. */
+  /** Sends a command to the chat without blocking the client's next command. */
   tell(command: string, then: (reply: ChatReply) => void = () => undefined): void {
     this.links.first.ask(command, then);
   }
@@ -361,7 +361,7 @@ export class IrcSession {
     this.feed.receipts.ask(nowMs);
   }
 
-  /** `told`: what others are told where it says more than `why`. */
+  /** Closes the session. `why` goes to the client, and `told` is the quit message that others see. */
   close(why: string, told = why): void {
     if (this.state === 'ended') return;
     this.responses.end();
@@ -388,7 +388,7 @@ export class IrcSession {
     this.#output.end();
   }
 
-  /** The client was this guest, and is somebody else now. It waits until the guest's account is deleted. */
+  /** Deletes the client's former guest account. The client's next command waits for that. */
   endGuest(guest: Person, why: string, then: () => void): void {
     this.#asked += 1;
     noteGone(this, guest, why, () => {
@@ -401,7 +401,7 @@ export class IrcSession {
     });
   }
 
-  // ---- who and where ----
+  // ---- identity ----
 
   get nick(): string {
     return this.person?.name ?? this.registration.nick ?? '*';
@@ -411,7 +411,7 @@ export class IrcSession {
     return this.maskOf(this.nick);
   }
 
-  /** Tells all IRC clients the reason of what is about to happen. `then`: it may happen. The client waits. */
+  /** Shares the reason for an upcoming action with all nodes, and then calls `then`. The client's next command waits. */
   explain(deed: string, text: string, then: () => void): void {
     const { guestList, clock } = this.context;
     const why = fromIrc(text) ?? '';
@@ -419,7 +419,7 @@ export class IrcSession {
     else then();
   }
 
-  /** Goes on when the other nodes know. The client waits. */
+  /** Notifies the other nodes, and then calls `then`. The client's next command waits. */
   tellOthers(news: IrcNews, then: () => void): void {
     let isAtOnce = true;
     this.#asked += 1;
@@ -436,7 +436,7 @@ export class IrcSession {
     return this.context.guestList.whyWas(deed, this.context.clock.wallTimeMs());
   }
 
-  /** `ann!ann@conclave`, as the source of what ann does: the same on all nodes, as bots know their owner by it. `an operator` is no account, and becomes the server. */
+  /** Returns `ann!ann@conclave`. It is the same on all nodes, as bots recognize their owner by it. `an operator` maps to the server's name. */
   maskOf(name: string): string {
     return name.includes(' ') ? this.context.server : `${name}!${this.userOf(name)}@${HOST}`;
   }
@@ -478,7 +478,7 @@ export class IrcSession {
     if (whole !== null) this.#carryOut(whole);
   }
 
-  /** By which the client wants to know the answer; null if it has not asked for that. */
+  /** Returns the command's `labeled-response` label, or null if there is none. */
   labelOf(tags: IrcLine['tags']): string | null {
     return (this.capabilities.has('labeled-response') ? tags.get('label') : undefined) ?? null;
   }
@@ -491,7 +491,7 @@ export class IrcSession {
     if (rest !== undefined) this.begin(rest);
   }
 
-  /** A visitor has sent this, and is to log in first. @returns whether there is room for it. */
+  /** Queues a command until after the login. @returns `full` if the queue has no room. */
   postpone(line: IrcLine): 'postponed' | 'full' {
     if (this.#postponed.length >= MAX_POSTPONED) return 'full';
     this.#postponed.push(line);

@@ -3,7 +3,7 @@ import type { Line } from '../../chat/views/conversation-types.ts';
 import type { MessageId } from '../../chat/ids.ts';
 import type { IrcSession } from './session.ts';
 
-/** So far back it is looked for who set a topic. */
+/** How many lines are searched for the one that set a topic. */
 const MAX_LINES = 500;
 const PAGE = 100;
 const MAX_ROOMS = 1_000;
@@ -15,16 +15,16 @@ interface Known {
   readonly line: MessageId | null;
 }
 
-/** Who set the topics of rooms, and when. The chat keeps a line of it, which may be far back: it is looked for once, and not by each member who comes. */
+/** Caches which line set each room's topic. That line may be far back in history, so it is searched for once instead of on every join. */
 export class TopicSetters {
   readonly #rooms = new RecentMap<string, Known>(MAX_ROOMS);
 
-  /** The line has set a topic. */
+  /** Records a line that has set a topic. */
   note({ conversation, text, id }: Pick<Line, 'conversation' | 'text' | 'id'>): void {
     this.#know(conversation, { topic: text, line: id });
   }
 
-  /** The line that set this topic; null if it is too far back, or not for this person to read. */
+  /** Returns the line that set this topic. Null if it is too far back, or hidden from this user. */
   find(session: IrcSession, room: string, topic: string): Line | null {
     const { views, account } = session;
     const known = this.#rooms.get(room.toLowerCase());
@@ -41,7 +41,7 @@ export class TopicSetters {
         return found;
       }
       const [first] = page.lines;
-      // Others may read what was said before.
+      // Do not cache this miss, because other users may see earlier history.
       if (!page.more || first === undefined) return null;
       from = first.id;
     }

@@ -103,7 +103,7 @@ export class Connection {
   toldPlace = Infinity;
   /** Characters of an answer that are buffered until the socket has room. */
   answerCharacters = 0;
-  /** The work that its lists have taken so far, in steps of `NameWalk`. */
+  /** The work spent on its name lists so far. The connection with the least gets its pattern compiled first. */
   searchSteps = 0;
   /** After the socket has closed, the deadline for processing lines that arrived earlier. */
   readsUntilMs = Number.POSITIVE_INFINITY;

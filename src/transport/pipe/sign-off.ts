@@ -2,9 +2,8 @@ import type { Connection } from './connection.ts';
 import type { PipeService } from './pipe-service.ts';
 
 /**
- * The end of a connection, in order: its socket takes the replies, its mail arrives, the cluster is told what was delivered by that and that the connection is
- * over, and only then is it closed. So once it has closed, the account is offline, and no message that was read comes again. Without a quorum it closes anyway
- * when the time is up.
+ * Closes connections gracefully. It waits for the replies and messages to arrive, submits the delivery report and the logout, and only then closes
+ * the socket. So after the close the account is offline, and no message is delivered twice. Without a majority, the socket is closed after a timeout.
  */
 export class SignOff {
   readonly #service: PipeService;
@@ -13,7 +12,7 @@ export class SignOff {
     this.#service = service;
   }
 
-  /** Everything is answered. `farewell` is written last. */
+  /** Starts closing a connection whose requests are all answered. `farewell` is written last. */
   begin(connection: Connection, farewell: string): void {
     if (connection.phase.kind !== 'open' && connection.phase.kind !== 'finishing') return;
     connection.phase = { kind: 'draining', farewell, dueAtMs: this.#dueAtMs() };
@@ -23,7 +22,7 @@ export class SignOff {
     this.proceed(connection);
   }
 
-  /** Takes the steps that are possible now. */
+  /** Advances the closing as far as possible. */
   proceed(connection: Connection): void {
     const { phase, outbox, needsLogout } = connection;
     if (phase.kind === 'draining') {
@@ -42,7 +41,7 @@ export class SignOff {
       this.#finish(connection, connection.phase.farewell);
   }
 
-  /** The cluster knows that the connection is over. */
+  /** Finishes the closing once the cluster has applied the logout. */
   loggedOut(connection: Connection): void {
     if (connection.phase.kind === 'logging-out') this.#finish(connection, connection.phase.farewell);
   }
@@ -66,10 +65,10 @@ export class SignOff {
   }
 }
 
-/** All connections are looked at this often, at most. */
+/** The shortest interval between two sweeps of all connections. */
 const SWEEP_EVERY_MS = 50;
 
-/** Handles timeouts: commands that waited too long, silences that end a command, sockets that take nothing. */
+/** Handles timeouts for pending commands, unterminated lines and stalled sockets. */
 export class Deadlines {
   readonly #service: PipeService;
   #sweptAtMs = Number.NEGATIVE_INFINITY;
@@ -78,7 +77,7 @@ export class Deadlines {
     this.#service = service;
   }
 
-  /** Returns `quiet` if it has looked at all connections, and nobody waits for anything at any of them. */
+  /** Returns `quiet` if a sweep found nothing pending on any connection. */
   tick(): 'usual' | 'quiet' {
     const nowMs = this.#service.context.clock.nowMs();
     this.#service.flow.tick(nowMs);
@@ -104,7 +103,7 @@ export class Deadlines {
     return 'usual';
   }
 
-  /** A client that says hello knows other nodes, and need not wait for this one. */
+  /** Refuses a pending hello at once, so that the client tries another node. */
   #sendOn(connection: Connection, why: string): void {
     const { front } = connection.queue;
     if (front?.request.kind !== 'hello' || front.isSettled) return;
@@ -152,8 +151,8 @@ const LEFT_OF_LIMIT = 3 / 4;
 const STRANGER_WEIGHT = 4;
 
 /**
- * Chooses which connections to close so that the memory of all falls below the limit: the slowest readers first, for which much has waited for long.
- * `heldBytes`: the present memory.
+ * Chooses which connections to close to bring total memory below the limit. Those that have held the most bytes for the longest go first. `heldBytes`
+ * is the current total.
  */
 function slowestReaders(
   connections: Iterable<Connection>,

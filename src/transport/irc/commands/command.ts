@@ -2,19 +2,19 @@ import type { Pause, PendingReads } from '../../../base/cold-store.ts';
 import type { ConversationViews } from '../../../chat/views/conversation-views.ts';
 import type { IrcSession } from '../session.ts';
 
-/** A command of IRC. */
+/** The handler of an IRC command. */
 export interface IrcCommand {
   /** `open`: requires a login. */
   readonly when: 'always' | 'open';
-  /** The least number of parameters. */
+  /** The minimum number of parameters. */
   readonly params: number;
-  /** What has a long answer gives it step by step. */
+  /** Runs the command. A long reply is returned as a generator. */
   run(session: IrcSession, params: readonly string[], tags: ReadonlyMap<string, string>): Steps | void;
 }
 
 export type Commands = Readonly<Record<string, IrcCommand>>;
 
-/** IRC's numeric replies by the codes of the chat's. */
+/** Maps the chat's reply codes to IRC numerics. */
 const NUMERICS: ReadonlyMap<string, string> = new Map([
   ['not-found', '403'],
   ['denied', '482'],
@@ -28,7 +28,7 @@ export function refuse(session: IrcSession, code: string, subject: string, text:
   else session.answer({ command: 'NOTICE', params: [session.nick, `${subject}: ${text}`] });
 }
 
-/** IRC clients see one server, and a nick stands for its own. */
+/** Whether `target` names this server. IRC clients see only one server, so every existing nick names it, too. */
 export const isThisServer = ({ context }: IrcSession, target: string): boolean =>
   matcherOf(target)(context.server) || context.chat.credentialById(`${target}123`) !== undefined;
 
@@ -41,7 +41,7 @@ export function matcherOf(mask: string): (text: string) => boolean {
     const given = text.toLowerCase();
     let at = 0;
     let place = 0;
-    /** Behind the last star, and where the letters that it stands for end so far. */
+    /** Backtracking state: the mask position after the last `*`, and the end of the text that this `*` has matched. */
     let star = -1;
     let starEnd = 0;
     while (at < given.length)
@@ -61,7 +61,7 @@ export function matcherOf(mask: string): (text: string) => boolean {
   };
 }
 
-/** Work that may be long: every step does a little of it, such as one line of an answer. */
+/** Long work as a generator. Each step does a small part, such as one line of a reply. */
 export type Steps = Generator<Pause, void, undefined>;
 
 /** Runs a view, which may be repeated, and yields while it needs the disk. */
@@ -70,10 +70,10 @@ export const read = <Result>(
   view: (views: ConversationViews) => Result,
 ): Generator<Pause, Result, undefined> => session.views.read(() => view(session.views));
 
-/** What one client has begun and takes several steps. The last that was begun goes first, with all that it begins itself. */
+/** A stack of one client's multi-step jobs. The most recently started job runs first, together with any jobs that it starts. */
 export class Jobs {
   #open: Steps[] = [];
-  /** Begun since the last step, in this order. */
+  /** Jobs started since the last step, in order. */
   #begun: Steps[] = [];
   #awaited: PendingReads | undefined;
 
@@ -90,7 +90,7 @@ export class Jobs {
     return this.#awaited?.isDone === false;
   }
 
-  /** Goes on with the first one, if there is any. Calls `onLoaded` when the reads of this step have finished. */
+  /** Runs one step of the first job, if there is one. Calls `onLoaded` when that step's disk reads have finished. */
   step(onLoaded: () => void): void {
     this.#open.unshift(...this.#begun.splice(0));
     const [first] = this.#open;

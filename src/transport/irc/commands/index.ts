@@ -20,7 +20,7 @@ export const COMMANDS: ReadonlyMap<string, IrcCommand> = new Map(
   }),
 );
 
-/** Answers a command. @returns what is left of a long answer. */
+/** Dispatches a command. @returns the remaining steps of a long reply. */
 export function carryOut(session: IrcSession, line: IrcLine): Steps | void {
   const { command: word, params, tags } = line;
   const command = COMMANDS.get(word);
@@ -35,5 +35,5 @@ export function carryOut(session: IrcSession, line: IrcLine): Steps | void {
   else return command.run(session, params, tags);
 }
 
-/** They may be long, and are about the moment. */
+/** Postponed commands lose their tags, which may be long and only apply when they are sent. */
 const NO_TAGS: IrcLine['tags'] = new Map();

@@ -35,7 +35,7 @@ function say(
   [targets, text = '']: readonly string[],
   tags: Tags,
 ): void {
-  // Programs must never answer a notice, not even a server.
+  // IRC forbids automatic replies to a NOTICE, even from a server.
   const refuse = (number: string, ...params: readonly string[]): void => {
     if (command === 'PRIVMSG') session.reply(number, ...params);
   };
@@ -58,13 +58,13 @@ function say(
   if (words === null && command === 'PRIVMSG') answerForPrograms(session, targets, text);
   if (text === '' || words === '') refuse('412', 'No text to send');
   if (words === null || words === '') return;
-  // Before there were notices, two programs would have answered each other for ever.
+  // Older rules have no notices. Sent as normal messages, they could make two bots reply to each other forever.
   if (command === 'NOTICE' && session.context.chat.rulesVersion < SINCE) return;
   for (const target of all.slice(0, MAX_TARGETS)) sayTo(session, command, target, words, tags, refuse);
   for (const target of all.slice(MAX_TARGETS)) refuse('407', target, 'Too many targets');
 }
 
-/** Whoever has the name of a service must not collect passwords, so it is never asked whether somebody has. */
+/** Handles a message to a service name. It never reaches a user of that name, who could otherwise collect passwords. */
 function tellAnyService(session: IrcSession, command: Command, target: string, text: string): void {
   if (command === 'NOTICE') return;
   const service = serviceCalled(target);
@@ -72,10 +72,7 @@ function tellAnyService(session: IrcSession, command: Command, target: string, t
   else tellService(session, service, text);
 }
 
-/**
- * Requests between programs (CTCP) are not passed on: a person may have several clients, or none. The node answers what people ask to see whether somebody is
- * there.
- */
+/** Answers CTCP requests, such as PING and VERSION, on the recipient's behalf. They are not forwarded, because a user may have several clients or none. */
 function answerForPrograms(session: IrcSession, targets: string, text: string): void {
   const [word = '', ...rest] = text.split('\u{1}').join('').split(' ');
   const { version, clock } = session.context;
@@ -132,7 +129,7 @@ function sayTo(
   );
 }
 
-/** The message of this conversation that the tags name; null if there is none. */
+/** Returns the ID in the reply tag if that is a message of this conversation, and otherwise null. */
 function answered(session: IrcSession, target: string, tags: Tags): number | null {
   const id = Number.parseInt(tags.get('+reply') ?? tags.get('+draft/reply') ?? '', 10);
   if (id > 0) session.hasReplied = true;
@@ -181,15 +178,15 @@ export const historyCommands: Commands = {
   MARKREAD: { when: 'open', params: 0, run: markRead },
 };
 
-/** Its text is read, too. */
+/** The work charged for examining one line, which includes reading its text. */
 const LOOKS_AT_A_LINE = 10;
 
-/** Where in a conversation: between the messages before this ID and those from it on. */
+/** A position in a conversation, as exclusive message ID bounds for paging backwards (`before`) and forwards (`after`). */
 type Place = { readonly before: number; readonly after: number };
 
 type Found = Generator<Pause, readonly MessageId[], undefined>;
 
-/** Finds lines of one conversation, as its reader sees them. */
+/** Reads the history of one conversation, as the session's user sees it. */
 class Shelf {
   readonly #session: IrcSession;
   readonly #name: string;
@@ -205,8 +202,8 @@ class Shelf {
   }
 
   /**
-   * Texts only, or everything; lines that say nothing in IRC do not count. Gives their IDs: a client may read slowly, and the texts of many answers would take
-   * much memory.
+   * Returns the IDs of up to `max` wanted lines between `from` and `upTo`, oldest first. Texts are loaded later, because keeping them for slow
+   * readers would take much memory.
    */
   *take(
     direction: PageQuery['direction'],
@@ -250,7 +247,7 @@ const ordered = (ids: readonly MessageId[], direction: PageQuery['direction']): 
 
 const END: Place = { before: Number.MAX_SAFE_INTEGER, after: 0 };
 
-/** `msgid=18`, `timestamp=2026-…`, or `*`. */
+/** Parses a CHATHISTORY reference: `msgid=18`, `timestamp=2026-…`, or `*`. */
 function placeOf(shelf: Shelf, text: string): Place | null {
   if (text === '*') return END;
   const [kind, value = ''] = text.split('=');
@@ -365,7 +362,7 @@ function* inBatch<Item>(
   if (batch !== null) session.answer({ command: 'BATCH', params: [`-${batch}`] });
 }
 
-/** When the last text was written that history shows; 0: never. */
+/** Returns the time of the last line that history shows, or 0 if there is none. */
 function* lastSaid(session: IrcSession, name: string, last: MessageId): Generator<Pause, number, undefined> {
   const { account } = session;
   const isWanted = wantedBy(session);
@@ -377,7 +374,7 @@ function* lastSaid(session: IrcSession, name: string, last: MessageId): Generato
   return said === undefined ? 0 : (session.views.line(account, said)?.wallTimeMs ?? 0);
 }
 
-/** Conversations in which something was said between two times. */
+/** Handles `CHATHISTORY TARGETS`, which lists the conversations whose last message lies between two times. */
 function* targets(session: IrcSession, [from = '', to = '', count = '']: readonly string[]): Steps {
   const times = [from, to].map((it) => Date.parse(it.replace(/^timestamp=/, '')));
   const [low = 0, high = 0] = times.toSorted((one, other) => one - other);
@@ -391,7 +388,7 @@ function* targets(session: IrcSession, [from = '', to = '', count = '']: readonl
     const chat = yield* read(session, (views) => views.chat(session.account, conversation));
     const { name = '', last = 0, lastMs = 0 } = chat ?? {};
     yield;
-    // Nothing in it is later than its last line, which may only say that somebody joined.
+    // The last line's time is only an upper bound, because that line may be an event such as a join.
     const saidMs = last === 0 || lastMs <= low ? 0 : yield* lastSaid(session, name, last);
     if (saidMs > low && saidMs < high) found.push({ name, lastMs: saidMs });
   }
@@ -424,7 +421,7 @@ function markRead(session: IrcSession, [target, mark]: readonly string[]): void 
   const chat = views.chatCalled(account, target);
   const after = chat === null ? 0 : shelf.placeOf(timeMs).after;
   if (chat !== null && after > chat.readUpTo) {
-    // The chat tells the person's other devices.
+    // The chat notifies the user's other devices.
     session.ask(`read|${target}|${after}`, () => session.rooms.mark(target));
     return;
   }

@@ -8,12 +8,12 @@ import { serviceCalled } from './services.ts';
 import { isThisServer, listOf, matcherOf, refuse, type Steps, type Commands } from './command.ts';
 import type { IrcSession } from '../session.ts';
 
-/** A comparison with a longer mask counts as several. */
+/** Each this many characters of a mask add one unit to the work charged for a comparison. */
 const CHARACTERS_A_LOOK = 10;
 /** The most people in the answer to one `WHO`. */
 const MAX_FOUND = 500;
 const AWAY_CHARACTERS = 100;
-/** The longest line with names. */
+/** The maximum length of a line of names. */
 const LIST_CHARACTERS = 400;
 
 /** Commands about people: accounts, who is online, and profiles. */
@@ -50,7 +50,7 @@ export const peopleCommands: Commands = {
   SETNAME: { when: 'open', params: 1, run: setName },
 };
 
-/** People are on no single server: their clients may be connected to several. */
+/** Users belong to no single server, because their clients may be connected to several nodes. */
 const NO_SERVER = '*';
 
 const flagsOf = (card: PersonCard, rank: string): string =>
@@ -105,8 +105,8 @@ function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]
 }
 
 /**
- * People who match a mask, by either of their names: one by the whole name, or else those who are online and share a room with the client, as everybody has the
- * mode +i. null: a look that has found nobody.
+ * Yields the users who match a mask. An exact nick finds that user. Otherwise the mask is matched against the nick and real name of online users who
+ * share a room with the client, because everybody has mode +i. Yields null for each non-match, so that the caller can pause.
  */
 function* matching(session: IrcSession, mask: string): Iterable<PersonCard | null> {
   const one = /[*?]/.test(mask) ? null : cardOf(session, mask);
@@ -162,7 +162,7 @@ function describe(session: IrcSession, card: PersonCard): void {
   if (card.status !== '') session.reply('320', name, card.status);
 }
 
-/** Guests who are gone, or the account, which was here before even if it is now. */
+/** Shows past guests with this nick. For an account it shows the account, even while that is online. */
 function whowas(session: IrcSession, [name, count]: readonly string[]): void {
   if (name === undefined || name === '') {
     session.reply('431', 'No nickname given');
@@ -206,7 +206,7 @@ function setName(session: IrcSession, [text = '']: readonly string[]): void {
   });
 }
 
-/** Profiles have no colours, and no `|`, which separates fields in the chat. */
+/** Removes colours, which profiles lack, and replaces `|`, which separates fields in the pipe protocol. */
 const plain = (text: string): string => (fromIrc(text) ?? '').replaceAll('|', '/').trim();
 
 function monitor(session: IrcSession, [word = '', names = '']: readonly string[]): void {

@@ -9,7 +9,7 @@ import type { IrcSession } from '../session.ts';
 import { MAX_MODES } from './server.ts';
 
 const ROOM = /^#[A-Za-z0-9_.-]{1,32}$/;
-/** A talk of several people, as in `#ann-ben-zoe~17`. */
+/** The name of a group conversation, as in `#ann-ben-zoe~17`. */
 const TALK = /^#[A-Za-z0-9_.-]+~\d+$/;
 
 /** Commands for rooms and their members. */
@@ -62,7 +62,7 @@ function join(session: IrcSession, [names = '']: readonly string[]): void {
   }
 }
 
-/** `created`: somebody may have made the room a moment ago. */
+/** Joins a room, or creates it. `created` is `taken` on the retry after the name turned out to exist. */
 function joinOrCreate(session: IrcSession, name: string, created: 'taken' | null = null): void {
   session.ask(`join|${name}`, (joined) => {
     if (joined.code === 'ok') session.rooms.joined(name);
@@ -85,7 +85,7 @@ function refuseEntry(session: IrcSession, name: string): void {
   else session.reply('473', name, 'Cannot join the channel: you must be invited (+i)');
 }
 
-/** Returns the refusal if the client is not in the room; null if it is. */
+/** Sends an error reply and returns `outside` if the client is not in the room. Otherwise returns null. */
 function outside(session: IrcSession, name: string): 'outside' | null {
   if (session.rooms.has(name)) return null;
   if (session.rooms.find(name) === null) session.reply('403', name, 'No such channel');
@@ -162,7 +162,7 @@ function kickOne(session: IrcSession, room: string, name: string, why: string): 
       session.act(
         `remove|${room}|${name}`,
         (reply) => refuse(session, reply.code, room, whyNot(reply)),
-        // On IRC a kick is no ban.
+        // Clear the rank, because an IRC kick is not a ban.
         () => session.ask(`rank|${room}|${name}|none`, () => undefined),
       ),
     );
@@ -205,7 +205,7 @@ interface ModeChange {
 }
 
 const WITH_VALUE = /[ovbkl]/;
-/** What rooms have in place of other modes. */
+/** Error texts for unsupported modes. */
 const INSTEAD: Readonly<Record<string, string>> = {
   k: 'Room keys are not supported. Use +i to require an invitation',
   l: 'Member limits are not supported. Use +i to require an invitation',
@@ -230,7 +230,7 @@ export function mode(session: IrcSession, [target = '', modes = '', ...values]: 
     for (const wish of wishes.slice(0, MAX_MODES))
       if (wish.letter === 'b' && wish.value === undefined) bans(session, room.name);
       else if (INSTEAD[wish.letter] !== undefined)
-        // A key is a password, and not repeated.
+        // The key is a password, so it is not echoed.
         session.reply('696', room.name, wish.letter, '*', INSTEAD[wish.letter] ?? '');
       else if (!/[obinsmtv]/.test(wish.letter))
         session.reply('472', wish.letter, 'is unknown mode char to me');
@@ -242,7 +242,7 @@ export function mode(session: IrcSession, [target = '', modes = '', ...values]: 
       } else ofRoom(session, room.name, wish);
 }
 
-/** `+o-b ann bob!*@*` */
+/** Parses mode changes such as `+o-b ann bob!*@*`. */
 function wishesIn(modes: string, values: readonly string[]): readonly ModeChange[] {
   const left = [...values];
   let sign: ModeChange['sign'] = '+';
@@ -295,7 +295,7 @@ function ofRoom(session: IrcSession, room: string, { sign, letter, value }: Mode
   }
 }
 
-/** Where only operators write, somebody may, too. Operators may anyway, and stay what they are. */
+/** Sets mode `v`, which lets a member post in a moderated room. Operators can post anyway, and keep their rank. */
 function letSpeak(session: IrcSession, room: string, sign: ModeChange['sign'], name: string): void {
   const member = session.views.member(session.account, room, name);
   if (name === '') session.reply('461', 'MODE', 'Not enough parameters');
@@ -339,7 +339,7 @@ function bans(session: IrcSession, room: string): void {
   session.reply('368', room, 'End of channel ban list');
 }
 
-/** `i` is accepted and changes nothing, as all addresses are hidden. `B` says that the account is a program. */
+/** Handles user modes. `i` is accepted and has no effect, because all addresses are hidden. `B` marks the account as a bot. */
 function ofPerson(session: IrcSession, name: string, wishes: readonly ModeChange[]): void {
   const card = cardOf(session, name);
   if (card === null) session.reply('401', name, 'No such nick');
@@ -360,7 +360,7 @@ function ofPerson(session: IrcSession, name: string, wishes: readonly ModeChange
     }
 }
 
-/** A comparison with a longer mask counts as several. */
+/** Each this many characters of a mask add one unit to the work charged for a comparison. */
 const CHARACTERS_A_LOOK = 10;
 
 type Filter = (room: { readonly name: string; readonly members: number }) => boolean;

@@ -107,7 +107,7 @@ const TOPIC_CHARACTERS = 250;
 const NAME_CHARACTERS = 32;
 export const REAL_NAME_CHARACTERS = 64;
 
-/** What rooms have since version 5 of the chat's rules, and before: letters of modes, and the signs of members. */
+/** The mode letters and member prefixes for a version of the rules. Version 5 added `m`, `t` and `v`. */
 const modesBy = (version: number): Readonly<Record<'rooms' | 'all' | 'named' | 'members', string>> =>
   version < 5
     ? { rooms: 'ins', all: 'bions', named: 'bo', members: '(o)@' }
@@ -142,7 +142,7 @@ const supportedBy = (version: number): readonly string[] => [
 ];
 const SUPPORTED_IN_A_LINE = 12;
 
-/** Lets the client in: sends its rooms, and then missed messages. */
+/** Opens the session after a login. Sends the client its rooms, and then missed messages. */
 export function welcome(session: IrcSession): void {
   const { context, nick, feed, registration } = session;
   const isGreeted = session.state === 'visiting';
@@ -152,14 +152,14 @@ export function welcome(session: IrcSession): void {
   else if (registration.nick !== nick)
     session.answer({ source: session.maskOf(registration.nick ?? '*'), command: 'NICK', params: [nick] });
   const away = cardOf(session, nick)?.away ?? '';
-  // It belongs to the account, and was set on another device or long ago.
+  // The away message belongs to the account, and may have been set on another device or long ago.
   if (away !== '') session.reply('306', `You are still marked as being away: ${away}`);
   session.rooms.refresh();
   session.watch.beginIfWanted();
   feed.open();
 }
 
-/** Tells the client its nick and the features of the server. */
+/** Sends the welcome numerics, with the client's nick and the server's features. */
 export function greet(session: IrcSession): void {
   const { context, nick } = session;
   const { server, version } = context;
@@ -211,7 +211,7 @@ function motd(session: IrcSession): void {
   session.reply('376', 'End of /MOTD command');
 }
 
-/** A command about the server that this parameter names, or about this one. */
+/** Builds a command whose optional parameter at index `place` must name this server. */
 const ofServer = (place: number, run: (session: IrcSession) => void): IrcCommand => ({
   when: 'open',
   params: 0,
@@ -222,7 +222,7 @@ const ofServer = (place: number, run: (session: IrcSession) => void): IrcCommand
   },
 });
 
-/** For operators of an IRC server. Those of this one have the program `conclave`. */
+/** Refuses a command for IRC operators. Conclave's operators use the `conclave` command instead. */
 const FORBIDDEN: IrcCommand = {
   when: 'open',
   params: 0,

@@ -11,20 +11,20 @@ import { invite, kick, mode, topic } from './rooms.ts';
 import { MAX_MODES } from './server.ts';
 
 /*
- * NickServ and ChanServ, which people and programs have known for long. They do what the commands of the chat do, and say what to type where there is nothing
- * like it. What they are told may hold a password: it is passed on to nobody, and stays in no conversation.
+ * Emulates NickServ and ChanServ, which IRC users and bots expect. Their commands map to chat commands, or suggest an alternative. Messages to them
+ * may contain passwords, so they are never forwarded or stored.
  */
 
 const SERVICES = ['NickServ', 'ChanServ'] as const;
 type Service = (typeof SERVICES)[number];
 
-/** The service of this name, also with an address behind it, as in `NickServ@services.example`; null for all others. */
+/** Returns the service with this name, or null. A host may follow the name, as in `NickServ@services.example`. */
 export const serviceCalled = (name: string): Service | null =>
   SERVICES.find((it) => it.toLowerCase() === name.split('@')[0]?.toLowerCase()) ?? null;
 
 const BY_MESSAGE = ['PRIVMSG', 'NOTICE', 'SQUERY'];
 
-/** Whether a visitor who is not logged in yet may send this. */
+/** Whether the line is addressed to a service. Such lines are allowed before a login. */
 export const isForService = ({ command, params: [target = ''] }: IrcLine): boolean =>
   Object.hasOwn(serviceCommands, command) || (BY_MESSAGE.includes(command) && serviceCalled(target) !== null);
 
@@ -47,12 +47,12 @@ export const serviceCommands: Commands = {
   },
 };
 
-/** Carries out what a client has said to a service. */
+/** Runs a command that a client has sent to a service. */
 export function tellService(session: IrcSession, service: Service, text: string): void {
   const [typed = '', ...words] = text.trim().split(' ');
   const rest = text.trim().slice(typed.length).trim();
   const deed = DEEDS[service].find((it) => it.words.includes(typed.toUpperCase()));
-  // A login may give the client another one, which it learns behind this.
+  // Keep the current nick for the replies. A login may change it, but the client gets the NICK line later.
   const { nick } = session;
   const say = (...lines: readonly string[]): void => {
     for (const line of lines)
@@ -65,23 +65,23 @@ export function tellService(session: IrcSession, service: Service, text: string)
   else deed.run({ session, say, rest, words: words.filter((it) => it !== '') });
 }
 
-/** What somebody has typed to a service, such as NickServ. */
+/** One call of a service command. */
 interface ServiceCall {
   readonly session: IrcSession;
   readonly say: (...lines: readonly string[]) => void;
-  /** What was typed behind the command. */
+  /** The text after the command word. */
   readonly rest: string;
   readonly words: readonly string[];
 }
 
 /** A command that a service takes. */
 interface ServiceCommand {
-  /** The command, and what other networks call it. */
+  /** The command's name, and its aliases from other networks. */
   readonly words: readonly string[];
-  /** What is typed behind it; null: it is not offered, and says what to do instead. */
+  /** The arguments as HELP shows them. Null for an unsupported command, which only suggests an alternative. */
   readonly typed: string | null;
   readonly does?: string;
-  /** The version of the chat's rules that began with it. Before, no help names it. */
+  /** The version of the rules that introduced the command. HELP omits it under older rules. */
   readonly since?: number;
   /** `everybody`: also for those who are not logged in yet. */
   readonly for?: 'everybody';
@@ -107,7 +107,7 @@ const instead = (words: readonly string[], what: string): ServiceCommand => ({
   run: ({ say }) => say(what),
 });
 
-/** A visitor may need more time than a program: this is the first that they read. */
+/** Prompts a client that is not logged in to identify or register with NickServ. */
 export function askForPassword(session: IrcSession, nick: string): void {
   const { chat, page } = session.context;
   const isKnown = chat.credentialById(`${nick}123`) !== undefined;
@@ -143,7 +143,7 @@ function identify({ session, say, rest }: ServiceCall): void {
   run(logIn(session, login, (why) => say(why ?? `You are logged in as ${session.nick}`)));
 }
 
-/** Networks with services want a mail address behind the password. */
+/** Handles `REGISTER password [email]`. Other networks require the email address, which is ignored here. */
 function registerNick({ session, say, rest, words }: ServiceCall): void {
   const { nick, person } = session;
   const password = words.length === 2 && isMailAddress(words[1] ?? '') ? (words[0] ?? '') : rest;
@@ -167,7 +167,7 @@ function set({ session, say, words }: ServiceCall): void {
 
 const sentence = (words: string): string => `${words.slice(0, 1).toUpperCase()}${words.slice(1)}`;
 
-/** On other networks it ends a dead connection that has the nick. */
+/** On other networks GHOST disconnects a dead connection that holds the nick. Here it only logs in. */
 function ghost(said: ServiceCall): void {
   const { session, say, words } = said;
   if (session.person?.isGuest !== false && words.length > 1) identify(said);
@@ -189,7 +189,7 @@ function info({ session, say, words: [asked = session.nick] }: ServiceCall): voi
   );
 }
 
-/** What programs ask before they trust a nick. 3: logged in, 1: without a password, 0: nobody. */
+/** The status that bots check before they trust a nick: 3 for logged in, 1 for an account without a password, 0 for offline or unknown. */
 const levelOf = (session: IrcSession, name: string): number => {
   const card = cardOf(session, name);
   if (card?.isOnline !== true) return 0;
@@ -253,7 +253,7 @@ const NICK: readonly ServiceCommand[] = [
 
 // ---- ChanServ ----
 
-/** The same as a command of IRC, for the sender where nobody else is named. */
+/** Builds a ChanServ command that runs `MODE`. It applies to the sender if no nick is given. */
 const modeOf =
   (modes: string) =>
   ({ session, words: [room = '', ...names] }: ServiceCall): void => {
@@ -300,7 +300,7 @@ function inviteTo({ session, say, words: [room = '', name] }: ServiceCall): void
   else say(`Type /join ${room}. If that is refused, ask a member to invite you`);
 }
 
-/** Begins a talk, or finds it. Its people are in it at once. */
+/** Starts or finds a group conversation. All its participants become members at once. */
 function talk({ session, say, words }: ServiceCall): void {
   if (words.length === 0) say('The nicks are missing: TALK nick nick');
   else if (words.length === 1)
