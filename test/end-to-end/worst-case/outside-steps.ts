@@ -1,12 +1,13 @@
 /* Steps for which the node calls other servers: a mail server, a push service and a provider of logins, all in this process. */
 
 import { fileURLToPath } from 'node:url';
-import { CLIENT, OddProvider } from '../../support/company-provider.ts';
+import { hashOf } from '../../../src/transport/logins/company-logins.ts';
+import { CLIENT, LoginBrowser, OddProvider } from '../../support/company-provider.ts';
 import { TestMailServer } from '../../support/mail-server.ts';
 import { Browser, PushService } from '../../support/push-service.ts';
 import { until } from '../../support/until.ts';
 import type { Attempt, Step } from './steps.ts';
-import { person, times } from './worst-chat.ts';
+import { longText, person, times } from './worst-chat.ts';
 
 /** Nodes must trust it. */
 export const AUTHORITY = fileURLToPath(new URL('../../support/certificates/authority.pem', import.meta.url));
@@ -33,6 +34,7 @@ export class OtherServers {
 }
 
 const DONE = /^200 /;
+const TAB = 'the-code-of-a-tab';
 /** Members of #big with a browser each. */
 const SUBSCRIBERS = 300;
 const subscriber = (at: number): string => person(1_100 + at);
@@ -48,6 +50,24 @@ const mailTo = ({ servers }: Attempt, address: string): Promise<string> =>
     `an email to ${address} has arrived`,
     () => servers.mail.mails.find(({ to }) => to.includes(address))?.text,
   );
+
+/** Logs in at the provider, which knows the user by this email address. Resolves with the node's answer to the ticket. */
+async function singleSignOn(attempt: Attempt, email: string): Promise<readonly string[]> {
+  const { provider } = attempt.servers;
+  const groups = times(1_000, (at) => `/a/group/with/a/long/name/${at}`);
+  const name = 'é'.repeat(1_000);
+  Object.assign(provider.claims, {
+    sub: email,
+    email,
+    email_verified: true,
+    name,
+    groups: [...groups, 'chat'],
+  });
+  const browser = new LoginBrowser(provider.ca);
+  const back = await browser.visit(`${attempt.site}/login?for=${hashOf(TAB)}`, `${attempt.site}/login/done`);
+  const { location = '' } = (await browser.open(back)).headers;
+  return attempt.connect().send([`vouch|${location.replace('/#entry=', '')}|${TAB}`]);
+}
 
 /** In the order in which they run. */
 export const OUTSIDE_STEPS: Readonly<Record<string, Step>> = {
@@ -87,6 +107,18 @@ export const OUTSIDE_STEPS: Readonly<Record<string, Step>> = {
     ...CLIENT,
     only: 'groups=chat',
   })),
+  'single sign-on to a new account': {
+    run: (attempt) => singleSignOn(attempt, `new${attempt.number}@example.com`),
+    expects: /^ok\|/,
+  },
+  'single sign-on to an account in all rooms': {
+    async run(attempt) {
+      const name = `victim${attempt.round}`;
+      await attempt.http('POST', `/people/${name}/address`, { mail: `${name}@example.com` });
+      return singleSignOn(attempt, `${name}@example.com`);
+    },
+    expects: /^ok\|/,
+  },
   'turning on push notifications': {
     run: async ({ http, servers }) =>
       [
@@ -104,5 +136,14 @@ export const OUTSIDE_STEPS: Readonly<Record<string, Step>> = {
       return connect().send(times(SUBSCRIBERS, subscriber).flatMap(lines));
     },
     expects: /is told of messages/,
+  },
+  'messages that notify nobody, and one that notifies everybody': {
+    async run({ device, servers: { push } }) {
+      const before = push.notices.length;
+      const answers = await device.send([...times(10, (at) => `3|#big|${longText(at)}`), '3|#big|@all']);
+      await until('all browsers are notified', () => push.notices.length >= before + SUBSCRIBERS - 1);
+      return answers;
+    },
+    expects: /^ok\|/,
   },
 };
