@@ -1,3 +1,4 @@
+import { stored } from '../../../src/raft/core/entry.ts';
 import { encodeGenesis } from '../../../src/chat/command-codec.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import type { LogListener, NodeId, OrderedLog } from '../../../src/base/ordered-log.ts';
@@ -88,6 +89,7 @@ export class NodeProcess {
     this.node = new ClusterNode<ChatResult>(
       {
         ...folder,
+        recovered: withoutOldCommands(recovered),
         clusterId: clusterOf(folder),
         self: { id, folderId, nodes, joining, forgotCluster },
         store: watched(store, events),
@@ -194,5 +196,15 @@ function watched(store: DiskLogStore, events: ProcessEvents): ReplicaStore {
     get lacks() {
       return store.lacks;
     },
+  };
+}
+
+/** As after `keptCommands: 'of-last-segment'`: older commands are only on the disk. The oracle needs them all, so they are taken out here. */
+function withoutOldCommands(recovered: RecoveredLog): RecoveredLog {
+  const { entries } = recovered;
+  const keptFrom = (entries.length * (entries.length % 3)) / 2;
+  return {
+    ...recovered,
+    entries: entries.map((it, at) => (at < keptFrom && it.kind === 'commands' ? stored(it) : it)),
   };
 }
