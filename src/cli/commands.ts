@@ -398,7 +398,7 @@ function addKeysCommands(program: Command, ends: Ends): void {
   keys
     .command('revoke')
     .description("revoke an operator's key")
-    .argument('<name>', 'whose')
+    .argument('<name>', "the operator's name")
     .option(...CONFIG_OPTION)
     .action(async (name: string, options: SecretOptions) =>
       ends(operators().then(({ revokeKey }) => revokeKey(name, options))),
