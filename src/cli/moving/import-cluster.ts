@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { request } from 'node:http';
 import type { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Archive, ArchiveFile, ArchivePerson } from '../../archives/archive.ts';
@@ -277,16 +278,10 @@ function send(at: string, path: string, body: Readable): Promise<Sent> {
       `http://${at}${path}`,
       { method: 'POST', agent: false, timeout: 120_000 },
       (reply) => {
-        const parts: Buffer[] = [];
-        reply
-          .on('data', (part: Buffer) => parts.push(part))
-          .on('error', reject)
-          .on('end', () => {
-            const { statusCode: status = 0 } = reply;
-            const file =
-              status === 200 ? (JSON.parse(Buffer.concat(parts).toString()) as UploadedFile) : null;
-            resolve({ status, file });
-          });
+        const { statusCode: status = 0 } = reply;
+        text(reply)
+          .then((answer) => ({ status, file: status === 200 ? (JSON.parse(answer) as UploadedFile) : null }))
+          .then(resolve, reject);
       },
     );
     sent.on('timeout', () => sent.destroy(new Error('timed out'))).on('error', reject);
