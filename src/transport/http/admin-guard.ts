@@ -12,8 +12,6 @@ export interface OperatorRules {
   readonly by: 'secret' | 'folder';
   /** Whether a proxy is configured. This can change at run time. */
   readonly proxied: 'by a proxy' | 'directly';
-  /** Called when a request comes through a proxy although the cluster has no secret. */
-  readonly onProxied?: (() => void) | undefined;
 }
 
 /** The caller of a restricted route, or why the caller is refused. */
