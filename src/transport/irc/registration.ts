@@ -71,7 +71,7 @@ export class Registration {
     else {
       const before = session.mask;
       this.nick = nick;
-      if (session.state === 'visiting') {
+      if (session.state === 'unauthenticated') {
         session.answer({ source: before, command: 'NICK', params: [nick] });
         askForPassword(session, nick);
       } else this.proceed();
@@ -96,7 +96,7 @@ export class Registration {
   /** Continues if the client has sent everything that is needed. */
   proceed(): void {
     const session = this.#session;
-    if (session.state === 'visiting') {
+    if (session.state === 'unauthenticated') {
       if (session.person !== null) welcome(session);
       return;
     }

@@ -81,8 +81,8 @@ export class IrcSession {
   leaving: Person | null = null;
   /** Whether the client has replied or reacted to a message by its ID. */
   hasReplied = false;
-  /** `visiting`: the client was welcomed without a login, so that it can identify to NickServ. */
-  state: 'registering' | 'visiting' | 'open' | 'ended' = 'registering';
+  /** `unauthenticated`: the client was welcomed without a login, so that it can identify to NickServ. */
+  state: 'registering' | 'unauthenticated' | 'open' | 'ended' = 'registering';
   readonly #output: SessionOutput;
   readonly links: ChatLinks;
   readonly #reader = new LineReader();
@@ -305,13 +305,13 @@ export class IrcSession {
   }
 
   #allowTime(): void {
-    const ms = this.state === 'visiting' ? VISIT_FOR_MS : REGISTER_WITHIN_MS;
+    const ms = this.state === 'unauthenticated' ? VISIT_FOR_MS : REGISTER_WITHIN_MS;
     this.#loginDueAtMs = this.context.clock.nowMs() + ms;
   }
 
   /** Marks the client as welcomed but not logged in. */
   visit(): void {
-    this.state = 'visiting';
+    this.state = 'unauthenticated';
     this.#allowTime();
   }
 

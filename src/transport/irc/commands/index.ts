@@ -24,7 +24,7 @@ export const COMMANDS: ReadonlyMap<string, IrcCommand> = new Map(
 export function carryOut(session: IrcSession, line: IrcLine): Steps | void {
   const { command: word, params, tags } = line;
   const command = COMMANDS.get(word);
-  if (session.state === 'visiting' && command?.when === 'open' && !isForService(line)) {
+  if (session.state === 'unauthenticated' && command?.when === 'open' && !isForService(line)) {
     if (session.postpone({ ...line, tags: NO_TAGS }) === 'full') session.reply('451', 'Log in first');
   } else if (command === undefined) {
     if (session.state === 'registering') session.reply('451', 'You have not registered');

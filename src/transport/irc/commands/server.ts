@@ -145,7 +145,7 @@ const SUPPORTED_IN_A_LINE = 12;
 /** Opens the session after a login. Sends the client its rooms, and then missed messages. */
 export function welcome(session: IrcSession): void {
   const { context, nick, feed, registration } = session;
-  const isGreeted = session.state === 'visiting';
+  const isGreeted = session.state === 'unauthenticated';
   session.state = 'open';
   context.localClients.open(session);
   if (!isGreeted) greet(session);
