@@ -78,7 +78,7 @@ export function pipeOptions(
     maxConnections,
     maxConnectionsPerAddress: limits.connectionsPerAddress,
     ownMachine: limits.connectionsPerAddress === CONNECTIONS_PER_ADDRESS ? 'any-number' : 'as-others',
-    strangers,
+    clientLimits: strangers,
     // Each node counts on its own, and an attacker may try them all.
     freeGuesses: Math.ceil(strangers.wrongPasswords / Math.max(1, nodes.length)),
     passwordsAtOnce: passwordsAtOnce(process.env['UV_THREADPOOL_SIZE']),

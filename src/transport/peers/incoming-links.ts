@@ -19,7 +19,7 @@ import {
 import { PLAIN, demandProof, keyIn, nameOfWay, type Way } from '../../keys/cluster-keys.ts';
 
 /** The limit for connections that are not identified yet. Above it the oldest is closed, because a real node identifies itself quickly. */
-const MAX_STRANGERS = 64;
+const MAX_UNGREETED = 64;
 
 const WAY_IS_CLOSED = 'used a secret that is no longer accepted, or none';
 
@@ -46,7 +46,7 @@ export class IncomingLinks {
   readonly #servers: Server[] = [];
   /** The unauthenticated connections, each with a function that closes it with a reason. */
   readonly #unproved = new Map<Socket, (why: string) => void>();
-  readonly #strangers = new Set<IncomingConnection>();
+  readonly #ungreeted = new Set<IncomingConnection>();
   readonly #peers = new Map<NodeId, Accepted>();
   #lastPlace = 0;
 
@@ -99,7 +99,7 @@ export class IncomingLinks {
       (server) => new Promise<void>((resolve) => server.close(() => resolve())),
     );
     const peers = [...this.#peers.values()].map(({ connection }) => connection);
-    for (const connection of [...this.#strangers, ...peers]) connection.close(null);
+    for (const connection of [...this.#ungreeted, ...peers]) connection.close(null);
     for (const socket of this.#unproved.keys()) socket.destroy();
     await Promise.all(closed);
   }
@@ -108,7 +108,7 @@ export class IncomingLinks {
     const remote = `${socket.remoteAddress ?? 'unknown'}:${socket.remotePort ?? 0}`;
     const closed = (why: string): void =>
       this.#options.observe({ kind: 'closed-incoming', peer: null, remote, why });
-    if (this.#strangers.size + this.#unproved.size >= MAX_STRANGERS) this.#turnOutOldest();
+    if (this.#ungreeted.size + this.#unproved.size >= MAX_UNGREETED) this.#turnOutOldest();
     this.#lastPlace += 1;
     const place = this.#lastPlace;
     const { openingMs } = this.#options.timeouts ?? PEER_TIMEOUTS;
@@ -134,7 +134,7 @@ export class IncomingLinks {
   #turnOutOldest(): void {
     const why = 'too many unauthenticated connections';
     const [unproved] = this.#unproved.values();
-    const [inside] = this.#strangers;
+    const [inside] = this.#ungreeted;
     if (unproved !== undefined) unproved(why);
     else inside?.close(why);
   }
@@ -144,19 +144,19 @@ export class IncomingLinks {
       tooLate: (peer) => (this.#isOpen(way) ? this.#tooLate(peer, place) : WAY_IS_CLOSED),
       admitted: (greeting) => this.#admitted(greeting, { connection, place, way }),
       mainOf: ({ from }) => {
-        this.#strangers.delete(connection);
+        this.#ungreeted.delete(connection);
         const main = this.#peers.get(from);
         return main?.way === way ? main.connection : undefined;
       },
       ended: (peer, why) => {
-        this.#strangers.delete(connection);
+        this.#ungreeted.delete(connection);
         if (why !== null) this.#options.observe({ kind: 'closed-incoming', peer, remote, why });
         if (peer === null || this.#peers.get(peer)?.connection !== connection) return;
         this.#peers.delete(peer);
         this.#events.wentOut(peer);
       },
     });
-    this.#strangers.add(connection);
+    this.#ungreeted.add(connection);
   }
 
   readonly #ways = () => this.#options.ways?.() ?? PLAIN;
@@ -179,7 +179,7 @@ export class IncomingLinks {
   /** A second connection of a peer replaces the first: the peer has already abandoned the first one. */
   #admitted(greeting: Greeting, accepted: Accepted): void {
     const peer = greeting.from;
-    this.#strangers.delete(accepted.connection);
+    this.#ungreeted.delete(accepted.connection);
     const older = this.#peers.get(peer);
     this.#peers.set(peer, accepted);
     older?.connection.close('was replaced by a newer connection');

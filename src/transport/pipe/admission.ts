@@ -259,8 +259,8 @@ class Proxied {
   readonly #proxies: Networks;
   readonly #waiting = new Map<SocketId, Announced>();
 
-  constructor(options: Pick<PipeOptions, 'strangers'>) {
-    this.#proxies = new Networks(() => options.strangers.trustedProxies);
+  constructor(options: Pick<PipeOptions, 'clientLimits'>) {
+    this.#proxies = new Networks(() => options.clientLimits.trustedProxies);
   }
 
   /** Returns whether the socket comes from a trusted proxy, and if so waits for its header. */

@@ -54,7 +54,7 @@ export class PasswordRequests {
     const weakness = password === null ? null : this.#weakness(item, name, password);
     if (weakness !== null) return weakness;
     if (quota?.accounts.isEmpty(context.clock.nowMs()) === true)
-      return oneLine('full', tooManyAccounts(context.options.strangers.accountsPerHour));
+      return oneLine('full', tooManyAccounts(context.options.clientLimits.accountsPerHour));
     quota?.accounts.take();
     const passwordHash = password === null ? null : yield* this.#hash(item, password);
     return yield* runner.submitted(

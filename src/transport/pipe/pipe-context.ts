@@ -162,7 +162,7 @@ export interface PipeOptions {
   /** Whether loopback is exempt from `maxConnectionsPerAddress`. */
   readonly ownMachine: 'any-number' | 'as-others';
   /** The per-address limits from the configuration. `config/limits-schema.ts` describes them. */
-  readonly strangers: ClusterConfig['strangers'];
+  readonly clientLimits: ClusterConfig['strangers'];
   /**
    * How many wrong passwords for one account from one address cause no delay. Each further one doubles the delay. This is the node's share of
    * `strangers.wrongPasswords`.
@@ -198,7 +198,7 @@ export const DEFAULT_PIPE_OPTIONS: PipeOptions = {
   commandsPerSecond: LIMITS.commandsPerSecond,
   commandBurst: 2 * LIMITS.commandsPerSecond,
   ownMachine: 'as-others',
-  strangers: StrangersSchema.parse({}),
+  clientLimits: StrangersSchema.parse({}),
   freeGuesses: 5,
   passwordsAtOnce: 2,
   maxActivePatterns: 8,

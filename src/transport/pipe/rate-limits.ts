@@ -74,18 +74,18 @@ export class AddressQuotas {
   constructor(options: PipeOptions) {
     this.#commands = {
       get perSecond() {
-        return options.strangers.commandsPerSecond;
+        return options.clientLimits.commandsPerSecond;
       },
       get atOnce() {
-        return 2 * options.strangers.commandsPerSecond;
+        return 2 * options.clientLimits.commandsPerSecond;
       },
     };
     this.#accounts = {
       get perSecond() {
-        return options.strangers.accountsPerHour / HOUR_S;
+        return options.clientLimits.accountsPerHour / HOUR_S;
       },
       get atOnce() {
-        return options.strangers.accountsPerHour;
+        return options.clientLimits.accountsPerHour;
       },
     };
   }

@@ -34,20 +34,20 @@ describe('an option that changes holds at once for a connection that is open', (
   });
 
   it('how many commands its address may send', () => {
-    const chat = new PipeHarness({ strangers: StrangersSchema.parse({ commandsPerSecond: 1 }) });
+    const chat = new PipeHarness({ clientLimits: StrangersSchema.parse({ commandsPerSecond: 1 }) });
     const person = chat.n1.connect({}, HOME);
     expect(person.says('2', '2', '2', '2')).toHaveLength(2);
-    change(chat, { strangers: StrangersSchema.parse({ commandsPerSecond: 1_000 }) });
+    change(chat, { clientLimits: StrangersSchema.parse({ commandsPerSecond: 1_000 }) });
     chat.pass(10);
     expect(person.read()).toHaveLength(2);
   });
 
   it('how many accounts its address may create: what it has created still counts', () => {
-    const chat = new PipeHarness({ strangers: StrangersSchema.parse({ accountsPerHour: 1 }) });
+    const chat = new PipeHarness({ clientLimits: StrangersSchema.parse({ accountsPerHour: 1 }) });
     const person = chat.n1.connect({}, HOME);
     person.says('1|ann');
     expect(person.says('1|bob')[0]).toContain('has created 1 accounts within an hour');
-    change(chat, { strangers: StrangersSchema.parse({ accountsPerHour: 2 }) });
+    change(chat, { clientLimits: StrangersSchema.parse({ accountsPerHour: 2 }) });
     expect(person.says('1|bob')[0]).toContain('Success');
     expect(person.says('1|kim')[0]).toContain('has created 2 accounts within an hour');
   });
@@ -106,11 +106,11 @@ describe('an option that changes counts those who are there already', () => {
   });
 
   it('from where people come who connect through a proxy', () => {
-    const chat = new PipeHarness({ strangers: StrangersSchema.parse({ trustedProxies: [] }) });
+    const chat = new PipeHarness({ clientLimits: StrangersSchema.parse({ trustedProxies: [] }) });
     const listener = { reach: 'network', framing: 'guess' } as const;
     const header = `PROXY TCP4 ${HOME} 192.0.2.1 50000 6666`;
     expect(chat.n1.knock(listener, PROXY).says(header).at(-1)).toContain('valid input');
-    change(chat, { strangers: StrangersSchema.parse({ trustedProxies: [PROXY] }) });
+    change(chat, { clientLimits: StrangersSchema.parse({ trustedProxies: [PROXY] }) });
     expect(chat.n1.knock(listener, PROXY).says(`${header}\r`, '4|nobody123').at(-1)).toBe('User not Found');
   });
 });
@@ -118,7 +118,7 @@ describe('an option that changes counts those who are there already', () => {
 it('a connection through a web proxy counts for its own address as soon as the proxy is trusted', () => {
   const chat = new PipeHarness({
     maxConnectionsPerAddress: 2,
-    strangers: StrangersSchema.parse({ commandsPerSecond: 1 }),
+    clientLimits: StrangersSchema.parse({ commandsPerSecond: 1 }),
   });
   let isTrusted = false;
   const connect = (home: string): Person => {

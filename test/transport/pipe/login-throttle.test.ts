@@ -76,7 +76,7 @@ describe('whoever guesses passwords', () => {
 describe('what one address may do', () => {
   it('is counted for all its connections together, and an IPv6 network is one address', () => {
     const chat = new PipeHarness({
-      strangers: StrangersSchema.parse({ commandsPerSecond: 5 }),
+      clientLimits: StrangersSchema.parse({ commandsPerSecond: 5 }),
       maxConnectionsPerAddress: 2,
     });
     const [one, other] = ['2001:db8:1:2::1', '2001:db8:1:2:ffff::9'].map((at) => chat.n1.connect({}, at));
@@ -89,7 +89,7 @@ describe('what one address may do', () => {
   });
 
   it('does not begin anew with a new connection', () => {
-    const chat = new PipeHarness({ strangers: StrangersSchema.parse({ accountsPerHour: 1 }) });
+    const chat = new PipeHarness({ clientLimits: StrangersSchema.parse({ accountsPerHour: 1 }) });
     const make = (name: string): string | undefined => chat.n1.connect({}, HOME).says(`1|${name}`, 'bye')[0];
     expect(make('ann')).toContain('Success');
     expect(make('bob')).toBe(
@@ -102,7 +102,7 @@ describe('what one address may do', () => {
 
 describe('a trusted proxy', () => {
   const chatBehindProxy = (): PipeHarness =>
-    new PipeHarness({ strangers: StrangersSchema.parse({ trustedProxies: ['10.0.0.0/24'] }) });
+    new PipeHarness({ clientLimits: StrangersSchema.parse({ trustedProxies: ['10.0.0.0/24'] }) });
   const network = { reach: 'network', framing: 'guess' } as const;
 
   it('says for whom it connects, in text or in bytes, in one piece or in several', () => {

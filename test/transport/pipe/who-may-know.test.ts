@@ -222,7 +222,7 @@ describe('new accounts where strangers can connect', () => {
 
 describe('who has a wrong invitation', () => {
   it('keeps no colleague at the same address from using a good one', () => {
-    const chat = new PipeHarness({ strangers: StrangersSchema.parse({ accountsPerHour: 1 }) });
+    const chat = new PipeHarness({ clientLimits: StrangersSchema.parse({ accountsPerHour: 1 }) });
     const connect = () => chat.n1.connect(FROM_ELSEWHERE, '192.0.2.7');
     order(chat, { kind: 'registration', registration: 'invited' });
     const key = invitationKeyOf('good');
