@@ -25,7 +25,7 @@ import { enter } from './enter.ts';
 import { endPush } from './end-push.ts';
 import { erase } from './erase.ts';
 import { files } from './files.ts';
-import { found } from './found.ts';
+import { createRoom } from './create-room.ts';
 import { handOn } from './hand-on.ts';
 import { helloDevice } from './hello-device.ts';
 import { hello } from './hello.ts';
@@ -104,7 +104,7 @@ export const SPOKEN = [
   mail,
   register,
   invitation,
-  found,
+  createRoom,
   talk,
   join,
   leave,

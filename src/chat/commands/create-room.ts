@@ -25,7 +25,7 @@ const MAX_CHARACTERS = 33;
 const readRoom = lineReader('create|#room');
 
 /** Creates a room. Its founder is the first member, and owns it. */
-export const found = command('found', {
+export const createRoom = command('found', {
   code: 10,
   fields: {
     room: text,
