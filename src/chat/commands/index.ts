@@ -26,7 +26,7 @@ import { endPush } from './end-push.ts';
 import { erase } from './erase.ts';
 import { files } from './files.ts';
 import { createRoom } from './create-room.ts';
-import { handOn } from './hand-on.ts';
+import { transferOwnership } from './transfer-ownership.ts';
 import { helloDevice } from './hello-device.ts';
 import { hello } from './hello.ts';
 import { hook } from './hook.ts';
@@ -113,7 +113,7 @@ export const SPOKEN = [
   topic,
   invite,
   remove,
-  handOn,
+  transferOwnership,
   room,
   rank,
   outsiders,

@@ -3,7 +3,7 @@ import { doneInRoom, latestIn, memberForOwner, roomLine } from '../decide/rooms.
 import { text } from '../declare/field.ts';
 
 /** The owner makes another member the owner. */
-export const handOn = command('hand-on', {
+export const transferOwnership = command('hand-on', {
   code: 15,
   fields: { room: text, name: text },
   by: 'account',
