@@ -40,7 +40,7 @@ import { list } from './list.ts';
 import { login } from './login.ts';
 import { logout } from './logout.ts';
 import { mail, mailed, renewPassword, setMail } from './mail.ts';
-import { makePass } from './make-pass.ts';
+import { createLoginCode } from './create-login-code.ts';
 import { members } from './members.ts';
 import { notice } from './notice.ts';
 import { notify, star } from './notify.ts';
@@ -95,7 +95,7 @@ export const SPOKEN = [
   collect,
   deleteAccount,
   changePassword,
-  makePass,
+  createLoginCode,
   enter,
   app,
   apps,

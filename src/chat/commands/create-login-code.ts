@@ -9,7 +9,7 @@ const PASS_MS = 60_000;
 const LEAST_CHARACTERS = 16;
 
 /** Makes a one-time login code for another device. It replaces the account's previous code. */
-export const makePass = command('make-pass', {
+export const createLoginCode = command('make-pass', {
   code: 30,
   /** `key`: a digest of the code. */
   fields: { key: digest },
