@@ -82,7 +82,7 @@ import { unpush } from './unpush.ts';
 import { unreact } from './unreact.ts';
 import { unsay } from './unsay.ts';
 import { upload } from './upload.ts';
-import { rest, vouch } from './vouch.ts';
+import { expireSsoLogins, vouch } from './vouch.ts';
 import { welcome } from './welcome.ts';
 import { who } from './who.ts';
 
@@ -184,7 +184,7 @@ const INTERNAL = [
   logInApp,
   choosePassword,
   renewPassword,
-  rest,
+  expireSsoLogins,
   setMail,
   mailed,
   clock,

@@ -54,8 +54,8 @@ export const vouch = command('vouch', {
   },
 
   line: 'vouch|ticket|code',
-  read(rest) {
-    const [ticket, code] = firstField(rest);
+  read(expireSsoLogins) {
+    const [ticket, code] = firstField(expireSsoLogins);
     return ticket === '' || code === null
       ? fault('vouch takes what the page got from /login, and the code that it had made before')
       : { ticket, code };
@@ -145,7 +145,7 @@ const MOST = 200;
  * Logs out users whose single sign-on has expired. The leader submits this periodically. App passwords are kept, but do not work until the next
  * single sign-on.
  */
-export const rest = internalCommand('rest', {
+export const expireSsoLogins = internalCommand('rest', {
   code: 79,
   fields: {},
   by: 'node',
