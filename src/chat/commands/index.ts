@@ -82,7 +82,7 @@ import { unpush } from './unpush.ts';
 import { unreact } from './unreact.ts';
 import { unsay } from './unsay.ts';
 import { upload } from './upload.ts';
-import { expireSsoLogins, vouch } from './vouch.ts';
+import { expireSsoLogins, ssoLogin } from './sso-login.ts';
 import { welcome } from './welcome.ts';
 import { who } from './who.ts';
 
@@ -100,7 +100,7 @@ export const SPOKEN = [
   app,
   apps,
   unapp,
-  vouch,
+  ssoLogin,
   mail,
   register,
   invitation,

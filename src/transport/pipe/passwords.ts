@@ -336,11 +336,11 @@ const proofOf = ({ account, credentialVersion }: CredentialView, found: 'right' 
   passwordMatches: found === 'right',
 });
 
-type Vouch = Extract<TypedCommand, { readonly kind: 'vouch' }>;
+type SsoLogin = Extract<TypedCommand, { readonly kind: 'vouch' }>;
 type MailRequest = Extract<TypedCommand, { readonly kind: 'mail' }>;
 
 /** Handles single sign-on. This node verifies the ticket from the provider's callback, which the rules cannot do. */
-export function* vouch({ context, runner }: PipeService, item: PendingRequest, request: Vouch): Steps {
+export function* ssoLogin({ context, runner }: PipeService, item: PendingRequest, request: SsoLogin): Steps {
   const seen = context.companyLogins?.vouched(request.ticket, request.code) ?? null;
   if (seen !== null) return yield* runner.submitted(item, { kind: 'vouch', ...seen });
   // This may be the retry of a command that succeeded while the ticket was valid.

@@ -27,7 +27,7 @@ import {
 import { subscribe } from './push-subscription.ts';
 import { wait, type Connection, type PendingRequest, type Role, type Steps } from './connection.ts';
 import { readable, sendFile } from './files.ts';
-import { mail, vouch } from './passwords.ts';
+import { mail, ssoLogin } from './passwords.ts';
 import type { PipeService } from './pipe-service.ts';
 import { asKnown, knows, objection, versionIn, withPlainText } from './request-rules.ts';
 import {
@@ -157,7 +157,7 @@ export class RequestRunner {
         return;
       }
       case 'vouch':
-        this.#carryOut(item, vouch(this.#service, item, request));
+        this.#carryOut(item, ssoLogin(this.#service, item, request));
         return;
       case 'mail':
         this.#carryOut(item, mail(this.#service, item, request));

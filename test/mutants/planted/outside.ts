@@ -47,7 +47,7 @@ export const outsideBugs: readonly Mutant[] = [
     name: 'rests-up-to-the-first-absent',
     origin: plantedByUs,
     breaks: 'Whoever left the company stays logged in, because somebody before them was not.',
-    file: 'src/chat/commands/vouch.ts',
+    file: 'src/chat/commands/sso-login.ts',
     find: '      if (logins.length === 0) continue;\n',
     replace: '      if (logins.length === 0) break;\n',
   },

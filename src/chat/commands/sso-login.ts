@@ -20,7 +20,7 @@ import { NO_PASSWORD } from '../state/settings-and-hooks.ts';
 import type { Change } from '../state/change.ts';
 
 /** A user's identity, as the node received it from the single sign-on provider. */
-interface Vouched {
+interface VerifiedIdentity {
   /** A digest of the user's identity at the provider. */
   readonly company: string;
   /** The email address from the provider, or empty if it cannot be trusted. */
@@ -31,7 +31,7 @@ interface Vouched {
 }
 
 /** Logs in by single sign-on. Links the identity to an existing account, or creates one. */
-export const vouch = command('vouch', {
+export const ssoLogin = command('vouch', {
   code: 77,
   fields: { company: digest, mail: text, name: text, displayName: text },
   by: 'anyone',
@@ -78,7 +78,7 @@ function letIn(
   state: ChatState,
   from: Origin,
   account: Readonly<Account>,
-  { company, mail }: Vouched,
+  { company, mail }: VerifiedIdentity,
 ): Decision<never> {
   const { index, name, passwordHash } = account;
   if (state.hooks.has(index)) return refuse('only-posts', name);
@@ -115,7 +115,7 @@ function letIn(
 function create(
   state: ChatState,
   from: Origin,
-  { company, mail, name, displayName }: Vouched,
+  { company, mail, name, displayName }: VerifiedIdentity,
 ): Decision<never> {
   const account = { name: freeName(state, name), passwordHash: NO_PASSWORD };
   const { result, changes } = createPerson(state, from, account);
