@@ -37,7 +37,7 @@ export interface ImportTarget {
   facts(): Promise<ImportFacts>;
   /** Creates accounts, and records which person of the export each belongs to. */
   welcome(people: readonly PlannedPerson[], from: string, tell: (people: number) => void): Promise<void>;
-  bring(batch: Batch): Promise<BatchAnswer>;
+  importBatch(batch: Batch): Promise<BatchAnswer>;
   /** Returns null if the file no longer exists. */
   upload(file: ArchiveFile, account: number): Promise<UploadedFile | null>;
 }
@@ -280,7 +280,7 @@ export class ImportRun {
   }
 
   async #send(progress: RoomProgress, batch: Batch): Promise<void> {
-    const answer = await this.#target.bring(batch);
+    const answer = await this.#target.importBatch(batch);
     switch (answer.kind) {
       case 'done': {
         progress.lastMs = answer.lastMs;
@@ -374,7 +374,7 @@ export async function letInto(
   } as const;
   let after = room.lastMs;
   for (let tries = 0; tries < TRIES; tries += 1) {
-    const answer = await target.bring({ ...batch, after, authors: [], lines: [] });
+    const answer = await target.importBatch({ ...batch, after, authors: [], lines: [] });
     if (answer.kind !== 'done' || answer.lastMs === after) return;
     // Somebody has just posted there.
     after = answer.lastMs;

@@ -480,7 +480,7 @@ const importSource = ({ replication, files, site }: NodeParts): ImportSource => 
   page: site,
   whole: () => replication.machine.whole(),
   isCurrentWithin: (ms) => replication.isCurrentWithin(ms),
-  bring: (command, done) => replication.service.nodeCommands.submit(command, done),
+  importBatch: (command, done) => replication.service.nodeCommands.submit(command, done),
   ticket(id, account) {
     const ticket = files.importTicket(id, account);
     // There is no upload key until the first client has connected.

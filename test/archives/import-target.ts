@@ -52,7 +52,7 @@ const clusterOf = (
       }));
       chat.do(NODE, { kind: 'bring-people', by: 'root', from, people: coming });
     },
-    async bring(batch: Batch) {
+    async importBatch(batch: Batch) {
       batches += 1;
       if (batches > mostBatches) throw new Error('the cable is out');
       const result = chat.do(NODE, { kind: 'bring', ...batch } as unknown as CommandBody);

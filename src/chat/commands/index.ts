@@ -9,8 +9,8 @@ import { answer, file } from './file.ts';
 import { attach } from './attach.ts';
 import { block } from './block.ts';
 import { blocked } from './blocked.ts';
-import { bringPeople } from './bring-people.ts';
-import { bring } from './bring.ts';
+import { bringPeople } from './import-people.ts';
+import { importBatch } from './import-batch.ts';
 import { changePassword } from './change-password.ts';
 import { chats } from './chats.ts';
 import { choosePassword } from './choose-password.ts';
@@ -199,7 +199,7 @@ const INTERNAL = [
   endPush,
   signPush,
   signUploads,
-  bring,
+  importBatch,
   bringPeople,
   unbring,
   revokeImported,

@@ -11,7 +11,7 @@ import { originOf, type PlannedPerson } from '../../archives/plan.ts';
 import { profileFault, saidText, visibleText } from '../../chat/text/visible-text.ts';
 import type { ImportFacts, ImportedLines } from '../../chat/views/whole-views.ts';
 import type { Way } from '../../keys/cluster-keys.ts';
-import type { BringAnswer } from '../../transport/http/import-routes.ts';
+import type { ImportAnswer } from '../../transport/http/import-routes.ts';
 import { oneTimeSecret } from '../../transport/http/people-routes.ts';
 import { hashed } from '../../transport/pipe/password-hasher.ts';
 import type { ClusterOptions } from '../ask-cluster.ts';
@@ -166,8 +166,8 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     };
   }
 
-  async bring(batch: Batch): Promise<BatchAnswer> {
-    const answer = (await this.#ask('/import', { ...batch })) as BringAnswer;
+  async importBatch(batch: Batch): Promise<BatchAnswer> {
+    const answer = (await this.#ask('/import', { ...batch })) as ImportAnswer;
     if (answer.code === 'done') return { kind: 'done', lastMs: answer.lastMs };
     if (answer.why === 'taken' || answer.why === 'full') return { kind: answer.why };
     throw new CliError(`the cluster rejected a part of the import: ${answer.message}`);

@@ -34,7 +34,7 @@ export interface ImportSource {
   /** Whether this node applies, within the timeout, everything acknowledged anywhere before the call. */
   isCurrentWithin(ms: number): Promise<boolean>;
   /** Submits a part of an import. Calls back once. */
-  bring(command: ImportCommand, done: TaskDone): void;
+  importBatch(command: ImportCommand, done: TaskDone): void;
   /** Returns an upload ticket for this file ID. If the cluster has no upload key yet, it requests one and returns null. */
   ticket(id: string, account: number): string | null;
   /** The URL of the chat page; null if browsers cannot reach it. */
@@ -42,7 +42,7 @@ export interface ImportSource {
 }
 
 /** The response to `POST /import`. */
-export type BringAnswer =
+export type ImportAnswer =
   /** `lastMs`: the time of the conversation's last line. */
   | { readonly code: 'done'; readonly message: string; readonly lastMs: number }
   /** `taken`: the name is in use, or the two users already have a conversation. */
@@ -196,7 +196,7 @@ export function addImportRoutes(
     const [outcome, result] = await answerWithin<Parameters<TaskDone>>(
       ANSWER_WITHIN_MS,
       ['in-doubt'],
-      (answered) => source.bring(command, (...answer) => answered(answer)),
+      (answered) => source.importBatch(command, (...answer) => answered(answer)),
     );
     if (outcome === 'done' && result !== undefined) return result;
     // Both cases are safe to retry, because import commands are idempotent.
@@ -283,7 +283,7 @@ async function* listInPieces(name: string, all: Iterable<object | undefined>): A
   yield `${piece}]`;
 }
 
-function answerOf(result: ChatResult): BringAnswer {
+function answerOf(result: ChatResult): ImportAnswer {
   switch (result.kind) {
     case 'done':
       return { code: 'done', message: 'The lines are imported.', lastMs: result.wallTimeMs };

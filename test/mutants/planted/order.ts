@@ -75,7 +75,7 @@ export const orderBugs: readonly Mutant[] = [
     name: 'import-brought-twice',
     origin: plantedByUs,
     breaks: 'An import that goes on after it broke off brings some lines again.',
-    file: 'src/chat/commands/bring.ts',
+    file: 'src/chat/commands/import-batch.ts',
     find: '    if (lastMs !== after || (lines.length > 0 && lastMs !== broughtMs))\n      return brought(state, origin, lastMs, []);\n',
     replace: '',
     heldBy: 'test/chat/commands/bring.test.ts',
@@ -85,7 +85,7 @@ export const orderBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'Where an import brings more files than there is space for, those go that people sent here before.',
-    file: 'src/chat/commands/bring.ts',
+    file: 'src/chat/commands/import-batch.ts',
     find: 'const comes = isNew && file.bytes <= spaceForFiles;',
     replace: 'const comes = isNew;',
     heldBy: BESIDE,

@@ -11,7 +11,7 @@ const REFUSING: Partial<AdminSource> = {
   imports: {
     whole: () => new ChatMachine().whole(),
     isCurrentWithin: async () => true,
-    bring: (_command, done) => done('refused'),
+    importBatch: (_command, done) => done('refused'),
     ticket: () => null,
     page: () => null,
   },

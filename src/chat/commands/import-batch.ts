@@ -73,7 +73,7 @@ const opening = group('opening', {
  * Imports lines from another chat, with their original times. They are appended only if the conversation's last line has the time `after`, so the
  * command is idempotent. The result has the time of the last line. Event lines since the last import, such as joins, are dropped.
  */
-export const bring = internalCommand('bring', {
+export const importBatch = internalCommand('bring', {
   code: 69,
   fields: {
     /** The source chat, and the conversation's ID there. */
