@@ -21,7 +21,7 @@ import {
 import { added, group, oneOf } from '../declare/group.ts';
 import { accountIndex, messageId, type ConversationIndex } from '../ids.ts';
 import { VERSION_WITH_IMPORT_UPDATES } from '../newest-rules.ts';
-import { broughtEnd, type BroughtEnd, type BroughtLine } from '../state/change-brought.ts';
+import { importedEnd, type ImportedEnd, type ImportedLine } from '../state/change-imported.ts';
 import type { Change } from '../state/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { TOPIC_SETTERS, WRITERS, isComing } from '../state/conversation.ts';
@@ -99,17 +99,17 @@ export const importBatch = internalCommand('bring', {
     const { conversations } = state;
     if (isLate === true) return appendLate(state, origin, after, authors, lines);
     const known = conversations.broughtFrom(origin);
-    const { broughtMs, lastMs, news } = known === undefined ? NOTHING : broughtEnd(state, known);
+    const { broughtMs: importedMs, lastMs, news } = known === undefined ? NOTHING : importedEnd(state, known);
     // Once users have written here, only members can be imported, because undoing an import removes everything before its last line.
-    if (lastMs !== after || (lines.length > 0 && lastMs !== broughtMs))
-      return brought(state, origin, lastMs, []);
+    if (lastMs !== after || (lines.length > 0 && lastMs !== importedMs))
+      return imported(state, origin, lastMs, []);
     const full = lines.length === 0 ? null : noSpaceToBring(state, lines.length);
     if (full !== null) return full;
     const begun = known === undefined ? begin(state, origin, beginning, displayName) : [];
     if ('result' in begun) return begun;
     const index = known ?? conversations.next;
     const placed = placedLines(state, after, authors, lines);
-    return brought(state, origin, placed.at(-1)?.wallTimeMs ?? after, [
+    return imported(state, origin, placed.at(-1)?.wallTimeMs ?? after, [
       ...begun,
       ...(placed.length > 0 && news.length > 0 ? [{ kind: 'drop-lines', messages: news } as const] : []),
       { kind: 'bring-lines', conversation: index, lines: placed },
@@ -130,9 +130,9 @@ function appendLate(
   const { conversations } = state;
   const index = conversations.broughtFrom(origin);
   const it = index === undefined ? undefined : conversations.table.get(index);
-  if (it === undefined || (it.kind === 'room' && isComing(it))) return brought(state, origin, 0, []);
-  const lastMs = Math.max(it.lateMs, broughtEnd(state, it.index).broughtMs);
-  if (lastMs !== after || lines.length === 0) return brought(state, origin, lastMs, []);
+  if (it === undefined || (it.kind === 'room' && isComing(it))) return imported(state, origin, 0, []);
+  const lastMs = Math.max(it.lateMs, importedEnd(state, it.index).broughtMs);
+  if (lastMs !== after || lines.length === 0) return imported(state, origin, lastMs, []);
   const { historyLines } = conversations.limits;
   // The imported lines would displace what users wrote here.
   if (conversations.lines.size(it.index) + lines.length > historyLines)
@@ -140,15 +140,15 @@ function appendLate(
   const placed = placedLines(state, after, authors, lines);
   return (
     noSpaceToBring(state, lines.length) ??
-    brought(state, origin, placed.at(-1)?.wallTimeMs ?? after, [
+    imported(state, origin, placed.at(-1)?.wallTimeMs ?? after, [
       { kind: 'append-late-lines', conversation: it.index, lines: placed },
     ])
   );
 }
 
-const NOTHING: BroughtEnd = { broughtMs: 0, lastMs: 0, news: [] };
+const NOTHING: ImportedEnd = { broughtMs: 0, lastMs: 0, news: [] };
 
-const brought = (
+const imported = (
   state: ChatState,
   subject: string,
   wallTimeMs: number,
@@ -250,8 +250,8 @@ function placedLines(
   after: number,
   authors: readonly ValueOf<typeof author>[],
   lines: readonly ValueOf<typeof line>[],
-): readonly BroughtLine[] {
-  const placed: BroughtLine[] = [];
+): readonly ImportedLine[] {
+  const placed: ImportedLine[] = [];
   const files = new Set<string>();
   let spaceForFiles = fileLimits(state).inAll - state.files.bytes;
   let wallTimeMs = after;

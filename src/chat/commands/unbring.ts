@@ -1,7 +1,7 @@
 import { changeNothing, internalCommand } from '../decide/command.ts';
 import { list, text } from '../declare/field.ts';
 import type { ConversationIndex } from '../ids.ts';
-import { broughtEnd } from '../state/change-brought.ts';
+import { importedEnd } from '../state/change-imported.ts';
 import type { Change } from '../state/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { shownNow } from '../state/conversation-tables.ts';
@@ -52,6 +52,6 @@ export const unbring = internalCommand('unbring', {
 });
 
 function isWritten(state: ChatState, index: ConversationIndex): boolean {
-  const { broughtMs, lastMs } = broughtEnd(state, index);
-  return broughtMs !== lastMs;
+  const { broughtMs: importedMs, lastMs } = importedEnd(state, index);
+  return importedMs !== lastMs;
 }

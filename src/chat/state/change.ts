@@ -31,7 +31,13 @@ import {
   remember,
   setApp,
 } from './change-accounts.ts';
-import { appendLateLines, bringLines, endBrought, revokePlace, type BroughtLine } from './change-brought.ts';
+import {
+  appendLateLines,
+  bringLines,
+  endImported,
+  revokePlace,
+  type ImportedLine,
+} from './change-imported.ts';
 import { dropLine, rewrite, type NewLine, type Rewritten } from './change-lines.ts';
 import {
   setFileLimits,
@@ -226,16 +232,16 @@ const CHANGES = {
     void openPair(state, it.one, it.other, it.origin),
   'bring-lines': (
     state: ChatState,
-    it: Has<{ conversation: ConversationIndex; lines: readonly BroughtLine[] }>,
+    it: Has<{ conversation: ConversationIndex; lines: readonly ImportedLine[] }>,
   ) => bringLines(state, it.conversation, it.lines),
   'append-late-lines': (
     state: ChatState,
-    it: Has<{ conversation: ConversationIndex; lines: readonly BroughtLine[] }>,
+    it: Has<{ conversation: ConversationIndex; lines: readonly ImportedLine[] }>,
   ) => appendLateLines(state, it.conversation, it.lines),
   'revoke-place': (state: ChatState, it: Has<{ room: ConversationIndex; account: AccountIndex }>) =>
     revokePlace(state, it.room, it.account),
   'end-brought': (state: ChatState, it: Has<{ conversation: ConversationIndex; most: number }>) =>
-    endBrought(state, it.conversation, it.most),
+    endImported(state, it.conversation, it.most),
   'set-owner': (state: ChatState, it: Has<{ room: ConversationIndex; owner: AccountIndex }>) =>
     setOwner(state, it.room, it.owner),
   'set-topic': (state: ChatState, it: Has<{ room: ConversationIndex; topic: string }>) =>

@@ -192,9 +192,9 @@ export const plainText = (text: string): string =>
   text.startsWith(ME) ? `* ${withoutSigns(text.slice(ME.length))}` : withoutSigns(text);
 
 function withoutSigns(text: string): string {
-  const brought = fileIn(text);
-  if (brought === null) return inOneLine(plain(markup(text)));
-  const { caption, file } = brought;
+  const imported = fileIn(text);
+  if (imported === null) return inOneLine(plain(markup(text)));
+  const { caption, file } = imported;
   return caption === '' ? file.name : `${inOneLine(plain(markup(caption)))} (${file.name})`;
 }
 

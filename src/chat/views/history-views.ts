@@ -1,4 +1,4 @@
-import { firstLineSince } from '../state/change-brought.ts';
+import { firstLineSince } from '../state/change-imported.ts';
 import { isStarred, levelOf, marksIn, type Conversation } from '../state/conversation.ts';
 import { nameFor } from '../state/conversation-tables.ts';
 import type { Refusal } from '../state/result.ts';

@@ -1,6 +1,6 @@
 import type { Pause } from '../../base/cold-store.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
-import { firstLineSince } from '../state/change-brought.ts';
+import { firstLineSince } from '../state/change-imported.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Shortlist } from '../state/cold-messages.ts';
 import { decodeLineHead, decodeText } from '../state/message-codec.ts';

@@ -10,7 +10,7 @@ import {
   VERSION_WITH_IMPORTS,
   VERSION_WITH_IMPORT_UPDATES,
 } from '../newest-rules.ts';
-import { broughtEnd } from '../state/change-brought.ts';
+import { importedEnd } from '../state/change-imported.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import {
   inviterOf,
@@ -292,11 +292,11 @@ export class WholeViews {
 
   #knownRoom(it: Readonly<Conversation>): KnownRoom {
     const isRoom = it.kind === 'room';
-    const { broughtMs, lastMs } =
+    const { broughtMs: importedMs, lastMs } =
       it.origin === ''
         ? { broughtMs: 0, lastMs: this.#state.conversations.lines.latestMs(it.index) }
-        : broughtEnd(this.#state, it.index);
-    const lateMs = Math.max(it.lateMs, broughtMs);
+        : importedEnd(this.#state, it.index);
+    const lateMs = Math.max(it.lateMs, importedMs);
     const isKnown = this.takesUpdates && it.origin !== '' && (lateMs > 0 || it.shownFrom === 0);
     return {
       ...(isKnown && { lateMs }),
@@ -304,7 +304,7 @@ export class WholeViews {
       name: isRoom ? it.name : '',
       lines: this.linesIn(it.index),
       lastMs,
-      broughtMs,
+      broughtMs: importedMs,
       isComing: isRoom && isComing(it),
       origin: it.origin,
       ...(isRoom && it.origin !== '' && it.talk === null && { access: this.#accessTo(it) }),

@@ -31,7 +31,7 @@ export const outsideBugs: readonly Mutant[] = [
     name: 'unfinished-import-stays',
     origin: plantedByUs,
     breaks: 'What was half imported cannot be taken back: its room stays, and nobody is in it.',
-    file: 'src/chat/state/change-brought.ts',
+    file: 'src/chat/state/change-imported.ts',
     find: '  if (there.length === 0) endConversation(state, index);\n',
     replace: '',
   },

@@ -11,7 +11,7 @@ import { touchDevices } from './presence.ts';
 import { unpin } from './retention.ts';
 
 /** A line from an export, with its reactions, file and pin. */
-export interface BroughtLine {
+export interface ImportedLine {
   readonly kind: Extract<LineKind, 'text' | 'edited' | 'notice'>;
   /** 0: the author has no account here. */
   readonly sender: AccountIndex;
@@ -30,17 +30,17 @@ export interface BroughtLine {
 export function bringLines(
   state: ChatState,
   index: ConversationIndex,
-  brought: readonly BroughtLine[],
+  imported: readonly ImportedLine[],
 ): void {
   const { conversations, messages, hash } = state;
   const { lines, limits } = conversations;
-  if (!lines.isOpen(index) || brought.length === 0) return;
+  if (!lines.isOpen(index) || imported.length === 0) return;
   const first = state.nextMessage;
   const before = lines.lastId(index);
   /** Lines of this command, by their times. */
   const newest = new Map<number, MessageId>();
   const pinned = [...pinsOf(state, index)];
-  for (const { kind, sender, from, wallTimeMs, answersMs, text, file, isPinned, ...it } of brought) {
+  for (const { kind, sender, from, wallTimeMs, answersMs, text, file, isPinned, ...it } of imported) {
     const id = state.nextMessage;
     const about = answersMs === 0 ? 0 : (newest.get(answersMs) ?? lineAt(state, index, answersMs));
     const head = { kind, conversation: index, sender, about, flags: 0 };
@@ -57,7 +57,7 @@ export function bringLines(
   if (pinned.length > 0) setPins(state, index, pinned);
   // Each pin adds a cost to every later line, and pins never expire.
   for (const id of pinned.slice(0, -MAX_PINS)) unpin(state, index, id);
-  shorten(state, index, limits.historyLines, 2 * brought.length);
+  shorten(state, index, limits.historyLines, 2 * imported.length);
   showFrom(state, index, before, messageId(state.messages.length));
 }
 
@@ -65,13 +65,13 @@ export function bringLines(
 export function appendLateLines(
   state: ChatState,
   index: ConversationIndex,
-  late: readonly BroughtLine[],
+  late: readonly ImportedLine[],
 ): void {
-  const { broughtMs } = broughtEnd(state, index);
+  const { broughtMs: importedMs } = importedEnd(state, index);
   /** Lines of this command, by their original times. */
   const added = new Map<number, MessageId>();
   for (const { kind, sender, from, wallTimeMs, answersMs, text, reactions, file } of late) {
-    const isImported = answersMs > 0 && answersMs <= broughtMs;
+    const isImported = answersMs > 0 && answersMs <= importedMs;
     const about = isImported ? lineAt(state, index, answersMs) : (added.get(answersMs) ?? 0);
     const id = addLine(state, index, { kind, sender, from, about, text });
     if (id === null) return;
@@ -99,7 +99,7 @@ const NEWS: ReadonlySet<LineKind> = new Set(['joined', 'left', 'topic', 'owner',
 const MAX_NEWS = 256;
 
 /** The point at which an import resumes in a conversation that it created. */
-export interface BroughtEnd {
+export interface ImportedEnd {
   /** The time of the last imported line; 0: none is stored any more. */
   readonly broughtMs: number;
   /** The time of the last line. It equals `broughtMs` unless somebody has written here since. Events such as joins do not count. */
@@ -108,21 +108,21 @@ export interface BroughtEnd {
   readonly news: readonly MessageId[];
 }
 
-export function broughtEnd({ conversations, messages }: ChatState, index: ConversationIndex): BroughtEnd {
+export function importedEnd({ conversations, messages }: ChatState, index: ConversationIndex): ImportedEnd {
   const { shownFrom = 0 } = conversations.table.get(index) ?? {};
   const lines = conversations.lines.of(index);
   const [last] = lines.before(shownFrom, 1);
-  const broughtMs = last === undefined ? 0 : (messages.line(last)?.wallTimeMs ?? 0);
+  const importedMs = last === undefined ? 0 : (messages.line(last)?.wallTimeMs ?? 0);
   const behind = lines.after(shownFrom - 1, MAX_NEWS + 1);
   const isQuiet =
     behind.length <= MAX_NEWS && behind.every((id) => NEWS.has(messages.lineHead(id)?.kind ?? 'text'));
   return isQuiet
-    ? { broughtMs, lastMs: broughtMs, news: behind }
-    : { broughtMs, lastMs: conversations.lines.latestMs(index), news: [] };
+    ? { broughtMs: importedMs, lastMs: importedMs, news: behind }
+    : { broughtMs: importedMs, lastMs: conversations.lines.latestMs(index), news: [] };
 }
 
 /** Removes an imported conversation. A room ends at once. A direct conversation loses up to `most` lines per call, and ends with its last line. */
-export function endBrought(state: ChatState, index: ConversationIndex, most: number): void {
+export function endImported(state: ChatState, index: ConversationIndex, most: number): void {
   const it = state.conversations.table.get(index);
   if (it?.kind === 'pair') {
     for (const id of state.conversations.lines.of(index).after(0, most)) dropLine(state, id);
