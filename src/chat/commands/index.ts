@@ -75,7 +75,7 @@ import { depart } from './depart.ts';
 import { trim } from './trim.ts';
 import { unblock } from './unblock.ts';
 import { revokeImported } from './revoke-imported.ts';
-import { unbring } from './unbring.ts';
+import { undoImport } from './undo-import.ts';
 import { unhook } from './unhook.ts';
 import { unpin } from './unpin.ts';
 import { unpush } from './unpush.ts';
@@ -201,7 +201,7 @@ const INTERNAL = [
   signUploads,
   importBatch,
   bringPeople,
-  unbring,
+  undoImport,
   revokeImported,
 ] as const;
 

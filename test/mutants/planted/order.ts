@@ -94,7 +94,7 @@ export const orderBugs: readonly Mutant[] = [
     name: 'undone-with-what-was-written',
     origin: plantedByUs,
     breaks: 'Who takes an import back removes what people have written there since.',
-    file: 'src/chat/commands/unbring.ts',
+    file: 'src/chat/commands/undo-import.ts',
     find: ' || isWritten(state, index)) continue;',
     replace: ') continue;',
     heldBy: BESIDE,

@@ -39,7 +39,7 @@ export const outsideBugs: readonly Mutant[] = [
     name: 'webhook-outlives-its-import',
     origin: plantedByUs,
     breaks: 'A room of an import ends, and the bots of its webhooks stay among the people.',
-    file: 'src/chat/commands/unbring.ts',
+    file: 'src/chat/commands/undo-import.ts',
     find: "        ...state.hooksIn.of(index).map(({ account }): Change => ({ kind: 'end-hook', bot: account })),\n",
     replace: '',
   },

@@ -13,7 +13,7 @@ const MAX_LINES = 1_000;
  * Deletes imported conversations, unless a user has written there since. Long direct conversations take several of these commands. The result counts
  * the deleted conversations, and the audit log gets one entry.
  */
-export const unbring = internalCommand('unbring', {
+export const undoImport = internalCommand('unbring', {
   code: 85,
   fields: { by: text, from: text, origins: list(text) },
   by: 'node',
