@@ -42,7 +42,7 @@ import { limitsToType, memoryObjection } from './settings.ts';
 import { SharedSettings, settingsSource } from './shared-settings.ts';
 import type { Release } from './release.ts';
 import { replayPage } from './replay-page.ts';
-import { unsay } from './unsaying.ts';
+import { purgeMessages } from './purge-messages.ts';
 import type { ImportSource } from '../transport/http/import-routes.ts';
 
 interface StartNodeOptions {
@@ -427,7 +427,8 @@ function adminSource(parts: NodeParts, openBackup: NonNullable<AdminSource['open
       views: () => replication.machine.people(),
       conversations: () => replication.machine.conversations(),
       operate: (by, order, done) => {
-        if (order.kind === 'unsay') void unsay(replication, by, order).then((outcome) => done(...outcome));
+        if (order.kind === 'unsay')
+          void purgeMessages(replication, by, order).then((outcome) => done(...outcome));
         else service.nodeCommands.operate(by, order, done);
       },
     },

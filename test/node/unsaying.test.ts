@@ -4,7 +4,7 @@ import { clientKey, conversationIndex, messageId } from '../../src/chat/ids.ts';
 import type { Order } from '../../src/chat/orders/index.ts';
 import type { ChatResult } from '../../src/chat/state/result.ts';
 import { clearingIn } from '../../src/client/server-line.ts';
-import { commandsFor, unsay } from '../../src/node/unsaying.ts';
+import { commandsFor, purgeMessages } from '../../src/node/purge-messages.ts';
 import { PeopleByName } from '../chat/conversations/people-by-name.ts';
 import { checkConversations } from '../chat/conversations/conversation-invariants.ts';
 import { checkedLogin, delivered, n1, type Seat } from '../chat/harness.ts';
@@ -44,7 +44,7 @@ class Flooded extends PeopleByName {
   /** What an operator's order comes to at a node. */
   async unsay(order: Partial<Unsay> = {}) {
     const tell = (body: CommandBody): ChatResult => this.chat.do(NODE, body);
-    const outcome = await unsay(
+    const outcome = await purgeMessages(
       {
         machine: this.chat.machine,
         pauseMs: 0,

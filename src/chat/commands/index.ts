@@ -80,7 +80,7 @@ import { unhook } from './unhook.ts';
 import { unpin } from './unpin.ts';
 import { unpush } from './unpush.ts';
 import { unreact } from './unreact.ts';
-import { unsay } from './unsay.ts';
+import { purgeMessages } from './purge-messages.ts';
 import { upload } from './upload.ts';
 import { expireSsoLogins, ssoLogin } from './sso-login.ts';
 import { welcome } from './welcome.ts';
@@ -194,7 +194,7 @@ const INTERNAL = [
   operate,
   limitFiles,
   limitChat,
-  unsay,
+  purgeMessages,
   post,
   endPush,
   signPush,

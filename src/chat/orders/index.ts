@@ -26,7 +26,7 @@ import { revoke } from './revoke.ts';
 import { settings } from './settings.ts';
 import { unban } from './unban.ts';
 import { unhook } from './unhook.ts';
-import { unsay } from './unsay.ts';
+import { purgeMessages } from './purge-messages.ts';
 import { welcome } from './welcome.ts';
 
 /** All orders, as `conclave people` lists them. */
@@ -38,7 +38,7 @@ export const ORDERS = {
   unban,
   delete: deletePerson,
   clear,
-  unsay,
+  unsay: purgeMessages,
   export: exportPerson,
   registration,
   invite,

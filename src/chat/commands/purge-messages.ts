@@ -22,7 +22,7 @@ const cleared = group('cleared', {
  * Removes messages of one account, on an operator's order. A node selects them from its own copy of the state, so messages that are gone or belong to
  * another account are skipped. `ended` lists the conversations whose purge this command completes. One line there reports what was removed.
  */
-export const unsay = internalCommand('unsay', {
+export const purgeMessages = internalCommand('unsay', {
   code: 70,
   fields: { account, messages: list(message), ended: list(cleared) },
   by: 'node',

@@ -7,7 +7,7 @@ import type { NodeCommands, OutsideCommand, TaskDone } from '../transport/pipe/s
 import type { Replication } from './replication.ts';
 import { CURRENT_WITHIN_MS } from '../transport/http/admin-answers.ts';
 
-type Unsay = Extract<Order, { readonly kind: 'unsay' }>;
+type PurgeMessages = Extract<Order, { readonly kind: 'unsay' }>;
 type Removal = Extract<OutsideCommand, { readonly kind: 'unsay' }>;
 type Ended = Removal['ended'][number];
 type Outcome = Parameters<TaskDone>;
@@ -30,7 +30,7 @@ type Parts = Pick<Replication, 'isCurrentWithin'> & {
  * Purges an account's messages. This node finds them in its own replica, and lists them in commands. The order is recorded in the journal before
  * anything is removed. If the node crashes midway, repeating the order removes the rest.
  */
-export async function unsay(parts: Parts, by: string, order: Unsay): Promise<Outcome> {
+export async function purgeMessages(parts: Parts, by: string, order: PurgeMessages): Promise<Outcome> {
   if (!(await parts.isCurrentWithin(CURRENT_WITHIN_MS))) return ['refused'];
   let written = await find(parts, order);
   const found = written.reduce((sum, { texts }) => sum + texts, 0);
@@ -69,7 +69,7 @@ const asked = (ask: (done: TaskDone) => void): Promise<Outcome> =>
     ask((...outcome) => resolve(outcome));
   });
 
-async function find({ machine }: Parts, { name, room, sinceMs }: Unsay): Promise<readonly Written[]> {
+async function find({ machine }: Parts, { name, room, sinceMs }: PurgeMessages): Promise<readonly Written[]> {
   const search = machine.people()?.writtenBy({ name, room, sinceMs });
   return search === undefined ? [] : runView(search);
 }

@@ -6,7 +6,7 @@ import { withHash } from './hook.ts';
 import { aboutAccount, note, order, time } from './order.ts';
 
 /** Only writes the audit entry for a purge. The node then removes the messages with separate commands. `found` is how many texts it has found. */
-export const unsay = order('unsay', {
+export const purgeMessages = order('unsay', {
   since: 5,
   fields: { name: text, room: text, sinceMs: whole, found: whole },
   decide: aboutAccount((state, account, { room: called, sinceMs, found }) => {
