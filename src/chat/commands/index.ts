@@ -44,7 +44,7 @@ import { createLoginCode } from './create-login-code.ts';
 import { members } from './members.ts';
 import { notice } from './notice.ts';
 import { notify, star } from './notify.ts';
-import { operate } from './operate.ts';
+import { admin } from './admin.ts';
 import { outsiders } from './outsiders.ts';
 import { people } from './people.ts';
 import { picture } from './picture.ts';
@@ -191,7 +191,7 @@ const INTERNAL = [
   trim,
   depart,
   configure,
-  operate,
+  admin,
   limitFiles,
   limitChat,
   purgeMessages,

@@ -23,7 +23,7 @@ const notForAll =
   };
 
 /** Runs an operator's order. */
-export const operate = internalCommand('operate', {
+export const admin = internalCommand('operate', {
   code: 29,
   fields: { by: text, order },
   by: 'node',
