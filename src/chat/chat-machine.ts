@@ -6,7 +6,7 @@ import {
   RULES,
   UnknownRulesError,
   VERSION_WITH_CONVERSATIONS,
-  VERSION_WITH_MARGINS,
+  VERSION_WITH_METADATA,
   VERSION_WITH_PEOPLE,
   type Rules,
 } from './rules.ts';
@@ -204,8 +204,14 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     const knows = (since: number): boolean => RULES.slice(since - 1).some((rules) => known.has(rules));
     const withPeople = knows(VERSION_WITH_PEOPLE);
     const withConversations = knows(VERSION_WITH_CONVERSATIONS);
-    const withMargins = knows(VERSION_WITH_MARGINS);
-    carryOut(this.#state, { kind: 'set-rules', version, withConversations, withPeople, withMargins });
+    const withMetadata = knows(VERSION_WITH_METADATA);
+    carryOut(this.#state, {
+      kind: 'set-rules',
+      version,
+      withConversations,
+      withPeople,
+      withMargins: withMetadata,
+    });
     this.#state.presence.settle(this.#state);
   }
 

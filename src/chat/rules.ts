@@ -36,7 +36,7 @@ export function rulesOfVersion(version: number): Rules {
     const began = Math.max(...[...command.rules.keys()].filter((it) => it <= version));
     const rule = command.rules.get(began);
     if (rule === undefined) continue;
-    const decide = decideWith(command, version < VERSION_WITH_MARGINS ? rule : discreet(rule));
+    const decide = decideWith(command, version < VERSION_WITH_METADATA ? rule : discreet(rule));
     known.set(command.kind, unlessNewer(command, version, decide));
   }
   return (state, ref, { request, body }) => known.get(body.kind)?.(state, ref, request, body) ?? UNREADABLE;
@@ -103,7 +103,7 @@ export const VERSION_WITH_CONVERSATIONS = 2;
 /** Registration, passwords that change, operators' orders, and a share for each sender. */
 export const VERSION_WITH_PEOPLE = 3;
 /** Display names, reactions, replies, pins, ranks, levels, files, webhooks and push notifications. */
-export const VERSION_WITH_MARGINS = 4;
+export const VERSION_WITH_METADATA = 4;
 
 /**
  * Every version of the rules, oldest first. A replica applies an old entry by the rules of its time. Any change to the outcome of a command needs a

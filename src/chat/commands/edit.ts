@@ -2,7 +2,7 @@ import { command, type Decision } from '../decide/command.ts';
 import { rewrite } from '../decide/messages.ts';
 import { message, text, type ValueOf } from '../declare/field.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { Margin } from '../state/margins.ts';
+import { MessageMetadata } from '../state/message-metadata.ts';
 import type { Account } from '../state/records.ts';
 import { seesMessage } from './subject.ts';
 
@@ -22,10 +22,13 @@ export const edit = command('edit', {
     const decision = rewriteText(state, by, body, seesMessage);
     const [rewritten, ...told] = decision.changes;
     if (rewritten === undefined) return decision;
-    const before = state.margins.get(body.message) ?? Margin.create({ message: body.message });
+    const before = state.margins.get(body.message) ?? MessageMetadata.create({ message: body.message });
     const keepsFile = before.file !== null && body.text.includes(`/files/${before.file.id}/`);
-    const margin = { ...before, edit: state.nextMessage, file: keepsFile ? before.file : null };
-    return { result: decision.result, changes: [rewritten, { kind: 'set-margin', margin }, ...told] };
+    const metadata = { ...before, edit: state.nextMessage, file: keepsFile ? before.file : null };
+    return {
+      result: decision.result,
+      changes: [rewritten, { kind: 'set-margin', margin: metadata }, ...told],
+    };
   },
   earlier: { 2: (state, by, body) => rewriteText(state, by, body) },
 

@@ -6,7 +6,7 @@ import type { MessageId } from '../ids.ts';
 import { timeOfLine } from '../state/change-lines.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { isOperatorOf } from '../state/conversation.ts';
-import { isPinned } from '../state/margins.ts';
+import { isPinned } from '../state/message-metadata.ts';
 import type { Account } from '../state/records.ts';
 import { isText, sees, viewerIn } from '../views/who-sees.ts';
 import { seesMessage } from './subject.ts';

@@ -5,7 +5,7 @@ import { message, name, textInPlace, type ValueOf } from '../declare/field.ts';
 import { fault, firstField, isFault, lineReader } from '../declare/line.ts';
 import { timeOfLine } from '../state/change-lines.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { Margin, fileLimits, storedFile, type StoredFile } from '../state/margins.ts';
+import { MessageMetadata, fileLimits, storedFile, type StoredFile } from '../state/message-metadata.ts';
 import { accountCalled } from '../state/people.ts';
 import { fileWithId } from '../state/personal.ts';
 import type { Account } from '../state/records.ts';
@@ -56,12 +56,12 @@ function withFile(
 ): Decision<never> {
   const refusal = fileRefusal(state, sent);
   if (refusal !== null) return refusal;
-  const margin = { ...Margin.create({ message: state.nextMessage }), file: sent };
+  const metadata = { ...MessageMetadata.create({ message: state.nextMessage }), file: sent };
   const { result, changes } = send();
   if (changes.length === 0) return changeNothing(result);
   return {
     result,
-    changes: [...changes, { kind: 'set-margin', margin }, { kind: 'thin-files', sender: by.index }],
+    changes: [...changes, { kind: 'set-margin', margin: metadata }, { kind: 'thin-files', sender: by.index }],
   };
 }
 

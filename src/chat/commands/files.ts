@@ -5,7 +5,7 @@ import { fault, firstField } from '../declare/line.ts';
 import { messageId } from '../ids.ts';
 import type { Change } from '../state/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { Margin, storedFile } from '../state/margins.ts';
+import { MessageMetadata, storedFile } from '../state/message-metadata.ts';
 import { FLAG } from '../state/message-codec.ts';
 import type { Account } from '../state/records.ts';
 import { FILE_ID, fileRefusal, sendTo } from './file.ts';
@@ -49,7 +49,7 @@ export const files = command('files', {
       },
       {
         kind: 'set-margin',
-        margin: { ...Margin.create({ message: messageId(state.nextMessage + at) }), file },
+        margin: { ...MessageMetadata.create({ message: messageId(state.nextMessage + at) }), file },
       },
     ]);
     return { result, changes: [...lines, { kind: 'thin-files', sender: by.index }] };

@@ -26,7 +26,7 @@ import type { Change } from '../state/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { TOPIC_SETTERS, WRITERS, isComing } from '../state/conversation.ts';
 import { shownNow } from '../state/conversation-tables.ts';
-import { fileLimits, storedFile } from '../state/margins.ts';
+import { fileLimits, storedFile } from '../state/message-metadata.ts';
 import { nameKey } from '../state/people.ts';
 import { HISTORY_SHARE, IMPORT_SHARE } from '../state/retention.ts';
 import { nameOfTalk } from './talk.ts';

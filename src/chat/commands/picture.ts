@@ -2,7 +2,7 @@ import { command, done, refuse } from '../decide/command.ts';
 import { noSpace } from '../decide/limits.ts';
 import { optional } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';
-import { fileLimits, storedFile } from '../state/margins.ts';
+import { fileLimits, storedFile } from '../state/message-metadata.ts';
 import { fileWithId } from '../state/personal.ts';
 import { FILE_ID } from './file.ts';
 

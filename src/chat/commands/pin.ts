@@ -3,7 +3,7 @@ import { noSpace } from '../decide/limits.ts';
 import { message } from '../declare/field.ts';
 import type { AccountIndex } from '../ids.ts';
 import { isOperatorOf, type Room } from '../state/conversation.ts';
-import { MAX_PINS, pinsOf } from '../state/margins.ts';
+import { MAX_PINS, pinsOf } from '../state/message-metadata.ts';
 import { openSubject } from './subject.ts';
 
 /** Room operators may pin. In a group conversation, as in direct messages, every member may. */

@@ -1,7 +1,7 @@
 import { command, done, refuse } from '../decide/command.ts';
 import { noSpace } from '../decide/limits.ts';
 import { message, text } from '../declare/field.ts';
-import { Margin } from '../state/margins.ts';
+import { MessageMetadata } from '../state/message-metadata.ts';
 import { openSubject } from './subject.ts';
 
 /** The most different emoji on one message. */
@@ -18,8 +18,8 @@ export const react = command('react', {
   decide(state, by, { message: id, emoji }) {
     const subject = openSubject(state, by, id);
     if ('result' in subject) return subject;
-    const margin = state.margins.get(id) ?? Margin.create({ message: id });
-    const { reactions } = margin;
+    const metadata = state.margins.get(id) ?? MessageMetadata.create({ message: id });
+    const { reactions } = metadata;
     const same = reactions.find((it) => it.emoji === emoji);
     const said = { subject: `${id}`, id };
     if (same?.by.includes(by.index) === true) return done('reacted', said, []);
@@ -33,7 +33,7 @@ export const react = command('react', {
       same === undefined
         ? [...reactions, { emoji, by: [by.index] }]
         : reactions.map((it) => (it === same ? { emoji, by: [...it.by, by.index] } : it));
-    return done('reacted', said, [{ kind: 'set-margin', margin: { ...margin, reactions: after } }]);
+    return done('reacted', said, [{ kind: 'set-margin', margin: { ...metadata, reactions: after } }]);
   },
 
   line: 'react|17|emoji',

@@ -1,6 +1,6 @@
 import { internalCommand } from '../decide/command.ts';
 import { text } from '../declare/field.ts';
-import { UPLOAD_KEY } from '../state/margins.ts';
+import { UPLOAD_KEY } from '../state/message-metadata.ts';
 
 /** Stores the key with which nodes check each other's upload tickets. A node generates it, and only the first one counts. */
 export const signUploads = internalCommand('sign-uploads', {

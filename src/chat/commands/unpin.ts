@@ -1,6 +1,6 @@
 import { command, done, refuse } from '../decide/command.ts';
 import { message } from '../declare/field.ts';
-import { isPinned } from '../state/margins.ts';
+import { isPinned } from '../state/message-metadata.ts';
 import { mayPin } from './pin.ts';
 import { openSubject } from './subject.ts';
 

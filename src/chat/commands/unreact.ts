@@ -12,13 +12,13 @@ export const unreact = command('unreact', {
     const subject = subjectOf(state, by, id);
     if ('result' in subject) return subject;
     const said = { subject: `${id}`, id };
-    const margin = state.margins.get(id);
-    const same = margin?.reactions.find((it) => it.emoji === emoji && it.by.includes(by.index));
-    if (margin === undefined || same === undefined) return done('unreacted', said, []);
-    const reactions = margin.reactions
+    const metadata = state.margins.get(id);
+    const same = metadata?.reactions.find((it) => it.emoji === emoji && it.by.includes(by.index));
+    if (metadata === undefined || same === undefined) return done('unreacted', said, []);
+    const reactions = metadata.reactions
       .map((it) => (it === same ? { emoji, by: it.by.filter((account) => account !== by.index) } : it))
       .filter((it) => it.by.length > 0);
-    return done('unreacted', said, [{ kind: 'set-margin', margin: { ...margin, reactions } }]);
+    return done('unreacted', said, [{ kind: 'set-margin', margin: { ...metadata, reactions } }]);
   },
 
   line: 'unreact|17|emoji',

@@ -8,7 +8,7 @@ import type { FrozenMessages } from '../state/message-store.ts';
 import { chatResult } from '../state/result.ts';
 import {
   FIRST_WITH_APPS,
-  FIRST_WITH_MARGINS,
+  FIRST_WITH_METADATA,
   FORMAT,
   GATHERED_BYTES,
   ITEM,
@@ -16,7 +16,7 @@ import {
   WITH_APPS,
   WITH_CONVERSATIONS,
   WITH_FLAGS,
-  WITH_MARGINS,
+  WITH_METADATA,
   WITH_PEOPLE,
 } from './snapshot-format.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
@@ -139,8 +139,8 @@ function writeHead(
 ): void {
   const older = conversations.firstLine === 0 ? FORMAT : WITH_CONVERSATIONS;
   const withApps = rules < VERSION_WITH_COMMENTS ? WITH_APPS : WITH_FLAGS;
-  const withMargins = rules < FIRST_WITH_APPS ? WITH_MARGINS : withApps;
-  const newer = rules < FIRST_WITH_MARGINS ? WITH_PEOPLE : withMargins;
+  const withMetadata = rules < FIRST_WITH_APPS ? WITH_METADATA : withApps;
+  const newer = rules < FIRST_WITH_METADATA ? WITH_PEOPLE : withMetadata;
   writer.byte(people.countedFrom === 0 ? older : newer);
   writer.whole(rules);
   limits.write(writer, inForce);

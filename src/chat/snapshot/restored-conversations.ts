@@ -11,7 +11,7 @@ import {
   type Block,
   type Conversation,
 } from '../state/conversation.ts';
-import { RestoredMargins } from '../state/margins.ts';
+import { RestoredMetadata } from '../state/message-metadata.ts';
 import { setBlocks } from '../state/change-conversations.ts';
 import { ConversationScalars, Hour, clockFact } from '../state/conversation-tables.ts';
 import { deviceFact, type Account, type Client } from '../state/records.ts';
@@ -26,7 +26,7 @@ import { nameKey } from '../state/people.ts';
 
 /** Restores conversations, and the lists of their lines, from the items of a snapshot. */
 export class ConversationBuilder {
-  readonly margins: RestoredMargins;
+  readonly margins: RestoredMetadata;
   readonly #state: ChatState;
   /** Lines that were read after newer ones of their conversations. */
   readonly #older = new Map<ConversationIndex, MessageId[]>();
@@ -35,7 +35,7 @@ export class ConversationBuilder {
 
   constructor(state: ChatState) {
     this.#state = state;
-    this.margins = new RestoredMargins(state);
+    this.margins = new RestoredMetadata(state);
   }
 
   conversations(reader: ByteReader): void {

@@ -30,9 +30,9 @@ export const WITH_CONVERSATIONS = 4;
 export const WITH_PEOPLE = 5;
 
 /** The format that adds message metadata, and the other records of the same version of the rules. */
-export const WITH_MARGINS = 6;
+export const WITH_METADATA = 6;
 /** The version of the rules that introduced these items. */
-export const FIRST_WITH_MARGINS = 4;
+export const FIRST_WITH_METADATA = 4;
 
 /** The format that adds group conversations, app passwords, single sign-on, email, and the data of imports and room operators. */
 export const WITH_APPS = 7;

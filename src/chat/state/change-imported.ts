@@ -5,7 +5,15 @@ import { addLine, alterConversation, dropLine, endConversation, noteHour, shorte
 import { setPlace } from './change-conversations.ts';
 import { isNowHistory } from './conversation-tables.ts';
 import { memberOf, placeFact, type Side } from './conversation.ts';
-import { MAX_PINS, Margin, pinsOf, setMargin, setPins, type Reaction, type StoredFile } from './margins.ts';
+import {
+  MAX_PINS,
+  MessageMetadata,
+  pinsOf,
+  setMetadata,
+  setPins,
+  type Reaction,
+  type StoredFile,
+} from './message-metadata.ts';
 import type { LineKind } from './message-codec.ts';
 import { touchDevices } from './presence.ts';
 import { unpin } from './retention.ts';
@@ -50,7 +58,7 @@ export function bringLines(
     newest.set(wallTimeMs, id);
     const reactions = it.reactions.filter(({ by }) => by.length > 0);
     if (reactions.length > 0 || file !== null)
-      setMargin(state, { ...Margin.create({ message: id }), reactions, file });
+      setMetadata(state, { ...MessageMetadata.create({ message: id }), reactions, file });
     if (isPinned) pinned.push(id);
   }
   noteHour(state, first);
@@ -78,7 +86,7 @@ export function appendLateLines(
     added.set(wallTimeMs, id);
     const given = reactions.filter(({ by }) => by.length > 0);
     if (given.length > 0 || file !== null)
-      setMargin(state, { ...Margin.create({ message: id }), reactions: given, file });
+      setMetadata(state, { ...MessageMetadata.create({ message: id }), reactions: given, file });
   }
   alterConversation(state, index, (it) => {
     it.lateMs = late.at(-1)?.wallTimeMs ?? it.lateMs;

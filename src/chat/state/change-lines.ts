@@ -1,7 +1,7 @@
 import { Hour, isNowHistory, noLongerHistory } from './conversation-tables.ts';
 import { conversationFact, dropLevel, otherSide, type Conversation } from './conversation.ts';
 import { textInPlace, type TextInPlace } from '../bytes/byte-writer.ts';
-import { dropMargin, dropPin, pinsOf } from './margins.ts';
+import { dropMetadata, dropPin, pinsOf } from './message-metadata.ts';
 import {
   accountIndex,
   conversationIndex,
@@ -108,7 +108,7 @@ export function rewrite(state: ChatState, id: MessageId, as: Rewritten, text: st
   state.hash.add(state.messages.rewrite({ ...line, kind: as }, textInPlace(text)));
   if (isHistory) isNowHistory(state, line.conversation, id);
   else nowUnread(state, id);
-  if (as === 'deleted') dropMargin(state, id);
+  if (as === 'deleted') dropMetadata(state, id);
   const { rewrites } = state.conversations;
   rewrites.set(line.conversation, (rewrites.get(line.conversation) ?? 0) + 1);
 }
@@ -118,7 +118,7 @@ export function dropLine(state: ChatState, id: MessageId): void {
   const index = state.messages.lineHead(id)?.conversation;
   if (index !== undefined && !state.messages.isWaiting(id)) noLongerHistory(state, index, id);
   if (index !== undefined) {
-    dropMargin(state, id);
+    dropMetadata(state, id);
     dropPin(state, index, id);
   }
   const fact = state.messages.remove(id);

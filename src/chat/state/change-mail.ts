@@ -14,7 +14,7 @@ import type { InFlightEntry } from './containers/message-lists.ts';
 import { onlineConnection } from './presence.ts';
 import { dropLine, noLongerUnread, readBy } from './change-lines.ts';
 import type { LineHead } from './message-codec.ts';
-import { isPinned } from './margins.ts';
+import { isPinned } from './message-metadata.ts';
 import { isNowHistory } from './conversation-tables.ts';
 
 /** A message as it is about to be stored. */

@@ -41,13 +41,13 @@ import {
 import { dropLine, rewrite, type NewLine, type Rewritten } from './change-lines.ts';
 import {
   setFileLimits,
-  setMargin,
+  setMetadata,
   setPins,
   thinFiles,
   type FileLimits,
-  type Margin,
+  type MessageMetadata,
   type StoredFile,
-} from './margins.ts';
+} from './message-metadata.ts';
 import {
   deliver,
   dropMail,
@@ -198,7 +198,8 @@ const CHANGES = {
   'take-back': (state: ChatState, it: Has<{ from: AccountIndex; message: MessageId }>) =>
     takeBack(state, it.from, it.message),
   /** Sets the last edit, the reactions and the file of a stored message. */
-  'set-margin': (state: ChatState, { margin }: Has<{ margin: Margin }>) => setMargin(state, margin),
+  'set-margin': (state: ChatState, { margin: metadata }: Has<{ margin: MessageMetadata }>) =>
+    setMetadata(state, metadata),
   'set-file-limits': (state: ChatState, { limits }: Has<{ limits: FileLimits }>) =>
     setFileLimits(state, limits),
   /** Removes the oldest files above the limits. `sender` is the account that has just sent one. */

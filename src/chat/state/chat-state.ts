@@ -46,7 +46,7 @@ import {
   type FrozenList,
   type FrozenMap,
 } from './containers/copy-on-write.ts';
-import { FileIndex, Margin, Pins } from './margins.ts';
+import { FileIndex, MessageMetadata, Pins } from './message-metadata.ts';
 import { ActivityMarks, Picture } from './personal.ts';
 import { Hook, Setting, Subscription } from './settings-and-hooks.ts';
 import { Level, blockFact, conversationFact, levelKey, placeFact } from './conversation.ts';
@@ -98,7 +98,7 @@ export class ChatState {
   /** Tables that snapshots write and read as they are declared. */
   readonly tables = new StoredTables(this.hash);
   readonly people = new PeopleTables(this.tables);
-  readonly margins = this.tables.of(Margin, (it) => it.message);
+  readonly margins = this.tables.of(MessageMetadata, (it) => it.message);
   /** Derived. */
   readonly files = new FileIndex();
   readonly pins = this.tables.of(Pins, (it) => it.conversation);

@@ -2,7 +2,7 @@ import { account, list, message, messageOrNone, taking, type ValueOf } from '../
 import { initially, record } from '../declare/record.ts';
 import type { AccountIndex, MessageId } from '../ids.ts';
 import type { ChatState } from './chat-state.ts';
-import { storedFile, type StoredFile } from './margins.ts';
+import { storedFile, type StoredFile } from './message-metadata.ts';
 
 /* Records that few accounts have. They are deleted with their account. */
 

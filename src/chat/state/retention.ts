@@ -1,6 +1,6 @@
 import { Hour } from './conversation-tables.ts';
 import { dropLine, shorten } from './change-lines.ts';
-import { dropPin, hasTooManyFiles, isPinned, thinFiles } from './margins.ts';
+import { dropPin, hasTooManyFiles, isPinned, thinFiles } from './message-metadata.ts';
 import { conversationIndex, messageId, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { ChatState } from './chat-state.ts';
 

@@ -2,7 +2,7 @@ import { messageId, type AccountIndex, type ConversationIndex, type MessageId, t
 import { blocksOf, type ConversationLimits } from '../state/conversation.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { conversationCalled, knowsRoom } from '../state/conversation-tables.ts';
-import type { StoredFile } from '../state/margins.ts';
+import type { StoredFile } from '../state/message-metadata.ts';
 import type { AppPassword } from '../state/people.ts';
 import { activityMarksOf, type ActivityMarks } from '../state/personal.ts';
 import { unreceivedBy, type News } from '../state/presence.ts';

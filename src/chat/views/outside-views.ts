@@ -29,7 +29,13 @@ import { saidLines } from '../text/visible-text.ts';
 import { NO_CONCERN, type Concern } from './activity.ts';
 import { countMentions } from './unread-texts.ts';
 import { isText, seen, viewerOf } from './who-sees.ts';
-import { UPLOAD_KEY, fileLimits, type FileLimits, type FileNews, type StoredFile } from '../state/margins.ts';
+import {
+  UPLOAD_KEY,
+  fileLimits,
+  type FileLimits,
+  type FileNews,
+  type StoredFile,
+} from '../state/message-metadata.ts';
 
 /** Read-only access to the current state, for serving webhooks and sending push notifications. */
 export class OutsideViews {

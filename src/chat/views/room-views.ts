@@ -17,7 +17,7 @@ import type {
 } from './conversation-types.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { pinsOf, type Reaction } from '../state/margins.ts';
+import { pinsOf, type Reaction } from '../state/message-metadata.ts';
 import { emojiOf } from '../text/letters.ts';
 import { seen, seesText, viewerIn, viewerOf, type LastEdits, type Viewer } from './who-sees.ts';
 

@@ -21,7 +21,7 @@ import {
   type Pair,
   type Room,
 } from '../state/conversation.ts';
-import { UPLOAD_KEY, fileLimits, isPinned, type Margin } from '../state/margins.ts';
+import { UPLOAD_KEY, fileLimits, isPinned, type MessageMetadata } from '../state/message-metadata.ts';
 import type { StoredLine } from '../state/message-codec.ts';
 import { roomEventIn, type RoomEvent } from '../text/room-events.ts';
 import { isText } from './who-sees.ts';
@@ -40,7 +40,7 @@ export interface WholePerson {
 
 /** A text with its metadata. */
 export interface WholeLine extends StoredLine {
-  readonly margin: Margin | undefined;
+  readonly margin: MessageMetadata | undefined;
   readonly isPinned: boolean;
 }
 
@@ -225,8 +225,8 @@ export class WholeViews {
   text(id: MessageId): WholeLine | null {
     const line = this.#state.messages.line(id);
     if (line === undefined || !isText(line.kind)) return null;
-    const margin = this.#state.margins.get(id);
-    return { ...line, margin, isPinned: isPinned(this.#state, line.conversation, id) };
+    const metadata = this.#state.margins.get(id);
+    return { ...line, margin: metadata, isPinned: isPinned(this.#state, line.conversation, id) };
   }
 
   get takesImports(): boolean {

@@ -1,7 +1,7 @@
 import type { SharedValues } from '../../config/shared-settings.ts';
 import type { FastifyReply } from 'fastify';
 import { z } from 'zod';
-import type { FileLimits } from '../../chat/state/margins.ts';
+import type { FileLimits } from '../../chat/state/message-metadata.ts';
 import type { ConversationLimits } from '../../chat/state/conversation.ts';
 import type { ChatLimits } from '../../chat/state/records.ts';
 import type { ChatResult } from '../../chat/state/result.ts';

@@ -35,7 +35,7 @@ import { addReplayRoutes } from './replay-routes.ts';
 import type { SnapshotFile } from '../../raft/storage/stores.ts';
 import { CHAT_LIMITS, limitChat, shownChatLimits, type ChatLimitName } from '../../chat/commands/limits.ts';
 import { NEWEST } from '../../chat/newest-rules.ts';
-import type { FileLimits } from '../../chat/state/margins.ts';
+import type { FileLimits } from '../../chat/state/message-metadata.ts';
 import type { ChatLimitChanges, TaskDone } from '../pipe/submissions.ts';
 
 /**

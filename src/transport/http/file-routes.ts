@@ -4,7 +4,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { Busboy, type BusboyHeaders, type BusboyInstance } from '@fastify/busboy';
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { FileViews } from '../../chat/views/outside-views.ts';
-import type { StoredFile } from '../../chat/state/margins.ts';
+import type { StoredFile } from '../../chat/state/message-metadata.ts';
 import { fileNameOf, pathOf } from '../../chat/text/file-address.ts';
 import {
   FileFolderError,

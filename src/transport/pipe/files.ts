@@ -3,7 +3,7 @@ import { MAX_PIXELS } from '../../chat/commands/picture.ts';
 import { refusalText } from '../../chat/text/refusals.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
 import { NOT_LOGGED_IN, conversationReply, invalidReply, nothingDone } from '../../chat/pipe/replies.ts';
-import type { StoredFile } from '../../chat/state/margins.ts';
+import type { StoredFile } from '../../chat/state/message-metadata.ts';
 import { refused } from '../../chat/state/result.ts';
 import { fromDevice } from '../../chat/text/visible-text.ts';
 import { completeFileText, plainFileText, textWithFile } from '../../chat/text/file-address.ts';

@@ -3,7 +3,7 @@ import type { ChatCommand, CommandBody } from '../../chat/commands/index.ts';
 import { connectionNumber, type ConnectionNumber } from '../../chat/ids.ts';
 import type { Order } from '../../chat/orders/index.ts';
 import type { ConversationLimits } from '../../chat/state/conversation.ts';
-import type { FileLimits } from '../../chat/state/margins.ts';
+import type { FileLimits } from '../../chat/state/message-metadata.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
 import type { OrderedLog, SubmissionId, SubmitAnswer } from '../../base/ordered-log.ts';
 import { Deque } from '../../base/deque.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { messageId } from '../../../src/chat/ids.ts';
-import { RULES, VERSION_WITH_MARGINS, VERSION_WITH_PEOPLE } from '../../../src/chat/rules.ts';
+import { RULES, VERSION_WITH_METADATA, VERSION_WITH_PEOPLE } from '../../../src/chat/rules.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { send, type Chat, type Seat } from '../harness.ts';
@@ -27,7 +27,7 @@ const block = (name: string): CommandBody => ({ kind: 'block', name });
 
 /** Ann owns #hall, where bob is, too. Cleo is in no room. */
 class Talk extends PeopleByName {
-  constructor(version = VERSION_WITH_MARGINS, limits: Partial<ChatLimits> = {}) {
+  constructor(version = VERSION_WITH_METADATA, limits: Partial<ChatLimits> = {}) {
     super(['ann', 'bob', 'cleo'], { version, limits: { storedMessages: 10_000, ...limits } });
     this.do('ann', { kind: 'found', room: '#hall', entry: 'open', shows: 'joining' });
     this.do('bob', { kind: 'join', room: '#hall' });
@@ -64,7 +64,7 @@ describe('an upgrade to version 4', () => {
     talk.do('ann', send('#hall', '@bob tea?'));
     const hall = () => talk.views.chatCalled(talk.account('bob'), '#hall');
     expect(hall()).toMatchObject({ unread: 1, rings: null });
-    talk.chat.machine.behaviourChanged(VERSION_WITH_MARGINS);
+    talk.chat.machine.behaviourChanged(VERSION_WITH_METADATA);
     expect(hall()).toMatchObject({ unread: 1, rings: { mentions: 1 } });
   });
 });
@@ -275,7 +275,7 @@ describe('what is known of a message besides its text', () => {
   });
 
   it('counts as history, on a node that has loaded a snapshot, too', () => {
-    const talk = new Talk(VERSION_WITH_MARGINS, { stateBytes: 300_000 });
+    const talk = new Talk(VERSION_WITH_METADATA, { stateBytes: 300_000 });
     const chatter = (chat: Chat, count: number): void => {
       for (let n = 0; n < count; n += 1) {
         chat.do(talk.seat('ann'), send('#hall', 'cake'));
@@ -295,7 +295,7 @@ describe('what is known of a message besides its text', () => {
     const [first, second] = [talk.say('bob', send('#hall', 'one')), talk.say('bob', send('#hall', 'two'))];
     talk.do('ann', block('bob'));
     talk.do('bob', edit(first, 'worse'));
-    talk.chat.machine.behaviourChanged(VERSION_WITH_MARGINS);
+    talk.chat.machine.behaviourChanged(VERSION_WITH_METADATA);
     talk.do('bob', edit(second, 'worse'));
     const kinds = () => talk.history('ann').filter(({ id }) => id === first || id === second);
     expect(kinds()).toMatchObject([{ kind: 'deleted' }, { kind: 'deleted' }]);

@@ -6,7 +6,7 @@ import { Chat, n1, n2, type Seat } from '../harness.ts';
 import { randomPeople } from '../people/random-people.ts';
 import { randomLog, TIGHT, type RawStep, type Step } from '../random-log.ts';
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
-import { RULES, VERSION_WITH_MARGINS, VERSION_WITH_PEOPLE, type Rules } from '../../../src/chat/rules.ts';
+import { RULES, VERSION_WITH_METADATA, VERSION_WITH_PEOPLE, type Rules } from '../../../src/chat/rules.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import { FIRST_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import { NEXT } from '../../support/next-rules.ts';
@@ -195,7 +195,7 @@ export class Talk {
 
   /** From the third version on to the fourth. */
   beginMargins(): void {
-    this.chat.machine.behaviourChanged(VERSION_WITH_MARGINS);
+    this.chat.machine.behaviourChanged(VERSION_WITH_METADATA);
     this.judge.model.beginMargins();
   }
 

@@ -5,7 +5,7 @@ import { account, list, taking, text } from '../../../src/chat/declare/field.ts'
 import { FactDigest, type Fact } from '../../../src/chat/declare/state-hash.ts';
 import { accountIndex, messageId } from '../../../src/chat/ids.ts';
 import { FIRST_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
-import { Margin } from '../../../src/chat/state/margins.ts';
+import { MessageMetadata } from '../../../src/chat/state/message-metadata.ts';
 import { seededRandom } from '../../../src/raft/core/random.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
 import { copyOf } from '../snapshot/carry.ts';
@@ -84,8 +84,8 @@ describe('the fact of a margin', () => {
           text.hash(digest.takes(60), emoji);
           list(taking(16, account)).hash(digest, by);
         }
-        const margin = { ...Margin.create({ message: messageId(7) }), reactions };
-        expect(numbersOf(Margin.fact(margin))).toEqual(numbersOf(digest.whole(0)));
+        const margin = { ...MessageMetadata.create({ message: messageId(7) }), reactions };
+        expect(numbersOf(MessageMetadata.fact(margin))).toEqual(numbersOf(digest.whole(0)));
       }),
     );
   });

@@ -59,8 +59,8 @@ const NO_REACTIONS: readonly Reaction[] = [];
  * What is stored about a message besides its text: reactions, edits, a file. Most messages have none, and cost nothing for it. Immutable: replaced as a
  * whole. Removed with its message.
  */
-export type Margin = ValueOf<typeof Margin>;
-export const Margin = record(
+export type MessageMetadata = ValueOf<typeof MessageMetadata>;
+export const MessageMetadata = record(
   'margin',
   { item: 26, fact: 34, bytes: 200 },
   {
@@ -93,34 +93,34 @@ export const isPinned = (state: ChatState, conversation: ConversationIndex, mess
   pinsOf(state, conversation).includes(message);
 
 /** Replaces a message's metadata. Its size counts as history, like that of its message. */
-export function setMargin(state: ChatState, margin: Margin): void {
+export function setMetadata(state: ChatState, metadata: MessageMetadata): void {
   const { margins, messages, files, hash, conversations } = state;
-  const line = messages.lineHead(margin.message);
+  const line = messages.lineHead(metadata.message);
   if (line === undefined) return;
-  const before = margins.get(margin.message);
+  const before = margins.get(metadata.message);
   const bytesBefore = hash.bytes;
-  if (isEmpty(margin)) margins.delete(margin.message);
-  else margins.set(margin);
+  if (isEmpty(metadata)) margins.delete(metadata.message);
+  else margins.set(metadata);
   conversations.history.changeBy(line.conversation, hash.bytes - bytesBefore);
-  if (margin.file !== before?.file) {
+  if (metadata.file !== before?.file) {
     if (before !== undefined && before.file !== null) files.remove(before.message, line.sender, before.file);
-    if (margin.file !== null) files.add(margin.message, line.sender, margin.file);
+    if (metadata.file !== null) files.add(metadata.message, line.sender, metadata.file);
   }
-  if (margin.reactions !== before?.reactions) state.news.reactions(margin.message);
+  if (metadata.reactions !== before?.reactions) state.news.reactions(metadata.message);
 }
 
 /** Removes the metadata of a message that is about to be removed, or was deleted. */
-export function dropMargin(state: ChatState, message: MessageId): void {
+export function dropMetadata(state: ChatState, message: MessageId): void {
   // Few messages have metadata.
   if (state.margins.size === 0 || !state.margins.has(message)) return;
-  setMargin(state, Margin.create({ message }));
+  setMetadata(state, MessageMetadata.create({ message }));
 }
 
-const isEmpty = ({ edit, reactions, file }: Margin): boolean =>
+const isEmpty = ({ edit, reactions, file }: MessageMetadata): boolean =>
   edit === 0 && reactions.length === 0 && file === null;
 
 /** Rebuilds what is derived from restored metadata while the messages are loaded. Afterwards, each message would have to be read back from the disk. */
-export class RestoredMargins {
+export class RestoredMetadata {
   readonly #state: ChatState;
   readonly #files: (readonly [MessageId, AccountIndex, StoredFile])[] = [];
   #found = 0;
@@ -132,12 +132,12 @@ export class RestoredMargins {
   /** Called for each message that is read. All metadata precedes the first message. */
   message(id: MessageId, bytes: BytesInPlace): void {
     const { margins, conversations } = this.#state;
-    const margin = margins.size === 0 ? undefined : margins.get(id);
-    const line = margin === undefined ? null : decodeLineHead(bytes);
-    if (margin === undefined || line === null) return;
+    const metadata = margins.size === 0 ? undefined : margins.get(id);
+    const line = metadata === undefined ? null : decodeLineHead(bytes);
+    if (metadata === undefined || line === null) return;
     this.#found += 1;
-    conversations.history.changeBy(line.conversation, Margin.fact(margin).bytes);
-    if (margin.file !== null) this.#files.push([id, line.sender, margin.file]);
+    conversations.history.changeBy(line.conversation, MessageMetadata.fact(metadata).bytes);
+    if (metadata.file !== null) this.#files.push([id, line.sender, metadata.file]);
   }
 
   /** Yields after each file. Returns a message that has metadata but was not in the snapshot; undefined if there is none. */
@@ -220,9 +220,9 @@ export function thinFiles(state: ChatState, sender: AccountIndex | null): void {
     const isOverShare = sender !== null && files.bytesOf(sender) > ofSender;
     if (!isOverShare && files.bytes <= inAll) return;
     const oldest: MessageId | undefined = isOverShare ? files.oldestOf(sender) : files.oldest;
-    const margin = oldest === undefined ? undefined : margins.get(oldest);
-    if (margin === undefined) return;
-    setMargin(state, { ...margin, file: null });
+    const metadata = oldest === undefined ? undefined : margins.get(oldest);
+    if (metadata === undefined) return;
+    setMetadata(state, { ...metadata, file: null });
   }
 }
 
