@@ -5,7 +5,7 @@ import { operatorWays } from './credentials.ts';
 import { administer, whomToAsk, type AdminRequest } from './admin-request.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 import type { WebhookSummary } from '../chat/views/people-views.ts';
-import type { Deed } from '../chat/state/people.ts';
+import type { AuditEntry } from '../chat/state/people.ts';
 import type { ExportPage, shown } from '../transport/http/person-export.ts';
 import { RESTORED, WEBHOOKS_OFF, botOf } from '../chat/state/settings-and-hooks.ts';
 import type { OrderKind } from '../chat/orders/order.ts';
@@ -61,7 +61,7 @@ export async function showPerson(name: string, options: ClusterOptions): Promise
 
 /** `conclave people journal`: prints the audit log of operator actions, newest last. */
 export async function showJournal(options: ListOptions): Promise<number> {
-  const { journal } = await read<{ readonly journal: readonly Deed[] }>(
+  const { journal } = await read<{ readonly journal: readonly AuditEntry[] }>(
     options,
     '/journal',
     textsFor(options),

@@ -5,7 +5,7 @@ import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { encodeCommand } from '../../src/chat/command-codec.ts';
 import { LOGGED } from '../../src/chat/commands/index.ts';
 import { recomputeBytes } from '../../src/chat/state/chat-state.ts';
-import { Deed, Invitation } from '../../src/chat/state/people.ts';
+import { AuditEntry, Invitation } from '../../src/chat/state/people.ts';
 import { Setting } from '../../src/chat/state/settings-and-hooks.ts';
 import { connectionNumber } from '../../src/chat/ids.ts';
 import type { CommittedCommand } from '../../src/base/ordered-log.ts';
@@ -65,7 +65,7 @@ function deleteEverybody(chat: Chat): void {
 }
 
 /** Kinds of records that belong to the chat, and to nobody in it. */
-const OF_THE_CHAT: readonly number[] = [Setting.item, Deed.item, Invitation.item];
+const OF_THE_CHAT: readonly number[] = [Setting.item, AuditEntry.item, Invitation.item];
 
 function leftIn(machine: ChatMachine) {
   const { conversations, tables } = machine.freeze();

@@ -4,7 +4,7 @@ import { COMMANDS, LOGGED, QUESTIONS, type CommandBody } from '../../src/chat/co
 import type { Command, Newer } from '../../src/chat/decide/command.ts';
 import { wordOf } from '../../src/chat/declare/line.ts';
 import { ORDERS, order, type Order } from '../../src/chat/orders/index.ts';
-import { DEED_KINDS } from '../../src/chat/state/people.ts';
+import { AUDIT_KINDS } from '../../src/chat/state/people.ts';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { seededRandom } from '../../src/raft/core/random.ts';
 import { NEXT_RULES } from '../support/next-rules.ts';
@@ -67,7 +67,7 @@ function newerOf({ kind, codec }: Command<CommandBody>, newer: Newer<CommandBody
 const orderOf = (kind: Order['kind']): CommandBody => ({
   kind: 'operate',
   by: 'root',
-  order: withZeros((reader) => order.read(reader), [DEED_KINDS.indexOf(kind)]),
+  order: withZeros((reader) => order.read(reader), [AUDIT_KINDS.indexOf(kind)]),
 });
 
 const isByNode = (kind: string): boolean =>

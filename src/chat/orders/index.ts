@@ -1,12 +1,12 @@
 /*
  * Each order of operators is one file, with its log fields, rule, route, reply and command line. To add one, copy the nearest, add its kind to
- * `DEED_KINDS` (`state/people.ts`), and list it here.
+ * `AUDIT_KINDS` (`state/people.ts`), and list it here.
  */
 import type { Origin, Decision } from '../decide/command.ts';
 import type { Codec } from '../declare/field.ts';
 import { oneOf, type ValuesOf } from '../declare/group.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { DEED_KINDS, type DeedKind } from '../state/people.ts';
+import { AUDIT_KINDS, type AuditKind } from '../state/people.ts';
 import { shownNow } from '../state/conversation-tables.ts';
 import { add } from './add.ts';
 import { ban } from './ban.ts';
@@ -52,7 +52,7 @@ export const ORDERS = {
   mail,
   address,
   settings,
-} as const satisfies { readonly [Kind in DeedKind]: OrderKind<Kind> };
+} as const satisfies { readonly [Kind in AuditKind]: OrderKind<Kind> };
 
 type Orders = typeof ORDERS;
 
@@ -61,10 +61,10 @@ export type Order = {
   [Kind in keyof Orders]: { readonly kind: Kind } & ValuesOf<Orders[Kind]['fields']>;
 }[keyof Orders];
 
-/** The codec of orders. Each begins with the index of its kind in `DEED_KINDS`. */
+/** The codec of orders. Each begins with the index of its kind in `AUDIT_KINDS`. */
 export const order = oneOf(
   'order',
-  Object.fromEntries(DEED_KINDS.map((kind) => [kind, ORDERS[kind].fields])),
+  Object.fromEntries(AUDIT_KINDS.map((kind) => [kind, ORDERS[kind].fields])),
 ) as unknown as Codec<Order>;
 
 /** Decides an order. A successful one gets an audit entry that names the operator. */

@@ -2,7 +2,7 @@ import { changeNothing, refuse, type Decision, type Origin } from '../decide/com
 import type { Codecs, ValuesOf } from '../declare/group.ts';
 import type { Change } from '../state/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { accountCalled, type DeedKind } from '../state/people.ts';
+import { accountCalled, type AuditKind } from '../state/people.ts';
 import type { PeopleViews } from '../views/people-views.ts';
 import type { Account } from '../state/records.ts';
 
@@ -108,7 +108,7 @@ interface Declared<F extends Codecs, Path extends string, G extends Givens> {
 const FIRST_SINCE = 3;
 
 /** An order that operators may give. */
-export interface OrderKind<Kind extends DeedKind = DeedKind, F extends Codecs = Codecs> extends Omit<
+export interface OrderKind<Kind extends AuditKind = AuditKind, F extends Codecs = Codecs> extends Omit<
   Declared<F, string, Givens>,
   'decide' | 'from' | 'says' | 'fields' | 'objection' | 'since'
 > {
@@ -123,7 +123,7 @@ export interface OrderKind<Kind extends DeedKind = DeedKind, F extends Codecs = 
 
 /** Declares an order. */
 export const order = <
-  const Kind extends DeedKind,
+  const Kind extends AuditKind,
   F extends Codecs,
   const Path extends string,
   G extends Givens,

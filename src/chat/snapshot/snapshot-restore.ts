@@ -11,10 +11,10 @@ import { Hook, Subscription } from '../state/settings-and-hooks.ts';
 import { ActivityMarks, Picture } from '../state/personal.ts';
 import {
   AppPassword,
-  Deed,
+  AuditEntry,
   Departure,
   Invitation,
-  MAX_DEEDS,
+  MAX_AUDIT_ENTRIES,
   PeopleScalars,
   Person,
 } from '../state/people.ts';
@@ -273,8 +273,8 @@ const CAN_BE: Readonly<Record<number, (state: ChatState, record: never) => boole
   [Picture.item]: ({ accounts }, { account }: Picture) => accounts.get(account) !== undefined,
   [Departure.item]: ({ accounts }, { account }: Departure) => accounts.get(account) === undefined,
   [Invitation.item]: ({ people }, { number }: Invitation) => number <= people.invitationsEver,
-  [Deed.item]: ({ people }, { number }: Deed) =>
-    number <= people.deedsEver && people.journal.size <= MAX_DEEDS,
+  [AuditEntry.item]: ({ people }, { number }: AuditEntry) =>
+    number <= people.deedsEver && people.journal.size <= MAX_AUDIT_ENTRIES,
   // A deleted account keeps its level in a room until it has left that room.
   [Level.item]: ({ accounts, people, conversations }, { account, conversation }: Level) =>
     (accounts.get(account) !== undefined || people.departures.has(account)) &&

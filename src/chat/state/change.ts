@@ -81,7 +81,7 @@ import type { ChatLimits, ConnectionRef, LoggedOutBecause, Remembered } from './
 import {
   appKey,
   type AppPassword,
-  type Deed,
+  type AuditEntry,
   type Invitation,
   type Person,
   type Profile,
@@ -301,7 +301,7 @@ const CHANGES = {
   },
   'drop-invitation': ({ people }: ChatState, it: Has<{ number: number }>) =>
     people.invitations.delete(it.number),
-  'note-deed': ({ people }: ChatState, it: Has<{ deed: Deed }>) => people.note(it.deed),
+  'note-deed': ({ people }: ChatState, it: Has<{ deed: AuditEntry }>) => people.note(it.deed),
 } as const;
 
 type Has<Fields> = Readonly<Fields>;

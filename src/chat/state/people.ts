@@ -160,7 +160,7 @@ export const Invitation = record(
 );
 
 /** Append new kinds at the end, because a kind's index is its stored code. */
-export const DEED_KINDS = [
+export const AUDIT_KINDS = [
   'add',
   'reset',
   'log-out',
@@ -183,11 +183,11 @@ export const DEED_KINDS = [
   'address',
   'settings',
 ] as const;
-export type DeedKind = (typeof DEED_KINDS)[number];
+export type AuditKind = (typeof AUDIT_KINDS)[number];
 
 /** An entry of the journal, the audit log of what operators did. */
-export type Deed = ValueOf<typeof Deed>;
-export const Deed = record(
+export type AuditEntry = ValueOf<typeof AuditEntry>;
+export const AuditEntry = record(
   'deed',
   { item: 25, fact: 32, bytes: 300 },
   {
@@ -196,7 +196,7 @@ export const Deed = record(
     /** Wall-clock time. */
     atMs: whole,
     by: text,
-    what: word(...DEED_KINDS),
+    what: word(...AUDIT_KINDS),
     /** The account or other object of the action. */
     subject: text,
     note: text,
@@ -204,7 +204,7 @@ export const Deed = record(
 );
 
 /** How many journal entries, and how many invitations, are kept. */
-export const MAX_DEEDS = 1_000;
+export const MAX_AUDIT_ENTRIES = 1_000;
 export const MAX_INVITATIONS = 1_000;
 
 /** All people of the state, and what is derived from them. */
@@ -231,7 +231,7 @@ export class PeopleTables implements PeopleScalars {
     this.byCompany = this.persons.indexedBy((it) => (it.company === '' ? null : it.company));
     this.byMail = this.persons.indexedBy((it) => (it.mail === '' ? null : mailKey(it.mail)));
     this.invitations = tables.of(Invitation, (it) => it.number);
-    this.journal = tables.of(Deed, (it) => it.number);
+    this.journal = tables.of(AuditEntry, (it) => it.number);
     this.departures = tables.of(Departure, (it) => it.account);
   }
 
@@ -247,8 +247,8 @@ export class PeopleTables implements PeopleScalars {
   }
 
   /** Appends an entry to the journal, and drops the oldest one beyond the limit. */
-  note(deed: Deed): void {
-    this.journal.delete(deed.number - MAX_DEEDS);
+  note(deed: AuditEntry): void {
+    this.journal.delete(deed.number - MAX_AUDIT_ENTRIES);
     this.journal.set(deed);
     this.deedsEver = deed.number;
   }

@@ -22,7 +22,7 @@ import { shownNow } from '../state/conversation-tables.ts';
 import {
   accountCalled,
   mailKey,
-  type Deed,
+  type AuditEntry,
   type Invitation,
   type Person,
   type Registration,
@@ -100,7 +100,7 @@ export class PeopleViews {
   }
 
   /** The audit log, oldest entry first. */
-  get journal(): readonly Deed[] {
+  get journal(): readonly AuditEntry[] {
     return this.#state.people.journal.ascending();
   }
 

@@ -29,7 +29,7 @@ import {
 import { admits } from './admin-guard.ts';
 import { limitsDeed, type AuditNote } from './audit-notes.ts';
 import { addImportRoutes } from './import-routes.ts';
-import { PeopleRequests, addPeopleRoutes, backupDeed } from './people-routes.ts';
+import { PeopleRequests, addPeopleRoutes, backupAuditEntry } from './people-routes.ts';
 import { addSettingsRoute } from './settings-routes.ts';
 import { addReplayRoutes } from './replay-routes.ts';
 import type { SnapshotFile } from '../../raft/storage/stores.ts';
@@ -315,7 +315,7 @@ function addBackupRoute(app: FastifyInstance, source: AdminSource): void {
     source.note(request.operator, 'GET /backup');
     const file = await withSignsOfLife(reply, async () => {
       const opened = await source.openBackup();
-      if (typeof opened === 'object') await noteInJournal(source, backupDeed(request.operator));
+      if (typeof opened === 'object') await noteInJournal(source, backupAuditEntry(request.operator));
       return opened;
     });
     if (typeof file !== 'object') return send(reply, { code: 'refused', message: file });

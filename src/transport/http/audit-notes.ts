@@ -5,7 +5,7 @@
 
 import { randomBytes } from 'node:crypto';
 import type { Order } from '../../chat/orders/index.ts';
-import type { Deed } from '../../chat/state/people.ts';
+import type { AuditEntry } from '../../chat/state/people.ts';
 import { invitationKeyOf } from '../pipe/client-identity.ts';
 
 const MARKED = /^(.*), (backup|limits)$/s;
@@ -29,7 +29,7 @@ const noteOf = (operator: string, action: Action, text: string): AuditNote => ({
   },
 });
 
-export const backupDeed = (operator: string): AuditNote =>
+export const backupAuditEntry = (operator: string): AuditNote =>
   noteOf(operator, 'backup', 'the whole chat was read for a backup');
 
 /** @param changes such as `historyDays=30`. */
@@ -37,7 +37,9 @@ export const limitsDeed = (operator: string, changes: string): AuditNote =>
   noteOf(operator, 'limits', changes);
 
 /** Converts a journal entry for display, decoding the entries written by this file. */
-export function shownDeed(deed: Deed): Omit<Deed, 'what'> & { readonly what: Deed['what'] | Action } {
+export function shownAuditEntry(
+  deed: AuditEntry,
+): Omit<AuditEntry, 'what'> & { readonly what: AuditEntry['what'] | Action } {
   const [, by, action] = MARKED.exec(deed.by) ?? [];
   if (deed.what !== 'invite' || by === undefined) return deed;
   const note = action === 'limits' ? deed.note.slice(PREFIX.length) : '';

@@ -29,10 +29,10 @@ import { addressesIn } from '../../chat/state/login-and-mail.ts';
 import { ExportPages, exportPage, shown, type ExportPage } from './person-export.ts';
 import { ADDRESS_LIST } from './address-list.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
-import { shownDeed } from './audit-notes.ts';
+import { shownAuditEntry } from './audit-notes.ts';
 import { hashed } from '../pipe/password-hasher.ts';
 
-export { backupDeed } from './audit-notes.ts';
+export { backupAuditEntry } from './audit-notes.ts';
 
 /** The most accounts scanned for one page. A search with few matches takes several pages. */
 const MAX_LOOKS = 20_000;
@@ -63,7 +63,7 @@ export function addPeopleRoutes(
     requests.look(reply, ({ webhooks }) => ({ webhooks })),
   );
   app.get('/journal', admits('operators'), (_request, reply) =>
-    requests.look(reply, ({ journal }) => ({ journal: journal.map(shownDeed) })),
+    requests.look(reply, ({ journal }) => ({ journal: journal.map(shownAuditEntry) })),
   );
 
   app.get('/people', admits('operators'), (request, reply) =>
