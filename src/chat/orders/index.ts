@@ -17,7 +17,7 @@ import { hook } from './hook.ts';
 import { invite } from './invite.ts';
 import { address, login, mail } from './login.ts';
 import { logOut } from './log-out.ts';
-import type { Deed, OrderKind } from './order.ts';
+import type { OrderResult, OrderKind } from './order.ts';
 import { pushServices } from './push-services.ts';
 import { push } from './push.ts';
 import { registration } from './registration.ts';
@@ -79,7 +79,7 @@ export function decideOrder(
     order: Order,
     from: Origin,
     by: string,
-  ) => Deed | Decision<never>;
+  ) => OrderResult | Decision<never>;
   const outcome = decide(state, order, from, by);
   if ('result' in outcome) return outcome;
   const { subject, changes, note = '', count = 0 } = outcome;

@@ -7,7 +7,7 @@ import type { PeopleViews } from '../views/people-views.ts';
 import type { Account } from '../state/records.ts';
 
 /** The outcome of a successful order. It is recorded in the audit log. */
-export interface Deed {
+export interface OrderResult {
   /** The account or other thing that the order changed. */
   readonly subject: string;
   readonly changes: readonly Change[];
@@ -67,7 +67,12 @@ type GivenTo<Path extends string, G> = { readonly [Part in PartsOf<Path>]: strin
 interface Declared<F extends Codecs, Path extends string, G extends Givens> {
   /** The fields in the log, in their order there. */
   readonly fields: F;
-  readonly decide: (state: ChatState, order: ValuesOf<F>, from: Origin, by: string) => Deed | Decision<never>;
+  readonly decide: (
+    state: ChatState,
+    order: ValuesOf<F>,
+    from: Origin,
+    by: string,
+  ) => OrderResult | Decision<never>;
 
   /** The version of the rules that introduced the order. Defaults to `FIRST_SINCE`. Operators are not offered the order before that version is released. */
   readonly since?: number;
@@ -115,7 +120,12 @@ export interface OrderKind<Kind extends AuditKind = AuditKind, F extends Codecs 
   readonly kind: Kind;
   readonly since: number;
   readonly fields: F;
-  readonly decide: (state: ChatState, order: never, from: Origin, by: string) => Deed | Decision<never>;
+  readonly decide: (
+    state: ChatState,
+    order: never,
+    from: Origin,
+    by: string,
+  ) => OrderResult | Decision<never>;
   readonly objection?: (order: never, views: PeopleViews) => string | null;
   readonly from: (given: never, stored: string) => ValuesOf<F>;
   readonly says: (done: never, given: never) => string;
@@ -140,9 +150,9 @@ export const aboutAccount =
       account: Readonly<Account>,
       order: Order,
       from: Origin,
-    ) => Omit<Deed, 'subject'> | Decision<never>,
+    ) => Omit<OrderResult, 'subject'> | Decision<never>,
   ) =>
-  (state: ChatState, order: Order, from: Origin): Deed | Decision<never> => {
+  (state: ChatState, order: Order, from: Origin): OrderResult | Decision<never> => {
     const account = accountCalled(state, order.name);
     if (account === undefined) return refuse('no-person', order.name);
     return { subject: account.name, ...decide(state, account, order, from) };
@@ -153,7 +163,8 @@ export const ofDecision = (
   { result, changes }: Decision,
   subject: string,
   note: string,
-): Deed | Decision<never> => (result.kind === 'done' ? { subject, changes, note } : changeNothing(result));
+): OrderResult | Decision<never> =>
+  result.kind === 'done' ? { subject, changes, note } : changeNothing(result);
 
 /** A reminder about the webhooks of a person who leaves but still knows their codes. */
 export const toReplace = (
