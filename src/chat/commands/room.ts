@@ -13,7 +13,7 @@ import { displayNameFault, nameFault, normalText } from '../text/visible-text.ts
 
 const SETTINGS = ['name', 'entry', 'shows', 'writes', 'topics', 'display'] as const;
 type Setting = (typeof SETTINGS)[number];
-type Deed =
+type RoomChange =
   | 'renamed'
   | 'display-set'
   | 'display-cleared'
@@ -191,11 +191,11 @@ function changed(
   state: ChatState,
   by: By,
   room: Readonly<Room>,
-  deed: Deed,
+  deed: RoomChange,
   to: RoomSettings,
   words: string,
   before: readonly Change[] = [],
-): Decision<Deed> {
+): Decision<RoomChange> {
   const changes: readonly Change[] =
     words === ''
       ? []
@@ -204,7 +204,7 @@ function changed(
 }
 
 /** Renames a room. The previous name still resolves to it, so that messages in flight arrive. */
-function rename(state: ChatState, by: By, room: Readonly<Room>, name: string): Decision<Deed> {
+function rename(state: ChatState, by: By, room: Readonly<Room>, name: string): Decision<RoomChange> {
   const other = state.conversations.roomCalled(name);
   if (other !== undefined && other !== room.index) return refuse('room-taken', name);
   const formerName = nameKey(name) === nameKey(room.name) ? room.formerName : room.name;
@@ -213,7 +213,12 @@ function rename(state: ChatState, by: By, room: Readonly<Room>, name: string): D
 }
 
 /** Sets a room's display name. It must be unique, because it also resolves to the room. */
-function setDisplayName(state: ChatState, by: By, room: Readonly<Room>, displayName: string): Decision<Deed> {
+function setDisplayName(
+  state: ChatState,
+  by: By,
+  room: Readonly<Room>,
+  displayName: string,
+): Decision<RoomChange> {
   const other = displayName === '' ? undefined : state.conversations.roomCalled(`#${displayName}`);
   if (other !== undefined && other !== room.index) return refuse('room-taken', `#${displayName}`);
   const words =
@@ -225,7 +230,12 @@ function setDisplayName(state: ChatState, by: By, room: Readonly<Room>, displayN
 }
 
 /** Sets who may join. Messages from the time when the room needed an invitation stay hidden from new members. */
-function setEntry(state: ChatState, by: By, room: Readonly<Room>, entry: Room['entry']): Decision<Deed> {
+function setEntry(
+  state: ChatState,
+  by: By,
+  room: Readonly<Room>,
+  entry: Room['entry'],
+): Decision<RoomChange> {
   const isSo = room.entry === entry;
   if (entry === 'invited')
     return changed(state, by, room, 'closed', { entry }, isSo ? '' : roomEventText({ kind: 'closed' }));
@@ -238,7 +248,12 @@ function setEntry(state: ChatState, by: By, room: Readonly<Room>, entry: Room['e
 }
 
 /** Sets which history new members see. Earlier messages keep the setting under which they were written. */
-function setShows(state: ChatState, by: By, room: Readonly<Room>, shows: Room['shows']): Decision<Deed> {
+function setShows(
+  state: ChatState,
+  by: By,
+  room: Readonly<Room>,
+  shows: Room['shows'],
+): Decision<RoomChange> {
   const isSo = room.shows === shows;
   if (shows === 'all')
     return changed(
