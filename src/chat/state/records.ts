@@ -109,7 +109,7 @@ export const Account = record(
 );
 
 /** A connection's status with respect to its client (protocol part 2). */
-export type Standing = ValueOf<typeof standing>;
+export type ConnectionStatus = ValueOf<typeof standing>;
 const standing = oneOf('standing', {
   none: {},
   current: { client },
@@ -135,7 +135,7 @@ export const Connection = record(
   {
     version,
     ref: ownRef,
-    standing: initially<Standing>({ kind: 'none' }, standing),
+    standing: initially<ConnectionStatus>({ kind: 'none' }, standing),
     /** The account that the connection itself is logged in as. Null for a client's connection, because the client holds the login. */
     account: initially(null, orNone(account)),
     loggedOutBecause: initially(null, loggedOutBecause),

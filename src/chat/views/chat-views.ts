@@ -4,7 +4,7 @@ import type { ConversationViews } from './conversation-views.ts';
 import type { AccountIndex, ClientKey, ConnectionNumber, MessageId, NodeId } from '../ids.ts';
 import type { FileViews, OutsideViews } from './outside-views.ts';
 import type { PeopleViews } from './people-views.ts';
-import type { Connection, ConnectionRef, LoggedOutBecause, Standing } from '../state/records.ts';
+import type { Connection, ConnectionRef, LoggedOutBecause, ConnectionStatus } from '../state/records.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { currentClient } from '../state/presence.ts';
 
@@ -137,7 +137,7 @@ export class ConnectionView {
   }
 }
 
-function clientOf(standing: Standing): ConnectionView['client'] {
+function clientOf(standing: ConnectionStatus): ConnectionView['client'] {
   switch (standing.kind) {
     case 'none':
     case 'expired':
