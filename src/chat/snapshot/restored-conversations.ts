@@ -136,7 +136,7 @@ export class ConversationBuilder {
     conversations.ended = conversations.ended.toSorted((a, b) => a - b);
     for (const { index, session, devices } of state.accounts.values()) {
       const isLoggedIn = session !== null || devices.length > 0;
-      if (isLoggedIn) state.presence.stir(index);
+      if (isLoggedIn) state.presence.markDirty(index);
       state.presence.settle(state);
       if (isLoggedIn || index % 1_000 === 0) yield;
     }

@@ -312,7 +312,7 @@ export function beginDeviceLogin(
   });
   const account = state.accounts.write(index);
   if (account === undefined) return;
-  state.presence.stir(index);
+  state.presence.markDirty(index);
   account.devices = [...account.devices, key];
   state.deviceLogins += 1;
   if (!comesBack) {

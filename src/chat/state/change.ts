@@ -332,7 +332,7 @@ function setRules(
   if (!it.withConversations || conversations.firstLine !== 0) return;
   conversations.firstLine = state.nextMessage;
   conversations.forgottenTo = state.messages.length;
-  for (const { index } of state.accounts.values()) state.presence.stir(index);
+  for (const { index } of state.accounts.values()) state.presence.markDirty(index);
 }
 
 function setConversationLimits(

@@ -155,16 +155,16 @@ export class ChatState {
     this.hash.remove(Account.fact(account));
     alter(account);
     this.hash.add(Account.fact(account));
-    this.presence.stir(index);
+    this.presence.markDirty(index);
   }
 
   alterClient(key: ClientKey, alter: (client: Client) => void): void {
     const client = this.clients.write(key);
     if (client === undefined) return;
     this.hash.remove(Client.fact(client));
-    if (client.account !== null) this.presence.stir(client.account);
+    if (client.account !== null) this.presence.markDirty(client.account);
     alter(client);
-    if (client.account !== null) this.presence.stir(client.account);
+    if (client.account !== null) this.presence.markDirty(client.account);
     this.hash.add(Client.fact(client));
   }
 

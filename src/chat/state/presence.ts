@@ -106,7 +106,7 @@ export class Presence {
   }
 
   /** Marks the account for the next `settle`, because its logins may have changed. */
-  stir(account: AccountIndex): void {
+  markDirty(account: AccountIndex): void {
     this.#stirred.add(account);
   }
 

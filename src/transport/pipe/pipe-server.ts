@@ -151,7 +151,7 @@ export class PipeServer implements PipeOutput {
   // ---- calls from the service ----
 
   write(id: SocketId, text: string, bytes: number): void {
-    this.#stir();
+    this.#markDirty();
     this.#sockets.get(id)?.pipeSocket.write(text, bytes);
   }
 
@@ -198,7 +198,7 @@ export class PipeServer implements PipeOutput {
   }
 
   wake(): void {
-    this.#stir();
+    this.#markDirty();
     this.#turn ??= setImmediate(() => {
       this.#turn = null;
       this.flush();
@@ -208,24 +208,24 @@ export class PipeServer implements PipeOutput {
   // ---- socket events ----
 
   #opened({ stream: socket, tcp, listener, remoteAddress }: Accepted): void {
-    this.#stir();
+    this.#markDirty();
     this.#lastSocket += 1;
     const id = socketId(this.#lastSocket);
     const pipeSocket = new PipeSocket(socket, (bytes) => this.#service?.taken(id, bytes));
     this.#sockets.set(id, { pipeSocket, tcp });
     socket.on('data', (bytes: Buffer) => {
-      this.#stir();
+      this.#markDirty();
       this.#service?.received(id, bytes);
     });
     socket.on('end', () => {
-      this.#stir();
+      this.#markDirty();
       this.#service?.ended(id);
     });
     // Every error is followed by `close`, which does the cleanup.
     socket.on('error', () => {});
     socket.on('close', () => {
       this.#sockets.delete(id);
-      this.#stir();
+      this.#markDirty();
       this.#service?.closed(id);
       if (this.#sockets.size === 0) this.#onEmpty?.();
     });
@@ -233,7 +233,7 @@ export class PipeServer implements PipeOutput {
   }
 
   /** Switches to fast ticks, because new activity may have started a timeout. */
-  #stir(): void {
+  #markDirty(): void {
     if (this.#pace === 'usual') return;
     this.#pace = 'usual';
     this.#sleep();
