@@ -182,7 +182,7 @@ export function touchReaders(state: ChatState): void {
 }
 
 /** The changes besides new lines that a node may have to push to its connections. A hint, not part of the state. */
-export interface News {
+export interface ChangeSet {
   /** Accounts that went online or offline. */
   readonly presence: ReadonlySet<AccountIndex>;
   /** Conversations in which an account's read mark or place has changed, or others have received what it wrote. */
@@ -203,8 +203,8 @@ export interface News {
   readonly everything: boolean;
 }
 
-/** The mutable form of `News`, used while changes are collected. */
-interface Gathered extends News {
+/** The mutable form of `ChangeSet`, used while changes are collected. */
+interface Gathered extends ChangeSet {
   readonly presence: Set<AccountIndex>;
   readonly marks: Map<AccountIndex, Set<ConversationIndex>>;
   readonly renamed: Set<AccountIndex>;
@@ -269,7 +269,7 @@ export class PendingNews {
   }
 
   /** What has changed since the node's last call; null: nothing. On the first call, anything may have changed. */
-  take(node: NodeId): News | null {
+  take(node: NodeId): ChangeSet | null {
     const before = this.#gathered.get(node);
     if (before === undefined) {
       this.#gathered.set(node, nothing());

@@ -5,7 +5,7 @@ import { conversationCalled, knowsRoom } from '../state/conversation-tables.ts';
 import type { StoredFile } from '../state/message-metadata.ts';
 import type { AppPassword } from '../state/people.ts';
 import { activityMarksOf, type ActivityMarks } from '../state/personal.ts';
-import { unreceivedBy, type News } from '../state/presence.ts';
+import { unreceivedBy, type ChangeSet } from '../state/presence.ts';
 import type { Refusal } from '../state/result.ts';
 import { needsTrimming } from '../state/retention.ts';
 import {
@@ -113,7 +113,7 @@ export class ConversationViews {
   }
 
   /** What may have changed since this node's last call, besides lines. */
-  takeNews(node: NodeId): News | null {
+  takeNews(node: NodeId): ChangeSet | null {
     return this.#state.news.take(node);
   }
 

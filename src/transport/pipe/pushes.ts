@@ -19,7 +19,7 @@ import {
   type Reply,
 } from '../../chat/pipe/replies.ts';
 import type { Request } from '../../chat/pipe/requests.ts';
-import type { News } from '../../chat/state/presence.ts';
+import type { ChangeSet } from '../../chat/state/presence.ts';
 import type { ConnectionView, InFlight } from '../../chat/views/chat-views.ts';
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';
 import type { Connection } from './connection.ts';
@@ -218,7 +218,7 @@ export class ChangeNotices {
   readonly #ready = new Set<Connection>();
   readonly #turn: TurnShare;
   /** Caches the presence text, which is identical for all watching connections. */
-  readonly #presence = new WeakMap<News, Map<typeof presenceLine, string>>();
+  readonly #presence = new WeakMap<ChangeSet, Map<typeof presenceLine, string>>();
 
   constructor(service: PipeService) {
     this.#service = service;
@@ -285,14 +285,14 @@ export class ChangeNotices {
     this.#service.writes.wake();
   }
 
-  #add(connection: Connection, news: News): void {
+  #add(connection: Connection, news: ChangeSet): void {
     const untold = this.#untold.get(connection);
     if (untold === undefined) this.#untold.set(connection, { news: [news], notices: null });
     else if (untold.news.length < MAX_MISSED) untold.news.push(news);
     else untold.news.splice(0, untold.news.length, { ...news, everything: true });
   }
 
-  *#noticesOf(connection: Connection, news: News): Generator<string> {
+  *#noticesOf(connection: Connection, news: ChangeSet): Generator<string> {
     const views = this.#service.context.views.conversations();
     if (views === null) return;
     if (connection.watchesPeople && this.#isLoggedIn(connection))
@@ -308,7 +308,7 @@ export class ChangeNotices {
   }
 
   /** Yields presence notices, and for clients also notices of profile changes. */
-  *#presenceFor(connection: Connection, news: News, views: ConversationViews): Generator<string> {
+  *#presenceFor(connection: Connection, news: ChangeSet, views: ConversationViews): Generator<string> {
     const isProgram = connection.role.kind === 'client';
     for (const [account, parts] of isProgram ? news.profiles : []) {
       const name = views.nameOf(account);
@@ -334,7 +334,7 @@ export class ChangeNotices {
 
 /** The changes that have not been sent to a connection yet. */
 interface Untold {
-  readonly news: News[];
+  readonly news: ChangeSet[];
   /** The remaining notices of the change set that is being sent. */
   notices: Generator<string> | null;
 }
@@ -343,7 +343,7 @@ const isListening = ({ watchesPeople, isDevice, feed }: Connection): boolean =>
   watchesPeople || (isDevice && feed !== null);
 
 /** Yields the notices for a device of this account. */
-function* noticesFor(account: AccountIndex, news: News, views: ConversationViews): Generator<string> {
+function* noticesFor(account: AccountIndex, news: ChangeSet, views: ConversationViews): Generator<string> {
   if (news.history) yield historyNotice(views.limits);
   if (news.history || news.everything) yield standingNotices(account, views);
   else if (news.activityMarks.has(account)) yield activityMarksNotice(views.activityMarks(account));
