@@ -80,7 +80,7 @@ export class ChatState {
   /** Accounts by the key of their name. IDs need no index, because an ID is the name plus a three-digit suffix. */
   readonly accountByNameKey = new CowMap<string, AccountIndex>();
   /** A cache of recent account lookups by name; not part of the state. The code that fills it limits its size. */
-  readonly calledLately = new Map<string, AccountIndex>();
+  readonly nameCache = new Map<string, AccountIndex>();
   /** Names in order of creation. An account's name is at position `index - 1`. */
   readonly nameList = new ChunkedList<string>();
   readonly messages: MessageStore;

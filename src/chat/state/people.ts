@@ -313,7 +313,7 @@ const placeOf = (sender: AccountIndex, recipient: AccountIndex, conversation: Co
 
 const ID_SUFFIX = '123';
 /** The maximum size of the cache of lookups by name. */
-const CALLED_LATELY = 4_096;
+const NAME_CACHE_SIZE = 4_096;
 
 /** The ID of the account with this name. */
 export const idOfName = (name: string): string => name + ID_SUFFIX;
@@ -339,7 +339,7 @@ export function accountWithId(state: ChatState, id: string): Readonly<Account> |
  * account for as long as that exists, so recent lookups can be cached.
  */
 export function accountCalled(state: ChatState, nameOrId: string): Readonly<Account> | undefined {
-  const lately = state.calledLately.get(nameOrId);
+  const lately = state.nameCache.get(nameOrId);
   if (lately !== undefined) {
     const account = state.accounts.get(lately);
     if (account !== undefined) return account;
@@ -355,9 +355,9 @@ export function isTaken(state: ChatState, name: string): boolean {
   return accountCalled(state, name) !== undefined || state.accountByNameKey.has(nameKey(idOfName(name)));
 }
 
-function noteCalled({ calledLately }: ChatState, nameOrId: string, { index }: Readonly<Account>): void {
-  if (calledLately.size >= CALLED_LATELY) calledLately.clear();
-  calledLately.set(nameOrId, index);
+function noteCalled({ nameCache }: ChatState, nameOrId: string, { index }: Readonly<Account>): void {
+  if (nameCache.size >= NAME_CACHE_SIZE) nameCache.clear();
+  nameCache.set(nameOrId, index);
 }
 
 function accountAt(state: ChatState, index: AccountIndex | undefined): Readonly<Account> | undefined {
