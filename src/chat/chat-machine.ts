@@ -252,10 +252,10 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
 
   takeConcerned(): Iterable<NodeId> {
     touchReaders(this.#state);
-    const { concerned } = this.#state;
-    if (concerned.size === 0) return [];
-    const nodes = [...concerned];
-    concerned.clear();
+    const { dirtyNodes } = this.#state;
+    if (dirtyNodes.size === 0) return [];
+    const nodes = [...dirtyNodes];
+    dirtyNodes.clear();
     return nodes;
   }
 

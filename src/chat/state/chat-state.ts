@@ -89,7 +89,7 @@ export class ChatState {
   readonly unboundClients = new Set<ClientKey>();
   readonly nodes = new Map<NodeId, NodeRecord>();
   /** The nodes with connections that were touched since the last `takeConcerned`. A hint, not part of the state. */
-  readonly concerned = new Set<NodeId>();
+  readonly dirtyNodes = new Set<NodeId>();
   /** The rooms with new lines whose readers have not been touched yet. A hint, not part of the state. */
   readonly roomsWithNews = new Set<ConversationIndex>();
   /** Counts the uses of clients, so that clients can be ordered by their last use. */
@@ -146,7 +146,7 @@ export class ChatState {
   /** Marks the connection as dirty, because its view may have changed. */
   touch(ref: ConnectionRef): void {
     this.nodes.get(ref.node)?.touched.add(ref.number);
-    this.concerned.add(ref.node);
+    this.dirtyNodes.add(ref.node);
   }
 
   alterAccount(index: AccountIndex, alter: (account: Account) => void): void {

@@ -36,7 +36,7 @@ export class CoreRunner<Result> {
   /** Whether anything was written since the last tick. */
   #hasWritten = false;
   /** Nodes that must learn of this turn's commits at once. */
-  readonly #concerned = new Set<NodeId>();
+  readonly #dirtyNodes = new Set<NodeId>();
   /** The deadline for the followers that usually form the majority. Null if no entries are withheld from the others. */
   #patience: { readonly commitIndex: LogIndex; readonly endsAtMs: number } | null = null;
   /** The memory before `oldest` is freed once ticket `after` is confirmed. Until then, truncated entries may still be being written from it. */
@@ -117,19 +117,19 @@ export class CoreRunner<Result> {
 
   /** Marks a node that must learn of this turn's commits at once, because they include its commands or updates for its connections. */
   concern(node: NodeId): void {
-    if (node !== this.#parts.id) this.#concerned.add(node);
+    if (node !== this.#parts.id) this.#dirtyNodes.add(node);
   }
 
   /** On the leader, sends the commit index at once to the nodes marked by `concern`. */
   tellConcerned(): void {
-    if (this.#concerned.size === 0) return;
+    if (this.#dirtyNodes.size === 0) return;
     const { core, network } = this.#parts;
     if (core.role === 'leader')
-      for (const to of this.#concerned) {
+      for (const to of this.#dirtyNodes) {
         this.step({ kind: 'hurry', to });
         this.#outbox.release(network, to);
       }
-    this.#concerned.clear();
+    this.#dirtyNodes.clear();
   }
 
   /** Passes the turn's batch to the store, if there is one. */
