@@ -9,7 +9,7 @@ import { refused, type ChatResult, type Done, type Refusal } from '../state/resu
 import { currentClient, loginThrough } from '../state/presence.ts';
 
 /** The kinds of caller of a command, each with the value that the command's rule receives. */
-interface Givers {
+interface Callers {
   /** An account that is logged in. Other callers get `not-logged-in`. */
   readonly account: Readonly<Account>;
   /** Any connection, logged in or not. */
@@ -20,18 +20,18 @@ interface Givers {
   readonly node: ConnectionRef;
 }
 
-type Giver = keyof Givers;
+type Caller = keyof Callers;
 
 /** Decides a command in this state. Only reads, and returns the same result on every replica. */
-export type Rule<By extends Giver, Body, Deed extends string = string> = (
+export type Rule<By extends Caller, Body, Deed extends string = string> = (
   state: ChatState,
-  by: Givers[By],
+  by: Callers[By],
   body: Body,
   from: Origin,
 ) => Decision<Deed>;
 
 /** The part of a command's declaration that the log and the rules use. */
-interface Decided<By extends Giver, Fields extends Codecs, Deed extends string> {
+interface Decided<By extends Caller, Fields extends Codecs, Deed extends string> {
   /** The command's code in the log. Never reused. */
   readonly code: number;
   /** The fields in the log, in their order there. */
@@ -92,12 +92,12 @@ export interface Command<Body = unknown> {
   readonly kind: string;
   readonly code: number;
   readonly codec: Codec<Body>;
-  readonly by: Giver;
+  readonly by: Caller;
   readonly needs: 'line' | null;
   /** The first version of the rules that supports it. */
   readonly since: number;
   /** Its rules, keyed by the first version that used each. */
-  readonly rules: ReadonlyMap<number, Rule<Giver, Body>>;
+  readonly rules: ReadonlyMap<number, Rule<Caller, Body>>;
   readonly newer: readonly Newer<Body>[];
 }
 
@@ -120,7 +120,7 @@ export interface SpokenCommand<Body = unknown, Request = unknown> extends Comman
 }
 
 /** Declares a command that only nodes submit, or that a node derives from another command's line. */
-export function internalCommand<const Kind extends string, By extends Giver, Fields extends Codecs>(
+export function internalCommand<const Kind extends string, By extends Caller, Fields extends Codecs>(
   kind: Kind,
   { code, fields, by, since, decide, earlier = {}, needs, newer = [] }: Decided<By, Fields, never>,
 ): Command<BodyOf<Kind, Fields>> {
@@ -135,7 +135,7 @@ export function internalCommand<const Kind extends string, By extends Giver, Fie
     by,
     needs: needs ?? null,
     since: Math.min(...rules.keys()),
-    rules: rules as ReadonlyMap<number, Rule<Giver, BodyOf<Kind, Fields>>>,
+    rules: rules as ReadonlyMap<number, Rule<Caller, BodyOf<Kind, Fields>>>,
     newer: [newer].flat() as unknown as readonly Newer<BodyOf<Kind, Fields>>[],
   };
 }
@@ -143,7 +143,7 @@ export function internalCommand<const Kind extends string, By extends Giver, Fie
 /** Declares a command. */
 export function command<
   const Kind extends string,
-  By extends Giver,
+  By extends Caller,
   Fields extends Codecs,
   Deed extends string = never,
   Typed extends object = ValuesOf<Fields>,
