@@ -183,8 +183,8 @@ export function* withOlderMentions(
   room: ConversationIndex,
   chat: ChatSummary,
 ): Generator<Pause, ChatSummary> {
-  const { rings, unread, unreadFrom, readUpTo } = chat;
-  if (rings === null || unread < COUNTED || rings.mentions >= COUNTED) return chat;
+  const { notifications, unread, unreadFrom, readUpTo } = chat;
+  if (notifications === null || unread < COUNTED || notifications.mentions >= COUNTED) return chat;
   if (state.conversations.table.get(room)?.kind !== 'room') return chat;
   let turns = 0;
   const index = yield* activity.current(state, { isLate: () => (turns += 1) > MAX_INDEX_TURNS });
@@ -208,7 +208,13 @@ export function* withOlderMentions(
     checked += ids.length;
     if (ids.length < batch.length || mentions >= COUNTED || checked >= MAX_CANDIDATES) break;
   }
-  return { ...chat, rings: { ...rings, mentions: Math.max(Math.min(mentions, COUNTED), rings.mentions) } };
+  return {
+    ...chat,
+    notifications: {
+      ...notifications,
+      mentions: Math.max(Math.min(mentions, COUNTED), notifications.mentions),
+    },
+  };
 }
 
 /** Returns the line as the account sees it. Returns null if it is hidden or not a text. */

@@ -49,7 +49,7 @@ export interface ChatSummary {
   /** Everything that the account wrote there up to this message has been received. */
   readonly receivedUpTo: MessageId | 0;
   /** The notification level, and the number of unread mentions; null before version 4 of the rules. */
-  readonly rings: { readonly notify: Level['level']; readonly mentions: number } | null;
+  readonly notifications: { readonly notify: Level['level']; readonly mentions: number } | null;
   /** Whether the account has starred the conversation. */
   readonly isStarred: boolean;
   /** Who may write there. */

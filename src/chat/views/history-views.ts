@@ -87,7 +87,7 @@ export function summaryOf(
   const viewer = viewerOf(state, edits, account, conversation);
   if (marks === null || viewer === null) return null;
   const { texts, mentions, last } = counts.count(viewer, marks);
-  const rings =
+  const notifications =
     state.conversations.marginsFrom === 0
       ? null
       : { notify: levelOf(state, conversation, account), mentions };
@@ -99,7 +99,7 @@ export function summaryOf(
     readUpTo: marks.readUpTo,
     unreadFrom: marks.unreadFrom,
     unread: texts,
-    rings,
+    notifications,
     isStarred: isStarred(state, conversation.index, account),
     writes: conversation.kind === 'room' ? conversation.writes : 'all',
     talk: conversation.kind === 'room' ? talkersIn(state, conversation, account) : null,

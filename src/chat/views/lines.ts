@@ -95,11 +95,11 @@ export const reactionLine = ({ id, reactions }: MessageReactions): string =>
 /** A conversation in a list: for programs, or for people. */
 export const chatLine = (it: ChatSummary, reader: 'program' | 'person'): string =>
   reader === 'program'
-    ? `${it.name}|last=${it.last};at=${iso(it.lastMs)};unread=${it.unread};read=${it.readUpTo};received=${it.receivedUpTo}${ringsOf(it)}${marksOf(it)}${writersOf(it)}${talkersOf(it)}${displayOf(it)}`
+    ? `${it.name}|last=${it.last};at=${iso(it.lastMs)};unread=${it.unread};read=${it.readUpTo};received=${it.receivedUpTo}${notificationsOf(it)}${marksOf(it)}${writersOf(it)}${talkersOf(it)}${displayOf(it)}`
     : `[${alsoCalled(it.name, it.displayName)}, ${unreadWords(it)}, ${iso(it.lastMs).slice(0, 16).replace('T', ' ')}]`;
 
-const ringsOf = ({ rings }: ChatSummary): string =>
-  rings === null ? '' : `;mentions=${rings.mentions};notify=${rings.notify}`;
+const notificationsOf = ({ notifications }: ChatSummary): string =>
+  notifications === null ? '' : `;mentions=${notifications.mentions};notify=${notifications.notify}`;
 
 const talkersOf = ({ talk }: Pick<ChatSummary, 'talk'>): string =>
   talk === null ? '' : `;talk=${talk.join(',')}`;
@@ -119,10 +119,10 @@ const marksOf = ({ unreadFrom, isStarred }: ChatSummary): string =>
 const writersOf = ({ writes }: Pick<RoomSummary, 'writes'>): string =>
   writes === 'all' ? '' : `;writes=${writes}`;
 
-function unreadWords({ unread, rings, isStarred, writes }: ChatSummary): string {
+function unreadWords({ unread, notifications, isStarred, writes }: ChatSummary): string {
   const words = unread === 0 ? 'all read' : `${unread} unread`;
-  const called = (rings?.mentions ?? 0) === 0 ? '' : `, ${rings?.mentions} for you`;
-  const muted = rings?.notify === 'none' ? ', muted' : '';
+  const called = (notifications?.mentions ?? 0) === 0 ? '' : `, ${notifications?.mentions} for you`;
+  const muted = notifications?.notify === 'none' ? ', muted' : '';
   return `${words}${called}${muted}${isStarred ? ', starred' : ''}${writes === 'nobody' ? ', archived' : ''}`;
 }
 

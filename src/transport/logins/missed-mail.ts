@@ -216,10 +216,10 @@ function missedBy(
   const shown = (name: string): string => calledIn(people.called(name), name);
   const lines: string[] = [];
   let [count, elsewhere, upTo] = [0, 0, 0 as MessageId | 0];
-  for (const { name, unread, rings, last, talk } of chats) {
-    if (rings === null || rings.notify === 'none' || unread === 0) continue;
+  for (const { name, unread, notifications, last, talk } of chats) {
+    if (notifications === null || notifications.notify === 'none' || unread === 0) continue;
     const isRoom = name.startsWith('#') && talk === null;
-    const missed = isRoom || rings.notify === 'mentions' ? rings.mentions : unread;
+    const missed = isRoom || notifications.notify === 'mentions' ? notifications.mentions : unread;
     if (missed === 0) continue;
     count += missed;
     if (last > upTo) upTo = last;

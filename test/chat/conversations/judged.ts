@@ -111,8 +111,8 @@ const byName = (a: { readonly name: string }, b: { readonly name: string }): num
   a.name < b.name ? -1 : 1;
 
 /** Receipts may be further on in a node, and the model does not know what rings: the tests by name do. */
-function asKnown(chat: Omit<ChatSummary, 'rings' | 'isStarred'> & Partial<ChatSummary>) {
-  const { receivedUpTo: _, rings: __, isStarred: ___, ...rest } = chat;
+function asKnown(chat: Omit<ChatSummary, 'notifications' | 'isStarred'> & Partial<ChatSummary>) {
+  const { receivedUpTo: _, notifications: __, isStarred: ___, ...rest } = chat;
   return rest;
 }
 

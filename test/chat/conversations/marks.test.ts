@@ -27,7 +27,7 @@ describe('a mark that goes back', () => {
     expect(chatLine(chatOf(talk, 'ann', '#den'), 'program')).toContain(`;marked=${two}`);
     talk.all('bob', '3|#den|four', '3|#den|@ann five');
     talk.type('ann', '3|#den|later');
-    expect(chatOf(talk, 'ann', '#den')).toMatchObject({ unread: 4, rings: { mentions: 1 } });
+    expect(chatOf(talk, 'ann', '#den')).toMatchObject({ unread: 4, notifications: { mentions: 1 } });
     expect(chatOf(talk, 'bob', '#den')).toMatchObject({ unread: 1, unreadFrom: 0 });
   });
 
@@ -87,13 +87,13 @@ describe('a starred conversation', () => {
     expect(chatLine(chatOf(talk, 'ann', 'bob'), 'person')).toContain(', starred, ');
     expect(chatOf(talk, 'bob', 'ann').isStarred).toBe(false);
     expect(talk.type('ann', 'star|bob|no')).toBe('[you see bob among the others now]');
-    expect(chatOf(talk, 'ann', 'bob')).toMatchObject({ isStarred: false, rings: { notify: 'all' } });
+    expect(chatOf(talk, 'ann', 'bob')).toMatchObject({ isStarred: false, notifications: { notify: 'all' } });
   });
 
   it('keeps what it notifies of', () => {
     const talk = new Typed('ann', 'bob');
     talk.all('ann', '3|bob|hi', 'notify|bob|none', 'star|bob|yes', 'star|bob|no');
-    expect(chatOf(talk, 'ann', 'bob')).toMatchObject({ isStarred: false, rings: { notify: 'none' } });
+    expect(chatOf(talk, 'ann', 'bob')).toMatchObject({ isStarred: false, notifications: { notify: 'none' } });
   });
 
   it('is one that there is', () => {

@@ -63,9 +63,9 @@ describe('an upgrade to version 4', () => {
     const talk = new Talk(VERSION_WITH_PEOPLE);
     talk.do('ann', send('#hall', '@bob tea?'));
     const hall = () => talk.views.chatCalled(talk.account('bob'), '#hall');
-    expect(hall()).toMatchObject({ unread: 1, rings: null });
+    expect(hall()).toMatchObject({ unread: 1, notifications: null });
     talk.chat.machine.behaviourChanged(VERSION_WITH_METADATA);
-    expect(hall()).toMatchObject({ unread: 1, rings: { mentions: 1 } });
+    expect(hall()).toMatchObject({ unread: 1, notifications: { mentions: 1 } });
   });
 });
 

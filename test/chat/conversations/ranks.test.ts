@@ -246,7 +246,7 @@ describe('what rings', () => {
     for (const text of ['hi', '@ANN?', 'to @all', '@anna']) talk.type('bob', `3|#den|${text}`);
     talk.type('bob', '3|ann|hello');
     const rings = () =>
-      Object.fromEntries(talk.views.chats(talk.account('ann')).map((it) => [it.name, it.rings]));
+      Object.fromEntries(talk.views.chats(talk.account('ann')).map((it) => [it.name, it.notifications]));
     expect(rings()).toEqual({
       '#den': { notify: 'mentions', mentions: 2 },
       bob: { notify: 'all', mentions: 0 },

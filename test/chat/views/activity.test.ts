@@ -29,7 +29,7 @@ class Hall extends PeopleByName {
     const found = this.views.fullChat(this.account(name), room!);
     for (let turns = 1; ; turns += 1) {
       const { done, value } = found.next();
-      if (done === true) return { unread: value!.unread, mentions: value!.rings!.mentions, turns };
+      if (done === true) return { unread: value!.unread, mentions: value!.notifications!.mentions, turns };
     }
   }
 

@@ -113,7 +113,7 @@ describe('what a question looks at', () => {
     const { machine } = chat.cluster;
     const account = machine.credentialById('bob123')!.account;
     const [first] = machine.conversations()!.chats(account);
-    expect(first).toMatchObject({ unread: 50, rings: { mentions: 50 } });
+    expect(first).toMatchObject({ unread: 50, notifications: { mentions: 50 } });
     const texts = vi.spyOn(MessageStore.prototype, 'line');
     const heads = vi.spyOn(MessageStore.prototype, 'lineHead');
     expect(machine.conversations()!.chats(account)).toEqual([first]);

@@ -12,7 +12,7 @@ import type { RefConversation, RefLine, RefPair, RefRoom, ReferenceTalk } from '
 /** What an account may read, in the model. */
 
 /** What rings, what is at the top of a list, and how people call themselves, is for the machine to say. */
-type RefSummary = Omit<ChatSummary, 'rings' | 'isStarred'>;
+type RefSummary = Omit<ChatSummary, 'notifications' | 'isStarred'>;
 type RefMember = Omit<MemberSummary, 'displayName'>;
 
 const isText = ({ kind }: RefLine): boolean => kind === 'text' || kind === 'edited' || kind === 'notice';
