@@ -10,7 +10,7 @@ export const initially = <Value>(value: Value, field: Field<Value>): Begun<Value
 });
 
 /** A field that is in neither the snapshot item nor the fact of its record, because it is derived, or stored as separate items. */
-export const apart = <Value>(begin: () => Value, copy?: (value: Value) => Value): Begun<Value> => ({
+export const derived = <Value>(begin: () => Value, copy?: (value: Value) => Value): Begun<Value> => ({
   write: nothing,
   read: begin,
   hash: nothing,
@@ -20,7 +20,7 @@ export const apart = <Value>(begin: () => Value, copy?: (value: Value) => Value)
 
 /** A field that is in the fact of its record, but not in its snapshot item, because another item holds it. */
 export const writtenApart = <Value>(value: Value, hash: Field<Value>['hash']): Begun<Value> => ({
-  ...apart(() => value),
+  ...derived(() => value),
   hash,
 });
 

@@ -15,7 +15,7 @@ import {
   type ValueOf,
 } from '../declare/field.ts';
 import { added, group, later, oneOf } from '../declare/group.ts';
-import { apart, factOf, initially, record, type Of } from '../declare/record.ts';
+import { derived, factOf, initially, record, type Of } from '../declare/record.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import { version } from './records.ts';
 import type { Fact } from '../declare/state-hash.ts';
@@ -119,8 +119,8 @@ export const Room = record(
     shows,
     owner: account,
     topic: initially('', text),
-    members: apart(() => 0),
-    places: apart(
+    members: derived(() => 0),
+    places: derived(
       () => new Map<AccountIndex, Place>(),
       (it) => new Map(it),
     ),

@@ -28,7 +28,7 @@ import {
 } from '../declare/field.ts';
 import { group, later, oneOf } from '../declare/group.ts';
 import {
-  apart,
+  derived,
   claim,
   factOf,
   hashedApart,
@@ -54,7 +54,7 @@ import type { BytesInPlace } from '../bytes/byte-writer.ts';
 /* Records refer to each other by key, never by reference, because a record may be copied when it is changed. */
 
 /** The copy-on-write version field that every record in a `RecordTable` has. */
-export const version = apart(() => 0);
+export const version = derived(() => 0);
 
 const loggedOutBecause = wordOrNone('elsewhere', 'deleted', 'password', 'operator', 'lapsed');
 export type LoggedOutBecause = ValueOf<typeof loggedOutBecause>;
@@ -93,18 +93,18 @@ export const Account = record(
     passwordHash: optional(text),
     /** Grows with each new password. */
     credentialVersion: initially(1, whole),
-    mailbox: apart(
+    mailbox: derived(
       () => new IdList(),
       (it) => it.copy(),
     ),
     /** How many of its messages are in flight to connections or held by clients' results. */
-    outstanding: apart(() => 0),
+    outstanding: derived(() => 0),
     /** Not written with the account. In a snapshot, each client and connection records its own login. */
     session: writtenApart<Session | null>(null, hashSession),
     /** The clients that are bound to it, in no particular order. */
-    clients: apart(() => NO_CLIENTS),
+    clients: derived(() => NO_CLIENTS),
     /** Devices among these clients that are logged in as this account. */
-    devices: apart(() => NO_CLIENTS),
+    devices: derived(() => NO_CLIENTS),
   },
 );
 
@@ -141,7 +141,7 @@ export const Connection = record(
     loggedOutBecause: initially(null, loggedOutBecause),
     /** The last ordinal that was assigned to a message in flight. */
     lastOrdinal: hashedApart(0, whole),
-    inFlight: apart(
+    inFlight: derived(
       () => new InFlightQueue(),
       (it) => it.copy(),
     ),
@@ -190,12 +190,12 @@ export const Client = record(
     /** When the client was last used, as a count of hellos and ended connections. Unique among clients. */
     lastUse: initially(0, whole),
     /** The ID up to which a device has received all of its account's lines; null: the client is not a device. */
-    receivedUpTo: apart<MessageId | null>(() => null),
-    results: apart(
+    receivedUpTo: derived<MessageId | null>(() => null),
+    results: derived(
       () => new Map<number, Remembered>(),
       (it) => new Map(it),
     ),
-    held: apart(
+    held: derived(
       () => new Map<number, Held>(),
       (it) => new Map(it),
     ),

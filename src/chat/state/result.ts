@@ -1,7 +1,7 @@
 import { wordAt, type ByteReader } from '../bytes/byte-reader.ts';
 import { message, messageOrNone, text, whole, word, type Field, type ValueOf } from '../declare/field.ts';
 import { oneOf } from '../declare/group.ts';
-import { apart } from '../declare/record.ts';
+import { derived } from '../declare/record.ts';
 import type { MessageId } from '../ids.ts';
 import { REFUSALS, type Refusal } from '../text/refusals.ts';
 
@@ -89,7 +89,7 @@ export const chatResult = oneOf(
      * accepted the reply. It is 0 for a client's command, whose result holds the messages until the client's floor has passed its number. Those
      * messages are remembered separately from the result.
      */
-    collected: { id: text, messages: apart(() => NO_MAIL), upTo: whole },
+    collected: { id: text, messages: derived(() => NO_MAIL), upTo: whole },
     'nothing-kept': {},
     /** `4` or `5` for an ID that no account has. */
     'no-account': { id: text },

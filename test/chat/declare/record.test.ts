@@ -3,7 +3,7 @@ import { ByteReader } from '../../../src/chat/bytes/byte-reader.ts';
 import { ByteWriter } from '../../../src/chat/bytes/byte-writer.ts';
 import { optional, text, whole, type ValueOf } from '../../../src/chat/declare/field.ts';
 import { later } from '../../../src/chat/declare/group.ts';
-import { apart, hashedApart, initially, record, writtenApart } from '../../../src/chat/declare/record.ts';
+import { derived, hashedApart, initially, record, writtenApart } from '../../../src/chat/declare/record.ts';
 import { StoredTables } from '../../../src/chat/state/containers/stored-tables.ts';
 import { StateHash } from '../../../src/chat/declare/state-hash.ts';
 
@@ -16,7 +16,7 @@ const Thing = record(
   { item: 200, fact: 200, bytes: 10 },
   {
     ...released,
-    members: apart(() => 0),
+    members: derived(() => 0),
     session: writtenApart<string | null>(null, optional(text).hash),
     ordinal: hashedApart(0, whole),
     pinned: later(0, whole),
