@@ -25,7 +25,7 @@ export const writtenApart = <Value>(value: Value, hash: Field<Value>['hash']): B
 });
 
 /** A field that is in the snapshot item of its record, but not in its fact, because it changes often and has a fact of its own. */
-export const hashedApart = <Value>(value: Value, field: Field<Value>): Begun<Value> => ({
+export const notInHash = <Value>(value: Value, field: Field<Value>): Begun<Value> => ({
   ...initially(value, field),
   hash: nothing,
 });

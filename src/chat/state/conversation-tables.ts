@@ -1,6 +1,6 @@
 import { message, messageOrNone, node, signed, whole, type ValueOf } from '../declare/field.ts';
 import { later } from '../declare/group.ts';
-import { factOf, hashedApart, record } from '../declare/record.ts';
+import { factOf, notInHash, record } from '../declare/record.ts';
 import {
   conversationIndex,
   type AccountIndex,
@@ -50,7 +50,7 @@ export const ConversationScalars = record(
   'conversations',
   { item: 14, fact: 28, bytes: 0 },
   {
-    limits: hashedApart(FIRST_CONVERSATION_LIMITS, conversationLimits),
+    limits: notInHash(FIRST_CONVERSATION_LIMITS, conversationLimits),
     /** From this message on, messages belong to conversations; 0: they do not yet. */
     firstLine: whole,
     /** How many conversations there ever were. */

@@ -31,7 +31,7 @@ import {
   derived,
   claim,
   factOf,
-  hashedApart,
+  notInHash,
   initially,
   record,
   writtenApart,
@@ -140,7 +140,7 @@ export const Connection = record(
     account: initially(null, orNone(account)),
     loggedOutBecause: initially(null, loggedOutBecause),
     /** The last ordinal that was assigned to a message in flight. */
-    lastOrdinal: hashedApart(0, whole),
+    lastOrdinal: notInHash(0, whole),
     inFlight: derived(
       () => new InFlightQueue(),
       (it) => it.copy(),
