@@ -3,7 +3,7 @@ import { folded } from '../text/search-terms.ts';
 import { echo } from '../text/visible-text.ts';
 import { refusalText } from '../text/refusals.ts';
 
-/** Names that only operators can assign, because they sound official. They are in the form that `looksOf` returns. */
+/** Names that only operators can assign, because they sound official. They are in the form that `skeleton` returns. */
 const RESERVED: ReadonlySet<string> = new Set([
   'all',
   'everybody',
@@ -61,7 +61,7 @@ function seenLetters(name: string): string {
 }
 
 /** Returns a key that is equal for confusable names, such as `mal`, `maI` and `ma1`. The case of other letters is ignored. */
-export const looksOf = (name: string): string => seenAs(seenLetters(name), 'l');
+export const skeleton = (name: string): string => seenAs(seenLetters(name), 'l');
 
 const seenAs = (name: string, one: 'l' | 'i'): string => {
   const looks = name

@@ -1,4 +1,4 @@
-import { looksOf } from '../../chat/pipe/names-and-passwords.ts';
+import { skeleton } from '../../chat/pipe/names-and-passwords.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 
 /** How many names are indexed in one turn. That takes one or two milliseconds. */
@@ -24,7 +24,7 @@ export class LookAlikes {
       if (this.#known === end) return 'more';
       const known = names.at(this.#known);
       if (known === undefined) continue;
-      const looks = looksOf(known);
+      const looks = skeleton(known);
       const before = this.#places.get(looks);
       if (before === undefined || names.at(before) === undefined) this.#places.set(looks, this.#known);
     }
@@ -33,7 +33,7 @@ export class LookAlikes {
 
   /** The name of the account that looks like this one; undefined if there is none. */
   of(name: string): string | undefined {
-    const place = this.#places.get(looksOf(name));
+    const place = this.#places.get(skeleton(name));
     return place === undefined ? undefined : this.#views.freezeNames().at(place);
   }
 }

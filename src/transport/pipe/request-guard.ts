@@ -6,7 +6,7 @@ import {
   type Reply,
 } from '../../chat/pipe/replies.ts';
 import type { Request } from '../../chat/pipe/requests.ts';
-import { endsAsServices, isService, looksOf, looksOfficial } from '../../chat/pipe/names-and-passwords.ts';
+import { endsAsServices, isService, skeleton, looksOfficial } from '../../chat/pipe/names-and-passwords.ts';
 import { refused } from '../../chat/state/result.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { Connection } from './connection.ts';
@@ -48,7 +48,7 @@ export function guard(
       if (isForStrangers(connection, options) && looksOfficial(request.words))
         return invalidReply(refusalText('name-reserved', { subject: request.words }));
       const own = views.connection(node, connection.number)?.account?.name ?? '';
-      const isOwn = looksOf(own) === looksOf(request.words);
+      const isOwn = skeleton(own) === skeleton(request.words);
       // The rules only refuse an exact match with another account's name.
       return isOwn || lookAlikes.of(request.words) === undefined
         ? null
