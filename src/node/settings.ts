@@ -205,7 +205,7 @@ interface HeapsToAsk {
  * Checks that every node can hold a chat of this size. Returns the problem as a sentence without a full stop, or null. All nodes must respond,
  * because a missing one may be the smallest.
  */
-export async function memoryObjection(
+export async function validateMemoryLimit(
   chatBytes: number,
   { self, ownBytes, members, heapOf }: HeapsToAsk,
 ): Promise<string | null> {

@@ -38,7 +38,7 @@ import { NodeFiles } from './node-files.ts';
 import { listenForClients, listenHostsFor, openTlsListeners } from './listeners.ts';
 import { statusSource } from './node-status-source.ts';
 import { SettingsFile } from './settings-file.ts';
-import { limitsToType, memoryObjection } from './settings.ts';
+import { limitsToType, validateMemoryLimit } from './settings.ts';
 import { SharedSettings, settingsSource } from './shared-settings.ts';
 import type { Release } from './release.ts';
 import { replayPage } from './replay-page.ts';
@@ -409,7 +409,7 @@ function adminSource(parts: NodeParts, openBackup: NonNullable<AdminSource['open
     chatLimits: () => replication.chatLimits,
     limitChat: (changes, done) => service.nodeCommands.submit({ kind: 'limit-chat', ...changes }, done),
     memoryObjection: (bytes) =>
-      memoryObjection(bytes, {
+      validateMemoryLimit(bytes, {
         self,
         ownBytes: getHeapStatistics().heap_size_limit,
         members: node.snapshot().members,

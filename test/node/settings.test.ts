@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { resolveConfig } from '../../src/config/load-config.ts';
-import { chatLimits, memoryObjection } from '../../src/node/settings.ts';
+import { chatLimits, validateMemoryLimit } from '../../src/node/settings.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { soundFile } from '../config/config-files.ts';
 
@@ -16,7 +16,7 @@ describe('more memory for the chat', () => {
   const MEGABYTE = 2 ** 20;
   const heaps = { n2: 4_000, n3: 1_000 };
   const objection = (megabytes: number, silent: readonly string[] = []) =>
-    memoryObjection(megabytes * MEGABYTE, {
+    validateMemoryLimit(megabytes * MEGABYTE, {
       self: nodeId('n1'),
       ownBytes: 2_000 * MEGABYTE,
       members: [{ id: 'n1' }, { id: 'n2' }, { id: 'n3' }],

@@ -43,7 +43,7 @@ export const login = order('login', {
       : { subject: login === 'off' ? login : issuer || login, changes };
   },
 
-  objection: ({ issuer, client }) =>
+  validate: ({ issuer, client }) =>
     issuer !== '' && client === '' ? '--client is required: the client ID from the provider' : null,
 
   method: 'POST',
@@ -100,7 +100,7 @@ export const mail = order('mail', {
       : { subject: mail === 'off' ? mail : server || mail, changes };
   },
 
-  objection: ({ server, from }) =>
+  validate: ({ server, from }) =>
     server !== '' && from === '' ? "--from is required: the sender's email address" : null,
 
   method: 'POST',

@@ -91,7 +91,7 @@ interface Declared<F extends Codecs, Path extends string, G extends Givens> {
   /** Whether the response includes `count`, for scripts. */
   readonly counts?: true;
   /** Checks the order before the node submits it, for input that released rules wrongly accept. Returns the reason as the end of a sentence, or null. */
-  readonly objection?: (order: ValuesOf<F>, views: PeopleViews) => string | null;
+  readonly validate?: (order: ValuesOf<F>, views: PeopleViews) => string | null;
   /** Builds the log fields from the parameters. `stored` is the hash of the secret. */
   readonly from: (given: GivenTo<Path, G>, stored: string) => ValuesOf<F>;
   /** Builds the message for the operator. `page` is the web page's URL, if there is one. */
@@ -114,8 +114,8 @@ const FIRST_SINCE = 3;
 
 /** An order that operators may give. */
 export interface OrderKind<Kind extends AuditKind = AuditKind, F extends Codecs = Codecs> extends Omit<
-  Declared<F, string, Givens>,
-  'decide' | 'from' | 'says' | 'fields' | 'objection' | 'since'
+  Declared<F, string, OrderParameters>,
+  'decide' | 'from' | 'says' | 'fields' | 'validate' | 'since'
 > {
   readonly kind: Kind;
   readonly since: number;
@@ -126,7 +126,7 @@ export interface OrderKind<Kind extends AuditKind = AuditKind, F extends Codecs 
     from: Origin,
     by: string,
   ) => OrderResult | Decision<never>;
-  readonly objection?: (order: never, views: PeopleViews) => string | null;
+  readonly validate?: (order: never, views: PeopleViews) => string | null;
   readonly from: (given: never, stored: string) => ValuesOf<F>;
   readonly says: (done: never, given: never) => string;
 }

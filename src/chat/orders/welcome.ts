@@ -26,7 +26,7 @@ export const welcome = order('welcome', {
     return { subject: value, changes, count: names.length };
   },
 
-  objection({ rooms }, views) {
+  validate({ rooms }, views) {
     const missing = roomsIn(rooms).filter((it) => ROOM.test(it) && !views.hasRoom(it));
     return missing.length === 0 ? null : `there is no room ${missing.join(' and no ')}`;
   },

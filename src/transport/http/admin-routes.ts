@@ -233,7 +233,7 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
       });
     }
     const changes = Object.entries(body.data).filter((one): one is [string, number] => one[1] !== undefined);
-    const why = await objection(source, changes);
+    const why = await validateChanges(source, changes);
     if (why !== null) return send(reply, why);
     source.note(request.operator, `${request.method} ${request.url}`);
     const outcome = await carryOut(source, changes);
@@ -246,7 +246,7 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
 }
 
 /** Returns a refusal if this node can already tell that a change is impossible; otherwise null. */
-async function objection(source: AdminSource, changes: readonly Change[]): Promise<AdminReply | null> {
+async function validateChanges(source: AdminSource, changes: readonly Change[]): Promise<AdminReply | null> {
   if (source.conversationLimits() === null) return OLD_RULES;
   if (changes.some(([name]) => isOfFiles(name)) && source.fileLimits() === null) return OLD_RULES;
   const ofChat = changes.find(([name]) => isOfChat(name));

@@ -294,12 +294,12 @@ export class PeopleRequests {
     const { operator } = request;
     this.#admin.note(operator, `${request.method} ${request.url}`);
     const order = await orderOf(body.data);
-    const { objection, since }: OrderKind = ORDERS[order.kind];
+    const { validate: validateChanges, since }: OrderKind = ORDERS[order.kind];
     if (since > views.rules) {
       send(reply, OLD_RULES);
       return reply;
     }
-    const why = objection?.(order as never, views) ?? null;
+    const why = validateChanges?.(order as never, views) ?? null;
     const result: Ordered | AdminReply =
       why === null
         ? await withSignsOfLife(reply, () => this.order(operator, order))

@@ -32,7 +32,7 @@ const TEXT_FIELDS: ReadonlyMap<string, string | null> = new Map(
 );
 
 /** Returns the immediate reply to a request that is invalid, not allowed, or `help`. Returns null if the request may proceed. */
-export const objection = (
+export const validate = (
   connection: Connection,
   item: PendingRequest,
   options: PipeOptions,

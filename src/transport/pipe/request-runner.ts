@@ -29,7 +29,7 @@ import { wait, type Connection, type PendingRequest, type Role, type Steps } fro
 import { readable, sendFile } from './files.ts';
 import { mail, ssoLogin } from './passwords.ts';
 import type { PipeService } from './pipe-service.ts';
-import { asKnown, knows, objection, versionIn, withPlainText } from './request-rules.ts';
+import { asKnown, knows, validate, versionIn, withPlainText } from './request-rules.ts';
 import {
   endsLogin,
   happensOnce,
@@ -102,7 +102,7 @@ export class RequestRunner {
     const { options, views } = this.#service.context;
     const { request } = item;
     const rules = versionIn(views);
-    const reply = objection(connection, item, options, rules);
+    const reply = validate(connection, item, options, rules);
     if (!knows(rules, request) && item.progress.kind === 'waiting') {
       // The cluster may know the command although this node does not yet.
       connection.gate = item;
