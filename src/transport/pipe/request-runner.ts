@@ -36,7 +36,7 @@ import {
   isAboutConversations,
   letsOthersPass,
   makesKnown,
-  standsAlone,
+  waitsForEarlier,
 } from './request-traits.ts';
 import { comparesNames, guard } from './request-guard.ts';
 import { discreet } from './private-rooms.ts';
@@ -85,7 +85,7 @@ export class RequestRunner {
       if (connection.gate !== null && !letsOthersPass(connection.gate)) return;
       connection.gate = null;
       if (!item.isSettled) {
-        if (standsAlone(connection, item.request) && queue.front !== item) return;
+        if (waitsForEarlier(connection, item.request) && queue.front !== item) return;
         // Unconfirmed messages would be delivered twice if the login ended now.
         if (endsLogin(item.request) && connection.hasOpenMail) {
           this.#service.context.output.follow(connection.socket, 'at-once');

@@ -29,7 +29,7 @@ const TRAITS = {
 } as Readonly<Record<Request['kind'], Traits>>;
 
 /** Whether the request waits until all earlier ones of its connection are answered. Reads do, and commands that change the login. */
-export const standsAlone = (connection: Connection, { kind }: Request): boolean => {
+export const waitsForEarlier = (connection: Connection, { kind }: Request): boolean => {
   const { alone } = TRAITS[kind];
   // It may end an earlier login, whose deliveries must be reported first.
   return alone === 'always' || (alone === 'if-logged-in' && connection.needsLogout);
