@@ -35,7 +35,7 @@ import {
   happensOnce,
   isAboutConversations,
   letsOthersPass,
-  makesKnown,
+  opensSession,
   waitsForEarlier,
 } from './request-traits.ts';
 import { comparesNames, guard } from './request-guard.ts';
@@ -298,7 +298,7 @@ export class RequestRunner {
       return;
     }
     item.progress = { kind: 'submitted', id: answer.id };
-    if (makesKnown(item.request)) connection.openBindings += 1;
+    if (opensSession(item.request)) connection.openBindings += 1;
     if (body.kind === 'collect') {
       item.carries = [];
       connection.openCollects += 1;
@@ -319,7 +319,7 @@ export class RequestRunner {
 
   applied(connection: Connection, item: PendingRequest, result: ChatResult): void {
     this.#inDoubt.end(item);
-    if (makesKnown(item.request)) this.#bindingApplied(connection, result);
+    if (opensSession(item.request)) this.#bindingApplied(connection, result);
     if (item.isSettled) return;
     const { onResult } = item;
     item.onResult = null;
@@ -349,7 +349,7 @@ export class RequestRunner {
   /** Handles a command that was not executed and never will be. */
   voided(connection: Connection, item: PendingRequest): void {
     this.#inDoubt.end(item);
-    if (makesKnown(item.request)) connection.openBindings -= 1;
+    if (opensSession(item.request)) connection.openBindings -= 1;
     this.#settle(connection, item, nothingDone(NODE_CUT_OFF));
   }
 
@@ -427,7 +427,7 @@ export class RequestRunner {
     if (item.progress.kind === 'hashing') this.#service.passwords.drop(item.progress.job);
     if (item.progress.kind !== 'submitted') return 'withdrawn';
     const answer = this.#service.submissions.withdraw(item.progress.id);
-    if (answer === 'withdrawn' && makesKnown(item.request)) connection.openBindings -= 1;
+    if (answer === 'withdrawn' && opensSession(item.request)) connection.openBindings -= 1;
     return answer;
   }
 

@@ -47,7 +47,7 @@ export const isCostly = ({ kind }: Request): boolean =>
 export const endsLogin = ({ kind }: Request): boolean => TRAITS[kind].binds === 'login';
 
 /** Whether a successful request registers the connection in the cluster, which then needs a logout when it ends. */
-export const makesKnown = ({ kind }: Request): boolean => TRAITS[kind].binds !== 'nothing';
+export const opensSession = ({ kind }: Request): boolean => TRAITS[kind].binds !== 'nothing';
 
 /** Whether clients number the request, so that it is executed once and in order. */
 export const happensOnce = ({ kind }: Request): boolean => TRAITS[kind].isNumbered;
