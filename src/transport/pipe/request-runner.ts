@@ -32,7 +32,7 @@ import type { PipeService } from './pipe-service.ts';
 import { asKnown, knows, validate, versionIn, withPlainText } from './request-rules.ts';
 import {
   endsLogin,
-  happensOnce,
+  isDeduplicated,
   isAboutConversations,
   letsOthersPass,
   opensSession,
@@ -391,7 +391,7 @@ export class RequestRunner {
       return;
     }
     this.#settle(connection, item, nothingDone(why));
-    if (connection.role.kind === 'client' && happensOnce(item.request)) this.#giveBackRest(connection);
+    if (connection.role.kind === 'client' && isDeduplicated(item.request)) this.#giveBackRest(connection);
   }
 
   /** The password cannot be checked now. Refuses this request and those sent after it. */
@@ -411,7 +411,7 @@ export class RequestRunner {
       // A partly written reply means that the request was executed.
       if (item.progress.kind === 'streaming') continue;
       if (connection.role.kind !== 'client' && endsLogin(item.request)) return;
-      if (happensOnce(item.request) && this.#takeBack(connection, item) === 'withdrawn')
+      if (isDeduplicated(item.request) && this.#takeBack(connection, item) === 'withdrawn')
         this.#settle(connection, item, nothingDone(BEHIND_ANOTHER));
     }
   }

@@ -50,7 +50,7 @@ export const endsLogin = ({ kind }: Request): boolean => TRAITS[kind].binds === 
 export const opensSession = ({ kind }: Request): boolean => TRAITS[kind].binds !== 'nothing';
 
 /** Whether clients number the request, so that it is executed once and in order. */
-export const happensOnce = ({ kind }: Request): boolean => TRAITS[kind].isNumbered;
+export const isDeduplicated = ({ kind }: Request): boolean => TRAITS[kind].isNumbered;
 
 /** Whether the request is about conversations. After such a request, a plain connection receives room lines. */
 export const isAboutConversations = ({ kind }: Request): boolean => TRAITS[kind].about === 'conversations';
