@@ -34,7 +34,7 @@ import {
   endsLogin,
   isDeduplicated,
   isAboutConversations,
-  letsOthersPass,
+  allowsPipelining,
   opensSession,
   waitsForEarlier,
 } from './request-traits.ts';
@@ -82,7 +82,7 @@ export class RequestRunner {
   startNext(connection: Connection): void {
     const { queue } = connection;
     for (let item = queue.nextToStart; item !== undefined; item = queue.nextToStart) {
-      if (connection.gate !== null && !letsOthersPass(connection.gate)) return;
+      if (connection.gate !== null && !allowsPipelining(connection.gate)) return;
       connection.gate = null;
       if (!item.isSettled) {
         if (waitsForEarlier(connection, item.request) && queue.front !== item) return;

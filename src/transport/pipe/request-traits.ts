@@ -56,7 +56,7 @@ export const isDeduplicated = ({ kind }: Request): boolean => TRAITS[kind].isNum
 export const isAboutConversations = ({ kind }: Request): boolean => TRAITS[kind].about === 'conversations';
 
 /** Whether the requests after this one may start. */
-export const letsOthersPass = (item: PendingRequest): boolean => {
+export const allowsPipelining = (item: PendingRequest): boolean => {
   if (item.isSettled) return true;
   const { progress, request } = item;
   if (request.kind === 'question' || request.kind === 'list')
