@@ -36,7 +36,7 @@ export function rulesOfVersion(version: number): Rules {
     const began = Math.max(...[...command.rules.keys()].filter((it) => it <= version));
     const rule = command.rules.get(began);
     if (rule === undefined) continue;
-    const decide = decideWith(command, version < VERSION_WITH_METADATA ? rule : discreet(rule));
+    const decide = decideWith(command, version < VERSION_WITH_METADATA ? rule : hidePrivateRooms(rule));
     known.set(command.kind, unlessNewer(command, version, decide));
   }
   return (state, ref, { request, body }) => known.get(body.kind)?.(state, ref, request, body) ?? UNREADABLE;
@@ -54,7 +54,7 @@ function unlessNewer({ newer }: Command, version: number, decide: Decide): Decid
 type AnyRule = Rule<'account' & 'anyone' & 'connection' & 'node', unknown>;
 
 /** Wraps a rule so that its refusals do not reveal hidden rooms. */
-const discreet =
+const hidePrivateRooms =
   (rule: AnyRule): AnyRule =>
   (state, by, body, from) => {
     const decision = rule(state, by, body, from);

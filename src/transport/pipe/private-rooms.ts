@@ -12,7 +12,7 @@ const FOR_OUTSIDERS: ReadonlySet<Refusal> = new Set(['not-a-member', 'not-invite
  * Rewrites a refusal so that it reveals no private room or hidden message. The rules name them, and released rules cannot change. Outsiders get "does
  * not exist". A user who was removed or banned gets the room name that they typed, because the room may have been renamed since.
  */
-export function discreet(
+export function hidePrivateRooms(
   { node, views }: PipeContext,
   connection: Connection,
   request: Request,

@@ -39,7 +39,7 @@ import {
   waitsForEarlier,
 } from './request-traits.ts';
 import { comparesNames, guard } from './request-guard.ts';
-import { discreet } from './private-rooms.ts';
+import { hidePrivateRooms } from './private-rooms.ts';
 import { LookAlikes } from './confusable-names.ts';
 import {
   BEHIND_ANOTHER,
@@ -336,7 +336,7 @@ export class RequestRunner {
       const reply = textOf(item.tag, collectedLines(id, this.#readable(messages, connection)));
       item.progress = { kind: 'answered-at-length', reply };
     } else {
-      const told = discreet(this.#service.context, connection, item.request, result);
+      const told = hidePrivateRooms(this.#service.context, connection, item.request, result);
       this.#settle(connection, item, replyTo(item.request, told));
     }
   }
