@@ -5,7 +5,7 @@ import type { ChatViews } from '../../chat/views/chat-views.ts';
 const NAMES_PER_TURN = 2_000;
 
 /** Finds accounts whose names look like a new name. Indexes all names once, over several turns, and after that only new ones. */
-export class LookAlikes {
+export class ConfusableNames {
   readonly #views: ChatViews;
   /** Maps a name's skeleton to the name's index in creation order. */
   readonly #places = new Map<string, number>();

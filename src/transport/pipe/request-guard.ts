@@ -12,7 +12,7 @@ import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { Connection } from './connection.ts';
 import type { PipeContext, PipeOptions } from './pipe-context.ts';
 import { refusalText } from '../../chat/text/refusals.ts';
-import type { LookAlikes } from './confusable-names.ts';
+import type { ConfusableNames } from './confusable-names.ts';
 
 /**
  * Refuses what versions 1 to 3 of the rules would allow but should not; null if the request may continue. Those rules cannot change, as replicas must decide
@@ -20,7 +20,7 @@ import type { LookAlikes } from './confusable-names.ts';
  */
 export function guard(
   { node, views, options }: PipeContext,
-  lookAlikes: LookAlikes,
+  confusableNames: ConfusableNames,
   connection: Connection,
   request: Request,
 ): Reply | null {
@@ -38,7 +38,7 @@ export function guard(
     case 'register':
       if (endsAsServices(request.name))
         return invalidReply(refusalText('name-reserved', { subject: request.name }));
-      return isForStrangers(connection, options) ? nameGuard(lookAlikes, request.name) : null;
+      return isForStrangers(connection, options) ? nameGuard(confusableNames, request.name) : null;
     case 'hook':
       return isForStrangers(connection, options) && looksOfficial(request.name)
         ? invalidReply(refusalText('name-reserved', { subject: request.name }))
@@ -50,7 +50,7 @@ export function guard(
       const own = views.connection(node, connection.number)?.account?.name ?? '';
       const isOwn = skeleton(own) === skeleton(request.words);
       // The rules only refuse an exact match with another account's name.
-      return isOwn || lookAlikes.of(request.words) === undefined
+      return isOwn || confusableNames.of(request.words) === undefined
         ? null
         : conversationReply(refused('name-of-another', request.words));
     }
@@ -60,10 +60,10 @@ export function guard(
 }
 
 /** Refuses names that can be mistaken for another person's. Existing accounts keep such names, and operators may assign any name. */
-function nameGuard(lookAlikes: LookAlikes, name: string): Reply | null {
+function nameGuard(confusableNames: ConfusableNames, name: string): Reply | null {
   if (looksOfficial(name) || isService(name))
     return invalidReply(refusalText('name-reserved', { subject: name }));
-  const other = lookAlikes.of(name);
+  const other = confusableNames.of(name);
   // An exact match is left to the rules, which refuse it as taken.
   return other !== undefined && other.toLowerCase() !== name.toLowerCase()
     ? oneLine('taken', refusalText('name-confusable', { subject: name }))

@@ -40,7 +40,7 @@ import {
 } from './request-traits.ts';
 import { comparesNames, guard } from './request-guard.ts';
 import { hidePrivateRooms } from './private-rooms.ts';
-import { LookAlikes } from './confusable-names.ts';
+import { ConfusableNames } from './confusable-names.ts';
 import {
   BEHIND_ANOTHER,
   NODE_CUT_OFF,
@@ -67,14 +67,14 @@ const SAY_HELLO_AGAIN = nothingDone('say hello again first, it was not answered 
 export class RequestRunner {
   readonly #service: PipeService;
   readonly #attachments: Attachments;
-  readonly #lookAlikes: LookAlikes;
+  readonly #lookAlikes: ConfusableNames;
   readonly #inDoubt = new InDoubt();
   /** Requests with new names that wait until the index of confusable names is complete. */
   #untilNamesKnown: PendingRequest[] = [];
 
   constructor(service: PipeService) {
     this.#service = service;
-    this.#lookAlikes = new LookAlikes(service.context.views);
+    this.#lookAlikes = new ConfusableNames(service.context.views);
     this.#attachments = new Attachments(service);
   }
 
