@@ -6,7 +6,7 @@ import { Connection, type ConnectionRules } from './connection.ts';
 import type { PipeListener, PipeOptions, SocketId } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
 import { AddressQuotas, isOwnMachine, placeOf } from './rate-limits.ts';
-import { MAKES_WAY, NO_PROXY_HEADER, SHUTTING_DOWN } from './failure-reasons.ts';
+import { EVICTED, NO_PROXY_HEADER, SHUTTING_DOWN } from './failure-reasons.ts';
 
 /** Accepts sockets: finds the client behind a proxy, refuses connections above the limits, and registers the others. */
 export class Entrance {
@@ -91,7 +91,7 @@ export class Entrance {
     this.#service.turnedAway();
     const idle = this.#idle.whoMakesWay(address, refusal.where, this.#service.all, nowMs);
     if (idle === undefined) return refusal.why;
-    this.#service.signOff.begin(idle, formatReply(null, nothingDone(MAKES_WAY)));
+    this.#service.signOff.begin(idle, formatReply(null, nothingDone(EVICTED)));
     return this.#places.enter(address)?.why ?? null;
   }
 

@@ -14,7 +14,7 @@ export const PASSWORDS_BUSY = refusalText('passwords-busy');
 export const PASSWORD_SLOW = refusalText('password-slow');
 export const guessedTooOften = (waitMs: number): string =>
   refusalText('guessed-too-often', { limit: Math.ceil(waitMs / 1_000) });
-export const MAKES_WAY =
+export const EVICTED =
   'all places are taken, and somebody else got yours because you have not logged in, connect again to go on';
 export const NO_PROXY_HEADER =
   'this address is that of a trusted proxy, which must begin with the PROXY protocol';
