@@ -398,7 +398,7 @@ interface Read {
 }
 
 /** Requests that wait until this node's replica is recent enough (ReadIndex). */
-export class SafeReads {
+export class LinearizableReads {
   readonly #service: PipeService;
   readonly #reading = new Map<ReadId, Read>();
   #readAgain: Read[] = [];

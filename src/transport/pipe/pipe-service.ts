@@ -3,7 +3,7 @@ import { GREETING, SHUTDOWN_NOTICE, leaderNotice } from '../../chat/pipe/replies
 import type { ChatResult } from '../../chat/state/result.ts';
 import type { Incarnation, LogListener, NodeId, ReadId, SubmissionId } from '../../base/ordered-log.ts';
 import { Entrance } from './admission.ts';
-import { Answers, SafeReads } from './answers.ts';
+import { Answers, LinearizableReads } from './answers.ts';
 import type { Connection } from './connection.ts';
 import { Deliveries } from './deliveries.ts';
 import { Writes } from './outbox.ts';
@@ -40,7 +40,7 @@ export class PipeService implements LogListener<ChatResult> {
   readonly writes: Writes;
   readonly pushes: Pushes;
   readonly notices: ChangeNotices;
-  readonly reads: SafeReads;
+  readonly reads: LinearizableReads;
   readonly answers: Answers;
   readonly flow: RequestFlow;
   readonly passwords: PasswordRequests;
@@ -61,7 +61,7 @@ export class PipeService implements LogListener<ChatResult> {
     this.writes = new Writes(this);
     this.pushes = new Pushes(this);
     this.notices = new ChangeNotices(this);
-    this.reads = new SafeReads(this);
+    this.reads = new LinearizableReads(this);
     this.answers = new Answers(this);
     this.flow = new RequestFlow(this);
     this.passwords = new PasswordRequests(this);
