@@ -9,7 +9,7 @@ import { AddressQuotas, isOwnMachine, placeOf } from './rate-limits.ts';
 import { EVICTED, NO_PROXY_HEADER, SHUTTING_DOWN } from './failure-reasons.ts';
 
 /** Accepts sockets: finds the client behind a proxy, refuses connections above the limits, and registers the others. */
-export class Entrance {
+export class ConnectionLimits {
   readonly #service: PipeService;
   readonly #places: Places;
   readonly #idle: IdleConnections;

@@ -2,7 +2,7 @@ import type { ConnectionNumber, MessageId } from '../../chat/ids.ts';
 import { GREETING, SHUTDOWN_NOTICE, leaderNotice } from '../../chat/pipe/replies.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
 import type { Incarnation, LogListener, NodeId, ReadId, SubmissionId } from '../../base/ordered-log.ts';
-import { Entrance } from './admission.ts';
+import { ConnectionLimits } from './admission.ts';
 import { Answers, LinearizableReads } from './answers.ts';
 import type { Connection } from './connection.ts';
 import { Deliveries } from './deliveries.ts';
@@ -24,7 +24,7 @@ import { Logouts, NodeCommands, Submissions } from './submissions.ts';
 export class PipeService implements LogListener<ChatResult> {
   readonly #bySocket = new Map<SocketId, Connection>();
   readonly #byNumber = new Map<ConnectionNumber, Connection>();
-  readonly #entrance: Entrance;
+  readonly #connectionLimits: ConnectionLimits;
   readonly #deadlines: Deadlines;
   /** Connections with `waitsForReplies` set. */
   #answered: Connection[] = [];
@@ -70,7 +70,7 @@ export class PipeService implements LogListener<ChatResult> {
     this.knownNodes = new KnownNodes(context.nodes ?? []);
     this.redirect = new Redirect(context.node, context.log, context.clock);
     this.reports = new Reports(context.report ?? (() => undefined));
-    this.#entrance = new Entrance(this);
+    this.#connectionLimits = new ConnectionLimits(this);
     this.#deadlines = new Deadlines(this);
   }
 
@@ -104,12 +104,12 @@ export class PipeService implements LogListener<ChatResult> {
   /** A socket has connected. */
   opened(socket: SocketId, listener: PipeListener, remoteAddress: string): void {
     this.counts.connections += 1;
-    this.#entrance.opened(socket, listener, remoteAddress);
+    this.#connectionLimits.opened(socket, listener, remoteAddress);
   }
 
   /** The list of trusted proxies has changed. */
   proxiesChanged(): void {
-    for (const connection of this.all) this.#entrance.lookAgain(connection);
+    for (const connection of this.all) this.#connectionLimits.lookAgain(connection);
   }
 
   /** Registers an admitted connection and greets it. */
@@ -130,13 +130,13 @@ export class PipeService implements LogListener<ChatResult> {
     const connection = this.#bySocket.get(socket);
     if (connection?.phase.kind === 'open') this.flow.received(connection, bytes);
     if (connection !== undefined) return;
-    const behindHeader = this.#entrance.received(socket, bytes);
+    const behindHeader = this.#connectionLimits.received(socket, bytes);
     if (behindHeader !== null && behindHeader.length > 0) this.received(socket, behindHeader);
   }
 
   /** The client has half-closed the socket, and may still be reading. */
   ended(socket: SocketId): void {
-    if (this.#entrance.over(socket)) {
+    if (this.#connectionLimits.over(socket)) {
       this.context.output.end(socket);
       return;
     }
@@ -154,7 +154,7 @@ export class PipeService implements LogListener<ChatResult> {
 
   /** The socket has closed. Its earlier commands are still executed, without a reader for the replies. */
   closed(socket: SocketId): void {
-    this.#entrance.over(socket);
+    this.#connectionLimits.over(socket);
     const connection = this.#bySocket.get(socket);
     if (connection === undefined) return;
     const { clock, options } = this.context;
@@ -236,7 +236,7 @@ export class PipeService implements LogListener<ChatResult> {
 
   /** Refuses new connections and commands, finishes the accepted commands, and closes all connections. Complete when `isIdle` is true. */
   shutdown(): void {
-    this.#entrance.close();
+    this.#connectionLimits.close();
     this.#sendClientsOn();
     for (const connection of this.#byNumber.values()) {
       this.#takeNoMore(connection);
@@ -398,7 +398,7 @@ export class PipeService implements LogListener<ChatResult> {
   forget(connection: Connection): void {
     this.#bySocket.delete(connection.socket);
     this.#byNumber.delete(connection.number);
-    this.#entrance.leave(connection);
+    this.#connectionLimits.leave(connection);
     this.deliveries.forget(connection);
     this.pushes.forget(connection);
     this.answers.forget(connection);
