@@ -27,7 +27,7 @@ import { readable } from './files.ts';
 import type { PipeContext } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
 import { answerTookTooLong, listTookTooLong } from './failure-reasons.ts';
-import { TurnShare } from './request-flow.ts';
+import { TimeBudget } from './request-flow.ts';
 
 /** The time budget of all answers in one turn of the event loop. */
 const TURN_MS = 4;
@@ -80,12 +80,12 @@ export class Answers {
   readonly #withPattern = new Set<PendingRequest>();
   /** Set by the answer that has just yielded, if it waits for old messages from the disk. */
   #awaited: PendingReads | null = null;
-  readonly #turn: TurnShare;
+  readonly #turn: TimeBudget;
 
   constructor(service: PipeService) {
     this.#service = service;
     this.#context = service.context;
-    this.#turn = new TurnShare(service.context.clock, TURN_MS, PIECES_PER_TURN);
+    this.#turn = new TimeBudget(service.context.clock, TURN_MS, PIECES_PER_TURN);
   }
 
   /** Starts writing the reply to the connection's next request. A short reply is complete when this returns. */

@@ -26,7 +26,7 @@ import type { Connection } from './connection.ts';
 import { Feeds } from './feeds.ts';
 import { readable } from './files.ts';
 import type { PipeService } from './pipe-service.ts';
-import { TurnShare } from './request-flow.ts';
+import { TimeBudget } from './request-flow.ts';
 
 /** How many messages are read from the state at a time. */
 const BATCH = 64;
@@ -44,14 +44,14 @@ export class Pushes {
   readonly #feeds: Feeds;
   readonly #stale = new Set<Connection>();
   readonly #heldBack = new Set<Connection>();
-  readonly #turn: TurnShare;
+  readonly #turn: TimeBudget;
   /** Until this process has an incarnation, the state still shows the previous one's connections. They have the same numbers, and must be ignored. */
   #incarnation: 'none' | 'live' = 'none';
 
   constructor(service: PipeService) {
     this.#service = service;
     this.#feeds = new Feeds(service);
-    this.#turn = new TurnShare(service.context.clock, TURN_MS, CONNECTIONS_PER_TURN);
+    this.#turn = new TimeBudget(service.context.clock, TURN_MS, CONNECTIONS_PER_TURN);
   }
 
   /** From now on, the state shows our own connections. */
@@ -216,13 +216,13 @@ export class ChangeNotices {
   readonly #untold = new WeakMap<Connection, Untold>();
   /** Connections with pending notices that can be written now. A reply must not be interrupted. */
   readonly #ready = new Set<Connection>();
-  readonly #turn: TurnShare;
+  readonly #turn: TimeBudget;
   /** Caches the presence text, which is identical for all watching connections. */
   readonly #presence = new WeakMap<ChangeSet, Map<typeof presenceLine, string>>();
 
   constructor(service: PipeService) {
     this.#service = service;
-    this.#turn = new TurnShare(service.context.clock, TURN_MS, CONNECTIONS_PER_TURN);
+    this.#turn = new TimeBudget(service.context.clock, TURN_MS, CONNECTIONS_PER_TURN);
   }
 
   /** Queues the latest changes. Called once a turn, with all connections of the node. */

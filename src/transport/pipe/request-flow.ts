@@ -226,7 +226,7 @@ const isTalking = (connection: Connection): boolean =>
   connection.phase.kind === 'open' || connection.phase.kind === 'finishing';
 
 /** Limits one kind of work in a turn of the event loop, by both time and number of steps. The step limit is needed because a simulated clock stands still. */
-export class TurnShare {
+export class TimeBudget {
   readonly #clock: PipeClock;
   readonly #mostMs: number;
   readonly #mostSteps: number;
