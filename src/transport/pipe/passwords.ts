@@ -208,7 +208,7 @@ export class PasswordRequests {
     if (connection.lastPassword === 'wrong')
       this.#service.problems.note('wrong-password', this.#service.context.clock.nowMs());
     if (item.isSettled) return null;
-    this.timeBeginsAnew(connection, item);
+    this.resetDeadline(connection, item);
     if (answer.kind === 'refused') item.answer(tooMuch(answer.why));
     else question.onAnswer(answer);
     return connection;
@@ -232,7 +232,7 @@ export class PasswordRequests {
   }
 
   /** Restarts the request's deadline, so that time in the password queue does not count. Closed connections get no extension. */
-  timeBeginsAnew({ outbox, queue }: Connection, item: PendingRequest): void {
+  resetDeadline({ outbox, queue }: Connection, item: PendingRequest): void {
     const { clock, options } = this.#service.context;
     if (!outbox.isAbandoned) queue.allowUntil(clock.nowMs() + options.commandTimeoutMs, item);
   }

@@ -396,7 +396,7 @@ export class RequestRunner {
 
   /** The password cannot be checked now. Refuses this request and those sent after it. */
   putOff(connection: Connection, item: PendingRequest, why: string): void {
-    this.#service.passwords.timeBeginsAnew(connection, item);
+    this.#service.passwords.resetDeadline(connection, item);
     this.#takeBack(connection, item);
     this.#settle(connection, item, tooMuch(why));
     this.#giveBackRest(connection);
