@@ -103,7 +103,7 @@ export class PasswordJobs {
   }
 
   /** Queues a waiting job again, because its connection may now belong to another class. */
-  placeAnew(job: PasswordJobId): void {
+  requeue(job: PasswordJobId): void {
     const question = this.#open.get(job);
     if (question !== undefined && this.#turns.remove(question.item.connection, job) === 'removed')
       this.#turns.add(question.item.connection, job);

@@ -228,7 +228,7 @@ export class PasswordRequests {
     if (gate?.progress.kind !== 'hashing') return;
     const { clock, options } = this.#service.context;
     queue.allowUntil(Math.min(gate.dueAtMs, clock.nowMs() + options.commandTimeoutMs), gate);
-    this.#jobs.placeAnew(gate.progress.job);
+    this.#jobs.requeue(gate.progress.job);
   }
 
   /** Restarts the request's deadline, so that time in the password queue does not count. Closed connections get no extension. */
