@@ -146,7 +146,7 @@ async function zipFiles(path: string): Promise<ArchiveFiles> {
           `${path} is compressed with ${METHODS[entry.compressionMethod] ?? 'a method'}, which is not supported. Unpack it, and import the folder.`,
         );
       if (places.size >= MAX_FILES) throw tooMany(path);
-      places.set(name, placeOf(entry));
+      places.set(name, locationOf(entry));
     }
   } catch (error) {
     zip.close();
@@ -181,7 +181,7 @@ const damaged = (path: string, cause: unknown): ArchiveError =>
     { cause },
   );
 
-const placeOf = (entry: Entry): Place => ({
+const locationOf = (entry: Entry): Place => ({
   relativeOffsetOfLocalHeader: entry.relativeOffsetOfLocalHeader,
   compressedSize: entry.compressedSize,
   uncompressedSize: entry.uncompressedSize,

@@ -388,7 +388,7 @@ class RecordWriter {
           ? []
           : by.map((user) => ({ user, emoji_name: called, create_at: wallTimeMs }));
       }),
-      attachments: isThere ? [{ path: placeOf(file.id, file.name) }] : [],
+      attachments: isThere ? [{ path: attachmentPath(file.id, file.name) }] : [],
       is_pinned: isPinned,
     };
   }
@@ -401,10 +401,10 @@ class RecordWriter {
         if (file === null) continue;
         if (this.#source.there.has(file.id)) {
           this.#files += 1;
-          yield { id: file.id, at: placeOf(file.id, file.name) };
+          yield { id: file.id, at: attachmentPath(file.id, file.name) };
         } else this.#missing += 1;
       }
   }
 }
 
-const placeOf = (id: string, name: string): string => `files/${id}/${name}`;
+const attachmentPath = (id: string, name: string): string => `files/${id}/${name}`;

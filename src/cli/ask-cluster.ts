@@ -48,7 +48,7 @@ export async function askCluster(
   const { answers, members } = await askFrom([found.place], found.ways);
   // Use the order of the members in the log, because the order of discovery is arbitrary.
   return {
-    answers: answers.toSorted((a, b) => placeOf(a, members) - placeOf(b, members)),
+    answers: answers.toSorted((a, b) => memberIndex(a, members) - memberIndex(b, members)),
     members,
     ways: found.ways,
   };
@@ -101,7 +101,7 @@ async function askMember({ id, http }: MemberStatus, ways: readonly Way[]): Prom
     : askNode(node, address, ways);
 }
 
-function placeOf({ node }: NodeAnswer, members: readonly MemberStatus[]): number {
+function memberIndex({ node }: NodeAnswer, members: readonly MemberStatus[]): number {
   return members.findIndex(({ id }) => id === node);
 }
 

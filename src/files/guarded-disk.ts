@@ -195,7 +195,7 @@ export class GuardedDisk implements Disk {
 
   /** Returns why the folder must not be restored: it was moved, unmounted or replaced. Returns null if it was just deleted. */
   #whereItIs(missing: readonly string[]): string | null {
-    const place = missing.map((path) => this.#held.placeOf(path)).find((found) => found !== null);
+    const place = missing.map((path) => this.#held.currentPath(path)).find((found) => found !== null);
     if (place !== undefined) {
       const back = 'If this node stops before that, do not start it until the folder is back';
       return fs.statSync(place, { throwIfNoEntry: false }) === undefined
@@ -279,7 +279,7 @@ class HeldFiles {
   }
 
   /** Returns the held file's current path, or null if it was deleted. Without /proc, returns `path` for a file that still has a link. */
-  placeOf(path: string): string | null {
+  currentPath(path: string): string | null {
     const held = this.#files.get(path);
     if (held === undefined || fs.fstatSync(held.descriptor).nlink === 0) return null;
     try {

@@ -2,7 +2,7 @@ import { PendingReads, type ColdStore, type Pause } from '../../base/cold-store.
 import type { MessageId } from '../ids.ts';
 import { CacheMiss, withoutBlocking } from './cold-reads.ts';
 import type { MessageHeap } from './message-heap.ts';
-import { placeOf, slabOf, type MessageIndex } from './message-index.ts';
+import { offsetOf, slabOf, type MessageIndex } from './message-index.ts';
 import type { MessageSlab } from './message-slab.ts';
 import { placesWith } from './search-texts.ts';
 
@@ -66,7 +66,7 @@ export class ColdMessages {
       const pending = new PendingReads();
       for (const id of ids) {
         const spot = this.#index.find(id);
-        this.#heap.at(slabOf(spot))?.prefetch(placeOf(spot), pending);
+        this.#heap.at(slabOf(spot))?.prefetch(offsetOf(spot), pending);
       }
       if (pending.isDone) return round > 0;
       yield pending;
@@ -128,7 +128,7 @@ export class ColdMessages {
     const ids = taken.filter((id) => {
       const spot = this.#index.find(id);
       const slab = this.#heap.at(slabOf(spot));
-      return slab !== undefined && slabs.get(slab)?.matches?.has(placeOf(spot)) !== false;
+      return slab !== undefined && slabs.get(slab)?.matches?.has(offsetOf(spot)) !== false;
     });
     yield* this.load(ids);
     return { ids, downTo };

@@ -21,7 +21,7 @@ const WAITING = 1;
 
 const spotOf = (slab: number, at: number): Spot => slab * PLACES + at;
 export const slabOf = (spot: Spot): number => (spot / PLACES) | 0;
-export const placeOf = (spot: Spot): number => ((spot >>> 0) & ~3) >>> 0;
+export const offsetOf = (spot: Spot): number => ((spot >>> 0) & ~3) >>> 0;
 export const isWaiting = (spot: Spot): boolean => ((spot >>> 0) & WAITING) !== 0;
 
 /** The locations of up to 64 messages with consecutive IDs. */
@@ -65,7 +65,7 @@ export class MessageIndex {
   /** Whether the message is stored at this location. */
   liesAt(id: MessageId, slab: number, at: number): boolean {
     const spot = this.find(id);
-    return spot !== 0 && slabOf(spot) === slab && placeOf(spot) === at;
+    return spot !== 0 && slabOf(spot) === slab && offsetOf(spot) === at;
   }
 
   /** Records the location of a new message. The page is not copied, because a frozen version that shares it never reads that slot. */
@@ -91,7 +91,7 @@ export class MessageIndex {
     const page = this.#writable(id);
     const spot = page?.spots[slotOf(id)] ?? 0;
     if (page === undefined || spot === 0) return;
-    page.spots[slotOf(id)] = spotOf(slabOf(spot), placeOf(spot)) + (state === 'waiting' ? WAITING : 0);
+    page.spots[slotOf(id)] = spotOf(slabOf(spot), offsetOf(spot)) + (state === 'waiting' ? WAITING : 0);
   }
 
   /** Marks a stored message as not received, and returns its location; 0 if it is not stored, or is marked already. */
@@ -208,7 +208,7 @@ export class FrozenIndex {
   /** Whether the message is stored at this location. */
   liesAt(id: MessageId, slab: number, at: number): boolean {
     const spot = this.find(id);
-    return spot !== 0 && slabOf(spot) === slab && placeOf(spot) === at;
+    return spot !== 0 && slabOf(spot) === slab && offsetOf(spot) === at;
   }
 
   find(id: MessageId): Spot {

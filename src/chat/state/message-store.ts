@@ -11,7 +11,7 @@ import { messageId, type MessageId } from '../ids.ts';
 import type { ColdStore } from '../../base/cold-store.ts';
 import { ColdMessages } from './cold-messages.ts';
 import { MessageHeap, type FrozenSlabs } from './message-heap.ts';
-import { MessageIndex, isWaiting, placeOf, slabOf, type FrozenIndex } from './message-index.ts';
+import { MessageIndex, isWaiting, offsetOf, slabOf, type FrozenIndex } from './message-index.ts';
 import { newSlabRecord, readRecord, type MessageSlab, type SlabRecord } from './message-slab.ts';
 import type { Fact } from '../declare/state-hash.ts';
 
@@ -72,13 +72,13 @@ export class MessageStore {
   /** The bytes of a stored message in the format of `encodeMessage`, not copied. Use them immediately. */
   bytesOf(id: MessageId): BytesInPlace | undefined {
     const spot = this.#index.find(id);
-    return this.#heap.at(slabOf(spot))?.bytesAt(placeOf(spot));
+    return this.#heap.at(slabOf(spot))?.bytesAt(offsetOf(spot));
   }
 
   /** Like `bytesOf`, but the bytes stay valid even if the message is changed or removed. */
   bytesToKeep(id: MessageId): BytesInPlace | undefined {
     const spot = this.#index.find(id);
-    return this.#heap.at(slabOf(spot))?.bytesToKeep(placeOf(spot));
+    return this.#heap.at(slabOf(spot))?.bytesToKeep(offsetOf(spot));
   }
 
   has(id: MessageId): boolean {
@@ -141,7 +141,7 @@ export class MessageStore {
   /** The fact of a stored message. Use it immediately. */
   factOf(id: MessageId): Fact | undefined {
     const spot = this.#index.find(id);
-    return this.#heap.at(slabOf(spot))?.fact(placeOf(spot));
+    return this.#heap.at(slabOf(spot))?.fact(offsetOf(spot));
   }
 
   /** Replaces a stored message, keeping its ID. Returns its new fact, which must be used immediately. */
@@ -150,7 +150,7 @@ export class MessageStore {
     const slab = this.#roomFor(from, text);
     this.#index.move(id, this.#heap.newest, slab.usedBytes);
     const fact = slab.write(id, head, from, wallTimeMs, text);
-    this.#heap.discard(slabOf(spot), placeOf(spot));
+    this.#heap.discard(slabOf(spot), offsetOf(spot));
     return fact;
   }
 
@@ -195,7 +195,7 @@ export class MessageStore {
   /** Removes a message. Returns its fact, to be used at once. */
   remove(id: MessageId): Fact | undefined {
     const spot = this.#index.find(id);
-    const [number, at] = [slabOf(spot), placeOf(spot)];
+    const [number, at] = [slabOf(spot), offsetOf(spot)];
     const slab = this.#heap.at(number);
     if (slab === undefined) return undefined;
     this.#index.remove(id, this.#length);

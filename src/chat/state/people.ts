@@ -270,7 +270,7 @@ class SenderShares {
 
   /** Counts a message that waits for its recipient. */
   begin(sender: AccountIndex, recipient: AccountIndex, conversation: ConversationIndex, bytes: number): void {
-    const place = placeOf(sender, recipient, conversation);
+    const place = shareKey(sender, recipient, conversation);
     this.#reserve(sender, place);
     this.#messages[sender] = this.messagesOf(sender) + 1;
     this.#bytes[sender] = this.bytesOf(sender) + bytes;
@@ -279,7 +279,7 @@ class SenderShares {
 
   /** Stops counting a message that no longer waits for its recipient. */
   end(sender: AccountIndex, recipient: AccountIndex, conversation: ConversationIndex, bytes: number): void {
-    const place = placeOf(sender, recipient, conversation);
+    const place = shareKey(sender, recipient, conversation);
     this.#messages[sender] = this.messagesOf(sender) - 1;
     this.#bytes[sender] = this.bytesOf(sender) - bytes;
     this.#inConversation[place] = (this.#inConversation[place] ?? 0) - 1;
@@ -295,7 +295,7 @@ class SenderShares {
 
   /** Messages of this sender that wait for this recipient. */
   messagesTo(sender: AccountIndex, recipient: AccountIndex, conversation: ConversationIndex): number {
-    return this.#inConversation[placeOf(sender, recipient, conversation)] ?? 0;
+    return this.#inConversation[shareKey(sender, recipient, conversation)] ?? 0;
   }
 
   #reserve(sender: number, place: number): void {
@@ -308,7 +308,7 @@ class SenderShares {
   }
 }
 
-const placeOf = (sender: AccountIndex, recipient: AccountIndex, conversation: ConversationIndex): number =>
+const shareKey = (sender: AccountIndex, recipient: AccountIndex, conversation: ConversationIndex): number =>
   2 * conversation + (sender > recipient ? 1 : 0);
 
 const ID_SUFFIX = '123';

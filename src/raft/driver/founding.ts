@@ -70,12 +70,15 @@ export function foundingStanding(
   if (founder !== self.id) return { kind: 'wait', for: `${founder} to start the cluster` };
   const folderOf = (node: NodeId): string =>
     node === self.id ? self.folderId : (greetings.get(node)?.folderId ?? '');
-  const placeOf = (node: MemberAddresses): MemberAddresses => {
+  const addressesOf = (node: MemberAddresses): MemberAddresses => {
     const greeting = greetings.get(node.id);
     return greeting === undefined ? node : asItSays(node, greeting);
   };
   const byName = self.nodes.toSorted((a, b) => (a.id < b.id ? -1 : 1));
-  return { kind: 'found', members: byName.map((node) => foundingMember(placeOf(node), folderOf(node.id))) };
+  return {
+    kind: 'found',
+    members: byName.map((node) => foundingMember(addressesOf(node), folderOf(node.id))),
+  };
 }
 
 const whyNoFounder = ({ id }: NodeSelf): string =>

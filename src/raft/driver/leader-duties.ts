@@ -252,7 +252,7 @@ export class LeaderDuties<Result> {
       matchIndexes: matchesOf(core.peers),
       folders,
       filling,
-      places: new Map(members.members.map((member) => [member.id, this.#placeOf(member)])),
+      places: new Map(members.members.map((member) => [member.id, this.#addressesOf(member)])),
     });
     this.#tellLagging(policy.laggingOf(members));
     if (wanted === null) return;
@@ -279,7 +279,7 @@ export class LeaderDuties<Result> {
   }
 
   /** The addresses that a connected member announces, or else those in the log. */
-  #placeOf(member: ClusterMember): MemberAddresses {
+  #addressesOf(member: ClusterMember): MemberAddresses {
     const { id: self, nodes, peers } = this.#parts;
     if (member.id === self) {
       const own = nodes.find(({ id }) => id === self);
@@ -296,7 +296,7 @@ export class LeaderDuties<Result> {
     const isSettled = (member: ClusterMember): boolean => {
       const { id, role, promote, replaces, folderId: known } = member;
       const folder = id === self ? folderId : (peers.listening(id) ?? known);
-      const isAsKnown = folder === known && isSamePlace(member, this.#placeOf(member));
+      const isAsKnown = folder === known && isSamePlace(member, this.#addressesOf(member));
       return (role === 'voter' || !promote) && replaces === null && isAsKnown;
     };
     return members.every(isSettled);

@@ -3,7 +3,7 @@ import type { WebSocket } from 'ws';
 import { ClientAddresses } from './http-gate.ts';
 import { admits } from './admin-guard.ts';
 import type { SocketHandler } from './web-sockets.ts';
-import { isOwnMachine, placeOf } from '../pipe/rate-limits.ts';
+import { isOwnMachine, rateLimitKey } from '../pipe/rate-limits.ts';
 import { FairPlaces } from './http-limits.ts';
 
 /** Provides the route with the events of its node. */
@@ -116,7 +116,7 @@ const readers = new WeakMap<EventStream, FairPlaces<() => void>>();
 export function takePlace(stream: EventStream, address: string, end: () => void): (() => void) | null {
   const places = readers.get(stream) ?? new FairPlaces(MAX_READERS);
   readers.set(stream, places);
-  const owner = placeOf(address);
+  const owner = rateLimitKey(address);
   if (places.isFull) {
     const other = places.nextToGo();
     const own = places.countOf(owner);

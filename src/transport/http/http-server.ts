@@ -32,7 +32,7 @@ import { addRestartRoutes } from './restart-routes.ts';
 import type { IrcServer } from '../irc/irc-server.ts';
 import type { PipeServer } from '../pipe/pipe-server.ts';
 import { ircSocketHandler, openWebSockets, pipeSocketHandler, type SocketHandler } from './web-sockets.ts';
-import { placeOf } from '../pipe/rate-limits.ts';
+import { rateLimitKey } from '../pipe/rate-limits.ts';
 import { addWebRoutes, siteOfProgram } from './web-routes.ts';
 
 export interface HttpServerOptions {
@@ -291,7 +291,7 @@ function boundConnections(server: Server, most: number): void {
   const owners = new WeakMap<Socket, string>();
   const leave = (socket: Socket): void => places.leave(owners.get(socket) ?? '', socket);
   const enter = (socket: Socket): void => {
-    const owner = placeOf(socket.remoteAddress ?? '');
+    const owner = rateLimitKey(socket.remoteAddress ?? '');
     const isFull = places.isFull;
     owners.set(socket, owner);
     places.take(owner, socket);

@@ -3,7 +3,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Begun, CompanyLogins } from '../logins/company-logins.ts';
 import { MAIL_WORDS, languageFor, type MailLanguage, type MailWords } from '../logins/mail-words.ts';
 import { ProviderError } from '../logins/provider.ts';
-import { placeOf } from '../pipe/rate-limits.ts';
+import { rateLimitKey } from '../pipe/rate-limits.ts';
 import { admits } from './admin-guard.ts';
 import type { ClientAddresses } from './http-gate.ts';
 import { Paces } from './http-limits.ts';
@@ -36,7 +36,7 @@ export function addLoginRoutes(
     reply: FastifyReply,
     go: () => Promise<string>,
   ): Promise<FastifyReply> => {
-    const place = placeOf(addresses.of(request.raw));
+    const place = rateLimitKey(addresses.of(request.raw));
     const nowMs = performance.now();
     if (tries.isTooFast(place, nowMs))
       return sayInPage(

@@ -7,7 +7,7 @@ import { refused as refuse, type ChatResult } from '../../chat/state/result.ts';
 import { replyTo } from '../../chat/pipe/replies.ts';
 import { withoutBrackets } from '../../chat/text/read-replies.ts';
 import { hookKeyOf } from '../pipe/client-identity.ts';
-import { placeOf } from '../pipe/rate-limits.ts';
+import { rateLimitKey } from '../pipe/rate-limits.ts';
 import type { NodeCommands, TaskDone } from '../pipe/submissions.ts';
 import type { ClientAddresses } from './http-gate.ts';
 import { admits } from './admin-guard.ts';
@@ -46,7 +46,7 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
     request: FastifyRequest<Coded>,
     reply: FastifyReply,
   ): Promise<FastifyReply | undefined> {
-    const place = placeOf(addresses.of(request.raw));
+    const place = rateLimitKey(addresses.of(request.raw));
     const nowMs = performance.now();
     if (wrongCodes.isTooFast(place, nowMs))
       return later(reply, 'Too many wrong codes have come from this address.');

@@ -5,7 +5,7 @@ import { Networks } from '../../config/limits-schema.ts';
 import { Connection, type ConnectionRules } from './connection.ts';
 import type { PipeListener, PipeOptions, SocketId } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
-import { AddressQuotas, isOwnMachine, placeOf } from './rate-limits.ts';
+import { AddressQuotas, isOwnMachine, rateLimitKey } from './rate-limits.ts';
 import { EVICTED, NO_PROXY_HEADER, SHUTTING_DOWN } from './failure-reasons.ts';
 
 /** Accepts sockets: finds the client behind a proxy, refuses connections above the limits, and registers the others. */
@@ -63,7 +63,7 @@ export class ConnectionLimits {
     const address = connection.listener.from?.();
     if (address === undefined || address === connection.address) return;
     this.#places.leave(connection.place);
-    const place = placeOf(address);
+    const place = rateLimitKey(address);
     connection.comesFrom(address, this.#quotas.of(place, this.#service.context.clock.nowMs()));
     this.#places.count(place);
   }
@@ -71,7 +71,7 @@ export class ConnectionLimits {
   #enter(socket: SocketId, listener: PipeListener, address: string): void {
     const { context, reports } = this.#service;
     const nowMs = context.clock.nowMs();
-    const place = placeOf(address);
+    const place = rateLimitKey(address);
     const refusal = this.#state === 'open' ? this.#takePlace(place, nowMs) : SHUTTING_DOWN;
     if (refusal !== null) {
       if (refusal !== SHUTTING_DOWN) reports.connectionRefused(address, refusal, nowMs);
@@ -268,7 +268,7 @@ class Proxied {
     const plain = address.replace(/^::ffff:(?=\d+\.)/i, '');
     // WebSockets use an HTTP header instead.
     if (listener.framing !== 'guess' || !this.#proxies.has(plain)) return false;
-    this.#waiting.set(socket, { listener, address: placeOf(plain), bytes: Buffer.alloc(0) });
+    this.#waiting.set(socket, { listener, address: rateLimitKey(plain), bytes: Buffer.alloc(0) });
     return true;
   }
 

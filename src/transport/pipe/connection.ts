@@ -9,7 +9,7 @@ import type { ReadId, SubmissionId } from '../../base/ordered-log.ts';
 import { Outbox } from './outbox.ts';
 import type { PasswordJobId, PipeListener, SocketId } from './pipe-context.ts';
 import type { Feed } from './feeds.ts';
-import { TokenBucket, placeOf, type Pace, type Quota } from './rate-limits.ts';
+import { TokenBucket, rateLimitKey, type Pace, type Quota } from './rate-limits.ts';
 import { isCostly } from './request-traits.ts';
 
 /** The identity of a connection, as far as its own commands have shown it. */
@@ -125,7 +125,7 @@ export class Connection {
     this.number = number;
     this.listener = listener;
     this.address = address;
-    this.place = placeOf(address);
+    this.place = rateLimitKey(address);
     this.quota = quota;
     this.openedAtMs = nowMs;
     this.framer = new LineFramer(listener.framing === 'guess' ? guesses : lines);
@@ -135,7 +135,7 @@ export class Connection {
   /** Changes the client address, because a proxy has become trusted or untrusted. */
   comesFrom(address: string, quota: Quota | null): void {
     this.address = address;
-    this.place = placeOf(address);
+    this.place = rateLimitKey(address);
     this.quota = quota;
   }
 

@@ -255,7 +255,7 @@ export class PasswordRequests {
     const { connection } = item;
     const { account } = credential;
     return wait((done) => {
-      const place = this.#placeOf(connection, credential);
+      const place = this.#throttleKey(connection, credential);
       const waitMs = this.#throttle.waitMs(place, account, context.clock.nowMs());
       if (waitMs > 0) return runner.putOff(connection, item, guessedTooOften(waitMs));
       this.#ask({
@@ -288,7 +288,7 @@ export class PasswordRequests {
    * Returns the key for login throttling. A client that has logged in to the account before gets its own key, so guessing from its address does not
    * lock it out.
    */
-  #placeOf({ role, place }: Connection, { account }: CredentialView): string {
+  #throttleKey({ role, place }: Connection, { account }: CredentialView): string {
     if (role.kind !== 'client') return place;
     const client = clientKeyOf(role.clientId);
     return this.#service.context.views.isOwnClient(client, account) ? client : place;

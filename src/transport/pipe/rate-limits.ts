@@ -8,7 +8,7 @@ const GROUPS_OF_NETWORK = 4;
 const GROUPS = 8;
 
 /** Returns the key for per-address limits, which is an IPv4 address or the /64 network of an IPv6 address. */
-export function placeOf(address: string): string {
+export function rateLimitKey(address: string): string {
   const plain = address.replace(/^::ffff:(?=\d+\.)/i, '');
   if (!isIPv6(plain) || plain === '::1') return plain;
   const [head = '', tail] = (plain.split('%')[0] ?? '').split('::');

@@ -234,7 +234,7 @@ class Shelf {
     return ordered(found, direction);
   }
 
-  placeOf(timeMs: number): Place {
+  positionAt(timeMs: number): Place {
     const { views, account } = this.#session;
     const first = views.firstSince(account, this.#name, timeMs);
     const after = views.firstSince(account, this.#name, timeMs + 1) - 1;
@@ -248,7 +248,7 @@ const ordered = (ids: readonly MessageId[], direction: PageQuery['direction']): 
 const END: Place = { before: Number.MAX_SAFE_INTEGER, after: 0 };
 
 /** Parses a CHATHISTORY reference: `msgid=18`, `timestamp=2026-…`, or `*`. */
-function placeOf(shelf: Shelf, text: string): Place | null {
+function parsePosition(shelf: Shelf, text: string): Place | null {
   if (text === '*') return END;
   const [kind, value = ''] = text.split('=');
   if (kind === 'msgid' && /^\d+(\.\d+)?$/.test(value)) {
@@ -256,7 +256,7 @@ function placeOf(shelf: Shelf, text: string): Place | null {
     return { before: id, after: id };
   }
   const timeMs = kind === 'timestamp' ? Date.parse(value) : Number.NaN;
-  return Number.isNaN(timeMs) ? null : shelf.placeOf(timeMs);
+  return Number.isNaN(timeMs) ? null : shelf.positionAt(timeMs);
 }
 
 function* history(session: IrcSession, params: readonly string[]): Steps {
@@ -285,7 +285,7 @@ function* history(session: IrcSession, params: readonly string[]): Steps {
     session.fail('CHATHISTORY', 'INVALID_TARGET', word, target, 'There is no such conversation');
     return;
   }
-  const places = yield* read(session, () => rest.slice(0, -1).map((it) => placeOf(shelf, it)));
+  const places = yield* read(session, () => rest.slice(0, -1).map((it) => parsePosition(shelf, it)));
   const [first, second] = places;
   if (first === undefined || places.includes(null) || first === null) {
     session.fail('CHATHISTORY', 'INVALID_MSGREFTYPE', word, target, 'Use msgid=NUMBER or timestamp=TIME');
@@ -419,7 +419,7 @@ function markRead(session: IrcSession, [target, mark]: readonly string[]): void 
   const read = { account: nick, conversation: target, timeMs };
   context.readMarks.raise(nick, target, timeMs);
   const chat = views.chatCalled(account, target);
-  const after = chat === null ? 0 : shelf.placeOf(timeMs).after;
+  const after = chat === null ? 0 : shelf.positionAt(timeMs).after;
   if (chat !== null && after > chat.readUpTo) {
     // The chat notifies the user's other devices.
     session.ask(`read|${target}|${after}`, () => session.rooms.mark(target));

@@ -10,7 +10,7 @@ interface StageProps {
 
 /** The nodes in a circle, with their election timers and the messages between them. Everything in it is also available as text. */
 export function Stage({ actors, flightsAt }: StageProps): JSX.Element {
-  const places = new Map(actors.map(({ id }, place) => [id, placeOf(place, actors.length)]));
+  const places = new Map(actors.map(({ id }, place) => [id, positionOf(place, actors.length)]));
   return (
     <svg class="stage" viewBox={`0 0 ${WIDTH} ${HEIGHT}`} aria-hidden="true" focusable="false">
       <g class="lines">
@@ -20,7 +20,7 @@ export function Stage({ actors, flightsAt }: StageProps): JSX.Element {
       </g>
       <FlightLayer places={places} actors={actors} flightsAt={flightsAt} />
       {actors.map((actor) => (
-        <NodeMark key={actor.id} actor={actor} at={places.get(actor.id) ?? placeOf(0, 1)} />
+        <NodeMark key={actor.id} actor={actor} at={places.get(actor.id) ?? positionOf(0, 1)} />
       ))}
     </svg>
   );
@@ -178,7 +178,7 @@ const TIMER_RADIUS = 60;
 const MIDDLE: Point = { x: WIDTH / 2, y: HEIGHT / 2 };
 
 /** Returns the position of node number `place` among `of` nodes. They lie on an ellipse, the first at the top. Three nodes are shifted down to look centred. */
-function placeOf(place: number, of: number): Point {
+function positionOf(place: number, of: number): Point {
   if (of === 1) return MIDDLE;
   const angle = (2 * Math.PI * place) / of - Math.PI / 2;
   const lift = of === 3 ? 46 : 0;
