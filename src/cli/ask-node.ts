@@ -250,7 +250,7 @@ function ask(at: string, path: string, asked: HttpRequest, way: Way): Promise<Ht
     function fail(error: Error): void {
       clearInterval(timer);
       if (error instanceof RequestError) return reject(error);
-      const why = looks === LOOKS ? SILENT : whyNot(error);
+      const why = looks === LOOKS ? SILENT : errorText(error);
       reject(new RequestError(why, wasSent, { cause: error }));
     }
   });
@@ -318,7 +318,7 @@ function harmless(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([key, inner]) => [visibleText(key), harmless(inner)]));
 }
 
-function whyNot(error: NodeJS.ErrnoException): string {
+function errorText(error: NodeJS.ErrnoException): string {
   const code = error.code ?? error.message;
   if (code === 'ECONNREFUSED') return 'refuses connections';
   if (code === 'ECONNRESET') return 'closed the connection';

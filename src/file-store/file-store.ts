@@ -200,7 +200,7 @@ export class FileStore {
   }
 
   /** Why this account cannot upload a file of this size now, as a sentence; null if it can. */
-  async whyNot(account: number, bytes: number): Promise<string | null> {
+  async uploadRefusal(account: number, bytes: number): Promise<string | null> {
     if (!this.#unsent.hasRoom(account)) return TOO_MANY_UNSENT;
     try {
       await this.#options.folder.checkRoom(bytes);

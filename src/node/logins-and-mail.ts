@@ -147,14 +147,14 @@ export class LoginsAndMail {
     const checks: Promise<string | null>[] = [];
     if (provider !== null)
       checks.push(
-        whyNot(
+        failureOf(
           this.logins.check(),
           (why) => `single sign-on with ${provider.name || provider.issuer} fails: ${why}`,
         ),
       );
     if (mailServer !== null)
       checks.push(
-        whyNot(
+        failureOf(
           mailTo === ''
             ? this.#mailer.check(mailServer)
             : this.#mailer.send(mailServer, testLetter(mailTo, this.#parts.node, site), {
@@ -178,7 +178,7 @@ export class LoginsAndMail {
   }
 }
 
-const whyNot = (attempt: Promise<void>, says: (why: string) => string): Promise<string | null> =>
+const failureOf = (attempt: Promise<void>, says: (why: string) => string): Promise<string | null> =>
   attempt.then(
     () => null,
     (error: Error) => says(`${error.message}${ofAuthority(error.message)}`),

@@ -118,7 +118,7 @@ export class NodeFiles implements FileService {
         why: 'this node is not ready for files yet: try again in a moment',
         code: 'unavailable',
       });
-    void this.store.whyNot(account, bytes).then((why) => {
+    void this.store.uploadRefusal(account, bytes).then((why) => {
       const id = randomBytes(16).toString('hex');
       const untilMs = Date.now() + SENT_WITHIN_MS;
       done(why === null ? { ticket: writeTicket(key, { id, account, untilMs }) } : { why, code: 'full' });

@@ -116,7 +116,7 @@ describe('an upload', () => {
     const notes = stores.pathAt('n1', `${ID}.json`);
     writeFileSync(notes, readFileSync(notes, 'utf8').replace(/"bytes":\d+/, `"bytes":${2 ** 40}`));
     await stores.restart('n1');
-    expect(await stores.at('n1').whyNot(1, 1)).toContain('never sent');
+    expect(await stores.at('n1').uploadRefusal(1, 1)).toContain('never sent');
   });
 });
 

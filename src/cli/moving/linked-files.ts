@@ -50,7 +50,7 @@ export class LinkedFiles {
       if (!(answer instanceof Error)) answer.end();
       if (tries === MAX_TRIES) {
         const why =
-          answer instanceof Error ? whyNot(answer) : `answers with status ${answer.response.status}`;
+          answer instanceof Error ? errorText(answer) : `answers with status ${answer.response.status}`;
         throw new CliError(
           `${new URL(link).host} ${why}, so the files of the export cannot be downloaded. Nothing imported so far is lost. Run the same command later to resume, or add --no-files to import only the names of the files.`,
         );
@@ -144,7 +144,7 @@ async function* bytesOf(answer: Answer, said: number | null, mostBytes: number):
 const isPage = ({ headers }: Response): boolean =>
   headers.get('content-type')?.startsWith('text/html') === true && !headers.has('content-disposition');
 
-function whyNot(error: Error): string {
+function errorText(error: Error): string {
   const { code } = (error.cause ?? error) as NodeJS.ErrnoException;
   return typeof code === 'string' ? `cannot be reached (${code})` : 'does not answer';
 }

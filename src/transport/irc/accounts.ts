@@ -1,5 +1,5 @@
 import { wait } from '../pipe/connection.ts';
-import { whyNot, type ChatReply } from './chat-link.ts';
+import { errorText, type ChatReply } from './chat-link.ts';
 import { cardOf, realNameOf } from './conversation-lines.ts';
 import { ask, askWithRetries, untilCurrent, type Flow } from './flow.ts';
 import { isSameName } from './irc-context.ts';
@@ -29,7 +29,7 @@ export function loginOf(name: string, password: string): Login | null {
 
 /** Why a login was refused. The chat does not distinguish an unknown name from a wrong password. */
 export const whyNoLogin = (reply: ChatReply): string =>
-  reply.code === 'not-found' ? 'Wrong name or password' : whyNot(reply);
+  reply.code === 'not-found' ? 'Wrong name or password' : errorText(reply);
 
 /**
  * Logs in a client that has no login yet, or is a guest.
@@ -62,7 +62,7 @@ export function* changeNick(session: IrcSession, nick: string): Flow {
   if (!person.isGuest) return yield* refuseNick(session, person, nick);
   if (!NEW_NICK.test(nick)) return session.reply('432', nick, NEW_NICK_FORM);
   const reply = yield* replaceGuest(session, person, registration.createGuest(nick));
-  return reply.code === 'ok' ? announceNick(session, mask) : session.reply('432', nick, whyNot(reply));
+  return reply.code === 'ok' ? announceNick(session, mask) : session.reply('432', nick, errorText(reply));
 }
 
 /** What people put behind their nick to say that they are away, as in `ann|away`. */
@@ -145,7 +145,7 @@ export function* register(session: IrcSession, account: string, password: string
     return refuse('ACCOUNT_NAME_MUST_BE_NICK', 'The account name must be your nick');
   if (!NEW_NICK.test(name)) return refuse('BAD_ACCOUNT_NAME', NEW_NICK_FORM);
   return yield* createAccount(session, name, password, (reply) => {
-    if (reply.code !== 'ok') return refuse(FAULTS[reply.code] ?? 'TEMPORARILY_UNAVAILABLE', whyNot(reply));
+    if (reply.code !== 'ok') return refuse(FAULTS[reply.code] ?? 'TEMPORARILY_UNAVAILABLE', errorText(reply));
     session.answer({ command: 'REGISTER', params: ['SUCCESS', name, 'Your account is ready'] });
     if (session.person?.isGuest === false)
       session.reply('900', session.mask, name, `You are now logged in as ${name}`);

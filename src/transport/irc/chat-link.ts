@@ -327,4 +327,4 @@ const WHY: Readonly<Record<string, string>> = {
 };
 
 /** The reply's text without the brackets that the pipe protocol adds for terminal users. */
-export const whyNot = ({ text }: ChatReply): string => withoutBrackets(text);
+export const errorText = ({ text }: ChatReply): string => withoutBrackets(text);

@@ -1,5 +1,5 @@
 import { wait } from '../pipe/connection.ts';
-import { factsOf, whyNot, type ChatReply } from './chat-link.ts';
+import { factsOf, errorText, type ChatReply } from './chat-link.ts';
 import { abort, ask, askWithRetries, run, untilCurrent, type Flow } from './flow.ts';
 import { isSameName } from './irc-context.ts';
 import type { Guest } from './guest-list.ts';
@@ -221,7 +221,7 @@ export class Registration {
       : this.attach({ account: nick, device: '', password: '' });
     if (reply.code === 'ok') return this.proceed();
     if (reply.code === 'taken') return refuse('433', IN_USE);
-    return reply.code === 'invalid' ? refuse('432', whyNot(reply)) : session.close(whyNot(reply));
+    return reply.code === 'invalid' ? refuse('432', errorText(reply)) : session.close(errorText(reply));
   }
 
   /** The connection becomes a device before the account exists. In the other order, others would see the guest leave and return. */

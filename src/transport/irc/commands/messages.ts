@@ -5,7 +5,7 @@ import { awayText, cardOf, conversationLines } from '../conversation-lines.ts';
 import { timeTag } from '../irc-context.ts';
 import { actions } from '../guest-list.ts';
 import { fromIrc, type ServerLine } from '../irc-line.ts';
-import { whyNot } from '../chat-link.ts';
+import { errorText } from '../chat-link.ts';
 import type { IrcSession } from '../session.ts';
 import { MAX_HISTORY, MAX_TARGETS } from './server.ts';
 import { serviceCalled, tellService } from './services.ts';
@@ -121,7 +121,7 @@ function sayTo(
   if (command === 'NOTICE') order = `notice|${target}`;
   session.act(
     `${order}|${written}`,
-    (reply) => refuse(!isRoom && reply.code === 'not-found' ? '401' : '404', target, whyNot(reply)),
+    (reply) => refuse(!isRoom && reply.code === 'not-found' ? '401' : '404', target, errorText(reply)),
     () => {
       const away = card === null || command === 'NOTICE' ? null : awayText(card);
       if (card !== null && away !== null) session.reply('301', card.name, away);
@@ -154,7 +154,7 @@ function react(session: IrcSession, [target = '']: readonly string[], tags: Tags
   if (about === null || (given === undefined && taken === undefined)) return;
   const order = given === undefined ? `unreact|${about}|${taken}` : `react|${about}|${given}`;
   session.ask(order, (reply) => {
-    if (reply.code !== 'ok') session.fail('TAGMSG', 'INVALID_REACTION', target, whyNot(reply));
+    if (reply.code !== 'ok') session.fail('TAGMSG', 'INVALID_REACTION', target, errorText(reply));
   });
 }
 
@@ -166,8 +166,8 @@ function redact(session: IrcSession, [target = '', msgid = '', why = '']: readon
   else
     session.explain(actions.deleted(id), why, () =>
       session.act(`delete|${id}`, (reply) => {
-        if (reply.code === 'denied') refuse('REDACT_FORBIDDEN', whyNot(reply));
-        else refuse('UNKNOWN_MSGID', whyNot(reply));
+        if (reply.code === 'denied') refuse('REDACT_FORBIDDEN', errorText(reply));
+        else refuse('UNKNOWN_MSGID', errorText(reply));
       }),
     );
 }

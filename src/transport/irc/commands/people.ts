@@ -2,7 +2,7 @@ import type { PersonCard } from '../../../chat/views/people-views.ts';
 import { accountOf, awayText, cardOf, realNameOf } from '../conversation-lines.ts';
 import { HOST, NETWORK } from '../irc-context.ts';
 import { firstCharacters, fromIrc, inLines } from '../irc-line.ts';
-import { whyNot } from '../chat-link.ts';
+import { errorText } from '../chat-link.ts';
 import { MAX_WATCHED, prefixOf } from '../room-list.ts';
 import { serviceCalled } from './services.ts';
 import { isThisServer, listOf, matcherOf, refuse, type Steps, type Commands } from './command.ts';
@@ -187,7 +187,7 @@ function whowas(session: IrcSession, [name, count]: readonly string[]): void {
 function away(session: IrcSession, [text = '']: readonly string[]): void {
   const words = firstCharacters(plain(text), AWAY_CHARACTERS);
   session.ask(`profile|away|${words}`, (reply) => {
-    if (reply.code !== 'ok') refuse(session, reply.code, session.nick, whyNot(reply));
+    if (reply.code !== 'ok') refuse(session, reply.code, session.nick, errorText(reply));
     else if (words === '') session.reply('305', 'You are no longer marked as being away');
     else session.reply('306', 'You have been marked as being away');
   });
@@ -196,7 +196,7 @@ function away(session: IrcSession, [text = '']: readonly string[]): void {
 function setName(session: IrcSession, [text = '']: readonly string[]): void {
   const words = plain(text);
   session.ask(`profile|name|${words}`, (reply) => {
-    if (reply.code !== 'ok') session.fail('SETNAME', 'INVALID_REALNAME', whyNot(reply));
+    if (reply.code !== 'ok') session.fail('SETNAME', 'INVALID_REALNAME', errorText(reply));
     else if (session.capabilities.has('setname'))
       session.answer({
         source: session.mask,

@@ -2,7 +2,7 @@ import type { RoomSummary } from '../../../chat/views/conversation-types.ts';
 import { cardOf } from '../conversation-lines.ts';
 import { isSameName } from '../irc-context.ts';
 import { actions } from '../guest-list.ts';
-import { whyNot } from '../chat-link.ts';
+import { errorText } from '../chat-link.ts';
 import { isOperator } from '../room-list.ts';
 import { listOf, matcherOf, refuse, type Commands, type Steps } from './command.ts';
 import type { IrcSession } from '../session.ts';
@@ -67,14 +67,14 @@ function joinOrCreate(session: IrcSession, name: string, created: 'taken' | null
   session.ask(`join|${name}`, (joined) => {
     if (joined.code === 'ok') session.rooms.joined(name);
     else if (joined.code === 'denied') refuseEntry(session, name);
-    else if (joined.code !== 'not-found') refuse(session, joined.code, name, whyNot(joined));
+    else if (joined.code !== 'not-found') refuse(session, joined.code, name, errorText(joined));
     // The room exists, but is hidden from this person.
     else if (created === 'taken') refuseEntry(session, name);
     else
       session.ask(`create|${name}|open|all`, (made) => {
         if (made.code === 'ok') session.rooms.joined(name);
         else if (made.code === 'taken') joinOrCreate(session, name, 'taken');
-        else refuse(session, made.code, name, whyNot(made));
+        else refuse(session, made.code, name, errorText(made));
       });
   });
 }
@@ -100,7 +100,7 @@ function part(session: IrcSession, name: string, why = ''): void {
       if (reply.code === 'ok') session.rooms.left(name, null);
       // Another client of the same person was faster.
       else if (reply.code === 'denied') session.reply('442', name, "You're not on that channel");
-      else refuse(session, reply.code, name, whyNot(reply));
+      else refuse(session, reply.code, name, errorText(reply));
     }),
   );
 }
@@ -112,7 +112,7 @@ export function topic(session: IrcSession, [name = '', text]: readonly string[])
   else if (text === undefined) session.rooms.topic(room);
   else
     session.act(`topic|${name}|${text.replaceAll('\\', '\\\\')}`, (reply) =>
-      refuse(session, reply.code, name, whyNot(reply)),
+      refuse(session, reply.code, name, errorText(reply)),
     );
 }
 
@@ -134,7 +134,7 @@ export function invite(session: IrcSession, [name, room]: readonly string[]): vo
         const invited = { by: session.nick, name, room };
         session.context.localClients.invited(invited);
         session.context.otherNodes.tell({ kind: 'invited', ...invited });
-      } else refuse(session, reply.code, room, whyNot(reply));
+      } else refuse(session, reply.code, room, errorText(reply));
     });
 }
 
@@ -161,7 +161,7 @@ function kickOne(session: IrcSession, room: string, name: string, why: string): 
     session.explain(actions.leaves(name, own.name), why, () =>
       session.act(
         `remove|${room}|${name}`,
-        (reply) => refuse(session, reply.code, room, whyNot(reply)),
+        (reply) => refuse(session, reply.code, room, errorText(reply)),
         // Clear the rank, because an IRC kick is not a ban.
         () => session.ask(`rank|${room}|${name}|none`, () => undefined),
       ),
@@ -191,7 +191,7 @@ function rename(session: IrcSession, [before = '', after = '', why = '']: readon
             reply.code === 'taken' ? 'CHANNEL_NAME_IN_USE' : 'CANNOT_RENAME',
             before,
             after,
-            whyNot(reply),
+            errorText(reply),
           );
       }),
     );
@@ -264,7 +264,7 @@ function ofRoom(session: IrcSession, room: string, { sign, letter, value }: Mode
       else
         session.act(`rank|${room}|${value}|${isOn ? 'operator' : 'member'}`, (reply) => {
           if (reply.code === 'not-found') session.reply('441', value, room, "They aren't on that channel");
-          else refuse(session, reply.code, room, whyNot(reply));
+          else refuse(session, reply.code, room, errorText(reply));
         });
       return;
     case 'v':
@@ -274,7 +274,7 @@ function ofRoom(session: IrcSession, room: string, { sign, letter, value }: Mode
     case 't': {
       const setting = letter === 'm' ? 'writes' : 'topics';
       session.act(`room|${room}|${setting}|${isOn ? 'operators' : 'all'}`, (reply) =>
-        refuse(session, reply.code, room, whyNot(reply)),
+        refuse(session, reply.code, room, errorText(reply)),
       );
       return;
     }
@@ -285,7 +285,7 @@ function ofRoom(session: IrcSession, room: string, { sign, letter, value }: Mode
     case 'i':
     case 's':
       session.act(`room|${room}|entry|${isOn ? 'invited' : 'open'}`, (reply) =>
-        refuse(session, reply.code, room, whyNot(reply)),
+        refuse(session, reply.code, room, errorText(reply)),
       );
       return;
     case 'n':
@@ -303,7 +303,7 @@ function letSpeak(session: IrcSession, room: string, sign: ModeChange['sign'], n
   else if (member === null) session.reply('441', name, room, "They aren't on that channel");
   else if (member.role !== 'owner' && !member.isOperator)
     session.act(`rank|${room}|${name}|${sign === '+' ? 'speaker' : 'member'}`, (reply) =>
-      refuse(session, reply.code, room, whyNot(reply)),
+      refuse(session, reply.code, room, errorText(reply)),
     );
 }
 
@@ -319,7 +319,7 @@ function ban(session: IrcSession, room: string, sign: ModeChange['sign'], mask: 
     `rank|${room}|${card.name}|${sign === '+' ? 'banned' : 'none'}`,
     (reply) => {
       // Lifting a ban that does not exist does nothing.
-      if (sign === '+' || reply.code !== 'not-found') refuse(session, reply.code, room, whyNot(reply));
+      if (sign === '+' || reply.code !== 'not-found') refuse(session, reply.code, room, errorText(reply));
     },
     () =>
       session.answer({
@@ -352,7 +352,7 @@ function ofPerson(session: IrcSession, name: string, wishes: readonly ModeChange
       if (letter === 'B')
         session.ask(`profile|bot|${sign === '+' ? 'yes' : 'no'}`, (reply) => {
           if (reply.code === 'ok') done();
-          else refuse(session, reply.code, session.nick, whyNot(reply));
+          else refuse(session, reply.code, session.nick, errorText(reply));
         });
       else if (letter === 'i') {
         if (sign === '+') done();

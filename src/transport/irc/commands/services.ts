@@ -1,6 +1,6 @@
 import { isMailAddress } from '../../../chat/state/login-and-mail.ts';
 import { createAccount, logIn, loginOf, NEW_NICK, NEW_NICK_FORM } from '../accounts.ts';
-import { factsOf, whyNot } from '../chat-link.ts';
+import { factsOf, errorText } from '../chat-link.ts';
 import { accountOf, awayText, cardOf, realNameOf } from '../conversation-lines.ts';
 import { run } from '../flow.ts';
 import { inLines, type IrcLine } from '../irc-line.ts';
@@ -152,7 +152,9 @@ function registerNick({ session, say, rest, words }: ServiceCall): void {
   else if (!NEW_NICK.test(nick)) say(`${NEW_NICK_FORM}. Choose one with /nick first`);
   else {
     const done = `${nick} is your account now. Set its password in your client, as the server password or for SASL`;
-    run(createAccount(session, nick, password, (reply) => say(reply.code === 'ok' ? done : whyNot(reply))));
+    run(
+      createAccount(session, nick, password, (reply) => say(reply.code === 'ok' ? done : errorText(reply))),
+    );
   }
 }
 
@@ -162,7 +164,7 @@ function set({ session, say, words }: ServiceCall): void {
   if (!/^PASS(WORD|WD)?$/i.test(what)) say('Only the password can be set here: SET PASSWORD old new');
   else if (old === undefined || chosen === undefined || others.length > 0)
     say('Type your current password and the new one: SET PASSWORD old new');
-  else session.ask(`password|${old}|${chosen}`, (reply) => say(sentence(whyNot(reply))));
+  else session.ask(`password|${old}|${chosen}`, (reply) => say(sentence(errorText(reply))));
 }
 
 const sentence = (words: string): string => `${words.slice(0, 1).toUpperCase()}${words.slice(1)}`;
@@ -308,7 +310,7 @@ function talk({ session, say, words }: ServiceCall): void {
   else
     session.ask(`talk|${words.join(',')}`, (reply) => {
       const name = factsOf(reply.lines[0] ?? '').get('room');
-      if (reply.code !== 'ok' || name === undefined) say(sentence(whyNot(reply)));
+      if (reply.code !== 'ok' || name === undefined) say(sentence(errorText(reply)));
       else {
         session.rooms.joined(name);
         say(`You are in ${name}`);
@@ -319,7 +321,7 @@ function talk({ session, say, words }: ServiceCall): void {
 function setRoom({ session, say, words: [room = '', what = '', name = ''] }: ServiceCall): void {
   if (!/^(FOUNDER|OWNER)$/i.test(what) || name === '')
     say('Use /mode, /topic and /invite to configure a room. To transfer it: SET #room FOUNDER nick');
-  else session.act(`owner|${room}|${name}`, (reply) => say(sentence(whyNot(reply))));
+  else session.act(`owner|${room}|${name}`, (reply) => say(sentence(errorText(reply))));
 }
 
 const CHAN: readonly ServiceCommand[] = [
