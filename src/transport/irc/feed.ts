@@ -280,7 +280,7 @@ export class Feed {
     }
     for (let from = start; from < upTo; yield) {
       const { lines } = yield* views.loadLines(account, from, { max: PAGE, of: 'all', looks: Infinity });
-      session.looked(LOOKS_AT_A_LINE * lines.length);
+      session.chargeWork(LOOKS_AT_A_LINE * lines.length);
       for (const { id, conversation, kind, about } of lines)
         if (id <= upTo && kind === 'invitation') invitations.push(id);
         // A message in the range already has its edited text, so only edits of older messages are shown.

@@ -222,7 +222,7 @@ export class RoomList {
     const room = this.find(name);
     const kind = room?.entry === 'invited' ? '@' : '=';
     const members = this.members(name);
-    session.looked(members.length);
+    session.chargeWork(members.length);
     const shown = members.map((member) => {
       const who = capabilities.has('userhost-in-names') ? session.maskOf(member.name) : member.name;
       return `${prefixOf(member)}${who}`;

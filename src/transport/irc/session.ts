@@ -233,7 +233,7 @@ export class IrcSession {
   }
 
   /** Charges for items that were examined but not sent, such as members of a room. Ten cost as much as one line. */
-  looked(things: number): void {
+  chargeWork(things: number): void {
     const lines = things / 10;
     this.#spent += lines;
     this.#bucket.take(lines * COST_OF_LINE);

@@ -33,7 +33,7 @@ export class TopicSetters {
     for (let looked = 0; looked < MAX_LINES; looked += PAGE) {
       const page = views.page(account, room, { direction: 'before', from, max: PAGE });
       if (typeof page === 'string') return null;
-      session.looked(10 * page.lines.length);
+      session.chargeWork(10 * page.lines.length);
       const found = page.lines.findLast(({ kind }) => kind === 'topic');
       if (found !== undefined) {
         if (found.text !== topic) return null;

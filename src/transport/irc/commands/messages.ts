@@ -220,7 +220,7 @@ class Shelf {
       yield* this.#session.views.loadPage(account, this.#name, query);
       const page = yield* read(this.#session, (views) => views.page(account, this.#name, query));
       if (typeof page === 'string' || page.lines.length === 0) break;
-      this.#session.looked(LOOKS_AT_A_LINE * page.lines.length);
+      this.#session.chargeWork(LOOKS_AT_A_LINE * page.lines.length);
       const inOrder = direction === 'after' ? page.lines : page.lines.toReversed();
       for (const line of inOrder) {
         const isBeyond = direction === 'after' ? line.id >= upTo : line.id <= upTo;
@@ -367,7 +367,7 @@ function* lastSaid(session: IrcSession, name: string, last: MessageId): Generato
   const { account } = session;
   const isWanted = wantedBy(session);
   const line = yield* read(session, (views) => views.line(account, last));
-  session.looked(1);
+  session.chargeWork(1);
   yield;
   if (line !== null && isWanted(line)) return line.wallTimeMs;
   const [said] = yield* new Shelf(session, name).take('before', last, 0, 1, isWanted);

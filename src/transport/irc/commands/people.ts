@@ -117,7 +117,7 @@ function* matching(session: IrcSession, mask: string): Iterable<PersonCard | nul
   const matches = matcherOf(mask === '0' ? '*' : mask);
   let found = 0;
   for (const name of session.views.online()) {
-    session.looked(1 + mask.length / CHARACTERS_A_LOOK);
+    session.chargeWork(1 + mask.length / CHARACTERS_A_LOOK);
     const card = cardOf(session, name);
     const isFound =
       card !== null &&

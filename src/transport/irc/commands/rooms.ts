@@ -119,7 +119,7 @@ export function topic(session: IrcSession, [name = '', text]: readonly string[])
 export function invite(session: IrcSession, [name, room]: readonly string[]): void {
   if (name === undefined) {
     const rooms = session.views.rooms(session.account);
-    session.looked(rooms.length);
+    session.chargeWork(rooms.length);
     for (const it of rooms) if (it.role === 'invited') session.reply('336', it.name);
     session.reply('337', 'End of /INVITE list');
   } else if (room === undefined) session.reply('461', 'INVITE', 'Not enough parameters');
@@ -375,7 +375,7 @@ function* list(session: IrcSession, [text = '']: readonly string[]): Steps {
   // Each room is compared with everything that was asked for.
   const looks = 1 + text.length / CHARACTERS_A_LOOK;
   for (const { name, members, topic, entry, role } of rooms) {
-    session.looked(looks);
+    session.chargeWork(looks);
     yield;
     if (entry !== 'open' && role !== 'owner' && role !== 'member') continue;
     if (names.length > 0 && !names.some((it) => it(name))) continue;

@@ -189,7 +189,7 @@ function userCounts(session: IrcSession): void {
   const { counts } = session.context;
   const { onlineCount: online } = views;
   const rooms = views.roomCount(account);
-  session.looked(rooms);
+  session.chargeWork(rooms);
   session.reply('251', `There are ${online} users and 0 invisible on 1 servers`);
   session.reply('252', '0', 'operator(s) online');
   session.reply('254', `${rooms}`, 'channels formed');

@@ -291,7 +291,7 @@ const LIST_CHARACTERS = 400;
 
 function operators({ session, say, words: [name = ''] }: ServiceCall): void {
   const members = session.rooms.members(name);
-  session.looked(members.length);
+  session.chargeWork(members.length);
   const some = members.filter((it) => prefixOf(it) !== '').map((it) => it.name);
   if (some.length === 0) say(`You are not in ${name}`);
   for (const line of inLines(some, ' ', LIST_CHARACTERS)) say(`Operators of ${name}: ${line}`);
