@@ -9,7 +9,7 @@ import type { PipeServer } from '../pipe/pipe-server.ts';
 import type { ChatListener, OpenChat } from './chat-link.ts';
 import type { IrcContext } from './irc-context.ts';
 import { POLL_EVERY_MS, LeftGuests } from './left-guests.ts';
-import { PATIENT_FOR_MS } from './registration.ts';
+import { LOGIN_TIMEOUT_MS } from './registration.ts';
 import { IrcSession, type SessionOutput } from './session.ts';
 
 const TICK_EVERY_MS = 100;
@@ -114,7 +114,7 @@ export class IrcServer {
       },
       framing: 'lines',
       by: 'irc',
-      passwordWithinMs: PATIENT_FOR_MS,
+      passwordWithinMs: LOGIN_TIMEOUT_MS,
       ...(accepted.from === undefined ? {} : { from: accepted.from }),
     } as const;
     const connectToChat = (onClose: () => void): Duplex => {

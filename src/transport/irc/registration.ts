@@ -19,7 +19,7 @@ const SASL_PIECE = 400;
  * When a machine dies, all its clients reconnect at once, and their passwords are checked one after the other. Clients give up after one or two refusals, so
  * a password may wait this long for its turn.
  */
-export const PATIENT_FOR_MS = 60_000;
+export const LOGIN_TIMEOUT_MS = 60_000;
 const IN_USE = 'Nickname is already in use';
 const DELETED: ChatReply = {
   code: 'unavailable',

@@ -6,7 +6,7 @@ import { TopicSetters } from '../../../src/transport/irc/topic-setters.ts';
 import { ReadMarks } from '../../../src/transport/irc/read-marks.ts';
 import { GuestList } from '../../../src/transport/irc/guest-list.ts';
 import type { ChatListener } from '../../../src/transport/irc/chat-link.ts';
-import { PATIENT_FOR_MS } from '../../../src/transport/irc/registration.ts';
+import { LOGIN_TIMEOUT_MS } from '../../../src/transport/irc/registration.ts';
 import { IrcSession } from '../../../src/transport/irc/session.ts';
 import type { PipeHarness } from '../pipe/pipe-harness.ts';
 
@@ -72,7 +72,7 @@ export class IrcMachine {
           if (this.#unread !== null) this.#unread += text.length;
         },
         openChat: (listener) => {
-          const pipe = node.knock({ framing: 'lines', by: 'irc', passwordWithinMs: PATIENT_FOR_MS });
+          const pipe = node.knock({ framing: 'lines', by: 'irc', passwordWithinMs: LOGIN_TIMEOUT_MS });
           this.#pipes.set(pipe, listener);
           return { write: (text) => pipe.sends(text), end: () => undefined };
         },

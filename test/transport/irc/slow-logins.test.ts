@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { PATIENT_FOR_MS } from '../../../src/transport/irc/registration.ts';
+import { LOGIN_TIMEOUT_MS } from '../../../src/transport/irc/registration.ts';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { IrcMachine } from './irc-machine.ts';
 
@@ -13,7 +13,7 @@ test('people who come back at once are all let in, however long their passwords 
   harness.n1.passwords = 'by-hand';
   const clients = nicks.map((nick) => new IrcMachine(harness).logsIn(nick));
   let checked = 0;
-  for (let passedMs = 0; passedMs < PATIENT_FOR_MS; passedMs += ROUND_MS) {
+  for (let passedMs = 0; passedMs < LOGIN_TIMEOUT_MS; passedMs += ROUND_MS) {
     harness.pass(ROUND_MS);
     checked += harness.n1.output.passwords.length;
     harness.n1.answerPasswords();
