@@ -14,7 +14,7 @@ import {
   type UploadFault,
 } from '../../file-store/upload.ts';
 import type { FileStore } from '../../file-store/file-store.ts';
-import { readsOn } from './http-limits.ts';
+import { ownsBody } from './http-limits.ts';
 import { admits } from './admin-guard.ts';
 
 /** What the file routes need from the node. */
@@ -232,7 +232,7 @@ async function receive(
     return { id, name: upload.name, type, bytes, checksum, width, height, path: pathOf(upload) };
   } catch (error) {
     if (!request.raw.destroyed) {
-      readsOn(request.raw);
+      ownsBody(request.raw);
       void source.store.passOver(request.raw, mostBytes);
     }
     if (error instanceof UploadError && error.code === 'too-large') return tooLarge(reply, mostBytes);

@@ -10,7 +10,7 @@ const GRACE_BYTES = 64 * 1_024;
 
 /** Requests whose route reads and limits the body itself. */
 const readOn = new WeakSet<IncomingMessage>();
-export const readsOn = (request: IncomingMessage): void => void readOn.add(request);
+export const ownsBody = (request: IncomingMessage): void => void readOn.add(request);
 
 /** Limits the time and bytes spent on reading request bodies. @param withinMs the timeout for a body, except for uploads to `/files`. */
 export function boundBodies(app: FastifyInstance, withinMs: number): void {
