@@ -13,7 +13,7 @@ import type { Provider } from '../../chat/state/login-and-mail.ts';
 import { visibleText } from '../../chat/text/visible-text.ts';
 import {
   ProviderError,
-  type Errand,
+  type AuthorizationRequest,
   type Prompt,
   type ProviderClient,
   type Scopes,
@@ -62,7 +62,7 @@ export interface Begun {
 }
 
 /** A sign-in in progress, stored encrypted in the browser's cookie. */
-interface Kept extends Errand {
+interface Kept extends AuthorizationRequest {
   /** The hash of the page's code. */
   readonly for: string;
   readonly back: string;
@@ -106,9 +106,9 @@ export class CompanyLogins {
   ): Promise<Begun> {
     const { provider, key, site } = this.#ready();
     const back = `${site}${DONE}`;
-    const { url, errand } = await this.#parts.client.begin(provider, back, prompt, scopes);
+    const { url, errand: authorization } = await this.#parts.client.begin(provider, back, prompt, scopes);
     const kept: Kept = {
-      ...errand,
+      ...authorization,
       for: hash,
       back,
       issuer: provider.issuer,

@@ -42,7 +42,7 @@ const RETRY_AFTER_MS = 60_000;
 const SCOPES = 'openid email profile';
 
 /** The values that are needed to verify the provider's response to an authorization request. */
-export interface Errand {
+export interface AuthorizationRequest {
   readonly state: string;
   readonly nonce: string;
   readonly verifier: string;
@@ -86,9 +86,9 @@ export class ProviderClient {
     back: string,
     prompt: Prompt | null = null,
     scopes: Scopes = 'all',
-  ): Promise<{ readonly url: string; readonly errand: Errand }> {
+  ): Promise<{ readonly url: string; readonly errand: AuthorizationRequest }> {
     const [oidc, config] = await Promise.all([library(), this.#configOf(provider)]);
-    const errand = {
+    const authorization = {
       state: oidc.randomState(),
       nonce: oidc.randomNonce(),
       verifier: oidc.randomPKCECodeVerifier(),
@@ -96,24 +96,24 @@ export class ProviderClient {
     const url = oidc.buildAuthorizationUrl(config, {
       redirect_uri: back,
       scope: scopes === 'all' ? scopesFor(provider, config.serverMetadata()) : SCOPES,
-      code_challenge: await oidc.calculatePKCECodeChallenge(errand.verifier),
+      code_challenge: await oidc.calculatePKCECodeChallenge(authorization.verifier),
       code_challenge_method: 'S256',
-      state: errand.state,
-      nonce: errand.nonce,
+      state: authorization.state,
+      nonce: authorization.nonce,
       // Providers that ignore `select_account` ask for the password because of `max_age`.
       ...(prompt === null ? {} : { prompt, max_age: '0' }),
     });
-    return { url: url.href, errand };
+    return { url: url.href, errand: authorization };
   }
 
   /** Exchanges the code in the callback URL `came` for the user. Throws a `ProviderError`. @param warn receives warnings about a successful sign-in. */
   async finish(
     provider: Provider,
     came: URL,
-    errand: Errand,
+    authorization: AuthorizationRequest,
     warn: (text: string) => void = () => undefined,
   ): Promise<SeenPerson> {
-    const claims = await this.#claimsFor(provider, came, errand).catch((error: unknown) => {
+    const claims = await this.#claimsFor(provider, came, authorization).catch((error: unknown) => {
       throw asProviderError(error);
     });
     if (!isLetIn(provider.only, claims))
@@ -126,8 +126,8 @@ export class ProviderClient {
     return personFrom(provider, claims);
   }
 
-  async #claimsFor(provider: Provider, came: URL, errand: Errand): Promise<Claims> {
-    const tokens = await this.#redeem(provider, came, errand);
+  async #claimsFor(provider: Provider, came: URL, authorization: AuthorizationRequest): Promise<Claims> {
+    const tokens = await this.#redeem(provider, came, authorization);
     const idToken = tokens.claims();
     if (idToken === undefined) throw new ProviderError('refused', 'the provider sent no ID token');
     const [oidc, config] = await Promise.all([library(), this.#configOf(provider)]);
@@ -146,7 +146,7 @@ export class ProviderClient {
   async #redeem(
     provider: Provider,
     came: URL,
-    { state, nonce, verifier }: Errand,
+    { state, nonce, verifier }: AuthorizationRequest,
   ): ReturnType<typeof Oidc.authorizationCodeGrant> {
     const [oidc, server] = await Promise.all([library(), this.#serverOf(provider)]);
     const { token_endpoint_auth_methods_supported: offered = ['client_secret_basic'] } = server;
@@ -179,10 +179,10 @@ export class ProviderClient {
       throw new ProviderError('refused', 'the issuer URL needs the ID of your tenant');
     if (server.response_types_supported?.includes('code') === false)
       throw new ProviderError('refused', 'the provider does not offer the authorization code flow');
-    const errand = await this.#checkAuthorization(provider, back, 'all');
+    const authorization = await this.#checkAuthorization(provider, back, 'all');
     // The provider authenticates the client before it rejects this made-up code.
-    const query = new URLSearchParams({ code: 'none', state: errand.state, iss: server.issuer });
-    const error = await this.#redeem(provider, new URL(`${back}?${query}`), errand).catch(
+    const query = new URLSearchParams({ code: 'none', state: authorization.state, iss: server.issuer });
+    const error = await this.#redeem(provider, new URL(`${back}?${query}`), authorization).catch(
       (it: unknown) => it,
     );
     if (isClientRejected(error))
@@ -195,8 +195,8 @@ export class ProviderClient {
   }
 
   /** Opens the provider's sign-in page as a browser does. */
-  async #checkAuthorization(provider: Provider, back: string, scopes: Scopes): Promise<Errand> {
-    const { url, errand } = await this.begin(provider, back, null, scopes);
+  async #checkAuthorization(provider: Provider, back: string, scopes: Scopes): Promise<AuthorizationRequest> {
+    const { url, errand: authorization } = await this.begin(provider, back, null, scopes);
     const { status, headers } = await callProvider(this.#ca, 'headers')(url, {
       method: 'GET',
       headers: { accept: 'text/html' },
@@ -221,7 +221,7 @@ export class ProviderClient {
     const skewS = Math.round(Math.abs(Date.parse(headers.get('date') ?? '') - this.#wallTimeMs()) / 1_000);
     if (skewS > TOLERANCE_S + TIMEOUT_S)
       throw new ProviderError('refused', `the provider's clock differs from the cluster's by ${skewS} s`);
-    return errand;
+    return authorization;
   }
 
   async #configOf(provider: Provider, method?: ClientAuth): Promise<Oidc.Configuration> {
