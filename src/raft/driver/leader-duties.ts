@@ -3,7 +3,7 @@ import type { ChangeRefusal, ProposalRefusal, RoleChangeReason } from '../core/e
 import { votersOf } from '../core/membership.ts';
 import { majorityOf } from '../core/quorum.ts';
 import { MembershipPolicy, NewFolders, type AdminDone, type AdminWish } from './membership-policy.ts';
-import { asItSays, isSamePlace, type ClusterMembers, type DiskRoom } from './peers.ts';
+import { asItSays, isSamePlace, type ClusterMembers, type DiskSpace } from './peers.ts';
 import type { CoreRunner } from './core-runner.ts';
 import {
   ENDED,
@@ -26,7 +26,7 @@ export class LeaderDuties<Result> {
   readonly #parts: ReplicaParts<Result>;
   readonly #runner: CoreRunner<Result>;
   readonly #members: ClusterMembers;
-  readonly #room: DiskRoom<Result>;
+  readonly #room: DiskSpace<Result>;
   readonly #silence: Silence;
   readonly #clock = new ClusterClock();
   /** Null unless this node is the leader. */

@@ -398,7 +398,7 @@ export class MemberNews<Result> {
 const SAID_AGAIN_AFTER = 10;
 
 /** Tracks the nodes' disk space. Checks this node's disk every tick, and reports to the peers on every change and periodically. */
-export class DiskRoom<Result> {
+export class DiskSpace<Result> {
   readonly #parts: ReplicaParts<Result>;
   readonly #runner: CoreRunner<Result>;
   /** Bytes of commands already accepted in this turn. */

@@ -4,7 +4,7 @@ import type { Ticket } from '../core/ids.ts';
 import { votersOf, type Membership, type Standing } from '../core/membership.ts';
 import type { Message } from '../core/messages.ts';
 import { ApplyTurn } from './applier.ts';
-import { ClusterMembers, DiskRoom, MemberNews } from './peers.ts';
+import { ClusterMembers, DiskSpace, MemberNews } from './peers.ts';
 import { CoreRunner, TurnTime, type OtherEffect } from './core-runner.ts';
 import { WHY_REMOVED, WHY_SUPERSEDED, type NodeCore } from './node-core.ts';
 import { decodeFrameOf, type Frame, type RefusalReason } from './frames.ts';
@@ -39,7 +39,7 @@ export class Replica<Result> {
   readonly own: OwnSession<Result>;
   readonly applying: ApplyTurn<Result>;
   readonly snapshots: Snapshots<Result>;
-  readonly room: DiskRoom<Result>;
+  readonly room: DiskSpace<Result>;
   readonly leadership: LeaderDuties<Result>;
   readonly news: MemberNews<Result>;
 
@@ -53,7 +53,7 @@ export class Replica<Result> {
     this.own = new OwnSession(this, parts);
     this.applying = new ApplyTurn(this, parts);
     this.snapshots = new Snapshots(this, parts);
-    this.room = new DiskRoom(this, parts);
+    this.room = new DiskSpace(this, parts);
     this.leadership = new LeaderDuties(this, parts);
     this.news = new MemberNews(this, parts);
     if (parts.core.membershipCommitted) this.#noteVoters(parts.core.membership);

@@ -142,7 +142,7 @@ const KEPT_FOR_ESSENTIALS = { bytes: 1024 * 1024, ofSegment: 1 / 4 };
  * everything that no mark covers before it relies on it.
  *
  * The next segment is reserved as soon as one is begun, so a full disk is known with a whole segment left. That reserve takes votes, no-ops,
- * memberships, resets, and commands of earlier terms (`DiskRoom`). A write that fails for lack of space or of file descriptors is kept and repeated.
+ * memberships, resets, and commands of earlier terms (`DiskSpace`). A write that fails for lack of space or of file descriptors is kept and repeated.
  */
 class LogWriter implements DiskLogStore {
   readonly #disk: Disk;
