@@ -5,7 +5,7 @@ import type { RaftState } from './state.ts';
 
 /** Sends one heartbeat (§5.2). It carries the newest read round, and the commit index capped at this follower's `matchIndex`. */
 export function sendHeartbeat(state: RaftState, role: Leader, peer: Peer): void {
-  const commitIndex = tellable(state, peer);
+  const commitIndex = knownCommitIndex(state, peer);
   state.send(peer.id, {
     kind: 'heartbeat',
     term: role.term,
@@ -22,9 +22,9 @@ export function broadcastHeartbeats(state: RaftState, role: Leader): void {
 /** Sends the new commit index to followers that did not get it with an AppendEntries, because their clients are waiting for it. */
 export function passCommitOn(state: RaftState, role: Leader): void {
   for (const peer of role.peers.values()) {
-    if (tellable(state, peer) > peer.commitTold) sendHeartbeat(state, role, peer);
+    if (knownCommitIndex(state, peer) > peer.commitTold) sendHeartbeat(state, role, peer);
   }
 }
 
-const tellable = (state: RaftState, peer: Peer): LogIndex =>
+const knownCommitIndex = (state: RaftState, peer: Peer): LogIndex =>
   state.commitIndex < peer.matchIndex ? state.commitIndex : peer.matchIndex;
