@@ -2,10 +2,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { MemberStatus } from '../transport/http/node-status.ts';
 import { CliError, EXIT, complain, say } from './output.ts';
 import { RequestError, askHttp, reasonOf, type HttpReply, type NodeAnswer } from './ask-node.ts';
-import { PLAIN, type Way } from '../keys/cluster-keys.ts';
+import { PLAIN, type Credentials } from '../keys/cluster-keys.ts';
 import type { AdminReply } from '../transport/http/admin-answers.ts';
 import { type ClusterOptions, askCluster } from './ask-cluster.ts';
-import { operatorWays } from './credentials.ts';
+import { operatorCredentials } from './credentials.ts';
 
 /** An HTTP request to a node's admin API. */
 export interface AdminRequest {
@@ -33,18 +33,18 @@ const RETRY_AFTER_MS = 100;
 
 /**
  * Sends an admin request to the node at this address, and follows redirects to the leader. Retries during an election.
- * @param ways the credentials to connect with; see `operatorWays`.
+ * @param credentials the credentials to connect with; see `operatorCredentials`.
  * @throws {CliError} if a node cannot be reached. The message states whether the request may have taken effect.
  */
 export async function administer(
   http: string,
   request: AdminRequest,
-  ways: readonly Way[] = PLAIN,
+  credentials: readonly Credentials[] = PLAIN,
 ): Promise<AdminReply> {
   const begunAtMs = performance.now();
   for (;;) {
     const isLast = performance.now() - begunAtMs > ELECTION_WITHIN_MS;
-    const reply = await askLeader(http, request, ways, isLast);
+    const reply = await askLeader(http, request, credentials, isLast);
     if (reply.code !== 'no-leader' || isLast) return reply;
     await sleep(RETRY_AFTER_MS);
   }
@@ -53,13 +53,13 @@ export async function administer(
 async function askLeader(
   http: string,
   request: AdminRequest,
-  ways: readonly Way[],
+  credentials: readonly Credentials[],
   isLast: boolean,
 ): Promise<AdminReply> {
-  let reply = await send(http, request, ways);
+  let reply = await send(http, request, credentials);
   for (let hop = 1; reply.code === 'not-leader' && hop < MAX_HOPS; hop += 1) {
     try {
-      reply = await send(reply.http, request, ways);
+      reply = await send(reply.http, request, credentials);
     } catch (error) {
       if (isLast || !(error instanceof CliError && isUnsent(error.cause))) throw error;
       // The leader has just died, and the other nodes have not noticed yet.
@@ -75,11 +75,11 @@ const isUnsent = (error: unknown): boolean => error instanceof RequestError && !
 async function send(
   at: string,
   { method, path, body = {} }: AdminRequest,
-  ways: readonly Way[],
+  credentials: readonly Credentials[],
 ): Promise<AdminReply> {
   let reply: HttpReply;
   try {
-    reply = await askHttp(at, path, { method, body, timeoutMs: TIMEOUT_MS, ways });
+    reply = await askHttp(at, path, { method, body, timeoutMs: TIMEOUT_MS, credentials });
   } catch (error) {
     const done = isUnsent(error) ? 'nothing was done' : 'it may still take effect';
     throw new CliError(`${at} ${reasonOf(error)}; ${done}.`, { cause: error });
@@ -107,11 +107,11 @@ export async function runRequest(
   request: AdminRequest,
   advice: (answers: readonly NodeAnswer[]) => readonly string[] = () => [],
 ): Promise<number> {
-  const ways = operatorWays(options);
-  const { answers, members } = await askCluster(options, ways);
+  const credentials = operatorCredentials(options);
+  const { answers, members } = await askCluster(options, credentials);
   const http = whomToAsk(answers, members);
   if (http === null) throw new CliError(`nothing was done: ${whyNone(answers)}.`);
-  const { code, message } = await administer(http, request, ways);
+  const { code, message } = await administer(http, request, credentials);
   if (code === 'done') {
     say(message);
     return EXIT.ok;

@@ -5,9 +5,9 @@ import { nodeId, type NodeId } from '../base/ordered-log.ts';
 import type { MemberStatus } from '../transport/http/node-status.ts';
 import { CliError, complain } from './output.ts';
 import { askAddress, askNode, membersOf, type NoAnswer, type NodeAnswer } from './ask-node.ts';
-import { PLAIN, type Way } from '../keys/cluster-keys.ts';
+import { PLAIN, type Credentials } from '../keys/cluster-keys.ts';
 import type { ConfigError } from '../config/config-error.ts';
-import { namedKey, readerWays } from './credentials.ts';
+import { namedKey, readerCredentials } from './credentials.ts';
 
 /** How a command finds its cluster: by a configuration, or by the HTTP address of any one node. */
 export interface ClusterOptions {
@@ -25,7 +25,7 @@ export interface ClusterAnswers {
   /** The cluster's members; empty if no responding node lists any. */
   readonly members: readonly MemberStatus[];
   /** The credentials that were used, for further requests. */
-  readonly ways: readonly Way[];
+  readonly credentials: readonly Credentials[];
 }
 
 /** A node and its HTTP address. */
@@ -41,16 +41,16 @@ export interface Place {
  */
 export async function askCluster(
   options: ClusterOptions,
-  ways: readonly Way[] = readerWays(options),
+  credentials: readonly Credentials[] = readerCredentials(options),
 ): Promise<ClusterAnswers> {
-  if (options.ask === undefined) return askFrom(await known(options, ways), ways);
-  const found = await placeAt(options.ask, ways);
-  const { answers, members } = await askFrom([found.place], found.ways);
+  if (options.ask === undefined) return askFrom(await known(options, credentials), credentials);
+  const found = await placeAt(options.ask, credentials);
+  const { answers, members } = await askFrom([found.place], found.credentials);
   // Use the order of the members in the log, because the order of discovery is arbitrary.
   return {
     answers: answers.toSorted((a, b) => memberIndex(a, members) - memberIndex(b, members)),
     members,
-    ways: found.ways,
+    credentials: found.credentials,
   };
 }
 
@@ -60,10 +60,10 @@ export async function askCluster(
  */
 export async function askFrom(
   begin: readonly Place[],
-  ways: readonly Way[] = PLAIN,
+  credentials: readonly Credentials[] = PLAIN,
 ): Promise<ClusterAnswers> {
   let answers: readonly NodeAnswer[] = await Promise.all(
-    begin.map(({ id, http }) => askNode(id, http, ways)),
+    begin.map(({ id, http }) => askNode(id, http, credentials)),
   );
   const asked = new Set(begin.map(({ id, http }) => `${id} ${formatAddress(http)}`));
   for (;;) {
@@ -73,9 +73,9 @@ export async function askFrom(
         !isUp(id, answers) && !asked.has(`${id} ${http}`) && !(http === '' && isAmong(id, answers)),
     );
     if (more.length === 0)
-      return { answers: answers.filter((answer) => belongs(answer, members)), members, ways };
+      return { answers: answers.filter((answer) => belongs(answer, members)), members, credentials };
     for (const { id, http } of more) asked.add(`${id} ${http}`);
-    answers = withAnswers(answers, await Promise.all(more.map((member) => askMember(member, ways))));
+    answers = withAnswers(answers, await Promise.all(more.map((member) => askMember(member, credentials))));
   }
 }
 
@@ -93,12 +93,15 @@ function withAnswers(earlier: readonly NodeAnswer[], later: readonly NodeAnswer[
   return [...answers.values()];
 }
 
-async function askMember({ id, http }: MemberStatus, ways: readonly Way[]): Promise<NodeAnswer> {
+async function askMember(
+  { id, http }: MemberStatus,
+  credentials: readonly Credentials[],
+): Promise<NodeAnswer> {
   const address = parseAddress(http);
   const node = nodeId(id);
   return address === undefined
     ? { kind: 'down', node, why: 'its address is not known' }
-    : askNode(node, address, ways);
+    : askNode(node, address, credentials);
 }
 
 function memberIndex({ node }: NodeAnswer, members: readonly MemberStatus[]): number {
@@ -112,12 +115,12 @@ function belongs(answer: NodeAnswer, members: readonly MemberStatus[]): boolean 
 /** Returns the nodes to start from. An operator key lists node addresses, so no configuration is needed with one. */
 async function known(
   { config, onFault = warnOf }: ClusterOptions,
-  ways: readonly Way[],
+  credentials: readonly Credentials[],
 ): Promise<readonly Place[]> {
   const { file = '', nodes = [] } = config === undefined ? (namedKey() ?? {}) : {};
   if (nodes.length === 0) return loadToAsk(configFilePath(config, process.cwd()), onFault).nodes;
   const answers = await Promise.all(
-    nodes.map(async (text) => ({ text, place: await placeOrWhy(text, ways) })),
+    nodes.map(async (text) => ({ text, place: await placeOrWhy(text, credentials) })),
   );
   const places = answers.flatMap(({ place }) => ('http' in place ? [place] : []));
   if (places.length > 0) return places;
@@ -132,21 +135,21 @@ async function known(
 /** Resolves `--ask`. A node that rejects the key may belong to another cluster, so it is queried without the key, with a warning. */
 async function placeAt(
   text: string,
-  ways: readonly Way[],
-): Promise<{ readonly place: Place; readonly ways: readonly Way[] }> {
-  const found = await placeOrWhy(text, ways);
-  if ('http' in found) return { place: found, ways };
+  credentials: readonly Credentials[],
+): Promise<{ readonly place: Place; readonly credentials: readonly Credentials[] }> {
+  const found = await placeOrWhy(text, credentials);
+  if ('http' in found) return { place: found, credentials };
   const place = found.isUnproved === true ? await placeOrWhy(text, PLAIN) : found;
   if (!('http' in place)) throw new CliError(`--ask ${text}: ${found.why}.`);
   complain(`warning: the responses are not authenticated: ${found.why}`);
-  return { place, ways: PLAIN };
+  return { place, credentials: PLAIN };
 }
 
 /** Identifies the node at this address, or returns why that failed. */
-async function placeOrWhy(text: string, ways: readonly Way[]): Promise<Place | NoAnswer> {
+async function placeOrWhy(text: string, credentials: readonly Credentials[]): Promise<Place | NoAnswer> {
   const http = parseAddress(text);
   if (http === undefined) return { why: addressRule(text, 'such as 127.0.0.1:8001') };
-  const answer = await askAddress(http, ways);
+  const answer = await askAddress(http, credentials);
   if (answer.kind === 'down') return answer;
   if (answer.status === null) return { why: 'the program that answers there is not a Conclave node' };
   return { id: nodeId(answer.status.node), http };

@@ -4,7 +4,14 @@ import { pipeline, type Writable } from 'node:stream';
 import { dialAddress, formatAddress, type Address } from '../config/address.ts';
 import type { NodeId } from '../base/ordered-log.ts';
 import type { MemberStatus, NodeStatus } from '../transport/http/node-status.ts';
-import { PLAIN, giveProof, nameOfWay, waysTo, type SharedKey, type Way } from '../keys/cluster-keys.ts';
+import {
+  PLAIN,
+  giveProof,
+  credentialName,
+  credentialsTo,
+  type SharedKey,
+  type Credentials,
+} from '../keys/cluster-keys.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 
 /** The result of a status request to a node. */
@@ -29,16 +36,16 @@ const SAID_LATER: Partial<NodeStatus> = { time: '', wrongClocks: [], unreached: 
 
 /**
  * Fetches one node's status. Never fails, and reports a node that does not respond as down.
- * @param ways the credentials to connect with; see `readerWays`.
+ * @param credentials the credentials to connect with; see `readerCredentials`.
  */
 export async function askNode(
   node: NodeId,
   http: Address,
-  ways: readonly Way[] = PLAIN,
+  credentials: readonly Credentials[] = PLAIN,
 ): Promise<NodeAnswer> {
   const down = (why: string): NodeAnswer => ({ kind: 'down', node, why });
   if (http.port === 0) return down('its HTTP port is unknown, because the configuration sets it to 0');
-  const answer = await askAddress(http, waysTo(node, ways));
+  const answer = await askAddress(http, credentialsTo(node, credentials));
   if (answer.kind === 'down') return { ...answer, node };
   if (answer.status?.node !== node) return down(`${atOf(http)} is not node ${node}`);
   return { kind: 'up', node, status: answer.status };
@@ -53,10 +60,13 @@ type AddressAnswer =
   { readonly kind: 'answered'; readonly status: NodeStatus | null } | ({ readonly kind: 'down' } & NoAnswer);
 
 /** Fetches the status from this address. Never fails. */
-export async function askAddress(http: Address, ways: readonly Way[] = PLAIN): Promise<AddressAnswer> {
+export async function askAddress(
+  http: Address,
+  credentials: readonly Credentials[] = PLAIN,
+): Promise<AddressAnswer> {
   const at = atOf(http);
   try {
-    const reply = await askHttp(at, '/status', { timeoutMs: TIMEOUT_MS, ways });
+    const reply = await askHttp(at, '/status', { timeoutMs: TIMEOUT_MS, credentials });
     if (reply.status !== OK) return { kind: 'down', why: `${at} answers with status ${reply.status}` };
     const status = reply.json() as Partial<NodeStatus> | null;
     return {
@@ -117,7 +127,7 @@ interface HttpRequest {
    */
   readonly into?: () => Writable;
   /** The credentials to try, in order; none by default. The next is tried only if the node fails to authenticate with the current one. */
-  readonly ways?: readonly Way[];
+  readonly credentials?: readonly Credentials[];
   /** A pool for reusing connections. By default, each request opens its own. */
   readonly keep?: KeptConnections;
 }
@@ -127,12 +137,13 @@ export class KeptConnections {
   /** One agent per credential. */
   readonly #agents = new Map<string, Agent>();
 
-  agentFor(way: Way, timeoutMs: number): Agent {
-    const known = this.#agents.get(nameOfWay(way));
+  agentFor(credential: Credentials, timeoutMs: number): Agent {
+    const known = this.#agents.get(credentialName(credential));
     if (known !== undefined) return known;
     const agent = new Agent({ keepAlive: true });
-    if (way.kind === 'proved') Object.assign(agent, { createConnection: provingBy(way.key, timeoutMs) });
-    this.#agents.set(nameOfWay(way), agent);
+    if (credential.kind === 'proved')
+      Object.assign(agent, { createConnection: provingBy(credential.key, timeoutMs) });
+    this.#agents.set(credentialName(credential), agent);
     return agent;
   }
 
@@ -183,31 +194,32 @@ class UnprovedError extends RequestError {}
  * @throws {RequestError}
  */
 export async function askHttp(at: string, path: string, asked: HttpRequest): Promise<HttpReply> {
-  const ways = asked.ways ?? PLAIN;
-  const way = ways.find((one) => nameOfWay(one) === proved.get(at)) ?? ways[0] ?? { kind: 'plain' };
-  const others = ways.filter((one) => one !== way);
+  const credentials = asked.credentials ?? PLAIN;
+  const credential = credentials.find((one) => credentialName(one) === proved.get(at)) ??
+    credentials[0] ?? { kind: 'plain' };
+  const others = credentials.filter((one) => one !== credential);
   try {
-    const reply = await ask(at, path, asked, way);
-    if (way.kind === 'proved') proved.set(at, nameOfWay(way));
+    const reply = await ask(at, path, asked, credential);
+    if (credential.kind === 'proved') proved.set(at, credentialName(credential));
     return reply;
   } catch (error) {
     if (error instanceof RequestError) error.at = at;
     if (!(error instanceof UnprovedError) || others.length === 0) throw error;
-    return askHttp(at, path, { ...asked, ways: others });
+    return askHttp(at, path, { ...asked, credentials: others });
   }
 }
 
-function ask(at: string, path: string, asked: HttpRequest, way: Way): Promise<HttpReply> {
+function ask(at: string, path: string, asked: HttpRequest, credential: Credentials): Promise<HttpReply> {
   const { method = 'GET', body, timeoutMs, mostBytes = MAX_BYTES } = asked;
   return new Promise((resolve, reject) => {
     let wasSent = false;
     let looks = 0;
     const connecting =
       asked.keep !== undefined
-        ? { agent: asked.keep.agentFor(way, timeoutMs) }
-        : way.kind === 'plain'
+        ? { agent: asked.keep.agentFor(credential, timeoutMs) }
+        : credential.kind === 'plain'
           ? { agent: false }
-          : { createConnection: provingBy(way.key, timeoutMs) };
+          : { createConnection: provingBy(credential.key, timeoutMs) };
     // The path is passed separately, because a URL would resolve `..`, which can be an account's name here.
     const sent = request(`http://${at}`, { path, method, ...connecting }, (reply) => {
       if (asked.into !== undefined && reply.statusCode === 200) {

@@ -5,13 +5,13 @@ import { mkdir, readdir, rm } from 'node:fs/promises';
 import type { Writable } from 'node:stream';
 import { publishFile } from '../files/durable-files.ts';
 import { linkOrCopy, readBackup, sizeOf, verifyFile, type BroughtFiles } from '../node/backups.ts';
-import type { Way } from '../keys/cluster-keys.ts';
+import type { Credentials } from '../keys/cluster-keys.ts';
 import { diskErrorCode, systemCode } from '../files/disk.ts';
 import type { StoredSnapshot } from '../raft/storage/stores.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
 import { CliError, EXIT, complain, describeChat, say, shellPath, sizeWords } from './output.ts';
 import { askCluster, type ClusterOptions } from './ask-cluster.ts';
-import { operatorWays } from './credentials.ts';
+import { operatorCredentials } from './credentials.ts';
 import { RequestError, askHttp } from './ask-node.ts';
 import { pathOf } from '../chat/text/file-address.ts';
 import type { NamedFile } from '../file-store/upload.ts';
@@ -31,14 +31,14 @@ const TIMEOUT_MS = 120_000;
 export async function backupCommand(file: string, options: BackupOptions): Promise<number> {
   if (options.verify === true) return verify(file);
   await refuseOtherFile(file);
-  const ways = operatorWays(options);
+  const credentials = operatorCredentials(options);
   const failures: string[] = [];
-  for (const at of await whereToAsk(options, ways)) {
-    const saved = await saveFrom(at, resolve(file), ways);
+  for (const at of await whereToAsk(options, credentials)) {
+    const saved = await saveFrom(at, resolve(file), credentials);
     if (typeof saved !== 'string') {
       for (const failure of failures) complain(`warning: ${failure}`);
       const shown = shellPath(resolve(file), process.cwd());
-      const files = await backupFiles(at, resolve(file), ways);
+      const files = await backupFiles(at, resolve(file), credentials);
       say(
         `Saved the whole chat to ${shown} (${sizeWords(saved.bytes)}).`,
         `To verify it:   npx --no conclave backup --verify ${shown}`,
@@ -60,14 +60,18 @@ export async function backupCommand(file: string, options: BackupOptions): Promi
  * Downloads a backup from the node at this address. Returns the saved snapshot, or an error message.
  * @throws {CliError} if the local file cannot be written, because another node would not help.
  */
-async function saveFrom(at: string, file: string, ways: readonly Way[]): Promise<StoredSnapshot | string> {
+async function saveFrom(
+  at: string,
+  file: string,
+  credentials: readonly Credentials[],
+): Promise<StoredSnapshot | string> {
   const part = `${file}.part`;
   const problems: NodeJS.ErrnoException[] = [];
   try {
     // Only the owner may read the file, because it holds everything that people wrote.
     const into = (): Writable =>
       createWriteStream(part, { mode: 0o600 }).on('error', (error) => problems.push(error));
-    const reply = await askHttp(at, '/backup', { timeoutMs: TIMEOUT_MS, ways, into });
+    const reply = await askHttp(at, '/backup', { timeoutMs: TIMEOUT_MS, credentials, into });
     if (reply.status !== 200) return `${at} refused the backup: ${messageIn(reply.json())}`;
     const stored = await verifyFile(part);
     if (typeof stored === 'string') return `${at} sent a damaged backup: ${stored}.`;
@@ -113,8 +117,11 @@ async function refuseOtherFile(file: string): Promise<void> {
 }
 
 /** Returns the addresses of the nodes that can provide a backup, best first. */
-async function whereToAsk(options: ClusterOptions, ways: readonly Way[]): Promise<readonly string[]> {
-  const { answers, members } = await askCluster(options, ways);
+async function whereToAsk(
+  options: ClusterOptions,
+  credentials: readonly Credentials[],
+): Promise<readonly string[]> {
+  const { answers, members } = await askCluster(options, credentials);
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
   const places = up
     .filter(({ standing }) => standing === 'voting')
@@ -151,9 +158,9 @@ export const backupFilesFolder = (backup: string): string => `${backup}.files`;
 export async function backupFiles(
   at: string,
   backup: string,
-  ways: readonly Way[],
+  credentials: readonly Credentials[],
 ): Promise<BroughtFiles & { readonly bytes: number }> {
-  const files = await listFrom(at, ways);
+  const files = await listFrom(at, credentials);
   const folder = backupFilesFolder(backup);
   const there = await readdir(folder).catch(() => []);
   if (files.length > 0) await mkdir(folder, { recursive: true, mode: 0o700 });
@@ -165,7 +172,7 @@ export async function backupFiles(
     if (
       (await sizeOf(target)) === file.bytes ||
       (await takeFrom(others, file, target)) ||
-      (await fetchFile(at, file, target, ways))
+      (await fetchFile(at, file, target, credentials))
     )
       bytes += file.bytes;
     else missing.push(file.name);
@@ -179,10 +186,10 @@ export async function backupFiles(
  * Fetches the list of uploaded files.
  * @throws {CliError} on failure, before anything is removed, so an earlier backup keeps its files.
  */
-async function listFrom(at: string, ways: readonly Way[]): Promise<readonly NamedFile[]> {
+async function listFrom(at: string, credentials: readonly Credentials[]): Promise<readonly NamedFile[]> {
   let why: string;
   try {
-    const reply = await askHttp(at, '/files', { timeoutMs: FILE_TIMEOUT_MS, ways });
+    const reply = await askHttp(at, '/files', { timeoutMs: FILE_TIMEOUT_MS, credentials });
     if (reply.status === 200) return reply.exactJson() as readonly NamedFile[];
     // Older versions have no file uploads.
     if (reply.status === 404) return [];
@@ -212,11 +219,16 @@ async function takeFrom(others: readonly string[], { id, bytes }: NamedFile, to:
   return false;
 }
 
-async function fetchFile(at: string, file: NamedFile, to: string, ways: readonly Way[]): Promise<boolean> {
+async function fetchFile(
+  at: string,
+  file: NamedFile,
+  to: string,
+  credentials: readonly Credentials[],
+): Promise<boolean> {
   const part = `${to}.part`;
   try {
     const into = (): Writable => createWriteStream(part, { mode: 0o600 });
-    const { status } = await askHttp(at, pathOf(file), { timeoutMs: FILE_TIMEOUT_MS, ways, into });
+    const { status } = await askHttp(at, pathOf(file), { timeoutMs: FILE_TIMEOUT_MS, credentials, into });
     if (status !== 200 || (await checksumOf(part)) !== file.checksum) return false;
     publishFile(part, to);
     return true;

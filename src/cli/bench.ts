@@ -4,7 +4,7 @@ import { configFilePath, loadConfig } from '../config/load-config.ts';
 import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
 import { dialAddress } from '../config/address.ts';
 import { CliError, EXIT } from './output.ts';
-import { readerWays } from './credentials.ts';
+import { readerCredentials } from './credentials.ts';
 import { askNode } from './ask-node.ts';
 import { judgeCluster } from './status.ts';
 
@@ -52,8 +52,8 @@ export async function benchCommand(options: BenchOptions): Promise<number> {
 
 /** The leader alone, or all nodes beginning with it. Throws a `CliError` if there is no leader. */
 async function nodesToLoad(config: ClusterConfig, options: BenchOptions): Promise<readonly NodeConfig[]> {
-  const ways = readerWays(options);
-  const answers = await Promise.all(config.nodes.map(({ id, http }) => askNode(id, http, ways)));
+  const credentials = readerCredentials(options);
+  const answers = await Promise.all(config.nodes.map(({ id, http }) => askNode(id, http, credentials)));
   const { leader, line } = judgeCluster(answers);
   const place = config.nodes.findIndex(({ id }) => id === leader);
   if (place === -1)

@@ -22,7 +22,7 @@ import {
   type Colours,
 } from './output.ts';
 import { askCluster, type ClusterOptions } from './ask-cluster.ts';
-import { operatorWays } from './credentials.ts';
+import { operatorCredentials } from './credentials.ts';
 import { administer, runRequest, whomToAsk, whyNone } from './admin-request.ts';
 import { historyReport, keepChanges } from './history.ts';
 import { checkedNodeId, howToStop, stillRunning } from './preflight.ts';
@@ -203,8 +203,8 @@ export function beforeUpgrade(answers: readonly NodeAnswer[]): readonly string[]
  * @returns the exit code: 0 if all succeeded.
  */
 export async function snapshotCommand(ids: readonly string[], options: ClusterOptions): Promise<number> {
-  const ways = operatorWays(options);
-  const { answers, members } = await askCluster(options, ways);
+  const credentials = operatorCredentials(options);
+  const { answers, members } = await askCluster(options, credentials);
   if (members.length === 0) throw new CliError(`nothing was done: ${whyNone(answers)}.`);
   const unknown = ids.find((id) => members.every((member) => member.id !== id));
   if (unknown !== undefined)
@@ -212,7 +212,7 @@ export async function snapshotCommand(ids: readonly string[], options: ClusterOp
   const up = answers.filter(({ kind }) => kind === 'up').map(({ node }): string => node);
   let exitCode: number = EXIT.ok;
   for (const { id, http } of members.filter(({ id }) => (ids.length === 0 ? up : ids).includes(id))) {
-    const { code, message } = await administer(http, { method: 'POST', path: '/snapshot' }, ways);
+    const { code, message } = await administer(http, { method: 'POST', path: '/snapshot' }, credentials);
     (code === 'done' ? process.stdout : process.stderr).write(`${id}: ${message}\n`);
     if (code !== 'done') exitCode = EXIT.failed;
   }
@@ -245,11 +245,11 @@ async function showLimits(options: ClusterOptions): Promise<number> {
 }
 
 async function limitsInForce(options: ClusterOptions): Promise<Readonly<Record<string, unknown>>> {
-  const { answers, members, ways } = await askCluster(options);
+  const { answers, members, credentials } = await askCluster(options);
   const http = whomToAsk(answers, members);
   if (http === null)
     throw new CliError('no member of a cluster responds. Check the nodes: npx --no conclave status');
-  const reply = await askHttp(http, '/limits', { method: 'GET', timeoutMs: TIMEOUT_MS, ways });
+  const reply = await askHttp(http, '/limits', { method: 'GET', timeoutMs: TIMEOUT_MS, credentials });
   const limits = reply.json() as Readonly<Record<string, unknown>>;
   if (reply.status !== 200) throw new CliError(String(limits['message']));
   return limits;

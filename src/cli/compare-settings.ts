@@ -92,14 +92,17 @@ export async function settingsOfNodes(
 export async function askPath(
   { kind, node }: NodeAnswer,
   path: string,
-  { members, ways }: ClusterAnswers,
+  { members, credentials }: ClusterAnswers,
   config: ClusterConfig | null,
 ): Promise<unknown> {
   const member = members.find(({ id }) => id === node)?.http ?? '';
   const http = parseAddress(member) ?? config?.nodes.find(({ id }) => id === node)?.http;
   if (kind === 'down' || http === undefined) return undefined;
   try {
-    const reply = await askHttp(formatAddress(dialAddress(http)), path, { timeoutMs: TIMEOUT_MS, ways });
+    const reply = await askHttp(formatAddress(dialAddress(http)), path, {
+      timeoutMs: TIMEOUT_MS,
+      credentials,
+    });
     return reply.status === 200 ? reply.json() : undefined;
   } catch {
     // The node responded a moment ago. Other checks report what is wrong with it.

@@ -11,9 +11,9 @@ import {
   folderKeyFile,
   holderKey,
   readFolderKey,
-  waysBy,
+  credentialsFor,
   type SharedKey,
-  type Way,
+  type Credentials,
 } from '../keys/cluster-keys.ts';
 import { ConfigError } from '../config/config-error.ts';
 import { looseRights, readSecretFile } from '../keys/secret-file.ts';
@@ -61,9 +61,11 @@ export function namedKey(): NamedKey | null {
  * configuration. A cluster without a secret uses the keys in the local nodes' data folders.
  * @throws {CliError} or {ConfigError} if a named file cannot be used.
  */
-export function operatorWays(options: StartOptions): readonly Way[] {
+export function operatorCredentials(options: StartOptions): readonly Credentials[] {
   const named = namedKey();
-  return named === null ? waysBySecret(secretFileOf(options.config), options) : waysByKey(named, 'refused');
+  return named === null
+    ? credentialsForSecret(secretFileOf(options.config), options)
+    : credentialsForKey(named, 'refused');
 }
 
 /**
@@ -72,14 +74,20 @@ export function operatorWays(options: StartOptions): readonly Way[] {
  * @param ask a node's address, if the cluster is not found through the configuration.
  * @throws {CliError} if `CONCLAVE_KEY` names a file that cannot be used.
  */
-export function readerWays({ ask, ...options }: StartOptions & { readonly ask?: string }): readonly Way[] {
+export function readerCredentials({
+  ask,
+  ...options
+}: StartOptions & { readonly ask?: string }): readonly Credentials[] {
   const { config } = options;
   const named = namedKey();
   try {
     // A configuration given together with a key may belong to another cluster that has no secret.
     if (named !== null)
-      return waysByKey(named, config !== undefined && secretFileOf(config) === null ? 'taken' : 'refused');
-    return waysBySecret(secretFileOf(config), options);
+      return credentialsForKey(
+        named,
+        config !== undefined && secretFileOf(config) === null ? 'taken' : 'refused',
+      );
+    return credentialsForSecret(secretFileOf(config), options);
   } catch (error) {
     // Without `ask` the configuration is needed to find the nodes.
     const isNeeded =
@@ -90,21 +98,21 @@ export function readerWays({ ask, ...options }: StartOptions & { readonly ask?: 
   }
 }
 
-const waysByKey = ({ identity, key }: NamedKey, plain: 'taken' | 'refused'): readonly Way[] =>
-  waysBy([{ identity, key: Buffer.from(key, 'base64url') }], plain);
+const credentialsForKey = ({ identity, key }: NamedKey, plain: 'taken' | 'refused'): readonly Credentials[] =>
+  credentialsFor([{ identity, key: Buffer.from(key, 'base64url') }], plain);
 
 function secretFileOf(config: string | undefined): string | null {
   const file = configFilePath(config, process.cwd());
   return existsSync(file) ? (loadToAsk(file, () => undefined).secretFile ?? null) : null;
 }
 
-function waysBySecret(secretFile: string | null, options: StartOptions): readonly Way[] {
-  if (secretFile === null) return waysBy(folderKeys(options), 'taken');
+function credentialsForSecret(secretFile: string | null, options: StartOptions): readonly Credentials[] {
+  if (secretFile === null) return credentialsFor(folderKeys(options), 'taken');
   const { secrets, plainPeers } = readSecretFile(secretFile);
   warnOfRights(secretFile);
   const keys = secrets.map((secret) => holderKey(secret, userName(), hostname()));
   // Nodes that have not loaded the secret yet still need their folder keys.
-  return waysBy(plainPeers === 'taken' ? [...keys, ...folderKeys(options)] : keys, plainPeers);
+  return credentialsFor(plainPeers === 'taken' ? [...keys, ...folderKeys(options)] : keys, plainPeers);
 }
 
 /** Returns the keys that local nodes store in their data folders while the cluster has no secret. Skips folders that this user cannot read. */

@@ -85,13 +85,13 @@ export interface DoctorOptions extends ClusterOptions {
 }
 
 /** Has each node check its single sign-on provider and its email setup. Older versions support neither. */
-async function outsideOf({ answers, members, ways }: ClusterAnswers, mailTo: string): Promise<Checks> {
+async function outsideOf({ answers, members, credentials }: ClusterAnswers, mailTo: string): Promise<Checks> {
   const asked = answers.map(async ({ kind, node }) => {
     const http = members.find(({ id }) => id === node)?.http ?? '';
     if (kind === 'down' || http === '') return [];
     try {
       const path = `/checks?mailTo=${encodeURIComponent(mailTo)}`;
-      const reply = await askHttp(http, path, { timeoutMs: OUTSIDE_TIMEOUT_MS, ways });
+      const reply = await askHttp(http, path, { timeoutMs: OUTSIDE_TIMEOUT_MS, credentials });
       const { wrong = [], notes = [] } = reply.json() as Partial<Checks>;
       const ofNode = (what: string): string => `${node}: ${what}`;
       return [{ wrong: wrong.map(ofNode), notes: notes.map(ofNode) }];

@@ -3,7 +3,7 @@ import { addressRule, dialAddress, formatAddress, parseAddress, type Address } f
 import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
 import { ConfigError } from '../config/config-error.ts';
 import { SettingsSchema, keepJoined, loadJoined, type NodeSettings } from '../config/load-config.ts';
-import { PLAIN, type Way } from '../keys/cluster-keys.ts';
+import { PLAIN, type Credentials } from '../keys/cluster-keys.ts';
 import { heapAdvice, mostChatBytes } from '../node/settings.ts';
 import { nodeId, type NodeId } from '../base/ordered-log.ts';
 import type { VersionRange } from '../raft/driver/peers.ts';
@@ -39,8 +39,8 @@ interface LocalFacts {
   readonly heapBytes?: number;
   /** The local paths of the cluster secret and the certificate. */
   readonly keys?: Pick<ClusterConfig, 'secretFile' | 'tls'>;
-  /** The credentials for changing the cluster; see `operatorWays`. */
-  readonly ways?: readonly Way[];
+  /** The credentials for changing the cluster; see `operatorCredentials`. */
+  readonly credentials?: readonly Credentials[];
   /** Throws if this node cannot start on this machine. */
   mayStart(own: NodeConfig): Promise<void>;
 }
@@ -58,8 +58,8 @@ export async function joinCluster(self: NodeId, options: JoinOptions, local: Loc
     throw new CliError(
       `--join ${options.join}: the HTTP address of a member ${addressRule(options.join, 'such as 127.0.0.1:8001')}.`,
     );
-  const { ways = PLAIN } = local;
-  const status = await askMember(at, ways);
+  const { credentials = PLAIN } = local;
+  const status = await askMember(at, credentials);
   const { members, versions } = status;
   if (versions.writes < local.reads.lowest || versions.writes > local.reads.highest)
     throw new CliError(unreadable(self, versions.writes, local.reads));
@@ -67,7 +67,7 @@ export async function joinCluster(self: NodeId, options: JoinOptions, local: Loc
     throw new CliError(
       `--join ${options.join}: this machine does not have the cluster secret. Copy cluster.config.json and cluster.secret.json from another node into this folder, then try again.`,
     );
-  const settings = await askSettings(at, ways);
+  const settings = await askSettings(at, credentials);
   const tooSmall = tooSmallFor(self, status, settings, local.heapBytes ?? Infinity);
   if (tooSmall !== null) throw new CliError(tooSmall);
   const { earlier, spoiled } = whatWasKept(local.dataDir, self);
@@ -79,7 +79,7 @@ export async function joinCluster(self: NodeId, options: JoinOptions, local: Loc
   await local.mayStart(mine);
   const sentences =
     member === undefined
-      ? await takeIn(at, status, mine, options.replace, ways)
+      ? await takeIn(at, status, mine, options.replace, credentials)
       : [knownAlready(member, mine, earlier)];
   const others = members.filter(({ id }) => id !== self).flatMap(nodeOf);
   const nodes = [...others, mine];
@@ -127,9 +127,9 @@ function unreadable(self: NodeId, writes: number, reads: VersionRange): string {
   return `${self} cannot join: the cluster uses data format ${writes}, but this version supports ${rangeWords(reads)}. Install the version that the other nodes run.`;
 }
 
-async function askMember(at: Address, ways: readonly Way[]): Promise<NodeStatus> {
+async function askMember(at: Address, credentials: readonly Credentials[]): Promise<NodeStatus> {
   const where = formatAddress(at);
-  const answer = await askAddress(at, ways);
+  const answer = await askAddress(at, credentials);
   if (answer.kind === 'down' && answer.isUnproved === true)
     throw new CliError(`--join ${where}: ${answer.why}. Copy the file from a machine of the cluster.`);
   if (answer.kind === 'down')
@@ -144,10 +144,10 @@ async function askMember(at: Address, ways: readonly Way[]): Promise<NodeStatus>
   return answer.status;
 }
 
-async function askSettings(at: Address, ways: readonly Way[]): Promise<NodeSettings> {
+async function askSettings(at: Address, credentials: readonly Credentials[]): Promise<NodeSettings> {
   const where = formatAddress(dialAddress(at));
   try {
-    const reply = await askHttp(where, '/settings', { timeoutMs: TIMEOUT_MS, ways });
+    const reply = await askHttp(where, '/settings', { timeoutMs: TIMEOUT_MS, credentials });
     return SettingsSchema.parse(reply.json());
   } catch (error) {
     const why =
@@ -164,7 +164,7 @@ async function takeIn(
   status: NodeStatus,
   mine: NodeConfig,
   replace: string | undefined,
-  ways: readonly Way[],
+  credentials: readonly Credentials[],
 ): Promise<readonly string[]> {
   const { peer, client, http } = mine;
   const body = {
@@ -174,7 +174,7 @@ async function takeIn(
     http: formatAddress(http),
   };
   const path = replace === undefined ? '/members' : `/members/${encodeURIComponent(replace)}/replace`;
-  const reply = await administer(formatAddress(dialAddress(at)), { method: 'POST', path, body }, ways);
+  const reply = await administer(formatAddress(dialAddress(at)), { method: 'POST', path, body }, credentials);
   switch (reply.code) {
     case 'done':
     case 'unknown':

@@ -14,7 +14,7 @@ import { loadJoined } from '../config/load-config.ts';
 import { nodeId, type NodeId } from '../base/ordered-log.ts';
 import { CliError, EXIT, NotYetError, complain, explain } from './output.ts';
 import { STOP_WITHIN_MS, onStopSignals, stopInTime, writeWithoutWaiting } from './process-end.ts';
-import { operatorWays } from './credentials.ts';
+import { operatorCredentials } from './credentials.ts';
 import { joinCluster, type AddressOptions } from './join-cluster.ts';
 import { checkedNodeId, configToRun, configToStart, preflight, withConfigKey } from './preflight.ts';
 import { openNodeLog } from './node-log.ts';
@@ -94,9 +94,17 @@ async function configFor(id: string, options: NodeOptions, release: Release): Pr
     const mayStart = (own: NodeConfig): Promise<void> => preflight(config, [own]);
     const { dataDir, secretFile = null, tls = null } = config;
     const keys = { secretFile, tls };
-    const ways = operatorWays(options);
+    const credentials = operatorCredentials(options);
     const heapBytes = getHeapStatistics().heap_size_limit;
-    const local = { dataDir, configured, reads: release.program.reads, heapBytes, keys, ways, mayStart };
+    const local = {
+      dataDir,
+      configured,
+      reads: release.program.reads,
+      heapBytes,
+      keys,
+      credentials,
+      mayStart,
+    };
     const joined = await joinCluster(nodeId(checkedNodeId(id)), joining, local);
     return foundIn({ ...joined.config, dataDirBy }, id, [...notices, ...joined.sentences]);
   }

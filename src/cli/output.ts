@@ -61,8 +61,12 @@ export function shellQuote(word: string): string {
 
 /** Formats a path for a shell in this folder: relative if it is inside the folder, else absolute. */
 export function shellPath(path: string, folder: string): string {
-  const way = relative(folder, path);
-  return shellQuote(way !== '' && way !== '..' && !way.startsWith(`..${sep}`) ? `.${sep}${way}` : path);
+  const credential = relative(folder, path);
+  return shellQuote(
+    credential !== '' && credential !== '..' && !credential.startsWith(`..${sep}`)
+      ? `.${sep}${credential}`
+      : path,
+  );
 }
 
 /** Prefixes a command with `cd`, because another terminal may open in a folder where `npx` does not find Conclave. */

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { CliError, EXIT, alignTable, complain, jsonLine, say } from './output.ts';
 import { askCluster, type ClusterOptions } from './ask-cluster.ts';
-import { operatorWays } from './credentials.ts';
+import { operatorCredentials } from './credentials.ts';
 import { administer, whomToAsk, type AdminRequest } from './admin-request.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 import type { WebhookSummary } from '../chat/views/people-views.ts';
@@ -10,7 +10,7 @@ import type { ExportPage, shown } from '../transport/http/person-export.ts';
 import { RESTORED, WEBHOOKS_OFF, botOf } from '../chat/state/settings-and-hooks.ts';
 import type { OrderKind } from '../chat/orders/order.ts';
 import type { AdminReply } from '../transport/http/admin-answers.ts';
-import type { Way } from '../keys/cluster-keys.ts';
+import type { Credentials } from '../keys/cluster-keys.ts';
 import { askHttp } from './ask-node.ts';
 
 /** Returns the HTTP path of an account. */
@@ -258,8 +258,11 @@ async function saveExport(name: string, options: ClusterOptions): Promise<number
 const TIMEOUT_MS = 10_000;
 
 /** Returns the HTTP addresses of all nodes that respond, the leader's first. */
-export async function nodesToAsk(options: ClusterOptions, ways: readonly Way[]): Promise<readonly string[]> {
-  const { answers, members } = await askCluster(options, ways);
+export async function nodesToAsk(
+  options: ClusterOptions,
+  credentials: readonly Credentials[],
+): Promise<readonly string[]> {
+  const { answers, members } = await askCluster(options, credentials);
   const first = whomToAsk(answers, members);
   const others = answers.flatMap(({ kind, node }) => {
     const http = members.find(({ id }) => id === node)?.http;
@@ -276,12 +279,12 @@ type PeopleAnswer = AdminReply & { readonly count?: number } & Partial<ExportPag
 
 /** Sends an order, which any node can run. Tries the nodes in turn, because a node may not trust this machine, or may run an older version. */
 export async function ask(options: ClusterOptions, request: AdminRequest): Promise<PeopleAnswer> {
-  const ways = operatorWays(options);
-  const [first = '', ...others] = await nodesToAsk(options, ways);
-  let answer = await administer(first, request, ways);
+  const credentials = operatorCredentials(options);
+  const [first = '', ...others] = await nodesToAsk(options, credentials);
+  let answer = await administer(first, request, credentials);
   for (const http of others) {
     if (answer.code !== 'not-allowed' && !isUnknown(answer)) break;
-    answer = await administer(http, request, ways);
+    answer = await administer(http, request, credentials);
   }
   return isUnknown(answer) ? { code: 'refused', message: EARLIER_PROGRAM } : answer;
 }
@@ -305,10 +308,10 @@ export async function read<Answer>(
   path: string,
   texts: 'for a terminal' | 'exact' = 'for a terminal',
 ): Promise<Answer> {
-  const ways = operatorWays(options);
+  const credentials = operatorCredentials(options);
   let refusal = '';
-  for (const http of await nodesToAsk(options, ways)) {
-    const reply = await askHttp(http, path, { method: 'GET', timeoutMs: TIMEOUT_MS, ways });
+  for (const http of await nodesToAsk(options, credentials)) {
+    const reply = await askHttp(http, path, { method: 'GET', timeoutMs: TIMEOUT_MS, credentials });
     if (reply.status === 200) return (texts === 'exact' ? reply.exactJson() : reply.json()) as Answer;
     const { code = '', message } = reply.json() as { readonly code?: string; readonly message?: unknown };
     refusal = isUnknown({ code }) ? EARLIER_PROGRAM : String(message);

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { askCluster, type ClusterOptions } from './ask-cluster.ts';
 import { whyNone } from './admin-request.ts';
-import { operatorWays } from './credentials.ts';
+import { operatorCredentials } from './credentials.ts';
 import { askHttp, reasonOf } from './ask-node.ts';
 import { CliError, EXIT, complain, say } from './output.ts';
 import { judge } from './replay/judge.ts';
@@ -52,8 +52,8 @@ export async function replayCommand(file: string, options: ReplayOptions): Promi
 
 /** Registers one token on all nodes, so that a link also works through a proxy that picks any of them. */
 async function printLinks(options: ClusterOptions): Promise<number> {
-  const ways = operatorWays(options);
-  const { answers, members } = await askCluster(options, ways);
+  const credentials = operatorCredentials(options);
+  const { answers, members } = await askCluster(options, credentials);
   if (members.length === 0) throw new CliError(`${whyNone(answers)}.`);
   const body = { token: randomBytes(16).toString('hex') };
   const register = async (http: string): Promise<{ readonly link: string } | { readonly why: string }> => {
@@ -62,7 +62,7 @@ async function printLinks(options: ClusterOptions): Promise<number> {
         method: 'POST',
         body,
         timeoutMs: TIMEOUT_MS,
-        ways,
+        credentials,
       });
       if (reply.status === 404) return { why: 'its release does not serve the replay' };
       const { message } = reply.json() as { readonly message: string };

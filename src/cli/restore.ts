@@ -24,7 +24,7 @@ import {
   timeWords,
 } from './output.ts';
 import { askFrom, type Place } from './ask-cluster.ts';
-import { readerWays } from './credentials.ts';
+import { readerCredentials } from './credentials.ts';
 import { isThisMachine, configToStart, type StartOptions } from './preflight.ts';
 import { backupFilesFolder, filesInWords } from './backup.ts';
 import { adoptTree, syncFolder } from '../files/durable-files.ts';
@@ -76,7 +76,7 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
   );
   const { answers } = await askFrom(
     config.nodes,
-    readerWays(options.config === undefined ? {} : { config: options.config }),
+    readerCredentials(options.config === undefined ? {} : { config: options.config }),
   );
   const running = answers.filter((answer) => answer.kind === 'up' && answer.status.clusterId !== null);
   if (running.length > 0)
@@ -229,7 +229,7 @@ const placesBeside = (asked: readonly NodeAnswer[], members: readonly ClusterMem
 
 /** Fetches the nodes' status, and throws if there is a leader. Such a cluster needs no recovery, because it readmits emptied nodes by itself. */
 async function askOthers(places: readonly Place[], file: string | undefined): Promise<readonly NodeAnswer[]> {
-  const { answers } = await askFrom(places, readerWays(file === undefined ? {} : { config: file }));
+  const { answers } = await askFrom(places, readerCredentials(file === undefined ? {} : { config: file }));
   const leader = answers.find((answer) => answer.kind === 'up' && answer.status.role === 'leader');
   if (leader === undefined) return answers;
   throw new CliError(

@@ -13,8 +13,8 @@ export const programFile = (name: string): string => join(PROGRAM_FOLDER, name);
 
 /** Whether a path is this folder, or lies below it. */
 export function isWithin(path: string, folder: string): boolean {
-  const way = relative(folder, path);
-  return way !== '..' && !way.startsWith(`..${sep}`) && !isAbsolute(way);
+  const credential = relative(folder, path);
+  return credential !== '..' && !credential.startsWith(`..${sep}`) && !isAbsolute(credential);
 }
 
 /** Whether a path, after resolving links, is inside a `node_modules`, where package managers delete unknown files. The path need not exist. */

@@ -133,37 +133,43 @@ export function readFolderKey(file: string): string | null {
 export const FOLDER_HOST = 'folder';
 
 /** Returns the credentials to try with `node`, which excludes the folder keys of other nodes. */
-export const waysTo = (node: string, ways: readonly Way[]): readonly Way[] =>
-  ways.filter(
-    (way) =>
-      way.kind === 'plain' ||
-      !way.key.identity.includes(`@${FOLDER_HOST} `) ||
-      way.key.identity.includes(` ${node}@${FOLDER_HOST} `),
+export const credentialsTo = (node: string, credentials: readonly Credentials[]): readonly Credentials[] =>
+  credentials.filter(
+    (credential) =>
+      credential.kind === 'plain' ||
+      !credential.key.identity.includes(`@${FOLDER_HOST} `) ||
+      credential.key.identity.includes(` ${node}@${FOLDER_HOST} `),
   );
 
 /** How a connection is authenticated. */
-export type Way =
+export type Credentials =
   /** Encrypted, after both ends have proved that they hold the key. */
   | { readonly kind: 'proved'; readonly key: SharedKey }
   /** Unencrypted and unauthenticated. Every client that reaches the port is trusted. */
   | { readonly kind: 'plain' };
 
 /** The credentials of a cluster without a secret. */
-export const PLAIN: readonly Way[] = [{ kind: 'plain' }];
+export const PLAIN: readonly Credentials[] = [{ kind: 'plain' }];
 
 /** Returns the credentials for these keys, in the order in which to try them. */
-export const waysBy = (keys: readonly SharedKey[], plain: 'taken' | 'refused'): readonly Way[] => [
-  ...keys.map((key): Way => ({ kind: 'proved', key })),
+export const credentialsFor = (
+  keys: readonly SharedKey[],
+  plain: 'taken' | 'refused',
+): readonly Credentials[] => [
+  ...keys.map((key): Credentials => ({ kind: 'proved', key })),
   ...(plain === 'taken' ? PLAIN : []),
 ];
 
 /** Returns a unique name for the credentials that contains nothing secret. */
-export const nameOfWay = (way: Way): string => (way.kind === 'plain' ? 'plain' : way.key.identity);
+export const credentialName = (credential: Credentials): string =>
+  credential.kind === 'plain' ? 'plain' : credential.key.identity;
 
 /** Returns the key with this identity among the credentials, or null. */
-export const keyIn = (ways: readonly Way[], identity: string): Buffer | null =>
-  ways
-    .flatMap((way) => (way.kind === 'proved' && way.key.identity === identity ? [way.key.key] : []))
+export const keyIn = (credentials: readonly Credentials[], identity: string): Buffer | null =>
+  credentials
+    .flatMap((credential) =>
+      credential.kind === 'proved' && credential.key.identity === identity ? [credential.key.key] : [],
+    )
     .at(0) ?? null;
 
 /**

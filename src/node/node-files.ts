@@ -10,7 +10,7 @@ import { FileLooker } from '../file-store/file-looker.ts';
 import { SENT_WITHIN_MS } from '../file-store/file-keeper.ts';
 import { FileStore } from '../file-store/file-store.ts';
 import type { Upload } from '../file-store/upload.ts';
-import type { Way } from '../keys/cluster-keys.ts';
+import type { Credentials } from '../keys/cluster-keys.ts';
 import type { NodeId } from '../base/ordered-log.ts';
 import type { NodeSnapshot } from '../raft/driver/node-status.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
@@ -22,7 +22,7 @@ interface NodeFilesParts {
   readonly self: NodeId;
   readonly folderPath: string;
   readonly logger: Logger;
-  readonly ways: () => readonly Way[];
+  readonly credentials: () => readonly Credentials[];
 }
 
 /** The dependencies that exist only after the node has been assembled. */
@@ -62,13 +62,13 @@ export class NodeFiles implements FileService {
   readonly #warned = new Map<string, number>();
   #context: NodeFilesContext | null = null;
 
-  constructor({ self, folderPath, logger, ways }: NodeFilesParts) {
+  constructor({ self, folderPath, logger, credentials }: NodeFilesParts) {
     this.#logger = logger;
     const clusterId = (): string | null => this.#context?.snapshot().clusterId ?? null;
     const members = (): NodeSnapshot['members'] => this.#context?.snapshot().members ?? [];
     this.peers = new HttpPeers({
       addressOf: (node) => members().find(({ id }) => id === node)?.peer ?? null,
-      ways,
+      credentials,
       clusterId,
     });
     this.store = new FileStore({

@@ -11,10 +11,10 @@ import {
   operatorFinder,
   peerKey,
   readFolderKey,
-  waysBy,
+  credentialsFor,
   type ClusterKeys,
   type FindOperator,
-  type Way,
+  type Credentials,
 } from '../keys/cluster-keys.ts';
 import { looseRights, parseSecretFile, readSecretBytes } from '../keys/secret-file.ts';
 import { AT_THIS_MACHINE, isLoopback } from '../transport/http/admin-guard.ts';
@@ -26,7 +26,7 @@ class NodeKeys {
   readonly #file: string;
   readonly #watched: WatchedFiles;
   #find: FindOperator;
-  #ways: readonly Way[];
+  #credentials: readonly Credentials[];
   #status: KeysStatus;
   #operators: ClusterKeys['operators'];
   /** Called when the credentials for peer connections have changed. */
@@ -38,7 +38,7 @@ class NodeKeys {
     const bytes = readSecretBytes(file);
     const keys = parseSecretFile(bytes, file);
     this.#find = operatorFinder(keys);
-    this.#ways = waysOf(keys);
+    this.#credentials = waysOf(keys);
     this.#status = keysStatusOf(keys);
     this.#operators = keys.operators;
     this.#checkRights(alarms);
@@ -62,8 +62,8 @@ class NodeKeys {
   }
 
   /** The current credentials for peer connections. */
-  get ways(): readonly Way[] {
-    return this.#ways;
+  get credentials(): readonly Credentials[] {
+    return this.#credentials;
   }
 
   get status(): KeysStatus {
@@ -84,7 +84,7 @@ class NodeKeys {
 
   #take(keys: ClusterKeys): void {
     this.#find = operatorFinder(keys);
-    this.#ways = waysOf(keys);
+    this.#credentials = waysOf(keys);
     this.#status = keysStatusOf(keys);
     this.#operators = keys.operators;
     this.onWays();
@@ -118,8 +118,8 @@ const isOpenToOthers = ({ peer, client, http, clientTls, https, publicUrl }: Nod
       address !== undefined && address.host.toLowerCase() !== 'localhost' && !isLoopback(address.host),
   );
 
-const waysOf = ({ secrets, plainPeers }: ClusterKeys): readonly Way[] =>
-  waysBy(secrets.map(peerKey), plainPeers);
+const waysOf = ({ secrets, plainPeers }: ClusterKeys): readonly Credentials[] =>
+  credentialsFor(secrets.map(peerKey), plainPeers);
 
 export function keysStatusOf(keys: ClusterKeys): KeysStatus {
   const { secrets, plainPeers, operators } = keys;

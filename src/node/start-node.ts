@@ -150,7 +150,12 @@ async function openServices(
     if (changed.has('strangers.httpProxies')) alarms.proxiesChanged();
     if (keys === null) warnIfOpen(config, alarms);
   });
-  const files = new NodeFiles({ self: self.id, folderPath, logger, ways: () => keys?.ways ?? PLAIN });
+  const files = new NodeFiles({
+    self: self.id,
+    folderPath,
+    logger,
+    credentials: () => keys?.credentials ?? PLAIN,
+  });
   open.push(files);
   const links = new PeerLinks({
     self: self.id,
@@ -164,7 +169,7 @@ async function openServices(
     maxFrameBytes: config.limits.peerFrameBytes,
     maxQueueBytes: config.limits.peerQueueBytes,
     observe: (event) => peerLog.tell(event),
-    ways: () => keys?.ways ?? PLAIN,
+    credentials: () => keys?.credentials ?? PLAIN,
     clocks: {
       ownMs: () => Date.now(),
       heard: (peer, wallMs, by) => replication.clock.heard(peer, wallMs, by),

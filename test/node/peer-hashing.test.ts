@@ -4,7 +4,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import type { FileStore } from '../../src/file-store/file-store.ts';
-import { PLAIN, newSecret, peerKey, waysBy } from '../../src/keys/cluster-keys.ts';
+import { PLAIN, newSecret, peerKey, credentialsFor } from '../../src/keys/cluster-keys.ts';
 import { PeerThreads, hashForPeer } from '../../src/node/peer-hashing.ts';
 import { HttpPeers, PeerFilesServer } from '../../src/transport/http/peer-files.ts';
 import { PasswordHasher, SCRYPT_COST } from '../../src/transport/pipe/password-hasher.ts';
@@ -139,10 +139,14 @@ describe('a confidential request', () => {
 
   it.each([
     ['has no secret', PLAIN],
-    ['still accepts plain connections', waysBy([peerKey(newSecret())], 'taken')],
-  ])('is not sent in plain text by a node that %s', async (_what, ways) => {
+    ['still accepts plain connections', credentialsFor([peerKey(newSecret())], 'taken')],
+  ])('is not sent in plain text by a node that %s', async (_what, credentials) => {
     const { address, received } = await plainNode();
-    const peers = new HttpPeers({ addressOf: () => address, ways: () => ways, clusterId: () => 'cluster' });
+    const peers = new HttpPeers({
+      addressOf: () => address,
+      credentials: () => credentials,
+      clusterId: () => 'cluster',
+    });
     await expect(peers.askConfidentially(n2, '/echo', 'hunter2')).rejects.toBeInstanceOf(Error);
     expect(received.join('')).not.toMatch(/PUT|hunter2/);
   });

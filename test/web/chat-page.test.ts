@@ -3,7 +3,7 @@ import { createRequire } from 'node:module';
 import { connect } from 'node:net';
 import type { Browser } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { operatorWays } from '../../src/cli/credentials.ts';
+import { operatorCredentials } from '../../src/cli/credentials.ts';
 import { administer } from '../../src/cli/admin-request.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
@@ -51,7 +51,7 @@ describe.skipIf(file === null)('the chat page, in Chromium (left out where none 
     const { code, message } = await administer(
       formatAddress(cluster.node('n1').http),
       { method: 'POST', path, body },
-      operatorWays({ config: cluster.config.file }),
+      operatorCredentials({ config: cluster.config.file }),
     );
     expect(code, message).toBe('done');
     return message;

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { operatorWays } from '../../src/cli/credentials.ts';
+import { operatorCredentials } from '../../src/cli/credentials.ts';
 import { administer } from '../../src/cli/admin-request.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { Browser as Phone, PushService } from '../support/push-service.ts';
@@ -41,9 +41,9 @@ describe.skipIf(file === null)(
     });
 
     const order = async (path: string, body: Readonly<Record<string, string>>): Promise<void> => {
-      const ways = operatorWays({ config: cluster.config.file });
+      const credentials = operatorCredentials({ config: cluster.config.file });
       const http = formatAddress(cluster.node('n1').http);
-      const { code, message } = await administer(http, { method: 'POST', path, body }, ways);
+      const { code, message } = await administer(http, { method: 'POST', path, body }, credentials);
       expect(code, message).toBe('done');
     };
 

@@ -8,7 +8,7 @@ import { configFilePath, loadConfig, resolveConfig } from '../../config/load-con
 import { adoptPath, makeFolder, replaceFile } from '../../files/durable-files.ts';
 import { administer, whomToAsk } from '../admin-request.ts';
 import { askCluster, type ClusterAnswers } from '../ask-cluster.ts';
-import { operatorWays } from '../credentials.ts';
+import { operatorCredentials } from '../credentials.ts';
 import { checkedHost } from '../init.ts';
 import { CliError, EXIT, complain, say, shellQuote } from '../output.ts';
 import { canListenOn, checkedNodeId, nodeOfThisMachine, preflight } from '../preflight.ts';
@@ -109,9 +109,9 @@ async function startNode(host: string, template: string, options: JoinOptions, u
 
 /** Waits out an election. @throws {CliError} if the cluster still has no leader with a majority. */
 async function healthyCluster(options: JoinOptions): Promise<ClusterAnswers> {
-  const ways = operatorWays(options);
+  const credentials = operatorCredentials(options);
   for (const givesUpAt = performance.now() + LEADER_WITHIN_MS; ; await sleep(POLL_EVERY_MS)) {
-    const cluster = await askCluster(options, ways);
+    const cluster = await askCluster(options, credentials);
     const { healthy, line } = judgeCluster(cluster.answers);
     if (healthy) return cluster;
     if (performance.now() > givesUpAt) throw new CliError(`the cluster cannot accept a node now (${line}).`);
@@ -123,11 +123,11 @@ async function addMember(node: NodeConfig, old: string | undefined, options: Joi
   const { id, peer, client, http } = entryOf(node);
   const path = old === undefined ? '/members' : `/members/${old}/replace`;
   for (let attempt = 1, why = ''; ; attempt += 1) {
-    const { answers, members, ways } = await healthyCluster(options);
+    const { answers, members, credentials } = await healthyCluster(options);
     if (members.some((member) => member.id === id)) return;
     if (attempt > MAX_ATTEMPTS) throw new CliError(`${id} has started, but was not added: ${why}\n${RESUME}`);
     const request = { method: 'POST', path, body: { id, peer, client, http } } as const;
-    const reply = await administer(whomToAsk(answers, members) ?? '', request, ways).catch(
+    const reply = await administer(whomToAsk(answers, members) ?? '', request, credentials).catch(
       ({ message }: Error) => ({ code: 'unknown', message }),
     );
     if (reply.code === 'done') return;
@@ -211,10 +211,10 @@ async function untilVoter(
   old: string | undefined,
   options: JoinOptions,
 ): Promise<ClusterAnswers | null> {
-  const ways = operatorWays(options);
+  const credentials = operatorCredentials(options);
   const givesUpAt = performance.now() + VOTES_WITHIN_MS;
   for (let told = ''; performance.now() < givesUpAt; await sleep(POLL_EVERY_MS)) {
-    const cluster = await askCluster(options, ways);
+    const cluster = await askCluster(options, credentials);
     const stage = stageOf(id, old, cluster);
     if (stage === null) return cluster;
     if (stage !== told) say(`${stage}…`);

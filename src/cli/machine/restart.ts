@@ -3,7 +3,7 @@ import { DO_NOT_RESTART } from '../../node/start-check.ts';
 import { administer, whomToAsk, type AdminRequest } from '../admin-request.ts';
 import { askCluster } from '../ask-cluster.ts';
 import { membersOf, type NodeAnswer } from '../ask-node.ts';
-import { operatorWays } from '../credentials.ts';
+import { operatorCredentials } from '../credentials.ts';
 import { CliError, EXIT, complain, say } from '../output.ts';
 import { checkedNodeId, configToRun, nodeOfThisMachine } from '../preflight.ts';
 import { judgeCluster } from '../status.ts';
@@ -63,14 +63,17 @@ async function ownId(options: RestartOptions): Promise<string> {
 }
 
 function clusterOf(options: RestartOptions): RestartCluster {
-  const ways = operatorWays(options);
+  const credentials = operatorCredentials(options);
   return {
     // A node reports an error in its configuration as an alarm.
-    ask: async () => (await askCluster({ ...options, onFault: () => undefined }, ways)).answers,
+    ask: async () => (await askCluster({ ...options, onFault: () => undefined }, credentials)).answers,
     tell: async (answers, request) => {
       const http = whomToAsk(answers, membersOf(answers));
       if (http === null) return { code: 'no-leader', message: 'No node responds.' };
-      return administer(http, request, ways).catch(({ message }: Error) => ({ code: 'unknown', message }));
+      return administer(http, request, credentials).catch(({ message }: Error) => ({
+        code: 'unknown',
+        message,
+      }));
     },
   };
 }

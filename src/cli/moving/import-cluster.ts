@@ -10,12 +10,12 @@ import type { Revocation, RightsTarget } from '../../archives/lost-rights.ts';
 import { originOf, type PlannedPerson } from '../../archives/plan.ts';
 import { profileFault, saidText, visibleText } from '../../chat/text/visible-text.ts';
 import type { ImportFacts, ImportedLines } from '../../chat/views/whole-views.ts';
-import type { Way } from '../../keys/cluster-keys.ts';
+import type { Credentials } from '../../keys/cluster-keys.ts';
 import type { ImportAnswer } from '../../transport/http/import-routes.ts';
 import { oneTimeSecret } from '../../transport/http/people-routes.ts';
 import { hashed } from '../../transport/pipe/password-hasher.ts';
 import type { ClusterOptions } from '../ask-cluster.ts';
-import { operatorWays } from '../credentials.ts';
+import { operatorCredentials } from '../credentials.ts';
 import { administer } from '../admin-request.ts';
 import { KeptConnections, RequestError, askHttp, type HttpReply } from '../ask-node.ts';
 import { CliError } from '../output.ts';
@@ -46,7 +46,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   readonly #archive: Archive | null;
   readonly #links: LinkedFiles | null;
   readonly #nodes: readonly string[];
-  readonly #ways: readonly Way[];
+  readonly #credentials: readonly Credentials[];
   readonly #connections = new KeptConnections();
   #next = 0;
   #page: string | null = null;
@@ -57,14 +57,14 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   private constructor(
     from: Archive | string,
     nodes: readonly string[],
-    ways: readonly Way[],
+    credentials: readonly Credentials[],
     files: boolean,
   ) {
     this.#from = typeof from === 'string' ? from : from.origin;
     this.#archive = typeof from === 'string' ? null : from;
     this.#links = files ? new LinkedFiles() : null;
     this.#nodes = nodes;
-    this.#ways = ways;
+    this.#credentials = credentials;
   }
 
   /** @param from the export, or only its origin. */
@@ -72,8 +72,13 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     from: Archive | string,
     options: ClusterOptions & { readonly files?: boolean },
   ): Promise<ImportCluster> {
-    const ways = operatorWays(options);
-    return new ImportCluster(from, await nodesToAsk(options, ways), ways, options.files !== false);
+    const credentials = operatorCredentials(options);
+    return new ImportCluster(
+      from,
+      await nodesToAsk(options, credentials),
+      credentials,
+      options.files !== false,
+    );
   }
 
   close(): void {
@@ -147,7 +152,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     const { code, message } = await administer(
       this.#node,
       { method: 'DELETE', path: `/people/${name}` },
-      this.#ways,
+      this.#credentials,
     );
     if (code !== 'done') throw new CliError(`the temporary account ${name} was not deleted: ${message}`);
   }
@@ -240,12 +245,12 @@ export class ImportCluster implements ImportTarget, RightsTarget {
 
   async #askOnce(path: string, body?: Readonly<Record<string, unknown>>): Promise<HttpReply | string> {
     const method = body === undefined ? 'GET' : 'POST';
-    const ways = this.#ways;
+    const credentials = this.#credentials;
     try {
       return await askHttp(this.#node, path, {
         method,
         timeoutMs: TIMEOUT_MS,
-        ways,
+        credentials,
         keep: this.#connections,
         ...(body !== undefined && { body }),
       });

@@ -4,7 +4,7 @@ import { letInto } from '../../archives/import-run.ts';
 import { createClient } from '../../client/create-client.ts';
 import { ClientError } from '../../client/requests.ts';
 import { askCluster, type ClusterOptions } from '../ask-cluster.ts';
-import { operatorWays } from '../credentials.ts';
+import { operatorCredentials } from '../credentials.ts';
 import { CliError, EXIT } from '../output.ts';
 import { onStopSignals } from '../process-end.ts';
 import type { ImportCluster } from './import-cluster.ts';
@@ -23,7 +23,7 @@ export async function restrictRooms(
   rooms: readonly Exposure[],
   options: ClusterOptions,
 ): Promise<void> {
-  const { members } = await askCluster(options, operatorWays(options));
+  const { members } = await askCluster(options, operatorCredentials(options));
   const nodes = members.map(({ client }) => client).filter((address) => address !== '');
   const client = createClient({ nodes, giveUpAfterMs: GIVE_UP_AFTER_MS, onMessage: () => undefined });
   const name = `import-${randomBytes(3).toString('hex')}`;

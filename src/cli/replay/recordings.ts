@@ -2,7 +2,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { z } from 'zod';
 import { RECORDING_FORMAT, type Recording } from '../../raft/driver/flight-recorder.ts';
 import { askCluster, type ClusterOptions } from '../ask-cluster.ts';
-import { operatorWays } from '../credentials.ts';
+import { operatorCredentials } from '../credentials.ts';
 import { askHttp, reasonOf, type NodeAnswer } from '../ask-node.ts';
 import { CliError } from '../output.ts';
 
@@ -42,14 +42,18 @@ function parsed(json: unknown): Recording | string {
 
 /** Fetches the recording of every node. A node that cannot provide one is listed in `missing`, and never fails the command. */
 export async function fetchRecordings(options: ClusterOptions): Promise<Recordings> {
-  const ways = operatorWays(options);
-  const { answers, members } = await askCluster(options, ways);
+  const credentials = operatorCredentials(options);
+  const { answers, members } = await askCluster(options, credentials);
   const ask = async ({ node, kind }: NodeAnswer): Promise<Recording | string> => {
     const at = members.find(({ id }) => id === node)?.http;
     if (at === undefined) return kind === 'down' ? 'it is down' : 'it is not a member';
     try {
       // Try even if the status request timed out, because after a failover the node may only be busy.
-      const reply = await askHttp(at, '/recording', { timeoutMs: TIMEOUT_MS, ways, mostBytes: MAX_BYTES });
+      const reply = await askHttp(at, '/recording', {
+        timeoutMs: TIMEOUT_MS,
+        credentials,
+        mostBytes: MAX_BYTES,
+      });
       if (reply.status === 404) return 'its release does not record';
       if (reply.status === 200) return parsed(reply.exactJson());
       const { message } = (reply.json() ?? {}) as { readonly message?: unknown };

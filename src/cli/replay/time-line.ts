@@ -98,10 +98,10 @@ function offsetsOf(
   for (const { from, to, sent, arrived } of messages) {
     const [there, here] = [sent[0], arrived[0]];
     if (there === undefined || here === undefined || sent.length + arrived.length > 2) continue;
-    const way = `${from} ${to}`;
-    const others = took.get(way) ?? [];
+    const credential = `${from} ${to}`;
+    const others = took.get(credential) ?? [];
     others.push(here.step.atMs - there.atMs);
-    took.set(way, others);
+    took.set(credential, others);
   }
   const quickest = (from: NodeId, to: NodeId): number => {
     const sorted = (took.get(`${from} ${to}`) ?? []).toSorted((a, b) => a - b);

@@ -38,9 +38,9 @@ const withHome = (path: string): string => (path.startsWith('~/') ? join(homedir
 /** Returns the path if a file exists there. Also tries both Unicode normal forms of accented letters. */
 async function fileAt(typed: string): Promise<string | null> {
   const path = typed.startsWith('file://') && URL.canParse(typed) ? pathOfAddress(typed) : withHome(typed);
-  for (const way of new Set([path, path.normalize('NFC'), path.normalize('NFD')])) {
-    const found = await stat(way).catch(() => null);
-    if (found?.isFile() === true) return way;
+  for (const credential of new Set([path, path.normalize('NFC'), path.normalize('NFD')])) {
+    const found = await stat(credential).catch(() => null);
+    if (found?.isFile() === true) return credential;
   }
   return null;
 }

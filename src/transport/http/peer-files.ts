@@ -22,7 +22,7 @@ import {
 } from '../../file-store/upload.ts';
 import type { FileStore } from '../../file-store/file-store.ts';
 import { parseAddress } from '../../config/address.ts';
-import { giveProof, type Way } from '../../keys/cluster-keys.ts';
+import { giveProof, type Credentials } from '../../keys/cluster-keys.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 
 /** Carries the cluster ID, which the receiver checks. Web pages cannot send this header, because it requires a CORS preflight. */
@@ -157,7 +157,7 @@ interface HttpPeersOptions {
   /** The `host:port` of a node's peer port; null if unknown. */
   readonly addressOf: (node: NodeId) => string | null;
   /** The credentials for connections, tried in this order. */
-  readonly ways: () => readonly Way[];
+  readonly credentials: () => readonly Credentials[];
   readonly clusterId: () => string | null;
 }
 
@@ -247,9 +247,9 @@ export class HttpPeers implements FilePeers {
 
   /** Calls a peer's `confidential` handler, and resolves with its response. Rejects instead of using an unencrypted connection. */
   async askConfidentially(to: NodeId, path: string, text: string): Promise<string> {
-    const ways = this.#options.ways().filter(({ kind }) => kind !== 'plain');
-    if (ways.length === 0) throw new Error('the cluster has no secret');
-    const request = await this.#ask(to, 'PUT', path.slice(1), ways);
+    const credentials = this.#options.credentials().filter(({ kind }) => kind !== 'plain');
+    if (credentials.length === 0) throw new Error('the cluster has no secret');
+    const request = await this.#ask(to, 'PUT', path.slice(1), credentials);
     const deadline = setTimeout(() => request.destroy(new Error('timed out')), CONFIDENTIAL_WITHIN_MS);
     try {
       const answer = await answerOf(request.end(text));
@@ -261,8 +261,13 @@ export class HttpPeers implements FilePeers {
     }
   }
 
-  async #ask(node: NodeId, method: string, id: string, ways = this.#options.ways()): Promise<ClientRequest> {
-    const socket = await this.#connect(node, ways);
+  async #ask(
+    node: NodeId,
+    method: string,
+    id: string,
+    credentials = this.#options.credentials(),
+  ): Promise<ClientRequest> {
+    const socket = await this.#connect(node, credentials);
     const request = httpRequest({
       method,
       path: `/${id}`,
@@ -274,18 +279,20 @@ export class HttpPeers implements FilePeers {
     return request.setTimeout(PEER_SILENCE_MS, () => request.destroy(new Error('fell silent')));
   }
 
-  async #connect(node: NodeId, ways: readonly Way[]): Promise<Socket> {
+  async #connect(node: NodeId, credentials: readonly Credentials[]): Promise<Socket> {
     const address = parseAddress(this.#options.addressOf(node) ?? '');
     if (address === undefined) throw new Error(`the address of ${node} is not known`);
     if (this.#state === 'closed') throw new Error('this node stops');
     let why: unknown;
-    for (const way of ways) {
+    for (const credential of credentials) {
       const tcp = connect({ ...address, noDelay: true });
       this.#sockets.add(tcp);
       tcp.once('close', () => this.#sockets.delete(tcp));
       try {
         await opened(tcp, 'connect');
-        return way.kind === 'plain' ? tcp : await opened(giveProof(tcp, way.key), 'secureConnect');
+        return credential.kind === 'plain'
+          ? tcp
+          : await opened(giveProof(tcp, credential.key), 'secureConnect');
       } catch (error) {
         tcp.destroy();
         why = error;

@@ -193,8 +193,10 @@ interface IrcSocketParts extends Callers {
 export const ircSocketHandler =
   ({ irc, ...callers }: IrcSocketParts): SocketHandler =>
   (socket, tcp, request) => {
-    const way = wayIn(callers, request);
-    irc.accept(Object.assign(way, { stream: new IrcWebSocket(socket), tcp, remoteAddress: way.from() }));
+    const credential = wayIn(callers, request);
+    irc.accept(
+      Object.assign(credential, { stream: new IrcWebSocket(socket), tcp, remoteAddress: credential.from() }),
+    );
   };
 
 /** Messages are bytes for clients that ask for this subprotocol, and text for all others. */

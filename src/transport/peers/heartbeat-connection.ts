@@ -1,5 +1,5 @@
 import { connect, type Socket } from 'node:net';
-import { giveProof, type Way } from '../../keys/cluster-keys.ts';
+import { giveProof, type Credentials } from '../../keys/cluster-keys.ts';
 import { encodeFrames, encodeOpening, type HeartbeatOpening } from './protocol.ts';
 
 /** The main connection counts as backlogged once this much is queued on it: 20 ms at 100 Mbit/s. */
@@ -14,7 +14,7 @@ const REDIAL_MS = 1_000;
  */
 export class HeartbeatConnection {
   readonly #main: Socket;
-  readonly #way: Way;
+  readonly #way: Credentials;
   readonly #opening: HeartbeatOpening;
   #socket: Socket | null = null;
   #isOpen = false;
@@ -22,9 +22,9 @@ export class HeartbeatConnection {
   #backlogEnd: NodeJS.Timeout | null = null;
 
   /** `main` is the open main connection, and `way` holds the credentials that it used. */
-  constructor(main: Socket, way: Way, opening: HeartbeatOpening) {
+  constructor(main: Socket, credential: Credentials, opening: HeartbeatOpening) {
     this.#main = main;
-    this.#way = way;
+    this.#way = credential;
     this.#opening = opening;
   }
 
@@ -54,11 +54,11 @@ export class HeartbeatConnection {
     const { remoteAddress: host, remotePort: port } = this.#main;
     if (host === undefined || port === undefined || performance.now() - this.#dialledAtMs < REDIAL_MS) return;
     this.#dialledAtMs = performance.now();
-    const way = this.#way;
+    const credential = this.#way;
     const socket = this.#use(connect({ host, port, noDelay: true }));
     socket.once('connect', () => {
-      if (way.kind === 'plain') this.#open();
-      else this.#use(giveProof(socket, way.key)).once('secureConnect', () => this.#open());
+      if (credential.kind === 'plain') this.#open();
+      else this.#use(giveProof(socket, credential.key)).once('secureConnect', () => this.#open());
     });
   }
 

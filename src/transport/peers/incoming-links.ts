@@ -16,7 +16,7 @@ import {
   judgeGreeting,
   type HeartbeatOpening,
 } from './protocol.ts';
-import { PLAIN, demandProof, keyIn, nameOfWay, type Way } from '../../keys/cluster-keys.ts';
+import { PLAIN, demandProof, keyIn, credentialName, type Credentials } from '../../keys/cluster-keys.ts';
 
 /** The limit for connections that are not identified yet. Above it the oldest is closed, because a real node identifies itself quickly. */
 const MAX_UNGREETED = 64;
@@ -33,7 +33,7 @@ interface IncomingLinksEvents {
 /** An admitted peer's incoming connection. */
 interface Accepted {
   readonly connection: IncomingConnection;
-  /** The name of the credentials that it used. See `nameOfWay`. */
+  /** The name of the credentials that it used. See `credentialName`. */
   readonly way: string;
   /** Its sequence number among all incoming connections. */
   readonly place: number;
@@ -89,8 +89,8 @@ export class IncomingLinks {
 
   /** Call this when the accepted credentials have changed. Peers that used removed ones are disconnected. */
   waysChanged(): void {
-    for (const { connection, way } of this.#peers.values())
-      if (!this.#isOpen(way)) connection.close(WAY_IS_CLOSED);
+    for (const { connection, way: credential } of this.#peers.values())
+      if (!this.#isOpen(credential)) connection.close(WAY_IS_CLOSED);
   }
 
   /** Stops listening and ends every connection. */
@@ -123,7 +123,7 @@ export class IncomingLinks {
     socket.once('close', gone);
     const { secretAdvice } = this.#options;
     const needsSecret = `${NEEDS_SECRET}${secretAdvice === undefined ? `. ${COPY_SECRET}` : `: ${secretAdvice}`}`;
-    secureConnection(socket, this.#ways, needsSecret, (entry) => {
+    secureConnection(socket, this.#credentials, needsSecret, (entry) => {
       clearTimeout(patience);
       socket.off('close', gone);
       this.#unproved.delete(socket);
@@ -139,14 +139,14 @@ export class IncomingLinks {
     else inside?.close(why);
   }
 
-  #enter({ socket, way }: Entry, place: number, remote: string): void {
+  #enter({ socket, way: credential }: Entry, place: number, remote: string): void {
     const connection: IncomingConnection = new IncomingConnection(socket, this.#options, {
-      tooLate: (peer) => (this.#isOpen(way) ? this.#tooLate(peer, place) : WAY_IS_CLOSED),
-      admitted: (greeting) => this.#admitted(greeting, { connection, place, way }),
+      tooLate: (peer) => (this.#isOpen(credential) ? this.#tooLate(peer, place) : WAY_IS_CLOSED),
+      admitted: (greeting) => this.#admitted(greeting, { connection, place, way: credential }),
       mainOf: ({ from }) => {
         this.#ungreeted.delete(connection);
         const main = this.#peers.get(from);
-        return main?.way === way ? main.connection : undefined;
+        return main?.way === credential ? main.connection : undefined;
       },
       ended: (peer, why) => {
         this.#ungreeted.delete(connection);
@@ -159,10 +159,10 @@ export class IncomingLinks {
     this.#ungreeted.add(connection);
   }
 
-  readonly #ways = () => this.#options.ways?.() ?? PLAIN;
+  readonly #credentials = () => this.#options.credentials?.() ?? PLAIN;
 
-  #isOpen(way: string): boolean {
-    return this.#ways().some((open) => nameOfWay(open) === way);
+  #isOpen(credential: string): boolean {
+    return this.#credentials().some((open) => credentialName(open) === credential);
   }
 
   /**
@@ -389,7 +389,7 @@ const COPY_SECRET =
 interface Entry {
   /** The stream to use. */
   readonly socket: Socket;
-  /** The name of the credentials that it used. See `nameOfWay`. */
+  /** The name of the credentials that it used. See `credentialName`. */
   readonly way: string;
 }
 
@@ -401,11 +401,11 @@ interface Entry {
  */
 function secureConnection(
   socket: Socket,
-  ways: () => readonly Way[],
+  credentials: () => readonly Credentials[],
   needsSecret: string,
   entered: (entry: Entry) => void,
 ): void {
-  if (ways().every(({ kind }) => kind === 'plain')) return entered({ socket, way: 'plain' });
+  if (credentials().every(({ kind }) => kind === 'plain')) return entered({ socket, way: 'plain' });
   socket.on('error', () => undefined);
   socket.once('data', (first: Buffer) => {
     socket.pause();
@@ -413,10 +413,10 @@ function secureConnection(
     if (beginsTls(first))
       return demandProof(
         socket,
-        (identity) => keyIn(ways(), identity),
+        (identity) => keyIn(credentials(), identity),
         (proof) => entered({ socket: proof.socket, way: proof.identity }),
       );
-    if (ways().some(({ kind }) => kind === 'plain')) entered({ socket, way: 'plain' });
+    if (credentials().some(({ kind }) => kind === 'plain')) entered({ socket, way: 'plain' });
     else socket.end(encodeFrames([encodeOpening({ kind: 'refusal', why: needsSecret })]));
     socket.resume();
   });

@@ -1,7 +1,13 @@
 /** The network between replicas of `conclave/raft`, over TCP. Imports nothing beyond Node. See docs/embedding.md. */
 import { nameValue } from '../../base/arguments.ts';
 import { parseAddress } from '../../config/address.ts';
-import { MIN_SECRET_CHARACTERS, PLAIN, peerKey, waysBy, type Way } from '../../keys/cluster-keys.ts';
+import {
+  MIN_SECRET_CHARACTERS,
+  PLAIN,
+  peerKey,
+  credentialsFor,
+  type Credentials,
+} from '../../keys/cluster-keys.ts';
 import { nodeId } from '../../base/ordered-log.ts';
 import type { PeerNetworkListener } from '../../raft/driver/peers.ts';
 import { ReplicaOptionsError, type ReplicaNetwork } from '../../raft/library/replica-options.ts';
@@ -64,7 +70,7 @@ export function tcpNetwork(
 ): (listener: PeerNetworkListener) => Promise<ReplicaNetwork> {
   const known = new Map(Object.entries(readAddresses(addresses)));
   const { listenOn, observe = () => undefined } = options;
-  const ways = readWays(options);
+  const credentials = readWays(options);
   const elsewhere = listenOn === undefined ? undefined : readAddress('listenOn', listenOn);
   return async (listener) => {
     // Every greeting contains this node's name, so the recipient does not matter.
@@ -83,7 +89,7 @@ export function tcpNetwork(
       maxFrameBytes: MAX_FRAME_BYTES,
       maxQueueBytes: MAX_QUEUE_BYTES,
       observe,
-      ways: () => ways,
+      credentials: () => credentials,
       secretAdvice: 'give tcpNetwork the same secrets on all nodes',
     });
     await links.open();
@@ -103,12 +109,12 @@ export function tcpNetwork(
   };
 }
 
-function readWays({ secrets = [], plain = 'refused' }: TcpNetworkOptions): readonly Way[] {
+function readWays({ secrets = [], plain = 'refused' }: TcpNetworkOptions): readonly Credentials[] {
   if (!Array.isArray(secrets) || secrets.some((secret: unknown) => !isSecret(secret)))
     throw new ReplicaOptionsError(
       `secrets must be an array of strings of ${MIN_SECRET_CHARACTERS} characters or more, such as randomBytes(32).toString('base64url').`,
     );
-  return secrets.length === 0 ? PLAIN : waysBy(secrets.map(peerKey), plain);
+  return secrets.length === 0 ? PLAIN : credentialsFor(secrets.map(peerKey), plain);
 }
 
 const isSecret = (secret: unknown): boolean =>

@@ -1,7 +1,7 @@
 import { connect, type LookupFunction, type Socket } from 'node:net';
 import { lookup } from 'node:dns/promises';
 import { parseAddress } from '../../config/address.ts';
-import { PLAIN, giveProof, nameOfWay, type Way } from '../../keys/cluster-keys.ts';
+import { PLAIN, giveProof, credentialName, type Credentials } from '../../keys/cluster-keys.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { Greeting } from '../../raft/driver/peers.ts';
 import {
@@ -57,9 +57,9 @@ export class OutgoingConnection {
   readonly #events: OutgoingConnectionEvents;
   readonly #place: Place;
   #socket: Socket;
-  #way: Way;
+  #way: Credentials;
   /** The credentials to try next if the peer rejects the current ones. */
-  #otherWays: readonly Way[];
+  #otherWays: readonly Credentials[];
   readonly #parser = new FrameParser({ firstFrameBytes: MAX_GREETING_BYTES, frameBytes: MAX_GREETING_BYTES });
   #state: 'opening' | 'open' | 'over' = 'opening';
   /** The timeout for opening, and later for unread data. */
@@ -76,8 +76,8 @@ export class OutgoingConnection {
     this.#options = options;
     this.#events = events;
     this.#place = place;
-    const [way, ...others] = options.ways?.() ?? PLAIN;
-    this.#way = way ?? { kind: 'plain' };
+    const [credential, ...others] = options.credentials?.() ?? PLAIN;
+    this.#way = credential ?? { kind: 'plain' };
     this.#otherWays = others;
     this.#socket = this.#dial();
   }
@@ -87,9 +87,9 @@ export class OutgoingConnection {
     return this.#state === 'open';
   }
 
-  /** The name of the credentials that it uses. See `nameOfWay`. */
+  /** The name of the credentials that it uses. See `credentialName`. */
   get way(): string {
-    return nameOfWay(this.#way);
+    return credentialName(this.#way);
   }
 
   /** Sends frames in one write. Drops them if the connection is not open, or if its queue is full. */
@@ -141,15 +141,15 @@ export class OutgoingConnection {
       autoSelectFamily: false,
       lookup,
     });
-    const way = this.#way;
-    if (way.kind === 'plain') return this.#speakOver(socket.on('connect', () => this.#greet()));
+    const credential = this.#way;
+    if (credential.kind === 'plain') return this.#speakOver(socket.on('connect', () => this.#greet()));
     return socket
       .on('error', (error) => {
         // Once the TLS handshake has begun, the TLS socket reports the errors.
         if (this.#socket === socket) this.#failed(error);
       })
       .once('connect', () => {
-        if (this.#state === 'opening') this.#socket = this.#prove(giveProof(socket, way.key));
+        if (this.#state === 'opening') this.#socket = this.#prove(giveProof(socket, credential.key));
       });
   }
 

@@ -9,7 +9,7 @@ import type {
   VersionRange,
 } from '../../raft/driver/peers.ts';
 import { IncomingLinks } from './incoming-links.ts';
-import { PLAIN, nameOfWay, type Way } from '../../keys/cluster-keys.ts';
+import { PLAIN, credentialName, type Credentials } from '../../keys/cluster-keys.ts';
 import type { PeerTimeouts } from './protocol.ts';
 import { OutgoingConnection, Route, type ConnectionEnd, type Place } from './outgoing-connection.ts';
 
@@ -79,7 +79,7 @@ export class PeerLinks implements PeerNetwork {
   /** Call this when the credentials have changed. Connections that used removed ones are replaced. */
   waysChanged(): void {
     if (this.#state !== 'open') return;
-    const names = new Set((this.#options.ways?.() ?? PLAIN).map(nameOfWay));
+    const names = new Set((this.#options.credentials?.() ?? PLAIN).map(credentialName));
     this.#incoming.waysChanged();
     for (const link of [...this.#members.values(), ...this.#guests.values()]) link.waysChanged(names);
   }
@@ -144,7 +144,7 @@ export interface PeerLinksOptions {
   readonly observe: (event: PeerLinkEvent) => void;
   readonly timeouts?: PeerTimeouts;
   /** The credentials, at least one. Outgoing connections try them in order, and incoming ones may use any. By default, connections are plain. */
-  readonly ways?: () => readonly Way[];
+  readonly credentials?: () => readonly Credentials[];
   /** The advice that ends the error message when a node has a different secret, or none. By default, it names the chat server's secret file. */
   readonly secretAdvice?: string;
   /** Serves HTTP on connections that are secured like those of nodes, for the exchange of files. Without it, such a connection is closed. */

@@ -206,11 +206,11 @@ function follow(
   nodes: Iterable<string>,
   hear: Hear,
   broken: () => void,
-  way: 'socket' | 'events' = 'socket',
+  credential: 'socket' | 'events' = 'socket',
 ): void {
   const heard = new Set(nodes);
   let hasHeard = false;
-  const source = way === 'socket' ? openSocket(url.replace(/^http/, 'ws')) : openEvents(url);
+  const source = credential === 'socket' ? openSocket(url.replace(/^http/, 'ws')) : openEvents(url);
   source.addEventListener('message', (event) => {
     const message = JSON.parse((event as MessageEvent<string>).data) as PageMessage;
     hasHeard = true;
@@ -221,8 +221,8 @@ function follow(
     source.close();
     for (const node of heard) hear({ kind: 'link', node, state: 'closed' });
     broken();
-    const next = way === 'socket' && !hasHeard ? 'events' : 'socket';
+    const next = credential === 'socket' && !hasHeard ? 'events' : 'socket';
     setTimeout(() => follow(url, heard, hear, broken, next), RETRY_AFTER_MS);
   };
-  source.addEventListener(way === 'socket' ? 'close' : 'error', end, { once: true });
+  source.addEventListener(credential === 'socket' ? 'close' : 'error', end, { once: true });
 }

@@ -249,11 +249,11 @@ describe('who leaves the company', () => {
     expect([phone, irssi].map(whoIs)).toEqual([null, null]);
     expect(chat.view(phone)?.loggedOutBecause).toBe('lapsed');
     expect(personOf('ann').browsers, 'her phone shows no notices any more').toEqual([]);
-    const ways = [
+    const credentials = [
       checkedLogin(chat, 'ann123', true),
       { kind: 'log-in-app', id: 'ann123', key: 'k', after: 0 } as const,
     ];
-    for (const way of ways)
+    for (const way of credentials)
       expect(chat.do(chat.seat(), way), way.kind).toMatchObject({ why: 'rests', subject: 'Example Ltd' });
     expect(rest(), 'an hour later again').toMatchObject({ count: 0 });
   });

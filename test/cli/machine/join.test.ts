@@ -49,7 +49,7 @@ const clusterOf = ({ nodes }: ClusterConfig): ClusterAnswers => ({
     promote: false,
     replaces: null,
   })),
-  ways: [],
+  credentials: [],
 });
 
 const plan = async (options: JoinOptions, config = configWith()) =>

@@ -6,7 +6,7 @@ import { SPOKEN } from '../../../src/chat/commands/index.ts';
 import { NEWEST } from '../../../src/chat/newest-rules.ts';
 import { askHttp } from '../../../src/cli/ask-node.ts';
 import { formatAddress } from '../../../src/config/address.ts';
-import { holderKey, newSecret, waysBy } from '../../../src/keys/cluster-keys.ts';
+import { holderKey, newSecret, credentialsFor } from '../../../src/keys/cluster-keys.ts';
 import { buildHttpApp, routesOf, type HttpServerOptions } from '../../../src/transport/http/http-server.ts';
 import { COMMANDS as IRC_COMMANDS } from '../../../src/transport/irc/commands/index.ts';
 import { IS_DEEP } from '../../support/random-runs.ts';
@@ -119,7 +119,7 @@ describe.runIf(IS_DEEP && process.platform === 'linux')(
         method: method as 'GET',
         ...(body && { body: { ...body } }),
         ...(method === 'GET' && { into: () => new Writable({ write: (_bytes, _encoding, done) => done() }) }),
-        ways: waysBy([holderKey(secret, 'root', 'localhost')], 'refused'),
+        credentials: credentialsFor([holderKey(secret, 'root', 'localhost')], 'refused'),
         timeoutMs: 120_000,
       });
       return `${reply.status} ${reply.status === 200 || method === 'GET' ? '' : JSON.stringify(reply.json())}`;

@@ -2,9 +2,9 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { operatorWays } from '../../../src/cli/credentials.ts';
+import { operatorCredentials } from '../../../src/cli/credentials.ts';
 import { askHttp } from '../../../src/cli/ask-node.ts';
-import { PLAIN, type Way } from '../../../src/keys/cluster-keys.ts';
+import { PLAIN, type Credentials } from '../../../src/keys/cluster-keys.ts';
 import { LineClient } from '../../support/line-client.ts';
 import { until } from '../../support/until.ts';
 import { Dialogue } from '../dialogue.ts';
@@ -75,7 +75,7 @@ export class OldCluster {
     path: string,
     body: Readonly<Record<string, unknown>>,
   ): Promise<Readonly<Record<string, unknown>> | null> {
-    const asked = { method: 'POST', body, timeoutMs: TIMEOUT_MS, ways: this.#ways() } as const;
+    const asked = { method: 'POST', body, timeoutMs: TIMEOUT_MS, credentials: this.#ways() } as const;
     const reply = await askHttp(this.#node('n1').http, path, asked);
     if (reply.status === 404) return null;
     const answer = reply.json() as Readonly<Record<string, unknown>>;
@@ -147,8 +147,8 @@ export class OldCluster {
   }
 
   /** As operators, who read what the nodes keep in their folders. Earlier releases ask for nothing. */
-  #ways(): readonly Way[] {
-    return operatorWays({
+  #ways(): readonly Credentials[] {
+    return operatorCredentials({
       config: join(this.#folder, 'cluster.config.json'),
       data: join(this.#folder, 'data'),
     });
@@ -161,9 +161,9 @@ export class OldCluster {
   }
 }
 
-async function statusOf({ http }: RecordedNode, ways = PLAIN): Promise<Status | undefined> {
+async function statusOf({ http }: RecordedNode, credentials = PLAIN): Promise<Status | undefined> {
   try {
-    return (await askHttp(http, '/status', { timeoutMs: TIMEOUT_MS, ways })).json() as Status;
+    return (await askHttp(http, '/status', { timeoutMs: TIMEOUT_MS, credentials })).json() as Status;
   } catch {
     return undefined;
   }

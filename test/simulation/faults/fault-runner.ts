@@ -97,7 +97,7 @@ export class FaultRunner {
         return;
       }
       case 'cut':
-        this.#cut(fault.from, fault.to, fault.ways, fault.forMs);
+        this.#cut(fault.from, fault.to, fault.credentials, fault.forMs);
         return;
       case 'flap':
         this.#flap(fault);
@@ -244,12 +244,12 @@ export class FaultRunner {
     }
   }
 
-  #cut(from: readonly NodeId[], to: readonly NodeId[], ways: 'one' | 'both', forMs: number): void {
+  #cut(from: readonly NodeId[], to: readonly NodeId[], credentials: 'one' | 'both', forMs: number): void {
     const change = (by: 1 | -1): void => {
       for (const a of from) {
         for (const b of to) {
           this.#world.mesh.cut(a, b, by);
-          if (ways === 'both') this.#world.mesh.cut(b, a, by);
+          if (credentials === 'both') this.#world.mesh.cut(b, a, by);
         }
       }
     };

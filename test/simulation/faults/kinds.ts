@@ -210,7 +210,7 @@ export const KINDS: readonly Kind[] = [
         kind: 'cut',
         from,
         to: ids.filter((id) => !from.includes(id)),
-        ways: s.chance(0.5) ? 'one' : 'both',
+        credentials: s.chance(0.5) ? 'one' : 'both',
         forMs: forMs(s),
       };
     },

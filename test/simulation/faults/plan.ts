@@ -138,7 +138,7 @@ export type Fault = Timed &
         readonly kind: 'cut';
         readonly from: readonly NodeId[];
         readonly to: readonly NodeId[];
-        readonly ways: 'one' | 'both';
+        readonly credentials: 'one' | 'both';
         readonly forMs: number;
       }
     | {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { askHttp } from '../../../src/cli/ask-node.ts';
-import { holderKey, newSecret, operatorFinder, waysBy } from '../../../src/keys/cluster-keys.ts';
+import { holderKey, newSecret, operatorFinder, credentialsFor } from '../../../src/keys/cluster-keys.ts';
 import { startHttpServer } from '../../../src/transport/http/http-server.ts';
 import { adminSourceWith } from './admin-source.ts';
 import { statusWith } from './statuses.ts';
@@ -16,8 +16,9 @@ it('an import hears what the cluster has only from a node that has all of it', a
     findOperator: operatorFinder({ secrets: [secret], plainPeers: 'refused', operators: [] }),
     maxConnections: 8,
   });
-  const ways = waysBy([holderKey(secret, 'root', 'oslo')], 'refused');
-  const ask = () => askHttp(`127.0.0.1:${server.address.port}`, '/import', { timeoutMs: 10_000, ways });
+  const credentials = credentialsFor([holderKey(secret, 'root', 'oslo')], 'refused');
+  const ask = () =>
+    askHttp(`127.0.0.1:${server.address.port}`, '/import', { timeoutMs: 10_000, credentials });
   const behind = await ask();
   expect([behind.status, behind.json()]).toMatchObject([503, { code: 'no-leader' }]);
   isCurrent = true;

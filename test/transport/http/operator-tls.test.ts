@@ -7,7 +7,7 @@ import {
   newSecret,
   operatorFinder,
   operatorKey,
-  waysBy,
+  credentialsFor,
   type ClusterKeys,
   type Operator,
   type SharedKey,
@@ -47,7 +47,7 @@ const transfer = (key?: SharedKey) =>
     method: 'POST',
     body: {},
     timeoutMs: 10_000,
-    ...(key === undefined ? {} : { ways: waysBy([key], 'refused') }),
+    ...(key === undefined ? {} : { credentials: credentialsFor([key], 'refused') }),
   });
 
 describe('a node of a cluster with a secret', () => {
@@ -118,7 +118,7 @@ describe('a server that does not hold the key', () => {
     const asked = askHttp(`127.0.0.1:${port}`, '/transfer', {
       method: 'POST',
       timeoutMs: 10_000,
-      ways: waysBy([key], 'refused'),
+      credentials: credentialsFor([key], 'refused'),
     });
     await expect(asked).rejects.toThrow("rejected this command's key");
     const all = Buffer.concat(heard);

@@ -5,7 +5,7 @@ import type { FastifyInstance } from 'fastify';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { askHttp } from '../../../src/cli/ask-node.ts';
 import type { FileStore } from '../../../src/file-store/file-store.ts';
-import { holderKey, newSecret, operatorFinder, waysBy } from '../../../src/keys/cluster-keys.ts';
+import { holderKey, newSecret, operatorFinder, credentialsFor } from '../../../src/keys/cluster-keys.ts';
 import type { Admits, Route } from '../../../src/transport/http/admin-guard.ts';
 import {
   buildHttpApp,
@@ -216,20 +216,20 @@ describe('a node that listens', () => {
   afterAll(() => server.close());
 
   it('lets operators through everywhere who prove that they may read its folder', async () => {
-    const ways = waysBy([holderKey(secret, 'root', 'oslo')], 'refused');
+    const credentials = credentialsFor([holderKey(secret, 'root', 'oslo')], 'refused');
     for (const route of routes.filter(({ admits }) => admits !== 'anyone')) {
       const method = route.method as 'GET';
       const at = `127.0.0.1:${server.address.port}`;
-      const { status } = await askHttp(at, urlOf(route), { method, timeoutMs: 10_000, ways });
+      const { status } = await askHttp(at, urlOf(route), { method, timeoutMs: 10_000, credentials });
       expect([route.url, status]).not.toEqual([route.url, 403]);
     }
     expect(proxied).toBe(0);
   });
 
   it.each(['.', '..'])('hears of somebody who is called %s', async (name) => {
-    const ways = waysBy([holderKey(secret, 'root', 'oslo')], 'refused');
+    const credentials = credentialsFor([holderKey(secret, 'root', 'oslo')], 'refused');
     const at = `127.0.0.1:${server.address.port}`;
-    const { status } = await askHttp(at, `/people/${name}`, { timeoutMs: 10_000, ways });
+    const { status } = await askHttp(at, `/people/${name}`, { timeoutMs: 10_000, credentials });
     expect(status).toBe(409);
   });
 

@@ -2,7 +2,7 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import type { Address } from '../../../src/config/address.ts';
-import { PLAIN, newSecret, peerKey, type Way } from '../../../src/keys/cluster-keys.ts';
+import { PLAIN, newSecret, peerKey, type Credentials } from '../../../src/keys/cluster-keys.ts';
 import { BACKLOG_BYTES } from '../../../src/transport/peers/heartbeat-connection.ts';
 import { decodeOpening, encodeFrames, encodeOpening } from '../../../src/transport/peers/protocol.ts';
 import { until, within } from '../../support/until.ts';
@@ -18,10 +18,13 @@ afterEach(async () => {
   for (const cleanUp of cleanUps.splice(0)) await cleanUp();
 });
 
-async function open(id: string, peers: Record<string, Address>, ways = PLAIN, stalledMs = NEVER_MS) {
+async function open(id: string, peers: Record<string, Address>, credentials = PLAIN, stalledMs = NEVER_MS) {
   const end = new Endpoint(id);
   cleanUps.push(() => end.close());
-  return { end, at: await end.open(peers, { ways: () => ways, timeouts: { ...TIMEOUTS, stalledMs } }) };
+  return {
+    end,
+    at: await end.open(peers, { credentials: () => credentials, timeouts: { ...TIMEOUTS, stalledMs } }),
+  };
 }
 
 /** A server that returns the connections it has accepted. */
@@ -40,14 +43,14 @@ async function serve(accept: (socket: Socket) => void): Promise<{ at: Address; s
 }
 
 /** n1 sends to n2 through a proxy, which holds back the main connection until it is resumed. */
-async function backlogged(ways: readonly Way[] = PLAIN) {
-  const { end: n2, at } = await open('n2', {}, ways);
+async function backlogged(credentials: readonly Credentials[] = PLAIN) {
+  const { end: n2, at } = await open('n2', {}, credentials);
   const proxy = await serve((near) => {
     const far = connect(at.port, at.host).on('error', () => undefined);
     near.on('data', (bytes) => far.write(bytes)).on('close', () => far.destroy());
     far.pipe(near);
   });
-  const { end: n1 } = await open('n1', { n2: proxy.at }, ways);
+  const { end: n1 } = await open('n1', { n2: proxy.at }, credentials);
   await within('n1 is connected', n1.untilTold('connected n2 ab'));
   const main = proxy.sockets[0]!.pause();
   const overtake = (text: string) =>
@@ -82,8 +85,8 @@ describe('the heartbeat connection', () => {
   it.each([
     ['without a secret', PLAIN],
     ['with a secret', [{ kind: 'proved', key: peerKey(newSecret()) }]],
-  ] as const)('carries only urgent frames past a backlog, %s', async (_, ways) => {
-    const { n1, n2, main, overtake } = await backlogged(ways);
+  ] as const)('carries only urgent frames past a backlog, %s', async (_, credentials) => {
+    const { n1, n2, main, overtake } = await backlogged(credentials);
     n1.send('n2', 'first', '!first');
     await overtake('!beat');
     expect(new Set(n2.texts)).toEqual(new Set(['!beat']));

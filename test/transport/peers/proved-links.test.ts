@@ -2,14 +2,14 @@ import { createServer, connect, type Server, type Socket } from 'node:net';
 import { randomBytes } from 'node:crypto';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { Address } from '../../../src/config/address.ts';
-import { newSecret, peerKey, type Way } from '../../../src/keys/cluster-keys.ts';
+import { newSecret, peerKey, type Credentials } from '../../../src/keys/cluster-keys.ts';
 import { Endpoint, Stranger } from './link-harness.ts';
 
 const ends: Endpoint[] = [];
 const servers: { readonly server: Server; readonly sockets: Set<Socket> }[] = [];
 const nobody: Address = { host: '127.0.0.1', port: 9 };
-const plain: Way = { kind: 'plain' };
-const by = (secret: string): Way => ({ kind: 'proved', key: peerKey(secret) });
+const plain: Credentials = { kind: 'plain' };
+const by = (secret: string): Credentials => ({ kind: 'proved', key: peerKey(secret) });
 
 afterEach(async () => {
   for (const end of ends.splice(0)) await end.close();
@@ -20,10 +20,10 @@ afterEach(async () => {
 });
 
 /** A node that makes connections in these ways; the list may be changed later. */
-async function node(id: string, peers: Readonly<Record<string, Address>>, ways: Way[]) {
+async function node(id: string, peers: Readonly<Record<string, Address>>, credentials: Credentials[]) {
   const end = new Endpoint(id);
   ends.push(end);
-  const at = await end.open(peers, { ways: () => ways });
+  const at = await end.open(peers, { credentials: () => credentials });
   return { end, at };
 }
 
@@ -69,9 +69,9 @@ describe('nodes with a secret', () => {
   it.each([
     ['of another cluster', () => [by(newSecret())]],
     ['without a secret', () => [plain]],
-  ])('refuse a node %s, and tell it what to do', async (_whose, ways) => {
+  ])('refuse a node %s, and tell it what to do', async (_whose, credentials) => {
     const n2 = await node('n2', { n1: nobody }, [by(newSecret())]);
-    const n1 = await node('n1', { n2: n2.at }, ways());
+    const n1 = await node('n1', { n2: n2.at }, credentials());
     await n1.end.untilEvent('refused-by');
     expect(n1.end.told.join()).toMatch(/^refused by n2: .*cluster\.secret\.json/);
     expect(n2.end.told).toEqual([]);
@@ -140,13 +140,13 @@ describe('a cluster that takes up a secret, or another one', () => {
 
   it('makes connections anew whose key is not taken any more, and takes no other', async () => {
     const [old, fresh] = [newSecret(), newSecret()];
-    const ways = [by(old)];
-    const n2 = await node('n2', { n1: nobody }, ways);
+    const credentials = [by(old)];
+    const n2 = await node('n2', { n1: nobody }, credentials);
     const n1 = await node('n1', { n2: n2.at }, [by(fresh), by(old)]);
     await n1.end.untilTold('connected n2 ab');
     n1.end.told.length = 0;
 
-    ways.splice(0, 1, by(fresh));
+    credentials.splice(0, 1, by(fresh));
     n2.end.links?.waysChanged();
 
     await n1.end.untilTold('connected n2 ab');

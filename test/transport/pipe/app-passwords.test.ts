@@ -26,12 +26,12 @@ test('a program with an app password is logged in at once, while a hundred other
   expect(chat.connect().says(`0|ann123|${CODE}`)).toEqual([LOGGED_IN]);
   for (const node of chat.nodes) {
     const sasl = Buffer.from(`\0ann\0${CODE}`).toString('base64');
-    const ways = [
+    const credentials = [
       [`PASS ${CODE}`],
       [`PASS ann@phone:${CODE}`],
       ['CAP REQ sasl', 'AUTHENTICATE PLAIN', `AUTHENTICATE ${sasl}`, 'CAP END'],
     ];
-    for (const way of ways) {
+    for (const way of credentials) {
       const client = new IrcMachine(chat, node);
       client.says(...way, 'NICK ann', 'USER ann 0 * ann');
       for (let turns = 0; turns < 10; turns += 1) client.turn();

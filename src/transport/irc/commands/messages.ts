@@ -292,8 +292,8 @@ function* history(session: IrcSession, params: readonly string[]): Steps {
     return;
   }
   const isWanted = wantedBy(session);
-  const take = (way: PageQuery['direction'], from: number, upTo: number, max = limit): Found =>
-    shelf.take(way, from, upTo, max, isWanted);
+  const take = (credential: PageQuery['direction'], from: number, upTo: number, max = limit): Found =>
+    shelf.take(credential, from, upTo, max, isWanted);
   let ids: readonly MessageId[];
   switch (direction) {
     case 'LATEST':

@@ -86,10 +86,10 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
     if (mode === 'linked' || nameFault(newName.account) === null) void attempt(ask);
     else setProblem(say('nameRule'));
   };
-  const attempt = async (way: () => Promise<SignInOutcome>): Promise<void> => {
+  const attempt = async (credential: () => Promise<SignInOutcome>): Promise<void> => {
     setIsBusy(true);
     setProblem('');
-    const outcome = await way();
+    const outcome = await credential();
     setIsBusy(false);
     switch (outcome.kind) {
       case 'done':
