@@ -1,7 +1,7 @@
 import { VOTE_LOOK, type Actor, type Flight, type ClusterEvent } from './cluster-view.ts';
 
 /** The period in which one node was leader, starting at its election. */
-export interface Reign {
+export interface LeaderTerm {
   readonly leader: string;
   readonly term: number;
   readonly fromMs: number;
@@ -104,7 +104,7 @@ function doubtIn(roles: readonly RoleChange[], old: string): number | undefined 
 }
 
 /** Returns the period of each leader. Pure. */
-export function reignsIn(events: readonly ClusterEvent[]): readonly Reign[] {
+export function leaderTermsIn(events: readonly ClusterEvent[]): readonly LeaderTerm[] {
   const failovers = failoversIn(events);
   return electionsIn(events).map(({ node, what, atMs }, place) => ({
     leader: node,

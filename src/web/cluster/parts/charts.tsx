@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import UPlot from 'uplot';
 import { pageNowMs, type History } from '../store.ts';
 import { wordsOfMs, type ClusterView, type NodeView } from '../model/cluster-view.ts';
-import { reignsIn, type Reign } from '../model/failovers.ts';
+import { leaderTermsIn, type LeaderTerm } from '../model/failovers.ts';
 
 const DRAW_EVERY_MS = 500;
 
@@ -197,12 +197,12 @@ interface Bar {
 
 /** The history of leaders, with a lane for each node, and one for times without a leader. */
 export function Timeline({ view, endedAtMs, nowMs }: TimelineProps): JSX.Element {
-  const reigns = reignsIn(view.events);
-  const ends = reigns.map(({ toMs }) => toMs ?? endedAtMs ?? nowMs);
-  const span = spanFor((nowMs - (reigns[0]?.fromMs ?? nowMs)) / 1_000);
-  const nobody = reigns.map((_reign, place) => ({
+  const leaderTerms = leaderTermsIn(view.events);
+  const ends = leaderTerms.map(({ toMs }) => toMs ?? endedAtMs ?? nowMs);
+  const span = spanFor((nowMs - (leaderTerms[0]?.fromMs ?? nowMs)) / 1_000);
+  const nobody = leaderTerms.map((_reign, place) => ({
     fromMs: ends[place] ?? nowMs,
-    toMs: reigns[place + 1]?.fromMs ?? nowMs,
+    toMs: leaderTerms[place + 1]?.fromMs ?? nowMs,
   }));
   const lane = (name: string, kind: string, bars: readonly Bar[]): JSX.Element => (
     <Lane key={name} name={name} kind={kind} bars={bars} nowMs={nowMs} spanMs={span.seconds * 1_000} />
@@ -213,7 +213,9 @@ export function Timeline({ view, endedAtMs, nowMs }: TimelineProps): JSX.Element
         lane(
           id,
           'reign',
-          reigns.flatMap((reign, place) => (reign.leader === id ? [barOf(reign, ends[place] ?? nowMs)] : [])),
+          leaderTerms.flatMap((leaderTerm, place) =>
+            leaderTerm.leader === id ? [barOf(leaderTerm, ends[place] ?? nowMs)] : [],
+          ),
         ),
       )}
       {lane(
@@ -240,7 +242,7 @@ export function Timeline({ view, endedAtMs, nowMs }: TimelineProps): JSX.Element
   );
 }
 
-const barOf = ({ term, fromMs }: Reign, toMs: number): Bar => ({
+const barOf = ({ term, fromMs }: LeaderTerm, toMs: number): Bar => ({
   fromMs,
   toMs,
   words: `term ${term}`,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { failoversIn, reignsIn, stepsOf } from '../../../../src/web/cluster/model/failovers.ts';
+import { failoversIn, leaderTermsIn, stepsOf } from '../../../../src/web/cluster/model/failovers.ts';
 import type { PageMessage } from '../../../../src/web/cluster/model/cluster-view.ts';
 import type { Happening } from '../../../../src/transport/http/stream-message.ts';
 import { FAILOVER, viewOf } from '../support.ts';
@@ -73,7 +73,7 @@ it('an outage that nobody watched lasts from the death of the leader, though who
 });
 
 it('says who led when, and that the last one still does', () => {
-  const [first, second, ...others] = reignsIn(events);
+  const [first, second, ...others] = leaderTermsIn(events);
   expect(others).toEqual([]);
   expect([first?.leader, first?.term, second?.leader, second?.term]).toEqual(['n1', 4, 'n2', 5]);
   expect(first?.toMs).toBeLessThan(second?.fromMs ?? 0);
