@@ -193,17 +193,17 @@ export function createAccount(
 export function endLogins(
   { index, session, devices }: Readonly<Account>,
   because: LoggedOutBecause,
-  but: Origin | null,
+  except: Origin | null,
 ): readonly Change[] {
   const changes: Change[] = [
     { kind: 'drop-pass', account: index },
     { kind: 'drop-apps', account: index },
     { kind: 'drop-subscriptions', account: index },
   ];
-  if (session !== null && !(but !== null && isOf(session, but)))
+  if (session !== null && !(except !== null && isOf(session, except)))
     changes.push({ kind: 'end-session', account: index, because });
   for (const client of devices)
-    if (client !== but?.client?.key) changes.push({ kind: 'end-device-login', client, because });
+    if (client !== except?.client?.key) changes.push({ kind: 'end-device-login', client, because });
   return changes;
 }
 

@@ -78,7 +78,7 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
               setProblem('');
             }}
             session={session}
-            but={[me, ...chosen]}
+            exclude={[me, ...chosen]}
             onChoose={({ name }) => add(name)}
             onEnter={typed.trim() === '' ? undefined : () => void addTyped()}
           />

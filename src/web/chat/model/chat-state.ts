@@ -302,10 +302,10 @@ export function readSendLine(line: string, places: Places): Outgoing | undefined
 export const outgoingOf = (
   { unanswered, waiting }: SavedState,
   places: Places,
-  but: ReadonlySet<string> = new Set(),
+  exclude: ReadonlySet<string> = new Set(),
 ): readonly Outgoing[] =>
   [...unanswered.map(({ line }) => line), ...waiting].flatMap((line) =>
-    but.has(line) ? [] : (readSendLine(line, places) ?? []),
+    exclude.has(line) ? [] : (readSendLine(line, places) ?? []),
   );
 
 /** Returns the conversations of the messages that these texts reply to or edit. */

@@ -18,7 +18,7 @@ interface PersonFieldProps {
   readonly onType: (typed: string) => void;
   readonly session: ChatSession;
   /** People who are not suggested. */
-  readonly but: readonly string[];
+  readonly exclude: readonly string[];
   /** Called when a suggestion is chosen. `clear` is a name that identifies the person unambiguously. */
   readonly onChoose: (person: Nameable, clear: string) => void;
   /** Called on Enter if no suggestion is highlighted, and the text is a full name or matches nobody. Without it, the form is submitted. */
@@ -27,7 +27,7 @@ interface PersonFieldProps {
 
 /** A field for a person's account name or display name, with suggestions below it. */
 export function PersonField(props: PersonFieldProps): JSX.Element {
-  const { label, typed, current = typed, onType, session, but, onChoose, onEnter } = props;
+  const { label, typed, current = typed, onType, session, exclude, onChoose, onEnter } = props;
   const [people, setPeople] = useState<readonly Nameable[]>([]);
   const [marked, setMarked] = useState(-1);
   const [isOpen, setIsOpen] = useState(false);
@@ -48,7 +48,7 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
   const shown =
     isOpen && word !== ''
       ? findNames(
-          people.filter(({ name }) => !but.includes(name)),
+          people.filter(({ name }) => !exclude.includes(name)),
           word,
           MAX_SHOWN,
         )
@@ -149,7 +149,7 @@ export async function whoIsNamed(session: ChatSession, typed: string): Promise<N
   };
 }
 
-interface AskPersonProps extends Pick<PersonFieldProps, 'label' | 'session' | 'but'> {
+interface AskPersonProps extends Pick<PersonFieldProps, 'label' | 'session' | 'exclude'> {
   readonly button: string;
   /** The room. */
   readonly about: string;
@@ -163,7 +163,7 @@ interface AskPersonProps extends Pick<PersonFieldProps, 'label' | 'session' | 'b
 
 /** A field for people with its button and the outcome. Names that were refused, or completed from a part, stay in the field. */
 export function AskPerson(props: AskPersonProps): JSX.Element {
-  const { label, button, about, takes, session, but, onAnswer, onDone } = props;
+  const { label, button, about, takes, session, exclude, onAnswer, onDone } = props;
   const [typed, setTyped] = useKept(`${about} ${label}`, '');
   const [said, setSaid] = useState<Outcome | null>(null);
   const { current: form } = useRef({ typed, isBusy: false });
@@ -203,7 +203,7 @@ export function AskPerson(props: AskPersonProps): JSX.Element {
           setSaid(null);
         }}
         session={session}
-        but={but}
+        exclude={exclude}
         onChoose={({ name }, clear) =>
           setTyped(takes === 'one' ? clear : [...parts.slice(0, -1), inList(clear, name), ''].join(', '))
         }

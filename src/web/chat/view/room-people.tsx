@@ -62,7 +62,7 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
           button={say('invite')}
           about={name}
           session={session}
-          but={[me, ...(members ?? []).map((member) => member.name)]}
+          exclude={[me, ...(members ?? []).map((member) => member.name)]}
           onAnswer={(who) => session.command(`invite|${name}|${who}`)}
           onDone={() => void load()}
         />
@@ -117,7 +117,7 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
           button={say('ban')}
           about={name}
           session={session}
-          but={[me]}
+          exclude={[me]}
           onAnswer={(who) => session.command(`rank|${name}|${who}|banned`)}
           onDone={() => void load()}
         />
