@@ -18,7 +18,7 @@ import { PasswordJobs, type PasswordQuestion } from './password-queue.ts';
 import type { PasswordAnswer, PasswordJobId } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
 import { LoginThrottle } from './rate-limits.ts';
-import { isForStrangers } from './request-guard.ts';
+import { isOpenToNetwork } from './request-guard.ts';
 import { guessedTooOften, tooManyAccounts } from './failure-reasons.ts';
 import type { CommandBody, TypedCommand } from '../../chat/commands/index.ts';
 import { refusalText } from '../../chat/text/refusals.ts';
@@ -78,7 +78,7 @@ export class PasswordRequests {
   /** Refuses a weak new password on listeners that are open to the network. Existing passwords stay valid. */
   #weakness(item: PendingRequest, name: string, password: string): Reply | null {
     const { connection } = item;
-    if (!isForStrangers(connection, this.#service.context.options)) return null;
+    if (!isOpenToNetwork(connection, this.#service.context.options)) return null;
     const why = passwordFault(password, name);
     return why === null || this.#service.runner.recalled(connection, item) !== undefined
       ? null

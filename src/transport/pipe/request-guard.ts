@@ -26,7 +26,7 @@ export function guard(
 ): Reply | null {
   switch (request.kind) {
     case 'list':
-      return isForStrangers(connection, options) && !isLoggedIn(views, node, connection)
+      return isOpenToNetwork(connection, options) && !isLoggedIn(views, node, connection)
         ? NOT_LOGGED_IN
         : null;
     case 'collect':
@@ -38,14 +38,14 @@ export function guard(
     case 'register':
       if (endsAsServices(request.name))
         return invalidReply(refusalText('name-reserved', { subject: request.name }));
-      return isForStrangers(connection, options) ? nameGuard(confusableNames, request.name) : null;
+      return isOpenToNetwork(connection, options) ? nameGuard(confusableNames, request.name) : null;
     case 'hook':
-      return isForStrangers(connection, options) && looksOfficial(request.name)
+      return isOpenToNetwork(connection, options) && looksOfficial(request.name)
         ? invalidReply(refusalText('name-reserved', { subject: request.name }))
         : null;
     case 'profile': {
       if (request.part !== 'name') return null;
-      if (isForStrangers(connection, options) && looksOfficial(request.words))
+      if (isOpenToNetwork(connection, options) && looksOfficial(request.words))
         return invalidReply(refusalText('name-reserved', { subject: request.words }));
       const own = views.connection(node, connection.number)?.account?.name ?? '';
       const isOwn = skeleton(own) === skeleton(request.words);
@@ -71,7 +71,7 @@ function nameGuard(confusableNames: ConfusableNames, name: string): Reply | null
 }
 
 /** Whether untrusted users can connect through this listener. Loopback listeners, and nodes that allow accounts without a password, need no protection. */
-export const isForStrangers = ({ listener }: Connection, { openAccounts }: PipeOptions): boolean =>
+export const isOpenToNetwork = ({ listener }: Connection, { openAccounts }: PipeOptions): boolean =>
   listener.reach === 'network' && openAccounts !== 'everywhere';
 
 const isLoggedIn = (views: ChatViews, node: PipeContext['node'], { number }: Connection): boolean =>
@@ -87,5 +87,5 @@ function banOf(views: ChatViews, id: string): string | null {
 /** Whether `guard` compares the request's name with all others. */
 export const comparesNames = (connection: Connection, request: Request, options: PipeOptions): boolean =>
   request.kind === 'create' || request.kind === 'register'
-    ? isForStrangers(connection, options)
+    ? isOpenToNetwork(connection, options)
     : request.kind === 'profile' && request.part === 'name';
