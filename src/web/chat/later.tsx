@@ -7,7 +7,7 @@ import { Dialog } from './view/elements.tsx';
 import type { Link } from './model/chat-state.ts';
 import type { Trouble } from './session/notices.ts';
 import { loadWords, say } from './words/say.ts';
-import { keyOf } from './model/talk.ts';
+import { keyOf } from './model/conversation.ts';
 import { Store } from './session/store.ts';
 import type { Attachments, FileSession, Waiting } from './files/attachments.ts';
 import type { Attachment } from './files/files.tsx';
@@ -285,16 +285,16 @@ export class PendingFiles {
     this.#session = session;
   }
 
-  of(talk: string): readonly Attachment[] {
-    return this.waiting.value.get(keyOf(talk)) ?? NOTHING;
+  of(conversation: string): readonly Attachment[] {
+    return this.waiting.value.get(keyOf(conversation)) ?? NOTHING;
   }
 
   /** Adds files to the message that is being written. @returns an error message, or null on success. */
-  async add(talk: string, files: readonly File[]): Promise<string | null> {
+  async add(conversation: string, files: readonly File[]): Promise<string | null> {
     const pieces = await loadPieces();
     if (typeof pieces === 'string') return say(MISSING[pieces]);
     this.attachments ??= new pieces.Attachments(this.waiting, this.#session);
-    this.attachments.add(talk, files);
+    this.attachments.add(conversation, files);
     return null;
   }
 

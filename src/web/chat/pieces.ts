@@ -25,7 +25,7 @@ export { JoinRoom, ReadOnlyNotice } from './finding/join-room.tsx';
 export { ShortcutList, Switcher, SwitcherButton } from './finding/switcher.tsx';
 export { ActivityEntry, ActivityView } from './finding/activity.tsx';
 export { EmojiPicker } from './view/emoji.tsx';
-export { NewRoomDialog, PersonDialog, RoomDialog } from './view/talk-dialogs.tsx';
+export { NewRoomDialog, PersonDialog, RoomDialog } from './view/conversation-dialogs.tsx';
 export { NewMessageDialog } from './finding/new-message.tsx';
 export { SearchDialog } from './finding/search-dialog.tsx';
 export { CompanyReminder } from './account/account-settings.tsx';

@@ -10,8 +10,13 @@ import {
   type Activity,
   type Entry,
 } from '../../../src/web/chat/model/activity.ts';
-import { emptyState, waitingIn, withTalk, type ChatState } from '../../../src/web/chat/model/chat-state.ts';
-import { callsMe } from '../../../src/web/chat/model/talk.ts';
+import {
+  emptyState,
+  waitingIn,
+  withConversation,
+  type ChatState,
+} from '../../../src/web/chat/model/chat-state.ts';
+import { callsMe } from '../../../src/web/chat/model/conversation.ts';
 import { ActivityLoader } from '../../../src/web/chat/session/activity-loader.ts';
 import { MemoryStorage } from '../../../src/web/chat/session/device-storage.ts';
 import { Store } from '../../../src/web/chat/session/store.ts';
@@ -36,7 +41,7 @@ const activity: Activity = {
 const state = [
   { name: '#g', unread: 5, readUpTo: 9 },
   { name: '#quiet', unread: 5, readUpTo: 9, notify: 'none' as const },
-].reduce<ChatState>((before, it) => withTalk(before, it.name, (talk) => ({ ...talk, ...it })), {
+].reduce<ChatState>((before, it) => withConversation(before, it.name, (talk) => ({ ...talk, ...it })), {
   ...emptyState,
   account: { name: 'ann', id: 'ann123' },
   activity,
@@ -58,7 +63,7 @@ it('a message is new until it is opened or all are done, whatever was read in it
 
 it('a browser that has not shown it before begins with what is unread in the rooms', () => {
   expect(doneAtFirst(state, activity.lines)).toEqual({ upTo: 9, also: [] });
-  const read = withTalk(state, '#g', (talk) => ({ ...talk, readUpTo: 30 }));
+  const read = withConversation(state, '#g', (talk) => ({ ...talk, readUpTo: 30 }));
   expect(doneAtFirst(read, activity.lines)).toEqual({ upTo: 19, also: [30] });
 });
 
@@ -70,10 +75,14 @@ it('replies in the threads of the user count in rooms that notify of mentions on
 it('a muted thread counts nowhere, but for mentions in it', () => {
   const lines = [{ ...line(40), text: '@ann look' }, ...activity.lines];
   // The cluster counts replies to the user's own message.
-  const muted = withTalk({ ...state, activity: { ...activity, lines, muted: [1] } }, '#g', (talk) => ({
-    ...talk,
-    mentions: 3,
-  }));
+  const muted = withConversation(
+    { ...state, activity: { ...activity, lines, muted: [1] } },
+    '#g',
+    (talk) => ({
+      ...talk,
+      mentions: 3,
+    }),
+  );
   expect(idsOf(newActivity(muted))).toEqual([40]);
   expect(waitingIn(withCalls(muted)).calls).toBe(1);
   expect(lines.map((it) => callsMe(muted, it))).toEqual([true, false, false, false]);

@@ -1,7 +1,12 @@
 import { expect, it } from 'vitest';
 import type { ClientReply } from '../../../src/client/client-types.ts';
 import type { ConversationLine } from '../../../src/client/server-line.ts';
-import { emptyState, withNewLine, withTalk, type ChatState } from '../../../src/web/chat/model/chat-state.ts';
+import {
+  emptyState,
+  withNewLine,
+  withConversation,
+  type ChatState,
+} from '../../../src/web/chat/model/chat-state.ts';
 import { withHistory } from '../../../src/web/chat/model/history.ts';
 import { AnnotationLoader } from '../../../src/web/chat/session/loaders.ts';
 import { readNotice } from '../../../src/web/chat/session/notices.ts';
@@ -29,7 +34,7 @@ const reply = (code: string, text: string, lines: readonly string[] = []): Clien
 
 it('loads reactions, pins and quotes of what is shown once, and again after a connection', async () => {
   const state = new Store<ChatState>(
-    withTalk(empty, '#g', (talk) =>
+    withConversation(empty, '#g', (talk) =>
       withHistory(talk, [line(7), line(8, { about: 7 }), line(9, { about: 2 })], 'nothing'),
     ),
   );
@@ -97,7 +102,7 @@ it('reads what nodes tell of reactions, pins and people', () => {
 
 it('what an answer quotes is there at once, if it is loaded', () => {
   const state = new Store<ChatState>(
-    withTalk(empty, '#g', (talk) => withHistory(talk, [line(7)], 'nothing')),
+    withConversation(empty, '#g', (talk) => withHistory(talk, [line(7)], 'nothing')),
   );
   const annotations = new AnnotationLoader(state, () => Promise.resolve(reply('invalid', '')));
   void annotations.learn(line(8, { about: 7 }));

@@ -4,7 +4,7 @@ import { pasteFiles } from '../../../src/web/chat/files/file-field.tsx';
 import { prepare } from '../../../src/web/chat/files/attachments.ts';
 import { findNames, personMeant } from '../../../src/web/chat/model/names.ts';
 import { withHistory, withLine } from '../../../src/web/chat/model/history.ts';
-import { newTalk } from '../../../src/web/chat/model/talk.ts';
+import { newConversation } from '../../../src/web/chat/model/conversation.ts';
 import { hasTrace, runsOf, sharesQuote } from '../../../src/web/chat/model/rows.ts';
 import { spokenText } from '../../../src/web/chat/view/text.tsx';
 
@@ -106,8 +106,8 @@ describe('pictures that one person sent stand together', () => {
 
   it('on one page, whether they arrive or are loaded', () => {
     const lines = Array.from({ length: 83 }, (_, at) => line(at + 1, {}, at >= 39 && at < 45 ? '' : 'words'));
-    const arrived = lines.reduce(withLine, newTalk('#den'));
-    for (const { pages } of [arrived, withHistory(newTalk('#den'), lines, 'nothing')])
+    const arrived = lines.reduce(withLine, newConversation('#den'));
+    for (const { pages } of [arrived, withHistory(newConversation('#den'), lines, 'nothing')])
       expect(pages.flatMap((page) => runs(page.lines)).filter((run) => run.length > 1)).toEqual([
         [39, 40, 41, 42, 43, 44, 45],
       ]);

@@ -5,10 +5,10 @@ import {
   emptyState,
   withDone,
   withNewLine,
-  withTalk,
+  withConversation,
   type ChatState,
 } from '../../../src/web/chat/model/chat-state.ts';
-import { linesOf, newTalk, type Talk } from '../../../src/web/chat/model/talk.ts';
+import { linesOf, newConversation, type Conversation } from '../../../src/web/chat/model/conversation.ts';
 import { withGap } from '../../../src/web/chat/model/history.ts';
 import { HistoryLoader } from '../../../src/web/chat/session/loaders.ts';
 import { Store } from '../../../src/web/chat/session/store.ts';
@@ -37,16 +37,16 @@ class Page {
       }),
   );
 
-  get talk(): Talk {
-    return this.state.value.talks.get('#g') ?? newTalk('');
+  get talk(): Conversation {
+    return this.state.value.talks.get('#g') ?? newConversation('');
   }
 
   hear(id: number): void {
     this.state.change((state) => withNewLine(state, line(id), 'seen'));
   }
 
-  change(change: (talk: Talk) => Talk): void {
-    this.state.change((state) => withTalk(state, '#g', change));
+  change(change: (talk: Conversation) => Conversation): void {
+    this.state.change((state) => withConversation(state, '#g', change));
   }
 
   /** Answers the oldest open question, and lets the page go on. */
@@ -147,7 +147,7 @@ it('a conversation with thousands of unread messages opens in its middle, after 
 
 const between = (first: number, last: number): readonly number[] =>
   Array.from({ length: last - first + 1 }, (_, place) => first + place);
-const shownIn = ({ pages, excerpt }: Talk): readonly number[] =>
+const shownIn = ({ pages, excerpt }: Conversation): readonly number[] =>
   (excerpt?.pages ?? pages).flatMap(({ lines }) => lines.map(({ id }) => id));
 
 it('a message that was looked for stands there once, whatever is loaded first around it', async () => {

@@ -9,7 +9,7 @@ import {
   type ChatState,
 } from '../../../src/web/chat/model/chat-state.ts';
 import { unreadIn } from '../../../src/web/chat/model/history.ts';
-import type { Talk } from '../../../src/web/chat/model/talk.ts';
+import type { Conversation } from '../../../src/web/chat/model/conversation.ts';
 
 const line = (id: number, from: string): ConversationLine => ({
   id,
@@ -21,7 +21,7 @@ const line = (id: number, from: string): ConversationLine => ({
   text: `line ${id}`,
 });
 const chat = (facts: string): Chat => readChat(`#g|last=14;at=2026-12-21T02:00:00.000Z;received=0;${facts}`);
-const talkIn = ({ talks }: ChatState): Talk | undefined => talks.get('#g');
+const talkIn = ({ talks }: ChatState): Conversation | undefined => talks.get('#g');
 
 it('what was marked as unread counts again, also before what one said oneself, until the conversation is opened', () => {
   const lines = [line(11, 'ben'), line(12, 'ben'), line(13, 'ann'), line(14, 'ben')];
@@ -31,7 +31,7 @@ it('what was marked as unread counts again, also before what one said oneself, u
   });
   const marked = withChats(read, [chat('unread=2;read=14;marked=12')], read);
   expect(talkIn(marked)).toMatchObject({ unread: 2, readUpTo: 11, unreadFrom: 12 });
-  expect(unreadIn(talkIn(marked) as Talk, 'ann')).toBe(2);
+  expect(unreadIn(talkIn(marked) as Conversation, 'ann')).toBe(2);
   const opened = withChats(marked, [chat('unread=0;read=14')], marked);
   expect(talkIn(opened)).toMatchObject({ unread: 0, readUpTo: 14, unreadFrom: 0 });
 });

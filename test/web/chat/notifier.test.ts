@@ -4,7 +4,7 @@ import {
   emptyState,
   withDone,
   withNewLine,
-  withTalk,
+  withConversation,
   type ChatState,
 } from '../../../src/web/chat/model/chat-state.ts';
 import { withRead } from '../../../src/web/chat/model/history.ts';
@@ -114,7 +114,7 @@ it('it goes when an operator removed its message, and those of others stay', asy
 it('it goes when the message is read on another device, and those behind it stay', async () => {
   const ann = await desk();
   await ann.hear(line(1), line(2));
-  ann.state.change((state) => withTalk(state, '#den', (talk) => withRead(talk, 1, 'Ann')));
+  ann.state.change((state) => withConversation(state, '#den', (talk) => withRead(talk, 1, 'Ann')));
   expect(await ann.says()).toEqual(['ben in #den: text 2']);
 });
 
@@ -122,7 +122,7 @@ it('what is read or deleted at once is not told at all', async () => {
   const ann = await desk();
   await ann.hear(line(1), line(2, { kind: 'deletion', about: 1, text: '' }));
   const told = ann.hear(line(3));
-  ann.state.change((state) => withTalk(state, '#den', (talk) => withRead(talk, 3, 'Ann')));
+  ann.state.change((state) => withConversation(state, '#den', (talk) => withRead(talk, 3, 'Ann')));
   await told;
   expect(await ann.says()).toEqual([]);
 });

@@ -1,8 +1,13 @@
 import { expect, it } from 'vitest';
-import { lineAddress, messageAddress, readPlace, talkAddress } from '../../../src/web/chat/model/talk.ts';
+import {
+  lineAddress,
+  messageAddress,
+  readPlace,
+  conversationAddress,
+} from '../../../src/web/chat/model/conversation.ts';
 
 it.each(['ann', '#lobby', 'J.R_R-x', 'ann~17'])('the address of %s leads there', (talk) => {
-  expect(readPlace(talkAddress(talk))).toEqual({ talk, line: null });
+  expect(readPlace(conversationAddress(talk))).toEqual({ talk, line: null });
   expect(readPlace(lineAddress(talk, 17))).toEqual({ talk, line: 17 });
 });
 

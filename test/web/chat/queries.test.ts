@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
 import { searchTerms } from '../../../src/chat/text/search-terms.ts';
 import { readPerson } from '../../../src/client/people.ts';
-import { emptyState, withTalk } from '../../../src/web/chat/model/chat-state.ts';
+import { emptyState, withConversation } from '../../../src/web/chat/model/chat-state.ts';
 import { asTyped, queryOf, readTyped } from '../../../src/web/chat/finding/search-dialog.tsx';
 
-const state = withTalk(emptyState, '#Lobby', (talk) => talk);
+const state = withConversation(emptyState, '#Lobby', (talk) => talk);
 
 it('the form writes what can also be typed, and reads it again', () => {
   const typed = 'green tea from:ann in:#lobby after:2026-03-01 before:2026-04-01 has:file';
@@ -37,7 +37,7 @@ it('days begin at midnight where the reader lives', () => {
 it('people and rooms are found as people type them', () => {
   const people = ['anna.muller', 'bob', 'bobby'].map((name) => [name, readPerson(`${name}||`)] as const);
   const known = {
-    ...withTalk(state, 'bob', (talk) => talk),
+    ...withConversation(state, 'bob', (talk) => talk),
     account: { name: 'Cleo', id: 'Cleo123' },
     people: new Map(people),
   };

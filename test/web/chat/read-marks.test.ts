@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { ConversationLine } from '../../../src/client/server-line.ts';
-import { emptyState, withTalk, type ChatState } from '../../../src/web/chat/model/chat-state.ts';
+import { emptyState, withConversation, type ChatState } from '../../../src/web/chat/model/chat-state.ts';
 import { withGap, withHistory } from '../../../src/web/chat/model/history.ts';
-import type { Talk } from '../../../src/web/chat/model/talk.ts';
+import type { Conversation } from '../../../src/web/chat/model/conversation.ts';
 import { ReadMarks } from '../../../src/web/chat/session/read-marks.ts';
 import { Store } from '../../../src/web/chat/session/store.ts';
 
@@ -19,10 +19,10 @@ const line = (id: number, more: Partial<ConversationLine> = {}): ConversationLin
 const LINES = Array.from({ length: 21 }, (_, at) => line(10 + at));
 
 /** Ann has read #g up to line 10. Lines 11 to 30 are unread, and 12 mentions her. */
-function room(change: (talk: Talk) => Talk = (talk) => talk, lines = LINES) {
+function room(change: (talk: Conversation) => Conversation = (talk) => talk, lines = LINES) {
   const start: ChatState = { ...emptyState, isLoaded: true, account: { name: 'ann', id: 'ann123' } };
   const state = new Store(
-    withTalk(start, '#g', (talk) =>
+    withConversation(start, '#g', (talk) =>
       change(withHistory({ ...talk, last: 30, readUpTo: 10, unread: 20, mentions: 1 }, lines, 'more')),
     ),
   );
@@ -35,7 +35,7 @@ function room(change: (talk: Talk) => Talk = (talk) => talk, lines = LINES) {
   return {
     marks,
     sent,
-    talk: () => state.value.talks.get('#g') as Talk,
+    talk: () => state.value.talks.get('#g') as Conversation,
     see: (from: number, last: number) => marks.see('#g', { first: from, from, last, isAtEnd: last === 30 }),
   };
 }

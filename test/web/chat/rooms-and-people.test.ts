@@ -10,7 +10,7 @@ import {
   waitingIn,
   withDone,
   withNewLine,
-  withTalk,
+  withConversation,
   type ChatState,
 } from '../../../src/web/chat/model/chat-state.ts';
 import { HistoryLoader, ProfileLoader, ListLoader } from '../../../src/web/chat/session/loaders.ts';
@@ -75,7 +75,7 @@ it('only what one wants to be notified of counts in the title', () => {
 });
 
 it('people are known from the start, and those who speak are asked for', async () => {
-  const store = new Store<ChatState>(withTalk(state, '#den', (talk) => talk));
+  const store = new Store<ChatState>(withConversation(state, '#den', (talk) => talk));
   const reply = (code: string, text: string, lines: readonly string[] = []): ClientReply => ({
     ticket: null,
     number: null,

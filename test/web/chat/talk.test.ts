@@ -9,7 +9,12 @@ import {
   withNewLine,
   type ChatState,
 } from '../../../src/web/chat/model/chat-state.ts';
-import { linesOf, listedTalks, newTalk, type Talk } from '../../../src/web/chat/model/talk.ts';
+import {
+  linesOf,
+  listedConversations,
+  newConversation,
+  type Conversation,
+} from '../../../src/web/chat/model/conversation.ts';
 import {
   withExcerpt,
   withGap,
@@ -35,17 +40,17 @@ const line = (id: number, more: Partial<ConversationLine> = {}): ConversationLin
 });
 const lines = (first: number, last: number): readonly ConversationLine[] =>
   Array.from({ length: last - first + 1 }, (_, place) => line(first + place));
-const ids = (talk: Talk): readonly number[] => linesOf(talk).map(({ id }) => id);
+const ids = (talk: Conversation): readonly number[] => linesOf(talk).map(({ id }) => id);
 const state: ChatState = { ...emptyState, account: { name: 'ann', id: 'ann123' } };
 
 describe('a conversation', () => {
   it('has each line once and in order, in whatever order pushes, replies and history come', () => {
-    const pushed = [line(7), line(9), line(8), line(9)].reduce(withLine, newTalk('ben'));
+    const pushed = [line(7), line(9), line(8), line(9)].reduce(withLine, newConversation('ben'));
     expect(ids(withHistory(pushed, lines(5, 9), 'more'))).toEqual([5, 6, 7, 8, 9]);
   });
 
   it('keeps the pages that are drawn when older lines come', () => {
-    const first = withHistory(newTalk('ben'), lines(101, 200), 'more');
+    const first = withHistory(newConversation('ben'), lines(101, 200), 'more');
     const second = withHistory(first, lines(1, 100), 'nothing');
     expect(second.pages.slice(-first.pages.length)).toEqual(first.pages);
     expect(second.pages.at(-1)).toBe(first.pages.at(-1));
@@ -53,7 +58,7 @@ describe('a conversation', () => {
   });
 
   it('shows a change in its place, and no line for it', () => {
-    const talk = withHistory(newTalk('ben'), lines(1, 3), 'nothing');
+    const talk = withHistory(newConversation('ben'), lines(1, 3), 'nothing');
     const edited = withLine(talk, line(4, { kind: 'edit', about: 2, text: 'better' }));
     const deleted = withLine(edited, line(5, { kind: 'deletion', about: 3, text: '' }));
     expect(linesOf(deleted).map(({ kind, text }) => `${kind} ${text}`)).toEqual([
@@ -96,11 +101,11 @@ describe('a conversation', () => {
   });
 
   it('passes over kinds that it does not know', () => {
-    expect(ids(withLine(newTalk('ben'), line(1, { kind: 'poll' })))).toEqual([]);
+    expect(ids(withLine(newConversation('ben'), line(1, { kind: 'poll' })))).toEqual([]);
   });
 
   it('is loaded anew after a gap', () => {
-    expect(withGap(withLine(newTalk('ben'), line(1)))).toMatchObject({
+    expect(withGap(withLine(newConversation('ben'), line(1)))).toMatchObject({
       pages: [],
       older: 'unknown',
       last: 1,
@@ -109,7 +114,7 @@ describe('a conversation', () => {
 
   it('counts what others said elsewhere, until it is read on some device', () => {
     const heard = [1, 2, 3].reduce((known, id) => withNewLine(known, line(id), 'elsewhere'), state);
-    const talk = heard.talks.get('ben') ?? newTalk('');
+    const talk = heard.talks.get('ben') ?? newConversation('');
     expect(talk.unread).toBe(3);
     expect(withRead(talk, 2, 'ann').unread).toBe(1);
     expect(withRead(talk, 3, 'ann').unread).toBe(0);
@@ -125,9 +130,9 @@ describe('a conversation that is opened in its middle', () => {
     lines: lines(first, last),
     beyond,
   });
-  const shown = ({ excerpt, pages }: Talk): readonly number[] =>
+  const shown = ({ excerpt, pages }: Conversation): readonly number[] =>
     (excerpt?.pages ?? pages).flatMap((page) => page.lines.map(({ id }) => id));
-  const known = withHistory(newTalk('ben'), lines(901, 1000), 'more');
+  const known = withHistory(newConversation('ben'), lines(901, 1000), 'more');
   const opened = withExcerpt(known, piece(451, 500), piece(501, 550));
 
   it('shows what was said around a line, and more as one reads on in either direction', () => {
@@ -141,10 +146,12 @@ describe('a conversation that is opened in its middle', () => {
     const joined = withNewer(withNewer(opened, piece(551, 850)), piece(851, 950));
     expect(joined.excerpt).toBeNull();
     expect(ids(joined)).toEqual(lines(451, 1000).map(({ id }) => id));
-    expect(withExcerpt(newTalk('ben'), piece(1, 5, 'nothing'), piece(6, 9, 'nothing'))).toMatchObject({
-      excerpt: null,
-      older: 'nothing',
-    });
+    expect(withExcerpt(newConversation('ben'), piece(1, 5, 'nothing'), piece(6, 9, 'nothing'))).toMatchObject(
+      {
+        excerpt: null,
+        older: 'nothing',
+      },
+    );
   });
 
   it('shows changes there, too', () => {
@@ -164,13 +171,13 @@ describe('a message that waits for its confirmation', () => {
 
   it('is not shown beside the line that it has become', () => {
     const pushed = withNewLine(waiting, line(8, { from: 'ann', text: 'ok' }), 'seen');
-    expect(waitingFor(pushed, pushed.talks.get('ben') ?? newTalk('ben'))).toEqual([
+    expect(waitingFor(pushed, pushed.talks.get('ben') ?? newConversation('ben'))).toEqual([
       { to: 'BEN', text: 'ok', about: 0 },
     ]);
   });
 
   it('is shown beside an older one with the same words', () => {
-    const talk = withHistory(newTalk('ben'), [line(1, { from: 'ann', text: 'ok' })], 'nothing');
+    const talk = withHistory(newConversation('ben'), [line(1, { from: 'ann', text: 'ok' })], 'nothing');
     expect(waitingFor(waiting, talk)).toHaveLength(2);
   });
 
@@ -182,7 +189,7 @@ describe('a message that waits for its confirmation', () => {
 /** What `ann` has heard, told to her while she looks elsewhere. */
 const hear = (known: ChatState, ...heard: readonly ConversationLine[]): ChatState =>
   heard.reduce((before, one) => withNewLine(before, one, 'elsewhere'), known);
-const talkOf = ({ talks }: ChatState, name: string): Talk => talks.get(name) ?? newTalk(name);
+const talkOf = ({ talks }: ChatState, name: string): Conversation => talks.get(name) ?? newConversation(name);
 
 describe('what outlives a message nowhere', () => {
   const deletion = line(9, { kind: 'deletion', about: 2, text: '' });
@@ -222,7 +229,7 @@ describe('what outlives a message nowhere', () => {
       { ...inside, found: [said] },
       line(3, { conversation: '#den', from: 'ann', kind: 'left' }),
     );
-    expect(listedTalks(left)).toEqual([]);
+    expect(listedConversations(left)).toEqual([]);
     expect(left.found).toEqual([]);
   });
 
@@ -267,7 +274,7 @@ describe('the list of conversations, answered', () => {
 
   it('before the first line of a conversation came: it stays in the list', () => {
     const heard = hear(state, line(6));
-    expect(listedTalks(withChats(heard, [], state))).toHaveLength(1);
-    expect(listedTalks(withChats(heard, [], heard))).toHaveLength(0);
+    expect(listedConversations(withChats(heard, [], state))).toHaveLength(1);
+    expect(listedConversations(withChats(heard, [], heard))).toHaveLength(0);
   });
 });

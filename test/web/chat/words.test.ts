@@ -4,7 +4,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { passwordFault } from '../../../src/chat/pipe/names-and-passwords.ts';
 import { invalidReply } from '../../../src/chat/pipe/replies.ts';
 import { REFUSALS, refusalText } from '../../../src/chat/text/refusals.ts';
-import { sentence } from '../../../src/web/chat/model/talk.ts';
+import { sentence } from '../../../src/web/chat/model/conversation.ts';
 import { roomEventText } from '../../../src/web/chat/words/room-events.ts';
 import { say as sayAll } from '../../../src/web/chat/words/all.ts';
 import { answers, englishAnswers } from '../../../src/web/chat/words/answers.ts';

@@ -3,7 +3,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { nameFault } from '../../../chat/text/visible-text.ts';
 import { nextAccount, ownName } from '../model/names.ts';
 import type { QueuePlace } from '../model/chat-state.ts';
-import { sentence, talkAddress } from '../model/talk.ts';
+import { sentence, conversationAddress } from '../model/conversation.ts';
 import { Button } from '../../shared/controls.tsx';
 import type { ChatSession, SignInOutcome } from '../session/chat-session.ts';
 import type { Tab } from '../session/tab.ts';
@@ -98,7 +98,7 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
       case 'welcomed':
         forgetInvitation();
         // A link may have led to another place.
-        if (location.hash === '') location.hash = talkAddress(outcome.room);
+        if (location.hash === '') location.hash = conversationAddress(outcome.room);
         return;
       case 'refused':
         return setProblem(outcome.why);

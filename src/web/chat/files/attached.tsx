@@ -13,7 +13,7 @@ interface AttachedProps {
 }
 
 /** The files that are about to be sent, above the composer. */
-export function Attached({ talk, files, attachments }: AttachedProps): JSX.Element | null {
+export function Attached({ talk: conversation, files, attachments }: AttachedProps): JSX.Element | null {
   if (files.length === 0 || attachments === null) return null;
   return (
     <ul class="attached" aria-label={say('filesToSend')}>
@@ -28,7 +28,7 @@ export function Attached({ talk, files, attachments }: AttachedProps): JSX.Eleme
             <span class="name" dir="auto" title={file.name}>
               {file.name}
             </span>
-            <AttachmentState talk={talk} file={file} attachments={attachments} />
+            <AttachmentState talk={conversation} file={file} attachments={attachments} />
             {file.caption !== '' && (
               <small class="words" dir="auto">
                 {file.caption}
@@ -40,7 +40,7 @@ export function Attached({ talk, files, attachments }: AttachedProps): JSX.Eleme
               type="button"
               class="round"
               title={say(isSent(file) ? 'cancel' : 'remove')}
-              onClick={() => attachments.remove(talk, file)}
+              onClick={() => attachments.remove(conversation, file)}
             >
               <span aria-hidden="true">×</span>
               <span class="for-readers">
@@ -63,7 +63,7 @@ interface AttachmentStateProps {
 }
 
 function AttachmentState(props: AttachmentStateProps): JSX.Element {
-  const { talk, file, attachments } = props;
+  const { talk: conversation, file, attachments } = props;
   const { state } = file;
   switch (state.kind) {
     case 'being-prepared':
@@ -86,7 +86,7 @@ function AttachmentState(props: AttachmentStateProps): JSX.Element {
           {state.isFinal ? (
             <Versions {...props} />
           ) : (
-            <button type="button" onClick={() => attachments.again(talk, file)}>
+            <button type="button" onClick={() => attachments.again(conversation, file)}>
               {say('tryAgain')}
             </button>
           )}
@@ -106,14 +106,14 @@ function AttachmentState(props: AttachmentStateProps): JSX.Element {
 }
 
 /** The button that switches between a photo's original and its smaller version. */
-function Versions({ talk, file, attachments }: AttachmentStateProps): JSX.Element | null {
+function Versions({ talk: conversation, file, attachments }: AttachmentStateProps): JSX.Element | null {
   const { smaller, original, sends } = file;
   if (smaller === null) return null;
   return (
     <button
       type="button"
       title={say('originalHas', { size: sizeText(original.size) })}
-      onClick={() => attachments.choose(talk, file, sends === 'smaller' ? 'original' : 'smaller')}
+      onClick={() => attachments.choose(conversation, file, sends === 'smaller' ? 'original' : 'smaller')}
     >
       {say(sends === 'smaller' ? 'sendOriginal' : 'sendSmaller')}
     </button>

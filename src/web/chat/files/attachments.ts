@@ -1,6 +1,6 @@
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import type { ClientReply } from '../../../client/client-types.ts';
-import { keyOf } from '../model/talk.ts';
+import { keyOf } from '../model/conversation.ts';
 import type { Drafts, Held } from '../session/device-storage.ts';
 import type { Store } from '../session/store.ts';
 import { contentOf, isAttached, type Answered, type Attachment } from './files.tsx';
@@ -50,7 +50,7 @@ export class Attachments {
   }
 
   /** Adds files to the message that is being written. */
-  add(talk: string, files: Iterable<File>): void {
+  add(conversation: string, files: Iterable<File>): void {
     for (const file of files) {
       this.#last += 1;
       const attachment: Attachment = {
@@ -64,52 +64,53 @@ export class Attachments {
         preview: null,
         state: { kind: 'being-prepared' },
       };
-      this.#set(talk, (all) => [...all, attachment]);
-      this.#prepareInTurn(talk, attachment.key, file);
+      this.#set(conversation, (all) => [...all, attachment]);
+      this.#prepareInTurn(conversation, attachment.key, file);
     }
   }
 
-  remove(talk: string, { key }: Attachment): void {
+  remove(conversation: string, { key }: Attachment): void {
     this.#running.get(key)?.abort();
-    this.#returnWords(talk, key);
+    this.#returnWords(conversation, key);
     const keys = this.#messages.get(key) ?? [];
     this.#drop(key);
     // The others may have waited only for this one.
     this.#postIfUploaded(keys);
   }
 
-  choose(talk: string, { key }: Attachment, sends: Attachment['sends']): void {
+  choose(conversation: string, { key }: Attachment, sends: Attachment['sends']): void {
     this.#change(key, { sends, state: { kind: 'ready' } });
-    void this.#askRoom(talk, key);
+    void this.#askRoom(conversation, key);
   }
 
   /**
    * Uploads the attached files, and then posts them together. The text becomes the first one's caption. Later input starts a new message.
    * @param answers the message that the files reply to.
    */
-  send(talk: string, text: string, answers: Answered | null = null): void {
-    const keys = this.#of(talk)
+  send(conversation: string, text: string, answers: Answered | null = null): void {
+    const keys = this.#of(conversation)
       .filter(isAttached)
       .map(({ key }) => key);
     for (const [place, key] of keys.entries()) {
       this.#messages.set(key, keys);
       const caption = place === 0 ? text : '';
       this.#change(key, { caption, answers, state: { kind: 'waiting' } });
-      this.#holdWords(talk, key, caption);
-      this.#sendInTurn(talk, key);
+      this.#holdWords(conversation, key, caption);
+      this.#sendInTurn(conversation, key);
     }
   }
 
   /** Retries a failed file. */
-  again(talk: string, { key }: Attachment): void {
+  again(conversation: string, { key }: Attachment): void {
     this.#change(key, { state: { kind: 'waiting' } });
-    this.#sendInTurn(talk, key);
+    this.#sendInTurn(conversation, key);
   }
 
   /** Removes all files when another account signs in. */
   forget(): void {
     this.#messages.clear();
-    for (const [talk, all] of this.#waiting.value) for (const file of all) this.remove(talk, file);
+    for (const [conversation, all] of this.#waiting.value)
+      for (const file of all) this.remove(conversation, file);
   }
 
   /** Moves the files of a room that was renamed. */
@@ -120,10 +121,10 @@ export class Attachments {
     this.#set(from, () => []);
   }
 
-  #sendInTurn(talk: string, key: number): void {
-    const before = this.#sent.get(keyOf(talk)) ?? Promise.resolve();
+  #sendInTurn(conversation: string, key: number): void {
+    const before = this.#sent.get(keyOf(conversation)) ?? Promise.resolve();
     this.#sent.set(
-      keyOf(talk),
+      keyOf(conversation),
       before.then(() => this.#upload(key)).then(() => this.#postIfUploaded(this.#messages.get(key) ?? [])),
     );
   }
@@ -165,17 +166,17 @@ export class Attachments {
   }
 
   async #post({ key, answers, caption }: Attachment, id: string): Promise<void> {
-    const [talk] = this.#find(key);
+    const [conversation] = this.#find(key);
     this.#change(key, { state: { kind: 'being-saved' } });
     // If it is refused, it is retried alone.
     this.#messages.set(key, [key]);
-    const where = answers === null ? `file|${talk}` : `answer|${answers.id}`;
+    const where = answers === null ? `file|${conversation}` : `answer|${answers.id}`;
     const reply = this.#session.ask(`${where}|${id}|${escapeText(caption)}`, answers);
     // From here on, the client library stores the caption.
     this.#release(key);
     const { code, text } = await reply;
     if (code === 'ok') return this.#drop(key);
-    this.#holdWords(talk, key, caption);
+    this.#holdWords(conversation, key, caption);
     this.#change(key, { state: { kind: 'failed', why: this.#session.explain(text), isFinal: false } });
   }
 
@@ -186,10 +187,10 @@ export class Attachments {
   }
 
   /** Prepares files one at a time, because scaling a large photo takes 50 MB of memory. */
-  #prepareInTurn(talk: string, key: number, file: File): void {
+  #prepareInTurn(conversation: string, key: number, file: File): void {
     this.#allPrepared = this.#allPrepared.then(() => this.#prepare(key, file));
     this.#prepared.set(key, this.#allPrepared);
-    void this.#allPrepared.then(() => this.#askRoom(talk, key));
+    void this.#allPrepared.then(() => this.#askRoom(conversation, key));
   }
 
   async #prepare(key: number, file: File): Promise<void> {
@@ -208,8 +209,8 @@ export class Attachments {
   }
 
   /** Checks the file's size with the cluster, so that a file that is too large is rejected before the message is sent. */
-  async #askRoom(talk: string, key: number): Promise<void> {
-    const file = this.#of(talk).find((it) => it.key === key);
+  async #askRoom(conversation: string, key: number): Promise<void> {
+    const file = this.#of(conversation).find((it) => it.key === key);
     if (file?.state.kind !== 'ready') return;
     const { code, text } = await this.#session.ask(`upload|${contentOf(file).size}`);
     const now = this.#find(key)[1];
@@ -223,8 +224,8 @@ export class Attachments {
     this.#change(key, { caption: '', state: { kind: 'failed', why, isFinal: true } });
   }
 
-  #holdWords(talk: string, key: number, caption: string): void {
-    if (caption !== '') this.#held.set(key, this.#session.drafts().hold(talk, caption));
+  #holdWords(conversation: string, key: number, caption: string): void {
+    if (caption !== '') this.#held.set(key, this.#session.drafts().hold(conversation, caption));
   }
 
   #release(key: number): void {
@@ -232,41 +233,41 @@ export class Attachments {
     this.#held.delete(key);
   }
 
-  #returnWords(talk: string, key: number): void {
-    this.#held.get(key)?.giveBack(talk);
+  #returnWords(conversation: string, key: number): void {
+    this.#held.get(key)?.giveBack(conversation);
     this.#held.delete(key);
   }
 
   #drop(key: number): void {
-    const [talk, file] = this.#find(key);
+    const [conversation, file] = this.#find(key);
     if (file === undefined) return;
     if (file.preview !== null) URL.revokeObjectURL(file.preview);
     this.#prepared.delete(key);
     this.#messages.delete(key);
-    this.#set(talk, (all) => all.filter((it) => it.key !== key));
+    this.#set(conversation, (all) => all.filter((it) => it.key !== key));
   }
 
-  #of(talk: string): readonly Attachment[] {
-    return this.#waiting.value.get(keyOf(talk)) ?? [];
+  #of(conversation: string): readonly Attachment[] {
+    return this.#waiting.value.get(keyOf(conversation)) ?? [];
   }
 
   /** Finds a file and its current conversation, which may have been renamed. The file is undefined if it was removed. */
   #find(key: number): readonly [talk: string, file: Attachment | undefined] {
-    for (const [talk, all] of this.#waiting.value) {
+    for (const [conversation, all] of this.#waiting.value) {
       const file = all.find((it) => it.key === key);
-      if (file !== undefined) return [talk, file];
+      if (file !== undefined) return [conversation, file];
     }
     return ['', undefined];
   }
 
   #change(key: number, change: Partial<Attachment>): void {
-    const [talk, file] = this.#find(key);
+    const [conversation, file] = this.#find(key);
     if (file !== undefined)
-      this.#set(talk, (all) => all.map((it) => (it.key === key ? { ...it, ...change } : it)));
+      this.#set(conversation, (all) => all.map((it) => (it.key === key ? { ...it, ...change } : it)));
   }
 
-  #set(talk: string, next: (all: readonly Attachment[]) => readonly Attachment[]): void {
-    this.#waiting.change((before) => new Map(before).set(keyOf(talk), next(this.#of(talk))));
+  #set(conversation: string, next: (all: readonly Attachment[]) => readonly Attachment[]): void {
+    this.#waiting.change((before) => new Map(before).set(keyOf(conversation), next(this.#of(conversation))));
   }
 }
 

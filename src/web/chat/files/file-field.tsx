@@ -34,7 +34,7 @@ interface UsedFiles {
 
 /** Handles the attachments of a conversation or thread. @param isOn whether files can be sent there. */
 export function useFiles(
-  talk: string,
+  conversation: string,
   { files: pending, state }: Pick<ChatSession, 'files' | 'state'>,
   isOn: boolean,
   onProblem: (why: string) => void,
@@ -45,11 +45,11 @@ export function useFiles(
   const depth = useRef(0);
   const [isDropping, setIsDropping] = useState(false);
   if (!isOn) return { field: null, isDropping: false, dropping: {} };
-  const files = pending.of(talk);
+  const files = pending.of(conversation);
   const onFiles = (added: readonly File[]): void => {
-    void pending.add(talk, added).then((why) => onProblem(why ?? ''));
+    void pending.add(conversation, added).then((why) => onProblem(why ?? ''));
     // Focuses the composer for the caption.
-    const field = talk.startsWith('/') ? '.thread textarea' : '.composer textarea';
+    const field = conversation.startsWith('/') ? '.thread textarea' : '.composer textarea';
     if (hasKeyboard()) document.querySelector<HTMLElement>(field)?.focus();
   };
   const move = (by: number): void => {
@@ -61,7 +61,9 @@ export function useFiles(
       isReady: files.some(isAttached),
       canAnswer: state.value.hasVersion5,
       attached:
-        files.length === 0 ? null : <Attached talk={talk} files={files} attachments={pending.attachments} />,
+        files.length === 0 ? null : (
+          <Attached talk={conversation} files={files} attachments={pending.attachments} />
+        ),
       onFiles,
     },
     isDropping,

@@ -6,8 +6,8 @@ import { Button } from '../../shared/controls.tsx';
 import { groupsOf, type Group } from '../model/activity-groups.ts';
 import { entriesOf, isNewTo, newActivity, type Entry } from '../model/activity.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import { shownName, talkName } from '../model/names.ts';
-import { ACTIVITY_ADDRESS, keyOf, lineAddress, talkAddress } from '../model/talk.ts';
+import { shownName, conversationName } from '../model/names.ts';
+import { ACTIVITY_ADDRESS, keyOf, lineAddress, conversationAddress } from '../model/conversation.ts';
 import type { Listed } from '../session/activity-loader.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Avatar, Icon } from '../view/elements.tsx';
@@ -184,7 +184,7 @@ function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.El
   const name = (
     <span class="name">{listed(others > 0 ? [...names, say('others', { n: others })] : names)}</span>
   );
-  const room = talkName(state, conversation);
+  const room = conversationName(state, conversation);
   const open = (event: MouseEvent): void => {
     session.activity.see(isHere);
     if (thread === 0 || event.ctrlKey || event.metaKey || event.shiftKey) return;
@@ -222,9 +222,9 @@ function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.El
   );
 }
 
-/** Opens a conversation with a thread beside it, which `talk-view.tsx` finds in the browser's history. */
+/** Opens a conversation with a thread beside it, which `conversation-view.tsx` finds in the browser's history. */
 function openThread(conversation: string, thread: number): void {
-  location.hash = talkAddress(conversation);
+  location.hash = conversationAddress(conversation);
   history.pushState({ thread }, '');
 }
 

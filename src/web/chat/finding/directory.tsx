@@ -5,12 +5,12 @@ import {
   isOfPeople,
   keyOf,
   lineAddress,
-  listedTalks,
+  listedConversations,
   othersIn,
-  talkAddress,
-  type Talk,
-} from '../model/talk.ts';
-import { displayName, findNames, lettersOf, shownName, talkName } from '../model/names.ts';
+  conversationAddress,
+  type Conversation,
+} from '../model/conversation.ts';
+import { displayName, findNames, lettersOf, shownName, conversationName } from '../model/names.ts';
 import { folded } from '../../../chat/text/search-terms.ts';
 import { shortTime, spokenText } from '../view/text.tsx';
 import { InviteColleague } from '../account/invite-colleague.tsx';
@@ -119,22 +119,24 @@ export function bestFirst(
 ): readonly string[] {
   const wanted = folded(sought.replace(/^[#@]/, ''));
   const rank = (name: string): number => {
-    const words = [name, talkName(state, name)].flatMap((called) => folded(called).split(/[\s_.#-]+/));
+    const words = [name, conversationName(state, name)].flatMap((called) =>
+      folded(called).split(/[\s_.#-]+/),
+    );
     return (words.some((word) => word.startsWith(wanted)) ? 0 : 2) + (othersIn(state, name) === null ? 0 : 1);
   };
   return names.toSorted((a, b) => rank(a) - rank(b));
 }
 
 /** Conversations and visible rooms with these letters in their names, the best match first. @param people accounts that are known to match. */
-export function talksMatching(
+export function conversationsMatching(
   state: ChatState,
   sought: string,
   people: readonly string[],
 ): readonly string[] {
   const matches = (name: string): boolean =>
-    [name, talkName(state, name)].some((called) => folded(called).includes(folded(sought)));
+    [name, conversationName(state, name)].some((called) => folded(called).includes(folded(sought)));
   const names = new Map(
-    [...listedTalks(state), ...state.rooms.values()]
+    [...listedConversations(state), ...state.rooms.values()]
       .map(({ name }) => name)
       .filter(matches)
       .concat(people)
@@ -178,7 +180,7 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
   return (
     <div class="list" role="region" aria-label={say('searchResults')} hidden={isHidden}>
       <ul>
-        {talksMatching(state, sought, people).map((name) => (
+        {conversationsMatching(state, sought, people).map((name) => (
           <li key={name}>
             <PersonEntry name={name} state={state} onOpen={onOpen} />
           </li>
@@ -192,7 +194,7 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
           <li key={id}>
             <a class="entry found" href={`./${lineAddress(conversation, id)}`} onClick={onOpenMessage}>
               <span class="about">
-                <span class="name">{talkName(state, conversation)}</span>
+                <span class="name">{conversationName(state, conversation)}</span>
                 <span class="preview" dir="auto">
                   {sayWith('someoneSaid', {
                     name: shownName(state.people, from),
@@ -259,12 +261,12 @@ const MAX_SUGGESTIONS = 6;
 /** For new users without conversations: people who are online, and open rooms. */
 export function Suggestions({
   state,
-  talks,
+  talks: conversations,
 }: {
   readonly state: ChatState;
-  readonly talks: readonly Talk[];
+  readonly talks: readonly Conversation[];
 }): JSX.Element {
-  const known = new Set([...talks.map(({ name }) => keyOf(name)), keyOf(state.account?.name ?? '')]);
+  const known = new Set([...conversations.map(({ name }) => keyOf(name)), keyOf(state.account?.name ?? '')]);
   const rooms = [...state.rooms.values()]
     .filter(({ role, entry, writes }) => role === 'none' && entry === 'open' && writes !== 'nobody')
     .slice(0, MAX_SUGGESTIONS);
@@ -304,14 +306,14 @@ interface PersonEntryProps {
 /** A list entry for a person, with names and status, or for a group conversation. */
 function PersonEntry({ name, state, otherwise = '', onOpen }: PersonEntryProps): JSX.Element {
   const isOfSeveral = othersIn(state, name) !== null;
-  const shown = isOfSeveral ? talkName(state, name) : displayName(state.people, name);
+  const shown = isOfSeveral ? conversationName(state, name) : displayName(state.people, name);
   const isOnline = state.online.has(keyOf(name));
   const { away = '', status = '', isBot = false } = state.people.get(keyOf(name)) ?? {};
   const about = [isBot ? say('isBot') : '', away === '' ? '' : say('away', { why: away }), status]
     .filter(Boolean)
     .join(' · ');
   return (
-    <a class="entry" href={`./${talkAddress(name)}`} onClick={onOpen}>
+    <a class="entry" href={`./${conversationAddress(name)}`} onClick={onOpen}>
       <Avatar
         name={name}
         shown={shown}
@@ -343,7 +345,7 @@ function RoomEntry({ room, onOpen }: { readonly room: Room; readonly onOpen?: ()
     topic,
   ];
   return (
-    <a class="entry" href={`./${talkAddress(name)}`} onClick={onOpen}>
+    <a class="entry" href={`./${conversationAddress(name)}`} onClick={onOpen}>
       <Avatar name={name} />
       <span class="about">
         <span class="name">

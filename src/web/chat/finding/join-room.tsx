@@ -4,7 +4,7 @@ import { nameFault } from '../../../chat/text/visible-text.ts';
 import type { Room } from '../../../client/rooms.ts';
 import { Button } from '../../shared/controls.tsx';
 import type { ChatState } from '../model/chat-state.ts';
-import { keyOf } from '../model/talk.ts';
+import { keyOf } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { RefusedMessages, type Refusals } from '../view/message-menu.tsx';
 import { say } from '../words/all.ts';

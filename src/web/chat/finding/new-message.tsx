@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import { displayName } from '../model/names.ts';
-import { keyOf } from '../model/talk.ts';
+import { keyOf } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Drafts } from '../session/device-storage.ts';
 import { useEarlyText } from '../view/early-text.tsx';
@@ -124,6 +124,8 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
 function groupOf({ rooms }: ChatState, others: readonly string[]): string | null {
   const keysOf = (names: readonly string[]): string => names.map(keyOf).sort().join();
   return (
-    [...rooms.values()].find(({ talk }) => talk !== null && keysOf(talk) === keysOf(others))?.name ?? null
+    [...rooms.values()].find(
+      ({ talk: conversation }) => conversation !== null && keysOf(conversation) === keysOf(others),
+    )?.name ?? null
   );
 }

@@ -2,8 +2,8 @@ import type { JSX } from 'preact';
 import { useId, useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
 import type { ChatState } from '../model/chat-state.ts';
-import { displayName, findNames, talkName } from '../model/names.ts';
-import { keyOf, listedTalks } from '../model/talk.ts';
+import { displayName, findNames, conversationName } from '../model/names.ts';
+import { keyOf, listedConversations } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Dialog } from '../view/elements.tsx';
 import { whoIsNamed } from '../view/person-field.tsx';
@@ -81,9 +81,9 @@ export function SearchDialog({ state, session, sought, onSearch, onClose }: Sear
             onChange={({ currentTarget }) => set({ within: currentTarget.value })}
           >
             <option value="">{say('allOfThem')}</option>
-            {listedTalks(state).map(({ name }) => (
+            {listedConversations(state).map(({ name }) => (
               <option key={name} value={keyOf(name)}>
-                {talkName(state, name)}
+                {conversationName(state, name)}
               </option>
             ))}
           </select>
@@ -184,19 +184,21 @@ function accountMeant(typed: string, { people, account }: Known): string {
 
 /** Builds the arguments of the `search` request. Days begin in the user's time zone, and only existing conversations can be searched. */
 export function queryOf(typed: string, state: Known): string {
-  const { talks } = state;
+  const { talks: conversations } = state;
   let within = '';
   const terms = typed
     .replaceAll('|', ' ')
     .split(/\s+/)
     .flatMap((term) => {
       const [, name = '', value = ''] = TERM.exec(term) ?? [];
-      const talk =
+      const conversation =
         name.toLowerCase() === 'in'
-          ? [value, `#${value}`, accountMeant(value, state)].map((it) => talks.get(keyOf(it))).find(Boolean)
+          ? [value, `#${value}`, accountMeant(value, state)]
+              .map((it) => conversations.get(keyOf(it)))
+              .find(Boolean)
           : undefined;
-      if (talk !== undefined && within === '') {
-        within = talk.name;
+      if (conversation !== undefined && within === '') {
+        within = conversation.name;
         return [];
       }
       if (name.toLowerCase() === 'from') return `from:${accountMeant(value, state)}`;

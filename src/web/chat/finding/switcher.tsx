@@ -1,14 +1,14 @@
 import type { JSX } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import type { ChatState } from '../model/chat-state.ts';
-import { findNames, lettersOf, talkName } from '../model/names.ts';
-import { keyOf, listedTalks } from '../model/talk.ts';
+import { findNames, lettersOf, conversationName } from '../model/names.ts';
+import { keyOf, listedConversations } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import { openTalk } from '../view/early-text.tsx';
+import { openConversation } from '../view/early-text.tsx';
 import { Avatar, Dialog, Icon, hasKeyboard, isOfInputMethod } from '../view/elements.tsx';
 import { Count } from '../view/sidebar.tsx';
 import { say } from '../words/all.ts';
-import { talksMatching } from './directory.tsx';
+import { conversationsMatching } from './directory.tsx';
 
 const MAX_SHOWN = 8;
 const ASK_AFTER_MS = 200;
@@ -56,12 +56,12 @@ export function SwitcherButton({ isShown, onOpen }: SwitcherButtonProps): JSX.El
 }
 
 /** The conversations that the user visited last, then those with the newest messages. The open one is left out, so Enter returns to the previous one. */
-export function recentTalks(
+export function recentConversations(
   state: ChatState,
   visited: readonly string[],
   open: string | null,
 ): readonly string[] {
-  const names = new Map(listedTalks(state).map(({ name }) => [keyOf(name), name]));
+  const names = new Map(listedConversations(state).map(({ name }) => [keyOf(name), name]));
   return [...new Set([...visited, ...names.keys()])].flatMap((key) =>
     key === keyOf(open ?? '') ? [] : (names.get(key) ?? []),
   );
@@ -89,7 +89,7 @@ export function Switcher(props: SwitcherProps): JSX.Element {
   // Focuses the field even on a tablet, because the user has just used a keyboard.
   useEffect(() => field.current?.focus(), []);
   // New messages must not reorder the list just before Enter.
-  const [recent] = useState(() => recentTalks(state, visited, open));
+  const [recent] = useState(() => recentConversations(state, visited, open));
   const sought = typed.trim();
   useEffect(() => {
     // Asks the cluster, because the page may not have loaded all profiles.
@@ -101,14 +101,14 @@ export function Switcher(props: SwitcherProps): JSX.Element {
   const people = findNames([...state.people.values()], sought.replace(/^@/, ''), MAX_SHOWN).map(
     (it) => it.name,
   );
-  const names = (sought === '' ? recent : talksMatching(state, sought, people)).slice(0, MAX_SHOWN);
+  const names = (sought === '' ? recent : conversationsMatching(state, sought, people)).slice(0, MAX_SHOWN);
   const options = names.length + (sought === '' ? 0 : 1);
   const choose = (place: number): void => {
     const name = names[place];
     // The page behind an open dialog cannot take the focus.
     list.current?.closest('dialog')?.close();
     onClose();
-    if (name !== undefined) openTalk(name);
+    if (name !== undefined) openConversation(name);
     else if (sought !== '') onSearch(sought);
   };
   const press = (event: KeyboardEvent): void => {
@@ -151,13 +151,13 @@ export function Switcher(props: SwitcherProps): JSX.Element {
       </label>
       <ul ref={list} id={id} class="meant destinations" role="listbox" aria-label={say('talks')}>
         {names.map((name, place) => {
-          const talk = state.talks.get(keyOf(name));
-          const shown = talkName(state, name);
+          const conversation = state.talks.get(keyOf(name));
+          const shown = conversationName(state, name);
           return (
             <li key={name} {...option(place)}>
               <Avatar name={name} shown={shown} letters={lettersOf(state, name)} />
               <span class="name">{shown}</span>
-              {talk !== undefined && <Count talk={talk} />}
+              {conversation !== undefined && <Count talk={conversation} />}
             </li>
           );
         })}

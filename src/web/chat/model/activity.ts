@@ -2,7 +2,7 @@ import { mentions } from '../../../chat/text/links.ts';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState } from './chat-state.ts';
 import { changed } from './history.ts';
-import { callsMe, isText, keyOf } from './talk.ts';
+import { callsMe, isText, keyOf } from './conversation.ts';
 
 export interface Entry extends ConversationLine {
   /** The first message of its thread; 0 if it is not a reply. */
@@ -73,13 +73,21 @@ export function withOpened({ lines, downTo, done }: Omit<Activity, 'muted'>, id:
 }
 
 /** Derives the initial marks from the rooms' read marks, for a browser that has not shown Activity yet. */
-export function doneAtFirst({ talks }: ChatState, lines: readonly ConversationLine[], downTo = 0): Done {
+export function doneAtFirst(
+  { talks: conversations }: ChatState,
+  lines: readonly ConversationLine[],
+  downTo = 0,
+): Done {
   const isRead = ({ id, conversation }: ConversationLine): boolean =>
-    id <= (talks.get(keyOf(conversation))?.readUpTo ?? 0);
+    id <= (conversations.get(keyOf(conversation))?.readUpTo ?? 0);
   const oldest = lines.findLast((line) => !isRead(line));
   // Unread mentions may lie below the loaded entries.
   const marks =
-    downTo === 0 ? [] : [...talks.values()].flatMap((talk) => (talk.mentions > 0 ? talk.readUpTo : []));
+    downTo === 0
+      ? []
+      : [...conversations.values()].flatMap((conversation) =>
+          conversation.mentions > 0 ? conversation.readUpTo : [],
+        );
   const upTo = Math.min(oldest === undefined ? (lines[0]?.id ?? 0) : oldest.id - 1, ...marks);
   return { upTo, also: lines.flatMap((line) => (line.id > upTo && isRead(line) ? line.id : [])) };
 }
@@ -109,9 +117,9 @@ export function mayConcern(state: ChatState, line: ConversationLine, isPushed: b
 export function withCalls(state: ChatState): ChatState {
   const { lines = [], downTo = 0 } = state.activity ?? {};
   const shown = new Set(entriesOf(state));
-  const talks = new Map(state.talks);
+  const conversations = new Map(state.talks);
   for (const key of new Set(lines.map(({ conversation }) => keyOf(conversation)))) {
-    const talk = talks.get(key);
+    const talk = conversations.get(key);
     if (talk === undefined) continue;
     const unread = lines.filter(
       (line) => keyOf(line.conversation) === key && line.id > talk.readUpTo && line.isComment !== true,
@@ -119,7 +127,7 @@ export function withCalls(state: ChatState): ChatState {
     const calls = unread.filter((line) => shown.has(line)).length;
     const mentions = Math.min(calls, talk.unread);
     const isTooHigh = calls < unread.length && downTo <= talk.readUpTo + 1;
-    if (talk.mentions < mentions || isTooHigh) talks.set(key, { ...talk, mentions });
+    if (talk.mentions < mentions || isTooHigh) conversations.set(key, { ...talk, mentions });
   }
-  return { ...state, talks };
+  return { ...state, talks: conversations };
 }

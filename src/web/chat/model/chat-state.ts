@@ -11,11 +11,11 @@ import {
   isText,
   keyOf,
   linesOf,
-  newTalk,
+  newConversation,
   readsAll,
   sentence,
-  type Talk,
-} from './talk.ts';
+  type Conversation,
+} from './conversation.ts';
 import { callsIn, changed, unreadIn, withGap, withLine } from './history.ts';
 import { roomEventIn } from '../../../chat/text/room-events.ts';
 import { escapeText, fromDevice } from '../../../chat/text/visible-text.ts';
@@ -51,7 +51,7 @@ export interface ChatState {
   /** The account that is signed in; null: none. */
   readonly account: Account | null;
   /** Conversations, by `keyOf` their names. */
-  readonly talks: ReadonlyMap<string, Talk>;
+  readonly talks: ReadonlyMap<string, Conversation>;
   readonly rooms: ReadonlyMap<string, Room>;
   /** People who are online: names by their `keyOf`. */
   readonly online: ReadonlyMap<string, string>;
@@ -124,8 +124,12 @@ export const emptyState: ChatState = {
 };
 
 /** Changes a conversation, and creates it if necessary. */
-export function withTalk(state: ChatState, name: string, change: (talk: Talk) => Talk): ChatState {
-  const talk = state.talks.get(keyOf(name)) ?? newTalk(name);
+export function withConversation(
+  state: ChatState,
+  name: string,
+  change: (conversation: Conversation) => Conversation,
+): ChatState {
+  const talk = state.talks.get(keyOf(name)) ?? newConversation(name);
   return { ...state, talks: new Map(state.talks).set(keyOf(name), change(talk)) };
 }
 
@@ -145,21 +149,21 @@ export function withNewLine(
   const found = state.found && changed([{ key: 0, lines: state.found }], line).flatMap(({ lines }) => lines);
   const quoted = withQuotesChanged(state.quoted, line);
   const isCall = callsMe(state, line);
-  return withTalk({ ...after, early, found, quoted }, line.conversation, (talk) => {
-    const unread = unreadAfter(talk, line, { isMine, where });
-    const mentions = talk.mentions + (isCall && unread > talk.unread ? 1 : 0);
-    return { ...withLine(talk, line), unread, mentions: Math.min(mentions, unread) };
+  return withConversation({ ...after, early, found, quoted }, line.conversation, (conversation) => {
+    const unread = unreadAfter(conversation, line, { isMine, where });
+    const mentions = conversation.mentions + (isCall && unread > conversation.unread ? 1 : 0);
+    return { ...withLine(conversation, line), unread, mentions: Math.min(mentions, unread) };
   });
 }
 
 /** A message of others counts as unread until it is read or deleted. */
 function unreadAfter(
-  talk: Talk,
+  conversation: Conversation,
   line: ConversationLine,
   { isMine, where }: { readonly isMine: boolean; readonly where: 'seen' | 'elsewhere' },
 ): number {
-  const { last, readUpTo, unread } = talk;
-  if (isMine) return readsAll(talk, line, line.from) ? 0 : unread;
+  const { last, readUpTo, unread } = conversation;
+  if (isMine) return readsAll(conversation, line, line.from) ? 0 : unread;
   if (isText(line)) return unread + (line.id > Math.max(last, readUpTo) && where === 'elsewhere' ? 1 : 0);
   const isCounted = line.kind === 'deletion' && line.id > last && line.about > readUpTo;
   return isCounted ? Math.max(0, unread - 1) : unread;
@@ -171,18 +175,19 @@ function unreadAfter(
  */
 export function withChats(state: ChatState, chats: readonly Chat[], asked: ChatState): ChatState {
   const me = state.account?.name ?? '';
-  const talks = new Map(
+  const conversations = new Map(
     chats.map((chat) => [keyOf(chat.name), withChat(state.talks.get(keyOf(chat.name)), chat, me)]),
   );
-  for (const [key, talk] of state.talks)
-    if (!talks.has(key) && talk.last > (asked.talks.get(key)?.last ?? 0)) talks.set(key, talk);
+  for (const [key, conversation] of state.talks)
+    if (!conversations.has(key) && conversation.last > (asked.talks.get(key)?.last ?? 0))
+      conversations.set(key, conversation);
   for (const { to } of [...state.outgoing, ...state.refused])
-    if (!talks.has(keyOf(to))) talks.set(keyOf(to), newTalk(to));
-  return withCalls({ ...state, talks, isLoaded: true });
+    if (!conversations.has(keyOf(to))) conversations.set(keyOf(to), newConversation(to));
+  return withCalls({ ...state, talks: conversations, isLoaded: true });
 }
 
 /** Messages and read marks that arrived since the request are newer than the answer. */
-function withChat(known: Talk = newTalk(''), chat: Chat, me: string): Talk {
+function withChat(known: Conversation = newConversation(''), chat: Chat, me: string): Conversation {
   // Reading resumes at the message that was marked as unread.
   if (chat.unreadFrom > 0) {
     const { last, time } = known.last > chat.last ? known : chat;
@@ -193,21 +198,21 @@ function withChat(known: Talk = newTalk(''), chat: Chat, me: string): Talk {
   const receivedUpTo = Math.max(known.receivedUpTo, chat.receivedUpTo);
   const isBehind = known.last > chat.last;
   const { last, time } = isBehind ? known : chat;
-  const talk: Talk = { ...known, ...chat, last, time, readUpTo, receivedUpTo };
+  const conversation: Conversation = { ...known, ...chat, last, time, readUpTo, receivedUpTo };
   if (!isBehind && readUpTo === chat.readUpTo)
     // The cluster's count is capped at `MAX_COUNTED`.
     return chat.unread < MAX_COUNTED
-      ? talk
-      : { ...talk, unread: Math.max(chat.unread, unreadIn(talk, me) ?? 0) };
-  if (readUpTo >= last) return { ...talk, unread: 0, mentions: 0 };
+      ? conversation
+      : { ...conversation, unread: Math.max(chat.unread, unreadIn(conversation, me) ?? 0) };
+  if (readUpTo >= last) return { ...conversation, unread: 0, mentions: 0 };
   const news = linesOf(known).filter(
     (line) => line.id > chat.last && isText(line) && keyOf(line.from) !== keyOf(me),
   );
   const isRead = readUpTo > chat.readUpTo;
   const unread = isRead ? known.unread : chat.unread + news.length;
-  const now = unreadIn(talk, me) ?? unread;
+  const now = unreadIn(conversation, me) ?? unread;
   return {
-    ...talk,
+    ...conversation,
     unread: now,
     mentions: Math.min(Math.max(known.mentions, isRead ? 0 : chat.mentions), now),
   };
@@ -223,7 +228,7 @@ export interface Waiting {
 
 export function waitingIn(state: ChatState): Waiting {
   const heard = [...state.talks.values()].filter(({ notify }) => notify !== 'none');
-  const calls = heard.reduce((sum, talk) => sum + callsIn(talk), 0);
+  const calls = heard.reduce((sum, conversation) => sum + callsIn(conversation), 0);
   // The rooms' unread counts do not include thread-only replies.
   const comments = newActivity(state).filter(({ isComment }) => isComment).length;
   return { calls: calls + comments, others: heard.reduce((sum, { unread }) => sum + unread, 0) - calls };
@@ -241,7 +246,7 @@ export const changesIn = ({ outgoing }: Pick<ChatState, 'outgoing'>): ReadonlyMa
  * The messages to a person or room that are still to be sent, without those that have arrived already: a message may come back as a line before its
  * confirmation does.
  */
-export function waitingFor(state: ChatState, { name, pages }: Talk): readonly Outgoing[] {
+export function waitingFor(state: ChatState, { name, pages }: Conversation): readonly Outgoing[] {
   const { outgoing, early } = state;
   const waiting = outgoing.filter((one) => one.changes === undefined && isTo(one, name, state));
   if (waiting.length === 0 || early.size === 0) return waiting;
@@ -336,39 +341,45 @@ function withMembership(state: ChatState, name: string, role: 'member' | 'none')
   const mayWrite = role === 'member' && room?.writes === 'all';
   const rooms = room ? new Map(state.rooms).set(key, { ...room, role, rank: role, mayWrite }) : state.rooms;
   if (role === 'member') return { ...state, rooms };
-  const talks = new Map(state.talks);
-  talks.delete(key);
+  const conversations = new Map(state.talks);
+  conversations.delete(key);
   const found = state.found && state.found.filter(({ conversation }) => keyOf(conversation) !== key);
-  return { ...state, rooms, talks, found };
+  return { ...state, rooms, talks: conversations, found };
 }
 
 /** Updates the blocked people. Their messages in rooms are hidden, and loaded again once they are unblocked. */
 export function withBlocked(state: ChatState, blocked: ChatState['blocked']): ChatState {
   const { size } = state.blocked;
   if (blocked.size === size && [...blocked.keys()].every((key) => state.blocked.has(key))) return state;
-  const talks = [...state.talks].map(([key, talk]): [string, Talk] => [
+  const conversations = [...state.talks].map(([key, conversation]): [string, Conversation] => [
     key,
-    isRoom(key) ? withGap(talk) : talk,
+    isRoom(key) ? withGap(conversation) : conversation,
   ]);
   const found =
     state.found &&
     state.found.filter(({ conversation, from }) => !isRoom(conversation) || !blocked.has(keyOf(from)));
-  return { ...state, blocked, talks: new Map(talks), found };
+  return { ...state, blocked, talks: new Map(conversations), found };
 }
 
 /** A room was renamed. Everything that is loaded of it stays. */
 export function withRename(state: ChatState, from: string, to: string): ChatState {
-  const [talks, rooms] = [new Map(state.talks), new Map(state.rooms)];
-  const [talk, room] = [talks.get(keyOf(from)), rooms.get(keyOf(from))];
-  if (talk === undefined && room === undefined) return state;
-  talks.delete(keyOf(from));
+  const [conversations, rooms] = [new Map(state.talks), new Map(state.rooms)];
+  const [conversation, room] = [conversations.get(keyOf(from)), rooms.get(keyOf(from))];
+  if (conversation === undefined && room === undefined) return state;
+  conversations.delete(keyOf(from));
   rooms.delete(keyOf(from));
-  if (talk !== undefined) talks.set(keyOf(to), { ...talk, name: to });
+  if (conversation !== undefined) conversations.set(keyOf(to), { ...conversation, name: to });
   if (room !== undefined) rooms.set(keyOf(to), { ...room, name: to });
   const refused = state.refused.map((message) =>
     keyOf(message.to) === keyOf(from) ? { ...message, to } : message,
   );
-  return { ...state, talks, rooms, refused, renamed: new Map(state.renamed).set(keyOf(from), to) };
+  return {
+    ...state,
+    talks: conversations,
+    rooms,
+    refused,
+    renamed: new Map(state.renamed).set(keyOf(from), to),
+  };
 }
 
 /** Applies a line's effect on the room itself: its name, topic and membership. */
@@ -416,9 +427,15 @@ export function withDone(state: ChatState, command: string): ChatState {
     case 'room':
       return withSetting(state, name, options);
     case 'notify':
-      return withTalk(state, name, (talk) => ({ ...talk, notify: options[0] as NotifyLevel }));
+      return withConversation(state, name, (conversation) => ({
+        ...conversation,
+        notify: options[0] as NotifyLevel,
+      }));
     case 'star':
-      return withTalk(state, name, (talk) => ({ ...talk, isStarred: options[0] === 'yes' }));
+      return withConversation(state, name, (conversation) => ({
+        ...conversation,
+        isStarred: options[0] === 'yes',
+      }));
     case 'block':
       return withBlocked(state, new Map(state.blocked).set(key, name));
     case 'unblock':
@@ -451,16 +468,16 @@ function changeBy(setting: string | undefined, value: string): Partial<Room> {
 
 /** Replaces the reactions of these messages. */
 export function withReactions(
-  talk: Talk,
+  conversation: Conversation,
   now: readonly (readonly [id: number, reactions: readonly Reaction[]])[],
-): Talk {
-  if (now.length === 0) return talk;
-  const reactions = new Map(talk.reactions);
+): Conversation {
+  if (now.length === 0) return conversation;
+  const reactions = new Map(conversation.reactions);
   for (const [id, all] of now) {
     if (all.length === 0) reactions.delete(id);
     else reactions.set(id, all);
   }
-  return { ...talk, reactions };
+  return { ...conversation, reactions };
 }
 
 /** Messages that are answered by these lines, and are not known yet. */

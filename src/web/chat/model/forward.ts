@@ -6,7 +6,7 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import { locale } from '../words/say.ts';
 import type { ChatState } from './chat-state.ts';
 import { shownName } from './names.ts';
-import { keyOf, messageAddress, othersIn } from './talk.ts';
+import { keyOf, messageAddress, othersIn } from './conversation.ts';
 
 /** A longer quote is cut, so that it fits into a command with a comment and a file. The link leads to the rest. */
 const MAX_QUOTE_BYTES = 5_000;

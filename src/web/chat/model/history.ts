@@ -1,58 +1,65 @@
 import { clearingIn, isCleared, type ConversationLine } from '../../../client/server-line.ts';
-import { isText, keyOf, linesOf, readsAll, type Talk } from './talk.ts';
+import { isText, keyOf, linesOf, readsAll, type Conversation } from './conversation.ts';
 
 /** Adds a new line to a conversation. A duplicate changes nothing. */
-export function withLine(talk: Talk, line: ConversationLine): Talk {
-  const newer = line.id > talk.last ? { last: line.id, time: line.time } : {};
-  const { excerpt } = talk;
+export function withLine(conversation: Conversation, line: ConversationLine): Conversation {
+  const newer = line.id > conversation.last ? { last: line.id, time: line.time } : {};
+  const { excerpt } = conversation;
   const around = excerpt === null ? [] : changed(excerpt.pages, line);
   return {
-    ...talk,
+    ...conversation,
     ...newer,
-    pages: insert(changed(talk.pages, line), line),
-    pins: changed([{ key: 0, lines: talk.pins }], line).flatMap(({ lines }) => lines),
+    pages: insert(changed(conversation.pages, line), line),
+    pins: changed([{ key: 0, lines: conversation.pins }], line).flatMap(({ lines }) => lines),
     // A purge may have removed the whole excerpt.
     excerpt: excerpt === null || around.length === 0 ? null : { ...excerpt, pages: around },
   };
 }
 
 /** Prepends older history. `older` is `more` if still older lines exist. */
-export function withHistory(talk: Talk, lines: readonly ConversationLine[], older: 'more' | 'nothing'): Talk {
-  const firstLoaded = firstId(talk.pages) ?? Infinity;
+export function withHistory(
+  conversation: Conversation,
+  lines: readonly ConversationLine[],
+  older: 'more' | 'nothing',
+): Conversation {
+  const firstLoaded = firstId(conversation.pages) ?? Infinity;
   const before = lines.filter(({ id }) => id < firstLoaded);
   // Other lines arrived during the request, or were known before.
-  const pages = lines.filter(({ id }) => id >= firstLoaded).reduce(insert, talk.pages);
-  return { ...talk, pages: [...cut(before), ...pages], older };
+  const pages = lines.filter(({ id }) => id >= firstLoaded).reduce(insert, conversation.pages);
+  return { ...conversation, pages: [...cut(before), ...pages], older };
 }
 
 /** The account has read the conversation up to this line, on any device. The notice comes also when nothing has changed. */
-export function withRead(talk: Talk, id: number, me: string): Talk {
-  if (id <= talk.readUpTo) return talk;
-  const marked = { ...talk, readUpTo: id, unreadFrom: 0 };
-  const unread = id >= talk.last ? 0 : (unreadIn(marked, me) ?? talk.unread);
-  return { ...marked, unread, mentions: Math.min(talk.mentions, unread) };
+export function withRead(conversation: Conversation, id: number, me: string): Conversation {
+  if (id <= conversation.readUpTo) return conversation;
+  const marked = { ...conversation, readUpTo: id, unreadFrom: 0 };
+  const unread = id >= conversation.last ? 0 : (unreadIn(marked, me) ?? conversation.unread);
+  return { ...marked, unread, mentions: Math.min(conversation.mentions, unread) };
 }
 
 /** The unread messages, as the cluster counts them. null: not all of them are loaded. */
-export function unreadLines(talk: Talk, me: string): readonly ConversationLine[] | null {
-  const lines = linesOf(talk);
-  const end = lines.findLastIndex((line) => line.id <= talk.readUpTo || readsAll(talk, line, me));
-  if (end === -1 && talk.older !== 'nothing') return null;
+export function unreadLines(conversation: Conversation, me: string): readonly ConversationLine[] | null {
+  const lines = linesOf(conversation);
+  const end = lines.findLastIndex(
+    (line) => line.id <= conversation.readUpTo || readsAll(conversation, line, me),
+  );
+  if (end === -1 && conversation.older !== 'nothing') return null;
   return lines.slice(end + 1).filter((line) => isText(line) && keyOf(line.from) !== keyOf(me));
 }
 
-export const unreadIn = (talk: Talk, me: string): number | null => unreadLines(talk, me)?.length ?? null;
+export const unreadIn = (conversation: Conversation, me: string): number | null =>
+  unreadLines(conversation, me)?.length ?? null;
 
 /** How many unread messages are among those that the account is notified of. */
-export const callsIn = ({ notify, unread, mentions }: Talk): number =>
+export const callsIn = ({ notify, unread, mentions }: Conversation): number =>
   notify === 'all' ? unread : notify === 'mentions' ? mentions : 0;
 
 /** Lines are missing: the loaded ones no longer reach the newest, and must be loaded again. */
-export const withGap = (talk: Talk): Talk => ({
-  ...talk,
+export const withGap = (conversation: Conversation): Conversation => ({
+  ...conversation,
   pages: [],
   older: 'unknown',
-  gaps: talk.gaps + 1,
+  gaps: conversation.gaps + 1,
   excerpt: null,
 });
 
@@ -70,32 +77,37 @@ export interface Piece {
 }
 
 /** Opens the conversation in its middle. `before` ends where `after` begins. */
-export function withExcerpt(talk: Talk, before: Piece, after: Piece): Talk {
+export function withExcerpt(conversation: Conversation, before: Piece, after: Piece): Conversation {
   const pages = cut(before.lines);
-  if (pages.length === 0) return talk;
-  return withNewer({ ...talk, excerpt: { pages, older: before.beyond } }, after);
+  if (pages.length === 0) return conversation;
+  return withNewer({ ...conversation, excerpt: { pages, older: before.beyond } }, after);
 }
 
-export function withOlder(talk: Talk, { lines, beyond }: Piece): Talk {
-  const { excerpt } = talk;
-  if (excerpt === null) return talk;
+export function withOlder(conversation: Conversation, { lines, beyond }: Piece): Conversation {
+  const { excerpt } = conversation;
+  if (excerpt === null) return conversation;
   const first = firstId(excerpt.pages) ?? 0;
   const pages = [...cut(lines.filter(({ id }) => id < first)), ...excerpt.pages];
-  return { ...talk, excerpt: { pages, older: beyond } };
+  return { ...conversation, excerpt: { pages, older: beyond } };
 }
 
 /** Appends newer lines to the excerpt, and merges it with the newest lines once it reaches them. */
-export function withNewer(talk: Talk, { lines, beyond }: Piece): Talk {
-  const { excerpt } = talk;
-  if (excerpt === null) return talk;
+export function withNewer(conversation: Conversation, { lines, beyond }: Piece): Conversation {
+  const { excerpt } = conversation;
+  if (excerpt === null) return conversation;
   const last = lastId(excerpt.pages) ?? 0;
-  const firstNewest = firstId(talk.pages) ?? Infinity;
+  const firstNewest = firstId(conversation.pages) ?? Infinity;
   const between = lines.filter(({ id }) => id > last && id < firstNewest);
   const pages = [...excerpt.pages, ...cut(between)];
   const isJoined = beyond === 'nothing' || (lines.at(-1)?.id ?? last) >= firstNewest;
   return isJoined
-    ? { ...talk, pages: [...pages, ...behind(talk.pages, last)], older: excerpt.older, excerpt: null }
-    : { ...talk, excerpt: { ...excerpt, pages } };
+    ? {
+        ...conversation,
+        pages: [...pages, ...behind(conversation.pages, last)],
+        older: excerpt.older,
+        excerpt: null,
+      }
+    : { ...conversation, excerpt: { ...excerpt, pages } };
 }
 
 /** Drops the lines up to `last`. The newest lines may overlap the excerpt if both were loaded at the same time. */

@@ -1,5 +1,5 @@
 import type { ChatState } from './chat-state.ts';
-import { keyOf, othersIn } from './talk.ts';
+import { keyOf, othersIn } from './conversation.ts';
 import { listed } from '../words/say.ts';
 import { folded } from '../../../chat/text/search-terms.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';
@@ -21,7 +21,7 @@ export function shownName(people: ChatState['people'], name: string): string {
 }
 
 /** A conversation's title. A group conversation is named after its other members. */
-export function talkName(state: Pick<ChatState, 'people' | 'rooms'>, name: string): string {
+export function conversationName(state: Pick<ChatState, 'people' | 'rooms'>, name: string): string {
   const others = othersIn(state, name) ?? [];
   return others.length === 0
     ? shownName(state.people, name)

@@ -2,7 +2,7 @@
 
 import type { ConversationLine } from '../../../client/server-line.ts';
 import type { AllAnswers, Page } from './history.ts';
-import { isText, keyOf } from './talk.ts';
+import { isText, keyOf } from './conversation.ts';
 
 /** Messages of one person within this time are shown under one name. */
 export const TOGETHER_MS = 5 * 60_000;

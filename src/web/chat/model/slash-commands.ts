@@ -1,6 +1,6 @@
 import { ME } from '../../../chat/text/markup.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';
-import { isRoom } from './talk.ts';
+import { isRoom } from './conversation.ts';
 
 /** What the page does for a typed command. */
 export type Effect =

@@ -14,7 +14,7 @@ import {
   type Entry,
 } from '../model/activity.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import { isRoom, isText } from '../model/talk.ts';
+import { isRoom, isText } from '../model/conversation.ts';
 import { MAX_MARKS, MarkStorage, isOfMarks, type Marks } from './activity-marks.ts';
 import { browserStorage } from './device-storage.ts';
 import type { Store } from './store.ts';

@@ -1,5 +1,5 @@
 import { bothDone, type Activity } from '../model/activity.ts';
-import { keyOf } from '../model/talk.ts';
+import { keyOf } from '../model/conversation.ts';
 import type { BrowserStorage } from './device-storage.ts';
 
 /** What the user has read of Activity, and which threads are muted. */

@@ -26,15 +26,15 @@ import {
   withDone,
   withNewLine,
   withReactions,
-  withTalk,
+  withConversation,
   type ChatState,
   type Outgoing,
   type Places,
   type Refused,
 } from '../model/chat-state.ts';
-import { findNames, talkName, type Nameable, type OwnName } from '../model/names.ts';
+import { findNames, conversationName, type Nameable, type OwnName } from '../model/names.ts';
 import { readMember, readOutsider, type Member, type Outsider } from '../../../client/rooms.ts';
-import { isRoom, isText, keyOf, sentence, type Talk } from '../model/talk.ts';
+import { isRoom, isText, keyOf, sentence, type Conversation } from '../model/conversation.ts';
 import { withGap } from '../model/history.ts';
 import type { Device, DeviceStorage, Drafts } from './device-storage.ts';
 import { ActivityLoader } from './activity-loader.ts';
@@ -108,7 +108,8 @@ export class ChatSession {
   #isForgotten = false;
 
   /** A node's refusal as a sentence for the user, with display names. */
-  readonly explain = (text: string): string => sentence(text, (name) => talkName(this.state.value, name));
+  readonly explain = (text: string): string =>
+    sentence(text, (name) => conversationName(this.state.value, name));
 
   /** Sends a request and resolves with its reply. If the client library rejects the request, the reply's code is `not-taken`. */
   readonly ask = async (line: string, signal?: AbortSignal): Promise<ClientReply> => {
@@ -289,10 +290,11 @@ export class ChatSession {
   }
 
   /** People who can be mentioned in a conversation. */
-  async nameable(talk: string): Promise<readonly Nameable[]> {
+  async nameable(conversation: string): Promise<readonly Nameable[]> {
     const me = keyOf(this.state.value.account?.name ?? '');
-    if (!isRoom(talk)) return [this.state.value.people.get(keyOf(talk)) ?? { name: talk, displayName: '' }];
-    const members = (await this.members(talk)).filter(({ name }) => keyOf(name) !== me);
+    if (!isRoom(conversation))
+      return [this.state.value.people.get(keyOf(conversation)) ?? { name: conversation, displayName: '' }];
+    const members = (await this.members(conversation)).filter(({ name }) => keyOf(name) !== me);
     return [...members, { name: 'all', displayName: say('everybodyHere') }];
   }
 
@@ -374,7 +376,7 @@ export class ChatSession {
       case 'gap':
         this.state.change((state) => ({
           ...state,
-          talks: new Map([...state.talks].map(([key, talk]) => [key, withGap(talk)])),
+          talks: new Map([...state.talks].map(([key, conversation]) => [key, withGap(conversation)])),
           // The missed lines may have edited or deleted quoted messages.
           quoted: new Map(),
         }));
@@ -394,8 +396,8 @@ export class ChatSession {
       case 'reactions':
         if (this.state.value.talks.has(keyOf(notice.conversation)))
           this.state.change((state) =>
-            withTalk(state, notice.conversation, (talk) =>
-              withReactions(talk, [[notice.id, notice.reactions]]),
+            withConversation(state, notice.conversation, (conversation) =>
+              withReactions(conversation, [[notice.id, notice.reactions]]),
             ),
           );
         return;
@@ -469,7 +471,9 @@ export class ChatSession {
     this.state.change((state) => ({ ...state, ...change }));
   }
 
-  #change(name: string, change: Partial<Talk>): void {
-    this.state.change((state) => withTalk(state, name, (talk) => ({ ...talk, ...change })));
+  #change(name: string, change: Partial<Conversation>): void {
+    this.state.change((state) =>
+      withConversation(state, name, (conversation) => ({ ...conversation, ...change })),
+    );
   }
 }

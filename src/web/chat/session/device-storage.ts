@@ -2,7 +2,7 @@ import { ClientError, type Account } from '../../../client/requests.ts';
 import { holdsPassword } from '../../../client/outbox.ts';
 import { parseSavedState, type SavedState } from '../../../client/saved-state.ts';
 import { outgoingOf, type Outgoing, type Places, type Refused } from '../model/chat-state.ts';
-import { keyOf } from '../model/talk.ts';
+import { keyOf } from '../model/conversation.ts';
 import { Store } from './store.ts';
 import { say } from '../words/say.ts';
 
@@ -211,7 +211,7 @@ export interface Held {
   /** Drops the text after it has been sent. */
   readonly release: () => void;
   /** Puts the text back into this conversation's composer. */
-  readonly giveBack: (talk: string) => void;
+  readonly giveBack: (conversation: string) => void;
 }
 
 /** Stores an account's unsent text for each conversation, on every key press. Also stores the messages that the cluster refused. */
@@ -231,21 +231,22 @@ export class Drafts {
   }
 
   /** Returns the text for a conversation's composer. */
-  of(talk: string): string {
-    const all = this.#read(talk);
-    const held = this.#heldIn(talk);
+  of(conversation: string): string {
+    const all = this.#read(conversation);
+    const held = this.#heldIn(conversation);
     return (all.startsWith(held) ? all.slice(held.length) : all).replace(/\n$/, '');
   }
 
-  keep(talk: string, text: string): void {
-    this.#write(talk, this.#heldIn(talk) + text);
+  keep(conversation: string, text: string): void {
+    this.#write(conversation, this.#heldIn(conversation) + text);
   }
 
   /** Holds a text until its file is uploaded. It is stored in front of the draft, so that a reload puts it back into the composer. */
-  hold(talk: string, text: string): Held {
+  hold(conversation: string, text: string): Held {
     const one = { text };
-    this.#changeHeld(talk, (held) => [...held, one]);
-    const release = (): void => this.#changeHeld(talk, (held) => held.filter((other) => other !== one));
+    this.#changeHeld(conversation, (held) => [...held, one]);
+    const release = (): void =>
+      this.#changeHeld(conversation, (held) => held.filter((other) => other !== one));
     return {
       release,
       giveBack: (to) => {
@@ -256,9 +257,9 @@ export class Drafts {
   }
 
   /** Puts a text back into its field, above what was typed since. */
-  giveBack(talk: string, text: string): void {
+  giveBack(conversation: string, text: string): void {
     if (text.trim() === '') return;
-    this.keep(talk, [text, this.of(talk)].filter(Boolean).join('\n'));
+    this.keep(conversation, [text, this.of(conversation)].filter(Boolean).join('\n'));
     this.returned.change((times) => times + 1);
   }
 
@@ -272,25 +273,25 @@ export class Drafts {
   }
 
   /** The message that the draft answers; 0: none. */
-  replyIn(talk: string): number {
-    return Number(this.#read(talk + REPLY)) || 0;
+  replyIn(conversation: string): number {
+    return Number(this.#read(conversation + REPLY)) || 0;
   }
 
-  keepReply(talk: string, id: number): void {
-    this.#write(talk + REPLY, id > 0 ? String(id) : '');
+  keepReply(conversation: string, id: number): void {
+    this.#write(conversation + REPLY, id > 0 ? String(id) : '');
   }
 
-  editIn(talk: string): Edit | null {
-    return this.#json<Edit | null>(talk + EDIT, null);
+  editIn(conversation: string): Edit | null {
+    return this.#json<Edit | null>(conversation + EDIT, null);
   }
 
   /** Whether the conversation has an unsent draft or edit. */
-  isIn(talk: string): boolean {
-    return (this.of(talk).trim() || this.#read(talk + EDIT)) !== '';
+  isIn(conversation: string): boolean {
+    return (this.of(conversation).trim() || this.#read(conversation + EDIT)) !== '';
   }
 
-  keepEdit(talk: string, edit: Edit | null): void {
-    this.#write(talk + EDIT, edit === null ? '' : JSON.stringify(edit));
+  keepEdit(conversation: string, edit: Edit | null): void {
+    this.#write(conversation + EDIT, edit === null ? '' : JSON.stringify(edit));
   }
 
   /** Moves the drafts of a room that was renamed. */
@@ -322,17 +323,17 @@ export class Drafts {
     this.#written.clear();
   }
 
-  #heldIn(talk: string): string {
-    return (this.#held.get(keyOf(talk)) ?? []).map(({ text }) => `${text}\n`).join('');
+  #heldIn(conversation: string): string {
+    return (this.#held.get(keyOf(conversation)) ?? []).map(({ text }) => `${text}\n`).join('');
   }
 
   #changeHeld(
-    talk: string,
+    conversation: string,
     change: (held: readonly { readonly text: string }[]) => readonly { readonly text: string }[],
   ): void {
-    const typed = this.of(talk);
-    this.#held.set(keyOf(talk), change(this.#held.get(keyOf(talk)) ?? []));
-    this.keep(talk, typed);
+    const typed = this.of(conversation);
+    this.#held.set(keyOf(conversation), change(this.#held.get(keyOf(conversation)) ?? []));
+    this.keep(conversation, typed);
   }
 
   #keys(): readonly string[] {

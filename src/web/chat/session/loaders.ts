@@ -4,10 +4,17 @@ import {
   withBlocked,
   withChats,
   withReactions,
-  withTalk,
+  withConversation,
   type ChatState,
 } from '../model/chat-state.ts';
-import { isOfPeople, keyOf, linesOf, listedTalks, newTalk, type Talk } from '../model/talk.ts';
+import {
+  isOfPeople,
+  keyOf,
+  linesOf,
+  listedConversations,
+  newConversation,
+  type Conversation,
+} from '../model/conversation.ts';
 import { readChat, readRoom } from '../../../client/rooms.ts';
 import type { Store } from './store.ts';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
@@ -112,7 +119,7 @@ export class ListLoader {
     this.#previews = 'loading';
     const tried = new Set<string>();
     const next = (): string | undefined =>
-      listedTalks(this.#state.value)
+      listedConversations(this.#state.value)
         .filter(({ name }) => isOfPeople(this.#state.value, name))
         .slice(0, MAX_PREVIEWS)
         .find(({ name, last, older }) => older === 'unknown' && last > 0 && !tried.has(keyOf(name)))?.name;
@@ -155,47 +162,51 @@ export class HistoryLoader {
   /** Loads the lines before the oldest one shown, or the newest lines if none are loaded. */
   loadOlder(name: string, count = MAX_LINES): Promise<void> {
     return this.#once(name, async () => {
-      const { excerpt } = this.#talk(name);
+      const { excerpt } = this.#conversation(name);
       if (excerpt !== null) return this.#loadOlderThan(name, excerpt);
       return this.#loadNewest(name, count);
     });
   }
 
   /** Loads what the account has not read, and the lines before it. @returns the conversation. */
-  async loadUnread(name: string): Promise<Talk> {
+  async loadUnread(name: string): Promise<Conversation> {
     for (let turn = 0; turn < MAX_TURNS; turn += 1) {
-      const talk = this.#talk(name);
+      const conversation = this.#conversation(name);
       // The user has jumped to another line.
-      if (this.#wanted.has(keyOf(name))) return talk;
-      const first = firstId(talk.pages);
-      if (talk.older === 'nothing' || (talk.older === 'more' && (first ?? 0) <= talk.readUpTo)) {
-        const unread = unreadIn(talk, this.#state.value.account?.name ?? '');
-        if (unread !== null && unread !== talk.unread) this.#change(name, (now) => ({ ...now, unread }));
-        return this.#talk(name);
+      if (this.#wanted.has(keyOf(name))) return conversation;
+      const first = firstId(conversation.pages);
+      if (
+        conversation.older === 'nothing' ||
+        (conversation.older === 'more' && (first ?? 0) <= conversation.readUpTo)
+      ) {
+        const unread = unreadIn(conversation, this.#state.value.account?.name ?? '');
+        if (unread !== null && unread !== conversation.unread)
+          this.#change(name, (now) => ({ ...now, unread }));
+        return this.#conversation(name);
       }
       await this.loadOlder(name);
       // The request failed.
-      if (this.#talk(name) === talk) return talk;
+      if (this.#conversation(name) === conversation) return conversation;
     }
-    await this.open(name, this.#talk(name).readUpTo);
-    return this.#talk(name);
+    await this.open(name, this.#conversation(name).readUpTo);
+    return this.#conversation(name);
   }
 
   /** Loads the first unread message, and returns its ID; 0: there is none. */
   async findUnread(name: string): Promise<number> {
     this.leave(name);
-    const talk = await this.loadUnread(name);
+    const conversation = await this.loadUnread(name);
     const me = this.#state.value.account?.name ?? '';
-    return textsAfter(talk, readTo(talk, me), me)[0]?.id ?? 0;
+    return textsAfter(conversation, readTo(conversation, me), me)[0]?.id ?? 0;
   }
 
   async #loadNewest(name: string, count: number): Promise<void> {
-    const { pages, older } = this.#talk(name);
+    const { pages, older } = this.#conversation(name);
     if (older === 'nothing') return;
     const from = older === 'more' ? firstId(pages) : undefined;
     const load = (): Promise<Piece | null> => this.#piece(name, 'before', from, count);
-    const outcome = await this.#apply(name, load, (talk, piece) =>
-      withHistory(talk, piece.lines, piece.beyond),
+    const outcome = await this.#apply(name, load, (conversation, piece) =>
+      withHistory(conversation, piece.lines, piece.beyond),
     );
     if (outcome === 'outdated') await this.#loadNewest(name, count);
   }
@@ -203,20 +214,21 @@ export class HistoryLoader {
   /** Loads the lines after the excerpt that is shown. */
   loadNewer(name: string): Promise<void> {
     return this.#once(name, async () => {
-      const { excerpt } = this.#talk(name);
+      const { excerpt } = this.#conversation(name);
       if (excerpt === null) return;
       const last = lastId(excerpt.pages);
       await this.#apply(
         name,
         () => this.#piece(name, 'after', last, MAX_LINES),
-        (talk, piece) => (lastId(talk.excerpt?.pages ?? []) === last ? withNewer(talk, piece) : talk),
+        (conversation, piece) =>
+          lastId(conversation.excerpt?.pages ?? []) === last ? withNewer(conversation, piece) : conversation,
       );
     });
   }
 
   /** Shows a line with the lines around it. */
   async open(name: string, id: number): Promise<void> {
-    const { pages, excerpt } = this.#talk(name);
+    const { pages, excerpt } = this.#conversation(name);
     if (hasLine(excerpt?.pages ?? [], id)) return;
     if (hasLine(pages, id)) return this.leave(name);
     this.#wanted.set(keyOf(name), id);
@@ -227,18 +239,19 @@ export class HistoryLoader {
       const after = await this.#piece(name, 'after', id, AROUND);
       return after && [before, after];
     };
-    await this.#apply(name, load, (talk, [before, after]) =>
+    await this.#apply(name, load, (conversation, [before, after]) =>
       // Meanwhile the user may have jumped elsewhere or back to the end, or the newest lines may have arrived and include this one.
-      this.#wanted.get(keyOf(name)) === id && !hasLine(talk.pages, id)
-        ? withExcerpt(talk, before, after)
-        : talk,
+      this.#wanted.get(keyOf(name)) === id && !hasLine(conversation.pages, id)
+        ? withExcerpt(conversation, before, after)
+        : conversation,
     );
   }
 
   /** Shows the newest lines again. */
   leave(name: string): void {
     this.#wanted.delete(keyOf(name));
-    if (this.#talk(name).excerpt !== null) this.#change(name, (talk) => ({ ...talk, excerpt: null }));
+    if (this.#conversation(name).excerpt !== null)
+      this.#change(name, (conversation) => ({ ...conversation, excerpt: null }));
   }
 
   async #loadOlderThan(name: string, { pages, older }: Excerpt): Promise<void> {
@@ -248,7 +261,8 @@ export class HistoryLoader {
       name,
       () => this.#piece(name, 'before', first, MAX_LINES),
       // The user may have opened another excerpt since the request.
-      (talk, piece) => (firstId(talk.excerpt?.pages ?? []) === first ? withOlder(talk, piece) : talk),
+      (conversation, piece) =>
+        firstId(conversation.excerpt?.pages ?? []) === first ? withOlder(conversation, piece) : conversation,
     );
   }
 
@@ -259,17 +273,17 @@ export class HistoryLoader {
   async #apply<Answer>(
     name: string,
     load: () => Promise<Answer | null>,
-    change: (talk: Talk, answer: Answer) => Talk,
+    change: (conversation: Conversation, answer: Answer) => Conversation,
   ): Promise<'done' | 'outdated' | 'no-answer'> {
     const asked = this.#state.value;
     const before = asked.talks.get(keyOf(name));
     const answer = await load();
-    const { account, talks } = this.#state.value;
-    const now = talks.get(keyOf(name));
+    const { account, talks: conversations } = this.#state.value;
+    const now = conversations.get(keyOf(name));
     if (answer === null || account?.id !== asked.account?.id || (before !== undefined && now === undefined))
       return 'no-answer';
     if ((now?.gaps ?? 0) !== (before?.gaps ?? 0)) return 'outdated';
-    this.#change(name, (talk) => change(talk, answer));
+    this.#change(name, (conversation) => change(conversation, answer));
     return 'done';
   }
 
@@ -297,12 +311,12 @@ export class HistoryLoader {
     return running;
   }
 
-  #talk(name: string): Talk {
-    return this.#state.value.talks.get(keyOf(name)) ?? newTalk(name);
+  #conversation(name: string): Conversation {
+    return this.#state.value.talks.get(keyOf(name)) ?? newConversation(name);
   }
 
-  #change(name: string, change: (talk: Talk) => Talk): void {
-    this.#state.change((state) => withTalk(state, name, change));
+  #change(name: string, change: (conversation: Conversation) => Conversation): void {
+    this.#state.change((state) => withConversation(state, name, change));
   }
 }
 
@@ -326,10 +340,10 @@ export class AnnotationLoader {
   /** Loads the annotations of a conversation when it is opened, or when more of its lines are loaded. */
   load(name: string): void {
     this.#shown = name;
-    const { talks, features } = this.#state.value;
-    const talk = talks.get(keyOf(name));
-    if (talk === undefined || features !== 'all') return;
-    const { pages } = talk.excerpt ?? talk;
+    const { talks: conversations, features } = this.#state.value;
+    const conversation = conversations.get(keyOf(name));
+    if (conversation === undefined || features !== 'all') return;
+    const { pages } = conversation.excerpt ?? conversation;
     void this.#loadPins(name);
     this.loadPages(name, pages);
   }
@@ -352,10 +366,10 @@ export class AnnotationLoader {
     about,
     conversation,
   }: Pick<ConversationLine, 'kind' | 'about' | 'conversation'>): Promise<void> {
-    const { features, quoted, talks } = this.#state.value;
+    const { features, quoted, talks: conversations } = this.#state.value;
     if (kind !== 'text' || about === 0 || features !== 'all' || quoted.has(about)) return;
     // A message that is already loaded is used at once, so that the layout does not shift.
-    const talk = talks.get(keyOf(conversation));
+    const talk = conversations.get(keyOf(conversation));
     await this.#loadQuote(about, (talk && linesOf(talk).findLast(({ id }) => id === about)) ?? null);
   }
 
@@ -364,7 +378,9 @@ export class AnnotationLoader {
     if (reply.code !== 'ok') return;
     const pins = reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []);
     this.#state.change((state) =>
-      state.talks.has(keyOf(name)) ? withTalk(state, name, (talk) => ({ ...talk, pins })) : state,
+      state.talks.has(keyOf(name))
+        ? withConversation(state, name, (conversation) => ({ ...conversation, pins }))
+        : state,
     );
   }
 
@@ -389,7 +405,9 @@ export class AnnotationLoader {
         const [id = ''] = fields.split('|', 1);
         return [Number(id), readReactions(fields.slice(id.length + 1))] as const;
       });
-      this.#state.change((state) => withTalk(state, name, (talk) => withReactions(talk, found)));
+      this.#state.change((state) =>
+        withConversation(state, name, (conversation) => withReactions(conversation, found)),
+      );
       const next = /^more\|(\d+)/.exec(reply.text)?.[1];
       from = next === undefined ? undefined : Number(next);
     }

@@ -3,7 +3,7 @@ import { readReactions, type Reaction } from '../../../client/messages.ts';
 import type { Link, QueuePlace } from '../model/chat-state.ts';
 import type { ClientStatus } from '../../../client/client-types.ts';
 import { NOT_REACHED } from './connection.ts';
-import { keyOf, sentence } from '../model/talk.ts';
+import { keyOf, sentence } from '../model/conversation.ts';
 import { say } from '../words/say.ts';
 import { refusalIn, type Reason } from '../../../chat/text/refusals.ts';
 

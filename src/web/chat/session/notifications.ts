@@ -9,9 +9,9 @@ import {
   keyOf,
   lineAddress,
   linesOf,
-  newTalk,
+  newConversation,
   othersIn,
-} from '../model/talk.ts';
+} from '../model/conversation.ts';
 import { beginningOf } from '../../../chat/text/letters.ts';
 import { shownName } from '../model/names.ts';
 import { spokenText } from '../view/text.tsx';
@@ -78,11 +78,11 @@ export class Notifier {
     this.#toldAfterMs = toldAfterMs;
     let before = state.value;
     state.listen(() => {
-      const { account, talks, isLoaded, activity } = state.value;
+      const { account, talks: conversations, isLoaded, activity } = state.value;
       const hasChanged =
         activity?.done !== before.activity?.done ||
         account !== before.account ||
-        talks !== before.talks ||
+        conversations !== before.talks ||
         isLoaded !== before.isLoaded;
       if (before.account !== null && account?.id !== before.account.id) void this.forget(before.account.name);
       before = state.value;
@@ -202,23 +202,23 @@ export class Notifier {
 
 /** Whether the conversation's notification level covers this message. */
 function isWanted(state: ChatState, line: ConversationLine): boolean {
-  const { notify } = state.talks.get(keyOf(line.conversation)) ?? newTalk(line.conversation);
+  const { notify } = state.talks.get(keyOf(line.conversation)) ?? newConversation(line.conversation);
   if (notify === 'none' || line.isContinued === true) return false;
   const isOnlyForThread = line.isComment === true || isInMutedThread(state, line);
   return (notify === 'all' && !isOnlyForThread) || callsMe(state, line);
 }
 
 /** Whether the account still needs the notification. True for other accounts, and before the read marks are loaded. */
-export function isDue({ account, talks, isLoaded, activity }: ChatState, note: Note): boolean {
+export function isDue({ account, talks: conversations, isLoaded, activity }: ChatState, note: Note): boolean {
   if (keyOf(account?.name ?? '') !== note.account || !isLoaded) return true;
-  const talk = talks.get(keyOf(note.conversation));
+  const conversation = conversations.get(keyOf(note.conversation));
   // A reply may have been read in its thread, and a comment is not unread in its room.
   const reply = activity?.lines.find(({ id, thread }) => id === note.id && thread > 0);
   if (activity !== null && reply !== undefined) {
     if (!isNewTo(activity.done, reply)) return false;
-    if (reply.isComment === true) return talk !== undefined;
+    if (reply.isComment === true) return conversation !== undefined;
   }
-  return talk !== undefined && talk.unread > 0 && talk.readUpTo < note.id;
+  return conversation !== undefined && conversation.unread > 0 && conversation.readUpTo < note.id;
 }
 
 /** A message from the service worker: a notification was clicked, or the browser has ended the push subscription. */

@@ -1,8 +1,8 @@
 import type { ClientReply } from '../../../client/client-types.ts';
-import { withTalk, type ChatState } from '../model/chat-state.ts';
+import { withConversation, type ChatState } from '../model/chat-state.ts';
 import { unreadLines, withRead } from '../model/history.ts';
 import { hasUnreadBefore, textsAfter, type Seen } from '../model/reading.ts';
-import { callsMe, keyOf, type Talk } from '../model/talk.ts';
+import { callsMe, keyOf, type Conversation } from '../model/conversation.ts';
 import type { Store } from './store.ts';
 
 /** Moves the account's read marks, and keeps the counts of unread messages in step with them. */
@@ -27,37 +27,39 @@ export class ReadMarks {
   }
 
   /** Records which conversation the user has opened; null if the user has left it. */
-  opened(talk: Talk | null): void {
-    this.#reopened = talk !== null && talk.unreadFrom > 0 ? keyOf(talk.name) : null;
+  opened(conversation: Conversation | null): void {
+    this.#reopened = conversation !== null && conversation.unreadFrom > 0 ? keyOf(conversation.name) : null;
   }
 
   /** Marks the lines on screen as read, unless an unread message precedes them. */
   see(name: string, { from, last }: Seen): void {
-    const talk = this.#talk(name);
-    if (talk === undefined || !this.#state.value.isLoaded) return;
-    const isHeld = talk.unreadFrom > 0 && this.#reopened !== keyOf(name);
-    if (isHeld || last <= talk.readUpTo || hasUnreadBefore(talk, from, this.#me)) return;
-    if (talk.unreadFrom === 0) return this.#move(talk, last, `read|${name}|${last}`);
+    const conversation = this.#conversation(name);
+    if (conversation === undefined || !this.#state.value.isLoaded) return;
+    const isHeld = conversation.unreadFrom > 0 && this.#reopened !== keyOf(name);
+    if (isHeld || last <= conversation.readUpTo || hasUnreadBefore(conversation, from, this.#me)) return;
+    if (conversation.unreadFrom === 0) return this.#move(conversation, last, `read|${name}|${last}`);
     // The cluster's read mark is further on already, so `read` would end the marking for all lines.
-    const next = textsAfter(talk, last, this.#me)[0]?.id ?? (talk.excerpt === null ? 0 : last);
+    const next =
+      textsAfter(conversation, last, this.#me)[0]?.id ?? (conversation.excerpt === null ? 0 : last);
     if (next === 0) this.#reopened = null;
-    this.#move(talk, last, next === 0 ? `read|${name}|${last}|seen` : `unread|${next}`, next);
+    this.#move(conversation, last, next === 0 ? `read|${name}|${last}|seen` : `unread|${next}`, next);
   }
 
   /** Marks the whole conversation as read. */
   readAll(name: string): void {
-    const talk = this.#talk(name);
-    if (talk !== undefined && talk.last > 0) this.#move(talk, talk.last, `read|${name}|${talk.last}|seen`);
+    const conversation = this.#conversation(name);
+    if (conversation !== undefined && conversation.last > 0)
+      this.#move(conversation, conversation.last, `read|${name}|${conversation.last}|seen`);
   }
 
   /** The cluster reports the account's read mark, which any device may have moved. */
   reported(name: string, id: number): void {
     // A notice about a conversation that has been left must not bring it back.
-    const talk = this.#talk(name);
+    const conversation = this.#conversation(name);
     // The read mark does not cover messages that were marked as unread again.
-    if (talk === undefined || talk.unreadFrom > 0) return;
-    this.#state.change((state) => withTalk(state, name, () => withRead(talk, id, this.#me)));
-    if (!this.recount(name) && (this.#talk(name)?.unread ?? 0) > 0) void this.#loadCounts();
+    if (conversation === undefined || conversation.unreadFrom > 0) return;
+    this.#state.change((state) => withConversation(state, name, () => withRead(conversation, id, this.#me)));
+    if (!this.recount(name) && (this.#conversation(name)?.unread ?? 0) > 0) void this.#loadCounts();
   }
 
   /**
@@ -66,20 +68,23 @@ export class ReadMarks {
    * @returns false if some of them are not loaded.
    */
   recount(name: string, when: 'after-check' | 'other' = 'other'): boolean {
-    const talk = this.#talk(name);
-    const lines = talk === undefined || !this.#state.value.isLoaded ? null : unreadLines(talk, this.#me);
-    if (talk === undefined || lines === null) return false;
-    const unread = when === 'after-check' ? lines.length : Math.min(lines.length, talk.unread);
+    const conversation = this.#conversation(name);
+    const lines =
+      conversation === undefined || !this.#state.value.isLoaded ? null : unreadLines(conversation, this.#me);
+    if (conversation === undefined || lines === null) return false;
+    const unread = when === 'after-check' ? lines.length : Math.min(lines.length, conversation.unread);
     const mentions = Math.min(unread, lines.filter((line) => callsMe(this.#state.value, line)).length);
-    if (unread !== talk.unread || mentions !== talk.mentions)
-      this.#state.change((state) => withTalk(state, name, () => ({ ...talk, unread, mentions })));
+    if (unread !== conversation.unread || mentions !== conversation.mentions)
+      this.#state.change((state) =>
+        withConversation(state, name, () => ({ ...conversation, unread, mentions })),
+      );
     return true;
   }
 
-  #move(talk: Talk, id: number, command: string, unreadFrom = 0): void {
-    const { name } = talk;
+  #move(conversation: Conversation, id: number, command: string, unreadFrom = 0): void {
+    const { name } = conversation;
     this.#state.change((state) =>
-      withTalk(state, name, () => ({ ...withRead(talk, id, this.#me), unreadFrom })),
+      withConversation(state, name, () => ({ ...withRead(conversation, id, this.#me), unreadFrom })),
     );
     this.recount(name);
     const isInFlight = this.#next.has(name);
@@ -96,7 +101,7 @@ export class ReadMarks {
     this.#next.delete(name);
   }
 
-  #talk(name: string): Talk | undefined {
+  #conversation(name: string): Conversation | undefined {
     return this.#state.value.talks.get(keyOf(name));
   }
 

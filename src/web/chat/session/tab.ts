@@ -1,7 +1,7 @@
 import type { ConversationLine } from '../../../client/server-line.ts';
 import type { Account } from '../../../client/requests.ts';
 import { askWhoIsThere } from '../account/company.tsx';
-import { isText, keyOf } from '../model/talk.ts';
+import { isText, keyOf } from '../model/conversation.ts';
 import { NOTHING_SEEN, type Seen } from '../model/reading.ts';
 import { ChatSession, type Outcome } from './chat-session.ts';
 import {
@@ -51,7 +51,7 @@ export class Tab {
   readonly #storage: BrowserStorage;
   readonly #device: string;
   readonly #devices: DeviceStorage;
-  readonly #talk: TabChannel;
+  readonly #conversation: TabChannel;
   readonly #tabStorage: BrowserStorage;
   /** Another tab with a signed-in account. */
   readonly neighbour: Neighbour | null;
@@ -64,16 +64,16 @@ export class Tab {
   /** Chooses the device for this tab. */
   static async open(storage: BrowserStorage, tabStorage: BrowserStorage): Promise<Tab> {
     const devices = new DeviceStorage(storage, randomName());
-    const talk = new TabChannel(devices.tab);
+    const conversation = new TabChannel(devices.tab);
     const all = devices.all();
-    const open = isUnclear(all) ? await talk.others() : new Set<string>();
+    const open = isUnclear(all) ? await conversation.others() : new Set<string>();
     // After a sign-out, the tab must not continue as another account whose tab was closed.
     const usable =
       tabStorage.getItem(SIGNED_OUT) === null ? all : all.filter(({ account }) => account === null);
     const device = devices.take(chooseDevice(usable, open, tabStorage.getItem(OWN))?.name ?? randomName());
     tabStorage.setItem(OWN, device.name);
     const last = device.account ?? all.find(({ account }) => account !== null)?.account;
-    return new Tab({ storage, tabStorage }, devices, talk, device.name, {
+    return new Tab({ storage, tabStorage }, devices, conversation, device.name, {
       lastName: last?.name ?? null,
       neighbour: neighbourIn(all, open),
     });
@@ -82,14 +82,14 @@ export class Tab {
   private constructor(
     { storage, tabStorage }: { readonly storage: BrowserStorage; readonly tabStorage: BrowserStorage },
     devices: DeviceStorage,
-    talk: TabChannel,
+    conversation: TabChannel,
     device: string,
     { lastName, neighbour }: { readonly lastName: string | null; readonly neighbour: Neighbour | null },
   ) {
     this.#storage = storage;
     this.#tabStorage = tabStorage;
     this.#devices = devices;
-    this.#talk = talk;
+    this.#conversation = conversation;
     this.#device = device;
     this.#lastName = lastName;
     this.neighbour = neighbour;
@@ -99,12 +99,12 @@ export class Tab {
     });
     this.recentEmoji = new RecentEmoji(storage);
     this.#followAccount();
-    talk.onLeft = () => setTimeout(() => void this.#adopt(), ADOPT_AFTER_MS);
-    talk.onSignedOut = (account) => this.#signedOutElsewhere(account);
-    talk.onEntry = async (code) => (await this.session.command(`pass|${code}`)).kind === 'done';
+    conversation.onLeft = () => setTimeout(() => void this.#adopt(), ADOPT_AFTER_MS);
+    conversation.onSignedOut = (account) => this.#signedOutElsewhere(account);
+    conversation.onEntry = async (code) => (await this.session.command(`pass|${code}`)).kind === 'done';
     addEventListener('pagehide', () => {
       devices.leave(device, Date.now());
-      talk.leave();
+      conversation.leave();
     });
     addEventListener('beforeunload', (event) => {
       // Makes the browser ask first.
@@ -148,9 +148,9 @@ export class Tab {
     this.#look();
   }
 
-  #rememberOpen(talk: string): void {
+  #rememberOpen(conversation: string): void {
     try {
-      this.#storage.setItem(OPEN + this.#lastName, talk);
+      this.#storage.setItem(OPEN + this.#lastName, conversation);
     } catch {
       // The browser's storage is full. This is only a convenience.
     }
@@ -159,7 +159,7 @@ export class Tab {
   /** Signs in as the account of the other tab, without its password. */
   async follow({ tab, account }: Neighbour): Promise<Outcome> {
     const code = randomName();
-    const outcome = (await this.#talk.askForEntry(tab, code))
+    const outcome = (await this.#conversation.askForEntry(tab, code))
       ? await this.session.enter(`enter|${account.id}|${code}`)
       : null;
     return outcome?.kind === 'done'
@@ -181,7 +181,7 @@ export class Tab {
     if (account === null) return;
     // First, so that nothing is left if the tab is closed at once.
     this.#forget(account);
-    this.#talk.signedOut(account);
+    this.#conversation.signedOut(account);
     await this.session.signOut(async () => {
       const { notifier, push } = (await this.#loadAlarms()) ?? {};
       await Promise.allSettled([
@@ -324,7 +324,7 @@ export class Tab {
       .all()
       .some(({ name, outgoing }) => name !== this.#device && outgoing.length > 0);
     if (isLeft)
-      deliverAbandoned(this.#devices, await this.#talk.others(), this.#device, (account, message) => {
+      deliverAbandoned(this.#devices, await this.#conversation.others(), this.#device, (account, message) => {
         if (keyOf(this.session.state.value.account?.name ?? '') === keyOf(account))
           return this.session.refuse(message);
         const drafts = this.draftsOf(account);

@@ -9,7 +9,7 @@ import { markup } from '../../../chat/text/markup.ts';
 import { splitSaid } from '../../../chat/text/links.ts';
 import type { Room } from '../../../client/rooms.ts';
 import { SLASH_COMMANDS } from '../model/slash-commands.ts';
-import { isRoom } from '../model/talk.ts';
+import { isRoom } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { groupsIn } from './mentioned.tsx';
 import { say } from '../words/all.ts';
@@ -322,8 +322,8 @@ function press(event: KeyboardEvent): void {
     event.preventDefault();
     nextEntry(key === 'ArrowDown' ? 1 : -1, shiftKey ? '.unread' : '')?.click();
   } else if (isForField(event)) {
-    const talk = event.target instanceof Element ? event.target.closest('.talk') : null;
-    (talk ?? document).querySelector<HTMLElement>('.composer textarea')?.focus();
+    const conversation = event.target instanceof Element ? event.target.closest('.talk') : null;
+    (conversation ?? document).querySelector<HTMLElement>('.composer textarea')?.focus();
   }
 }
 

@@ -11,7 +11,7 @@ import type { PressKey } from './completion.tsx';
 import { Icon, hasKeyboard, isOfInputMethod, isOfKeys } from './elements.tsx';
 import { useStore } from '../session/store.ts';
 import { Quote } from './message.tsx';
-import { linesOf, type Talk } from '../model/talk.ts';
+import { linesOf, type Conversation } from '../model/conversation.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import { say } from '../words/say.ts';
 
@@ -335,14 +335,14 @@ export interface Subject {
 }
 
 /** Tracks the message being replied to or edited in a conversation. Like the draft, it survives a reload. */
-export function useSubject(talk: Talk, session: ChatSession, drafts: Drafts): Subject {
-  const { name } = talk;
+export function useSubject(conversation: Conversation, session: ChatSession, drafts: Drafts): Subject {
+  const { name } = conversation;
   const [answered, setAnswered] = useState<ConversationLine | null>(null);
   const [edited, setEdited] = useState<ConversationLine | null>(null);
   const [stopped, setStopped] = useState<(Edit & { readonly line: ConversationLine }) | null>(null);
   // They may be deleted on another device meanwhile.
-  const editing = edited !== null && isThere(talk, edited) ? edited : null;
-  const answering = answered !== null && isThere(talk, answered) ? answered : null;
+  const editing = edited !== null && isThere(conversation, edited) ? edited : null;
+  const answering = answered !== null && isThere(conversation, answered) ? answered : null;
 
   /** Moves the typed text into the draft when the message being edited is gone. */
   const rescue = (): void => {
@@ -353,7 +353,7 @@ export function useSubject(talk: Talk, session: ChatSession, drafts: Drafts): Su
   useEffect(() => {
     let isWanted = true;
     const find = async (id: number): Promise<ConversationLine | null> => {
-      const line = linesOf(talk).find((one) => one.id === id) ?? (await session.annotations.find(id));
+      const line = linesOf(conversation).find((one) => one.id === id) ?? (await session.annotations.find(id));
       return line?.kind === 'deleted' ? null : line;
     };
     const [reply, edit] = [drafts.replyIn(name), drafts.editIn(name)];
@@ -451,7 +451,7 @@ export function useSubjectProps(
 }
 
 /** Whether a message can still be changed or answered. Lines that are not loaded are assumed to be unchanged. */
-const isThere = ({ pages, excerpt }: Talk, { id }: ConversationLine): boolean =>
+const isThere = ({ pages, excerpt }: Conversation, { id }: ConversationLine): boolean =>
   ![...pages, ...(excerpt?.pages ?? [])].some(({ lines }) =>
     lines.some((line) => line.id === id && line.kind === 'deleted'),
   );

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { talkAddress } from '../model/talk.ts';
+import { conversationAddress } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Drafts } from '../session/device-storage.ts';
 import { useKept } from './dialog-parts.tsx';
@@ -8,8 +8,8 @@ import { isOfInputMethod, isOfKeys } from './elements.tsx';
 import { say } from '../words/all.ts';
 
 /** Opens a conversation before the next key arrives. */
-export function openTalk(talk: string): void {
-  location.hash = talkAddress(talk);
+export function openConversation(conversation: string): void {
+  location.hash = conversationAddress(conversation);
   // The browser's own event comes later, and a key pressed before it would go to the previous conversation.
   dispatchEvent(new HashChangeEvent('hashchange'));
 }
@@ -38,16 +38,16 @@ export function useEarlyText(session: ChatSession, drafts: Drafts, onClose: () =
     if (early.isBusy) return;
     early.isBusy = true;
     setRound((now) => now + 1);
-    const talk = await prepare(() => message() !== '');
+    const conversation = await prepare(() => message() !== '');
     early.isBusy = false;
     const [sent, rest] = [message(), early.text.slice(early.sentLength)];
     early.sentLength = 0;
-    if (talk === null) return;
-    if (sent !== '') session.send({ to: talk, text: sent, about: 0 });
-    drafts.giveBack(talk, rest.trimStart());
+    if (conversation === null) return;
+    if (sent !== '') session.send({ to: conversation, text: sent, about: 0 });
+    drafts.giveBack(conversation, rest.trimStart());
     forget();
     onClose();
-    openTalk(talk);
+    openConversation(conversation);
   };
   const field = (
     <label class="field">

@@ -1,7 +1,7 @@
 import { createContext, type ComponentChildren, type JSX } from 'preact';
 import { useContext, useLayoutEffect, useRef } from 'preact/hooks';
 import { letterOf } from '../model/names.ts';
-import { isRoom, keyOf } from '../model/talk.ts';
+import { isRoom, keyOf } from '../model/conversation.ts';
 import { say } from '../words/say.ts';
 
 const PATHS = {

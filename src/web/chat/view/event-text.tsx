@@ -1,7 +1,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useContext } from 'preact/hooks';
 import { clearingIn, type ConversationLine } from '../../../client/server-line.ts';
-import { talkAddress } from '../model/talk.ts';
+import { conversationAddress } from '../model/conversation.ts';
 import { roomEventText } from '../words/room-events.ts';
 import { say, sayWith } from '../words/say.ts';
 import { NamesContext, type Names } from './text.tsx';
@@ -14,7 +14,7 @@ export function EventText({ line }: { readonly line: ConversationLine }): JSX.El
 function eventText(line: ConversationLine, { shown }: Names): ComponentChildren {
   const { kind, text, conversation } = line;
   const name = shown(line.from);
-  const room = <a href={talkAddress(text)}>{text}</a>;
+  const room = <a href={conversationAddress(text)}>{text}</a>;
   const isFromThem = conversation === line.from;
   switch (kind) {
     case 'left':

@@ -4,8 +4,8 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import { Button } from '../../shared/controls.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import { MAX_COMMENT, forwardedText } from '../model/forward.ts';
-import { findNames, lettersOf, talkName } from '../model/names.ts';
-import { keyOf, listedTalks, talkAddress } from '../model/talk.ts';
+import { findNames, lettersOf, conversationName } from '../model/names.ts';
+import { keyOf, listedConversations, conversationAddress } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Avatar, Dialog, Field } from './elements.tsx';
 import { withAll } from './mentioned.tsx';
@@ -36,11 +36,11 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
     return () => clearTimeout(timer);
   }, [word, session]);
   const names = new Map(
-    [...listedTalks(state), ...state.people.values()].map(({ name }) => [keyOf(name), name]),
+    [...listedConversations(state), ...state.people.values()].map(({ name }) => [keyOf(name), name]),
   );
   const targets = [...names]
     .filter(([key]) => state.rooms.get(key)?.mayWrite !== false)
-    .map(([, name]) => ({ name, displayName: talkName(state, name).replace(/^#/, '') }));
+    .map(([, name]) => ({ name, displayName: conversationName(state, name).replace(/^#/, '') }));
   const shown = findNames(targets, word, MAX_SHOWN).map(({ name }) => name);
   // Without a choice or a search, Enter would send it to whatever is listed first.
   const to = shown.includes(chosen) ? chosen : word === '' ? undefined : shown[0];
@@ -54,7 +54,7 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
     });
     session.send({ to, text, about: 0 });
     onClose();
-    location.hash = talkAddress(to);
+    location.hash = conversationAddress(to);
   };
   return (
     <Dialog title={say('forward')} onClose={onClose}>
@@ -65,8 +65,8 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
           {shown.map((name) => (
             <label key={name}>
               <input type="radio" name="to" checked={name === to} onChange={() => setChosen(name)} />
-              <Avatar name={name} shown={talkName(state, name)} letters={lettersOf(state, name)} />
-              {talkName(state, name)}
+              <Avatar name={name} shown={conversationName(state, name)} letters={lettersOf(state, name)} />
+              {conversationName(state, name)}
             </label>
           ))}
           {shown.length === 0 && <p class="soft">{say('nothingCalled')}</p>}

@@ -5,11 +5,11 @@ import {
   ACTIVITY,
   keyOf,
   lineAddress,
-  listedTalks,
+  listedConversations,
   readPlace,
-  talkAddress,
+  conversationAddress,
   type Place,
-} from '../model/talk.ts';
+} from '../model/conversation.ts';
 import { NamesContext, namesOf, spokenText } from './text.tsx';
 import { NOTHING_SEEN, type Seen } from '../model/reading.ts';
 import type { ChatSession } from '../session/chat-session.ts';
@@ -18,7 +18,7 @@ import { useStore } from '../session/store.ts';
 import { LinkLine, later, laterInPlace } from '../later.tsx';
 import { IsBotContext } from './elements.tsx';
 import { Sidebar } from './sidebar.tsx';
-import { TalkView } from './talk-view.tsx';
+import { ConversationView } from './conversation-view.tsx';
 import { say } from '../words/say.ts';
 
 const ActivityView = laterInPlace((all) => all.ActivityView);
@@ -47,7 +47,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
   useWaitingSign(waitingIn(state));
   const renamed = open === null ? undefined : state.renamed.get(keyOf(open));
   useEffect(() => {
-    if (renamed !== undefined) location.replace(talkAddress(renamed));
+    if (renamed !== undefined) location.replace(conversationAddress(renamed));
   }, [renamed]);
   // On a wide screen, the page reopens the last conversation, unless a link points elsewhere.
   const hasBegun = useRef(false);
@@ -55,13 +55,15 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
     if (!state.isLoaded || hasBegun.current) return;
     hasBegun.current = true;
     // Skips conversations marked as unread, which only the user should open.
-    const talks = listedTalks(state).filter(({ unreadFrom }) => unreadFrom === 0);
-    const last = talks.find((talk) => keyOf(talk.name) === keyOf(tab.lastOpen ?? '')) ?? talks[0];
+    const conversations = listedConversations(state).filter(({ unreadFrom }) => unreadFrom === 0);
+    const last =
+      conversations.find((conversation) => keyOf(conversation.name) === keyOf(tab.lastOpen ?? '')) ??
+      conversations[0];
     const hasRoom = matchMedia('(min-width: 46.01rem)').matches;
     // Reads the current address, because the user may have just followed a link.
     const now = readPlace(location.hash);
     if (now !== ACTIVITY && now.talk === null && now.line === null && last !== undefined && hasRoom)
-      location.replace(talkAddress(last.name));
+      location.replace(conversationAddress(last.name));
   }, [state.isLoaded]);
   // An open conversation reports the details itself.
   useLayoutEffect(() => tab.looksAt(open, NOTHING_SEEN), [tab, open]);
@@ -89,7 +91,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
           </div>
         ) : (
           <NamesContext.Provider value={names}>
-            <TalkView
+            <ConversationView
               key={keyOf(open)}
               name={open}
               place={place}
@@ -127,9 +129,13 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
 }
 
 /** Follows a link to a message without its conversation: `/#/17`. @returns the text to show meanwhile; null: this is another link. */
-function useMessageLink({ talk, line }: Place, session: ChatSession, isSignedIn: boolean): string | null {
+function useMessageLink(
+  { talk: conversation, line }: Place,
+  session: ChatSession,
+  isSignedIn: boolean,
+): string | null {
   const [missing, setMissing] = useState<number | null>(null);
-  const id = talk === null ? line : null;
+  const id = conversation === null ? line : null;
   useEffect(() => {
     if (id === null || !isSignedIn) return undefined;
     let isWanted = true;
@@ -167,7 +173,8 @@ function usePlace(): Place {
   }, []);
   useEffect(() => {
     // Drops the line from the address, so that the same link works again and a reload shows the newest lines.
-    if (place.talk !== null && place.line !== null) history.replaceState(null, '', talkAddress(place.talk));
+    if (place.talk !== null && place.line !== null)
+      history.replaceState(null, '', conversationAddress(place.talk));
   }, [place]);
   return place;
 }

@@ -3,7 +3,7 @@ import { useContext, useEffect, useState } from 'preact/hooks';
 import { mentions, namesIn, splitSaid } from '../../../chat/text/links.ts';
 import type { Member, Room } from '../../../client/rooms.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import { isRoom, keyOf } from '../model/talk.ts';
+import { isRoom, keyOf } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { NamesContext } from './text.tsx';
 import { say } from '../words/all.ts';

@@ -5,7 +5,7 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import { GalleryContext, isPicture } from '../files/files.tsx';
 import { later } from '../later.tsx';
 import type { ChatState } from '../model/chat-state.ts';
-import { isBy, isOfPeople, keyOf, type Talk } from '../model/talk.ts';
+import { isBy, isOfPeople, keyOf, type Conversation } from '../model/conversation.ts';
 import { firstOf } from '../model/history.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { RecentEmoji } from '../session/device-storage.ts';
@@ -16,7 +16,7 @@ const ForwardDialog = later((all) => all.ForwardDialog);
 const MessageMenu = later((all) => all.MessageMenu);
 
 interface MessageSheetsProps {
-  readonly talk: Talk;
+  readonly talk: Conversation;
   readonly state: ChatState;
   readonly session: ChatSession;
   readonly recentEmoji: RecentEmoji;
@@ -39,13 +39,13 @@ export function useMessageSheets(props: MessageSheetsProps): {
   readonly actions: MessageActions;
   readonly sheet: JSX.Element | null;
 } {
-  const { talk, state, session, recentEmoji, onAnswer, onEdit, onThread, onOutcome } = props;
+  const { talk: conversation, state, session, recentEmoji, onAnswer, onEdit, onThread, onOutcome } = props;
   const [open, setOpen] = useState<Sheet | null>(null);
   const has = state.features === 'all' ? 'everything' : 'basics';
   const me = state.account?.name ?? '';
-  const reactionsTo = (id: number) => talk.reactions.get(id) ?? [];
+  const reactionsTo = (id: number) => conversation.reactions.get(id) ?? [];
   const react = async ({ id }: ConversationLine, emoji: string): Promise<void> => {
-    const given = session.state.value.talks.get(keyOf(talk.name))?.reactions.get(id) ?? [];
+    const given = session.state.value.talks.get(keyOf(conversation.name))?.reactions.get(id) ?? [];
     const isGiven = given.some((one) => one.emoji === emoji && isBy(one, me));
     if (!isGiven) recentEmoji.use(emoji);
     onOutcome(await session.command(`${isGiven ? 'unreact' : 'react'}|${id}|${emoji}`));
@@ -56,10 +56,10 @@ export function useMessageSheets(props: MessageSheetsProps): {
       onMenu: (line, anchor) => setOpen({ kind: 'menu', line, anchor }),
       onPickEmoji: (line, anchor) => setOpen({ kind: 'emoji', line, anchor }),
       onReact: (line, emoji) => void react(line, emoji),
-      onAnswer: state.rooms.get(keyOf(talk.name))?.mayWrite === false ? null : onAnswer,
+      onAnswer: state.rooms.get(keyOf(conversation.name))?.mayWrite === false ? null : onAnswer,
       onThread: onThread ?? (() => undefined),
     }),
-    [has, talk.name, me, onAnswer, onThread, state.rooms],
+    [has, conversation.name, me, onAnswer, onThread, state.rooms],
   );
   if (open === null) return { actions, sheet: null };
   const { line, anchor } = open;
@@ -81,11 +81,11 @@ export function useMessageSheets(props: MessageSheetsProps): {
         />
       ),
     };
-  const isPinned = talk.pins.some(({ id }) => id === line.id);
-  const { rank, mayWrite = true } = state.rooms.get(keyOf(talk.name)) ?? {};
+  const isPinned = conversation.pins.some(({ id }) => id === line.id);
+  const { rank, mayWrite = true } = state.rooms.get(keyOf(conversation.name)) ?? {};
   const isOperator = rank === 'owner' || rank === 'operator';
   const isMine = keyOf(line.from) === keyOf(me);
-  const mayPin = has === 'everything' && (isOfPeople(state, talk.name) || isOperator);
+  const mayPin = has === 'everything' && (isOfPeople(state, conversation.name) || isOperator);
   return {
     actions,
     sheet: (
@@ -104,7 +104,7 @@ export function useMessageSheets(props: MessageSheetsProps): {
         onAnswer={mayWrite ? () => onAnswer(line) : null}
         onThread={
           line.about > 0 && onThread !== null
-            ? () => onThread(firstOf(line, (talk.excerpt ?? talk).pages))
+            ? () => onThread(firstOf(line, (conversation.excerpt ?? conversation).pages))
             : null
         }
         onEdit={mayWrite ? () => onEdit(line) : null}

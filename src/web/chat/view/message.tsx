@@ -4,7 +4,15 @@ import type { Reaction } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState, Outgoing } from '../model/chat-state.ts';
 import type { AllAnswers, Page } from '../model/history.ts';
-import { isBy, isRoom, isText, keyOf, lineAddress, talkAddress, type Talk } from '../model/talk.ts';
+import {
+  isBy,
+  isRoom,
+  isText,
+  keyOf,
+  lineAddress,
+  conversationAddress,
+  type Conversation,
+} from '../model/conversation.ts';
 import {
   AsTyped,
   ErrorBoundary,
@@ -49,7 +57,7 @@ interface MessagePageProps {
   readonly quoted: ChatState['quoted'];
   /** The new texts of pending edits, by message ID. */
   readonly changes: ReadonlyMap<number, string>;
-  readonly reactions: Talk['reactions'];
+  readonly reactions: Conversation['reactions'];
   readonly onFound: (row: Element, line: ConversationLine) => void;
 }
 
@@ -279,7 +287,7 @@ function Head({
     <p class={isShown ? 'head' : 'for-readers'}>
       <a
         class="author"
-        href={talkAddress(from)}
+        href={conversationAddress(from)}
         title={from}
         // Not a tab stop, because the member list has the same links.
         tabIndex={-1}

@@ -6,7 +6,7 @@ import { lastId, type Page } from '../model/history.ts';
 import { NOTHING_SEEN, hasUnreadBefore, readTo, textsAfter, type Seen } from '../model/reading.ts';
 import { lineBefore, sharesQuote } from '../model/rows.ts';
 import { knownPieces, laterInPlace } from '../later.tsx';
-import { MAX_COUNTED, type Place, type Talk } from '../model/talk.ts';
+import { MAX_COUNTED, type Place, type Conversation } from '../model/conversation.ts';
 import { Icon, hasKeyboard } from './elements.tsx';
 import { AnswersContext, MessagePage, WaitingMessage, type Watch } from './message.tsx';
 import type { Refusals } from './message-menu.tsx';
@@ -29,7 +29,7 @@ const SETTLED_MS = 1_000;
 const MARKED_MS = 2_500;
 
 interface MessagesProps {
-  readonly talk: Talk;
+  readonly talk: Conversation;
   readonly me: string;
   readonly stop: Stop;
   readonly waiting: readonly Outgoing[];
@@ -59,14 +59,14 @@ interface MessagesProps {
  * user at the bottom stays there.
  */
 export function Messages(props: MessagesProps): JSX.Element {
-  const { talk, me, stop, waiting, changes, refusals, beginning, sought } = props;
+  const { talk: conversation, me, stop, waiting, changes, refusals, beginning, sought } = props;
   const { quoted, onMenu, onOlder, onNewer, onNewest, onSeen, onUnread, onReadAll } = props;
   const { firstUnread } = stop;
   const { shown: shownName } = useContext(NamesContext);
-  const { pages, older } = talk.excerpt ?? talk;
+  const { pages, older } = conversation.excerpt ?? conversation;
   const answers = useContext(AnswersContext);
   const lastLine = lineBefore(pages, pages.length, answers);
-  const isExcerpt = talk.excerpt !== null;
+  const isExcerpt = conversation.excerpt !== null;
   const scroller = useRef<HTMLDivElement>(null);
   const [isAtEnd, setIsAtEnd] = useState(sought.line === null);
   const watch = useNearness(scroller);
@@ -81,7 +81,7 @@ export function Messages(props: MessagesProps): JSX.Element {
   const loaded = pages[0]?.key ?? 0;
   useEffect(() => {
     if (older === 'unknown' || (isTopNear && older === 'more')) onOlder();
-  }, [isTopNear, older, talk.name, loaded]);
+  }, [isTopNear, older, conversation.name, loaded]);
   const newest = pages.at(-1)?.key ?? 0;
   useEffect(() => {
     if (isExcerpt && isBottomNear) onNewer();
@@ -118,9 +118,9 @@ export function Messages(props: MessagesProps): JSX.Element {
     sight.checkSoon();
   };
   const hasSkipped =
-    talk.unread > 0 &&
+    conversation.unread > 0 &&
     sight.from !== null &&
-    (hasUnreadBefore(talk, sight.from, me) || (talk.unreadFrom > 0 && isAtNewest));
+    (hasUnreadBefore(conversation, sight.from, me) || (conversation.unreadFrom > 0 && isAtNewest));
   const seeksUnread = stop.isKnown && !isPlaced && firstUnread > 0 && sought.line === null;
   useLayoutEffect(() => {
     if (!stop.isKnown || seeksUnread) return;
@@ -203,14 +203,14 @@ export function Messages(props: MessagesProps): JSX.Element {
               page={page}
               before={lineBefore(pages, place, answers)}
               me={me}
-              receivedUpTo={talk.receivedUpTo}
+              receivedUpTo={conversation.receivedUpTo}
               firstUnread={firstUnread}
               awaited={awaited}
               keptId={sought.line}
               watch={watch}
               quoted={quoted}
               changes={changes}
-              reactions={talk.reactions}
+              reactions={conversation.reactions}
               onFound={onFound}
             />
           ))}
@@ -258,11 +258,11 @@ export function Messages(props: MessagesProps): JSX.Element {
         <button class="to-end" type="button" onClick={toEnd}>
           <Icon name="down" />
           {/* In the middle of a conversation, not all of them are counted. */}
-          {talk.unread === 0
+          {conversation.unread === 0
             ? say('newest')
-            : isExcerpt && talk.unread >= MAX_COUNTED
-              ? say('newMany', { n: talk.unread })
-              : say('newSome', { n: talk.unread })}
+            : isExcerpt && conversation.unread >= MAX_COUNTED
+              ? say('newMany', { n: conversation.unread })
+              : say('newSome', { n: conversation.unread })}
         </button>
       )}
     </div>
@@ -340,11 +340,16 @@ interface Stop {
 }
 
 /** Finds the first unread message when the conversation opens, and when a message arrives unseen. @param isLoaded whether the unread counts are loaded. */
-export function useWhereStopped(talk: Talk, history: HistoryLoader, me: string, isLoaded: boolean): Stop {
+export function useWhereStopped(
+  conversation: Conversation,
+  history: HistoryLoader,
+  me: string,
+  isLoaded: boolean,
+): Stop {
   const [isKnown, setIsKnown] = useState(false);
   const [readUpTo, setReadUpTo] = useState<number | null>(null);
-  const { name } = talk;
-  const hasUnread = talk.unread > 0;
+  const { name } = conversation;
+  const hasUnread = conversation.unread > 0;
   useEffect(() => {
     if (!isLoaded || isKnown) return undefined;
     let isWanted = true;
@@ -360,15 +365,16 @@ export function useWhereStopped(talk: Talk, history: HistoryLoader, me: string, 
     };
   }, [isLoaded]);
   useEffect(() => {
-    if (isKnown && hasUnread) setReadUpTo(readTo(talk, me));
+    if (isKnown && hasUnread) setReadUpTo(readTo(conversation, me));
   }, [isKnown && hasUnread]);
   // The reader has marked an earlier message as unread.
   useEffect(() => {
-    if (isKnown && talk.unreadFrom > 0) setReadUpTo((now) => Math.min(now ?? Infinity, talk.unreadFrom - 1));
-  }, [talk.unreadFrom]);
-  const { pages } = talk.excerpt ?? talk;
+    if (isKnown && conversation.unreadFrom > 0)
+      setReadUpTo((now) => Math.min(now ?? Infinity, conversation.unreadFrom - 1));
+  }, [conversation.unreadFrom]);
+  const { pages } = conversation.excerpt ?? conversation;
   const firstUnread = useMemo(
-    () => (readUpTo === null ? 0 : (textsAfter(talk, readUpTo, me)[0]?.id ?? 0)),
+    () => (readUpTo === null ? 0 : (textsAfter(conversation, readUpTo, me)[0]?.id ?? 0)),
     [readUpTo, pages, me],
   );
   return { firstUnread, isKnown };

@@ -7,7 +7,7 @@ import type { ChatSession } from '../session/chat-session.ts';
 import { AskFirst } from './dialog-parts.tsx';
 import { AskPerson } from './person-field.tsx';
 import { NamesContext } from './text.tsx';
-import { keyOf, talkAddress } from '../model/talk.ts';
+import { keyOf, conversationAddress } from '../model/conversation.ts';
 import { Avatar } from './elements.tsx';
 import { say } from '../words/all.ts';
 
@@ -151,7 +151,7 @@ function MemberRow({ member, room, me, onChange, onOpen }: MemberRowProps): JSX.
   return (
     <li>
       <Avatar name={name} shown={displayName || name} presence={isOnline ? 'online' : 'offline'} />
-      <a href={talkAddress(name)} onClick={onOpen}>
+      <a href={conversationAddress(name)} onClick={onOpen}>
         {displayName || name}
       </a>
       <span class="soft">{facts.filter(Boolean).join(', ')}</span>

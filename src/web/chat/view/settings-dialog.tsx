@@ -10,7 +10,7 @@ import { Avatar, Dialog, Field } from './elements.tsx';
 import { shownName } from '../model/names.ts';
 import { AskFirst, Sections, useKept, type Section } from './dialog-parts.tsx';
 import { Button } from '../../shared/controls.tsx';
-import { keyOf } from '../model/talk.ts';
+import { keyOf } from '../model/conversation.ts';
 import { say } from '../words/all.ts';
 import { LANGUAGES, chooseLanguage, chosenLanguage, locale, type LanguageCode } from '../words/say.ts';
 import { isSameDay } from './text.tsx';
@@ -312,7 +312,7 @@ function QuietSettings({ state, session }: ProfileFormProps): JSX.Element {
 
 /** The button that marks all conversations as read. */
 function ReadAll({ state, session }: ProfileFormProps): JSX.Element | null {
-  const unread = [...state.talks.values()].filter((talk) => talk.unread > 0);
+  const unread = [...state.talks.values()].filter((conversation) => conversation.unread > 0);
   if (unread.length === 0) return null;
   const read = (): void => {
     for (const { name } of unread) session.marks.readAll(name);

@@ -6,13 +6,19 @@ import {
   type JSX,
 } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { isOfPeople, keyOf, listedTalks, talkAddress, type Talk } from '../model/talk.ts';
+import {
+  isOfPeople,
+  keyOf,
+  listedConversations,
+  conversationAddress,
+  type Conversation,
+} from '../model/conversation.ts';
 import { callsIn } from '../model/history.ts';
 import { isQuiet, type ChatState } from '../model/chat-state.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Avatar, Icon, hasKeyboard, isOfInputMethod, type IconName } from './elements.tsx';
 import { later, laterInPlace } from '../later.tsx';
-import { lettersOf, shownName, talkName } from '../model/names.ts';
+import { lettersOf, shownName, conversationName } from '../model/names.ts';
 import { previewOf, saidAt, shortTime, withNames } from './text.tsx';
 import { browserStorage, type Drafts } from '../session/device-storage.ts';
 import { say } from '../words/say.ts';
@@ -55,12 +61,12 @@ export function Sidebar(props: SidebarProps): JSX.Element {
   };
   const [dialog, setDialog] = useState<SidebarDialog | null>(null);
   const visited = useVisited(open);
-  const talks = listedTalks(state);
-  const isOpen = ({ name }: Talk): boolean => open !== null && keyOf(open) === keyOf(name);
-  const waiting = useWaiting(talks, isOpen);
-  const others = talks.filter((talk) => !waiting.includes(talk));
+  const conversations = listedConversations(state);
+  const isOpen = ({ name }: Conversation): boolean => open !== null && keyOf(open) === keyOf(name);
+  const waiting = useWaiting(conversations, isOpen);
+  const others = conversations.filter((conversation) => !waiting.includes(conversation));
   const starred = others.filter(({ isStarred }) => isStarred);
-  const isArchived = ({ name }: Talk): boolean => state.rooms.get(keyOf(name))?.writes === 'nobody';
+  const isArchived = ({ name }: Conversation): boolean => state.rooms.get(keyOf(name))?.writes === 'nobody';
   const rooms = others
     .filter(({ name, isStarred }) => !isOfPeople(state, name) && !isStarred)
     .sort((a, b) => (keyOf(a.name) < keyOf(b.name) ? -1 : 1));
@@ -77,25 +83,26 @@ export function Sidebar(props: SidebarProps): JSX.Element {
       list.current?.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest' });
     hasBegun.current ||= state.isLoaded && open !== null;
   }, [open, state.isLoaded]);
-  const hasDraft = (talk: Talk): boolean => !isOpen(talk) && drafts.isIn(talk.name);
-  const link = (talk: Talk): JSX.Element => (
-    <li key={keyOf(talk.name)}>
-      {!isOfPeople(state, talk.name) ? (
+  const hasDraft = (conversation: Conversation): boolean =>
+    !isOpen(conversation) && drafts.isIn(conversation.name);
+  const link = (conversation: Conversation): JSX.Element => (
+    <li key={keyOf(conversation.name)}>
+      {!isOfPeople(state, conversation.name) ? (
         <RoomLink
-          talk={talk}
-          isPrivate={state.rooms.get(keyOf(talk.name))?.entry === 'invited'}
-          isOpen={isOpen(talk)}
-          hasDraft={hasDraft(talk)}
+          talk={conversation}
+          isPrivate={state.rooms.get(keyOf(conversation.name))?.entry === 'invited'}
+          isOpen={isOpen(conversation)}
+          hasDraft={hasDraft(conversation)}
         />
       ) : (
         <PersonLink
-          talk={talk}
-          shown={talkName(state, talk.name)}
-          letters={lettersOf(state, talk.name)}
-          isOnline={state.online.has(keyOf(talk.name))}
+          talk={conversation}
+          shown={conversationName(state, conversation.name)}
+          letters={lettersOf(state, conversation.name)}
+          isOnline={state.online.has(keyOf(conversation.name))}
           people={state.people}
-          isOpen={isOpen(talk)}
-          hasDraft={hasDraft(talk)}
+          isOpen={isOpen(conversation)}
+          hasDraft={hasDraft(conversation)}
         />
       )}
     </li>
@@ -165,7 +172,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
                 <ul>{starred.map(link)}</ul>
               </>
             )}
-            <TalkList
+            <ConversationList
               name="Rooms"
               title={say('rooms')}
               talks={rooms.filter((room) => !isArchived(room))}
@@ -174,15 +181,15 @@ export function Sidebar(props: SidebarProps): JSX.Element {
             >
               <ListButton icon="list" says={say('allRooms')} onUse={() => setDialog('rooms')} />
               <ListButton icon="plus" says={say('newRoom')} onUse={() => setDialog('new-room')} />
-            </TalkList>
-            <TalkList name="People" title={say('people')} talks={people} isOpen={isOpen} link={link}>
+            </ConversationList>
+            <ConversationList name="People" title={say('people')} talks={people} isOpen={isOpen} link={link}>
               <ListButton icon="person" says={say('allPeople')} onUse={() => setDialog('people')} />
               {state.hasVersion5 && (
                 <ListButton icon="plus" says={say('newMessage')} onUse={() => setDialog('new-message')} />
               )}
-            </TalkList>
+            </ConversationList>
             {archived.length > 0 && (
-              <TalkList
+              <ConversationList
                 name="Archived"
                 title={say('archived')}
                 talks={archived}
@@ -190,8 +197,10 @@ export function Sidebar(props: SidebarProps): JSX.Element {
                 link={link}
               />
             )}
-            {state.isLoaded && talks.length < 4 && <Suggestions state={state} talks={talks} />}
-            {!state.isLoaded && talks.length === 0 && <p class="soft hint">{say('loadingTalks')}</p>}
+            {state.isLoaded && conversations.length < 4 && (
+              <Suggestions state={state} talks={conversations} />
+            )}
+            {!state.isLoaded && conversations.length === 0 && <p class="soft hint">{say('loadingTalks')}</p>}
           </div>
         )}
         {sought.trim() !== '' && (
@@ -247,10 +256,13 @@ function useVisited(open: string | null): readonly string[] {
 }
 
 /** Conversations with unread mentions. The one that is open stays here until the user leaves it. */
-function useWaiting(talks: readonly Talk[], isOpen: (talk: Talk) => boolean): readonly Talk[] {
+function useWaiting(
+  conversations: readonly Conversation[],
+  isOpen: (conversation: Conversation) => boolean,
+): readonly Conversation[] {
   const before = useRef<ReadonlySet<string>>(new Set());
-  const waiting = talks.filter((talk) =>
-    isOpen(talk) ? before.current.has(keyOf(talk.name)) : callsIn(talk) > 0,
+  const waiting = conversations.filter((conversation) =>
+    isOpen(conversation) ? before.current.has(keyOf(conversation.name)) : callsIn(conversation) > 0,
   );
   useEffect(() => {
     before.current = new Set(waiting.map(({ name }) => keyOf(name)));
@@ -281,7 +293,7 @@ function Invitations({ state }: { readonly state: ChatState }): JSX.Element | nu
     <ul class="invitations">
       {invitations.map(({ name }) => (
         <li key={name}>
-          <a class="entry" href={`./${talkAddress(name)}`}>
+          <a class="entry" href={`./${conversationAddress(name)}`}>
             <Avatar name={name} />
             <span class="about">
               <span class="name">{name}</span>
@@ -296,19 +308,26 @@ function Invitations({ state }: { readonly state: ChatState }): JSX.Element | nu
 
 const FOLDED = 'conclave.folded.';
 
-interface TalkListProps {
+interface ConversationListProps {
   /** The key under which the browser stores whether the list is collapsed. */
   readonly name: 'Rooms' | 'People' | 'Archived';
   readonly title: string;
-  readonly talks: readonly Talk[];
-  readonly isOpen: (talk: Talk) => boolean;
-  readonly link: (talk: Talk) => JSX.Element;
+  readonly talks: readonly Conversation[];
+  readonly isOpen: (conversation: Conversation) => boolean;
+  readonly link: (conversation: Conversation) => JSX.Element;
   /** Buttons beside the name. */
   readonly children?: ComponentChildren;
 }
 
 /** Conversations of one kind. When folded, only unread ones are shown. */
-function TalkList({ name, title, talks, isOpen, link, children }: TalkListProps): JSX.Element {
+function ConversationList({
+  name,
+  title,
+  talks: conversations,
+  isOpen,
+  link,
+  children,
+}: ConversationListProps): JSX.Element {
   const [isFolded, setIsFolded] = useState(
     () =>
       (browserStorage('localStorage').getItem(FOLDED + name) ?? (name === 'Archived' ? 'yes' : 'no')) ===
@@ -318,8 +337,10 @@ function TalkList({ name, title, talks, isOpen, link, children }: TalkListProps)
     browserStorage('localStorage').setItem(FOLDED + name, isFolded ? 'no' : 'yes');
     setIsFolded(!isFolded);
   };
-  const hasNews = ({ unread, notify }: Talk): boolean => unread > 0 && notify !== 'none';
-  const shown = isFolded ? talks.filter((talk) => isOpen(talk) || hasNews(talk)) : talks;
+  const hasNews = ({ unread, notify }: Conversation): boolean => unread > 0 && notify !== 'none';
+  const shown = isFolded
+    ? conversations.filter((conversation) => isOpen(conversation) || hasNews(conversation))
+    : conversations;
   return (
     <>
       <div class="heading">
@@ -350,7 +371,7 @@ const ListButton = ({ icon, says, onUse }: ListButtonProps): JSX.Element => (
 );
 
 interface RoomLinkProps {
-  readonly talk: Talk;
+  readonly talk: Conversation;
   readonly isOpen: boolean;
   /** Whether the conversation has an unsent draft. */
   readonly hasDraft: boolean;
@@ -358,12 +379,17 @@ interface RoomLinkProps {
 
 /** A room in the list: one line, so that many can be seen at once. */
 const RoomLink = memo(
-  ({ talk, isPrivate, isOpen, hasDraft }: RoomLinkProps & { readonly isPrivate: boolean }): JSX.Element => {
-    const { name } = talk;
+  ({
+    talk: conversation,
+    isPrivate,
+    isOpen,
+    hasDraft,
+  }: RoomLinkProps & { readonly isPrivate: boolean }): JSX.Element => {
+    const { name } = conversation;
     return (
       <a
-        class={`entry room ${stateOf(talk)}`}
-        href={`./${talkAddress(name)}`}
+        class={`entry room ${stateOf(conversation)}`}
+        href={`./${conversationAddress(name)}`}
         aria-current={isOpen ? 'page' : undefined}
       >
         <span class="sign" aria-hidden="true">
@@ -372,7 +398,7 @@ const RoomLink = memo(
         <span class="name">{name.slice(1)}</span>
         {isPrivate && <span class="for-readers">, {say('private')}</span>}
         {hasDraft && <DraftSign />}
-        <Count talk={talk} />
+        <Count talk={conversation} />
       </a>
     );
   },
@@ -389,14 +415,22 @@ interface PersonLinkProps extends RoomLinkProps {
 
 /** A person in the list, with a preview of the last message. */
 const PersonLink = memo(
-  ({ talk, shown, letters, isOnline, people, isOpen, hasDraft }: PersonLinkProps): JSX.Element => {
-    const { name } = talk;
-    const preview = previewOf(talk);
-    const time = saidAt(talk);
+  ({
+    talk: conversation,
+    shown,
+    letters,
+    isOnline,
+    people,
+    isOpen,
+    hasDraft,
+  }: PersonLinkProps): JSX.Element => {
+    const { name } = conversation;
+    const preview = previewOf(conversation);
+    const time = saidAt(conversation);
     return (
       <a
-        class={`entry person ${stateOf(talk)}`}
-        href={`./${talkAddress(name)}`}
+        class={`entry person ${stateOf(conversation)}`}
+        href={`./${conversationAddress(name)}`}
         aria-current={isOpen ? 'page' : undefined}
       >
         <Avatar name={name} shown={shown} letters={letters} presence={isOnline ? 'online' : 'offline'} />
@@ -404,7 +438,7 @@ const PersonLink = memo(
           <span class="name">{shown}</span>
           {isOnline && <span class="for-readers">, {say('online')}</span>}
           {/* Reserves the space until the preview is loaded. */}
-          {(preview !== '' || talk.older === 'unknown') && (
+          {(preview !== '' || conversation.older === 'unknown') && (
             <span class="preview" dir="auto">
               {withNames(preview, (name) => shownName(people, name))}
             </span>
@@ -413,7 +447,7 @@ const PersonLink = memo(
         {hasDraft && <DraftSign />}
         <span class="aside">
           <time dateTime={time}>{shortTime(time)}</time>
-          <Count talk={talk} />
+          <Count talk={conversation} />
         </span>
       </a>
     );
@@ -436,13 +470,13 @@ const DraftSign = (): JSX.Element => (
   </span>
 );
 
-const stateOf = ({ unread, notify }: Talk): string =>
+const stateOf = ({ unread, notify }: Conversation): string =>
   notify === 'none' ? 'muted' : unread > 0 ? 'unread' : '';
 
 /** The number of unread messages: coloured for mentions, grey for others. */
-export function Count({ talk }: { readonly talk: Talk }): JSX.Element | null {
-  const calls = callsIn(talk);
-  const { unread, notify } = talk;
+export function Count({ talk: conversation }: { readonly talk: Conversation }): JSX.Element | null {
+  const calls = callsIn(conversation);
+  const { unread, notify } = conversation;
   if (unread === 0 || notify === 'none') return null;
   const shown = calls > 0 ? calls : unread;
   return (

@@ -1,10 +1,10 @@
 import type { JSX } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
 import { readSlashCommand, type Effect, type Mistake } from '../model/slash-commands.ts';
-import { keyOf, talkAddress } from '../model/talk.ts';
+import { keyOf, conversationAddress } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { useGroups, withAll } from './mentioned.tsx';
-import { whatLeavingMeans } from './talk-dialogs.tsx';
+import { whatLeavingMeans } from './conversation-dialogs.tsx';
 import { NamesContext } from './text.tsx';
 import { say } from '../words/all.ts';
 
@@ -62,14 +62,14 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
     if (refusals.size > 0) return fail([...refusals].join(' '));
     if (lines[0]?.startsWith('profile|') === true) void session.lists.load();
     setFeedback({ text: say('done'), about: '' });
-    if (open !== undefined) location.hash = talkAddress(open);
+    if (open !== undefined) location.hash = conversationAddress(open);
   };
   const message = async (to: string, words: string): Promise<void> => {
-    const { rooms, talks } = session.state.value;
-    const isKnown = rooms.has(keyOf(to)) || talks.has(keyOf(to)) || isPerson(to);
+    const { rooms, talks: conversations } = session.state.value;
+    const isKnown = rooms.has(keyOf(to)) || conversations.has(keyOf(to)) || isPerson(to);
     if (!isKnown && !(await session.exists(to))) return fail(say('noSuchTalk', { name: to }));
     if (words !== '') session.send({ to, text: withAll(words, isPerson), about: 0 });
-    location.hash = talkAddress(to);
+    location.hash = conversationAddress(to);
   };
   const run = (effect: Effect): void => {
     if (effect.kind === 'post') return post(effect.text);

@@ -2,7 +2,7 @@ import { Component, createContext, type ComponentChildren, type JSX } from 'prea
 import { useContext, useMemo } from 'preact/hooks';
 import { ME, markup, plainText } from '../../../chat/text/markup.ts';
 import { listed, locale, say } from '../words/say.ts';
-import { isText, keyOf, readPlace, talkAddress, type Talk } from '../model/talk.ts';
+import { isText, keyOf, readPlace, conversationAddress, type Conversation } from '../model/conversation.ts';
 import { hashOfOwn } from '../session/connection.ts';
 import { countOnlyEmoji } from '../../../chat/text/letters.ts';
 import { fileIn } from '../../../chat/text/file-address.ts';
@@ -29,7 +29,7 @@ export const spokenText = (text: string, shown: (name: string) => string): strin
   withNames(plainText(text), shown);
 
 /** Returns the newest loaded message of a conversation. */
-function newestIn({ pages }: Talk): ConversationLine | undefined {
+function newestIn({ pages }: Conversation): ConversationLine | undefined {
   for (const { lines } of pages.toReversed()) {
     const line = lines.findLast((one) => isText(one) || one.kind === 'deleted');
     if (line !== undefined) return line;
@@ -38,14 +38,15 @@ function newestIn({ pages }: Talk): ConversationLine | undefined {
 }
 
 /** Returns the conversation's preview text for the sidebar. */
-export function previewOf(talk: Talk): string {
-  const line = newestIn(talk);
+export function previewOf(conversation: Conversation): string {
+  const line = newestIn(conversation);
   if (line === undefined) return '';
   return line.kind === 'deleted' ? say('deletedMessage') : plainText(line.text);
 }
 
 /** Returns the time of the newest message. Later events, such as invitations and edits, do not count. */
-export const saidAt = (talk: Talk): string => newestIn(talk)?.time ?? talk.time;
+export const saidAt = (conversation: Conversation): string =>
+  newestIn(conversation)?.time ?? conversation.time;
 
 /** A message of more emoji than this is shown at normal size. */
 const MAX_LARGE_EMOJI = 3;
@@ -207,8 +208,8 @@ function Table({ columns, rows }: Extract<Markup, { readonly type: 'table' }>): 
 /** A link to a conversation or a message opens in this page, whichever node it names: the user may have no login at that node. */
 function targetOf(url: string): { readonly href: string; readonly target?: string; readonly rel?: string } {
   const hash = hashOfOwn(url) ?? '';
-  const { talk, line } = readPlace(hash);
-  return talk === null && line === null
+  const { talk: conversation, line } = readPlace(hash);
+  return conversation === null && line === null
     ? { href: url, target: '_blank', rel: 'noopener noreferrer nofollow' }
     : { href: hash };
 }
@@ -216,7 +217,8 @@ function targetOf(url: string): { readonly href: string; readonly target?: strin
 /** Renders `@ann` or `#lobby` as a mention or link, if that account or room exists. */
 function Name({ name }: { readonly name: string }): JSX.Element {
   const { me, shown, isPerson, isRoom } = useContext(NamesContext);
-  if (name.startsWith('#')) return isRoom(name) ? <a href={talkAddress(name)}>{name}</a> : <>{name}</>;
+  if (name.startsWith('#'))
+    return isRoom(name) ? <a href={conversationAddress(name)}>{name}</a> : <>{name}</>;
   const person = name.slice(1);
   if (['all', keyOf(me)].includes(keyOf(person)))
     return (
@@ -226,7 +228,7 @@ function Name({ name }: { readonly name: string }): JSX.Element {
     );
   if (!isPerson(person)) return <>{name}</>;
   return (
-    <a class="mention" translate={false} href={talkAddress(person)} title={person}>
+    <a class="mention" translate={false} href={conversationAddress(person)} title={person}>
       @{shown(person)}
     </a>
   );
@@ -271,14 +273,14 @@ export interface Names {
   readonly rooms: readonly Nameable[];
 }
 
-export const namesOf = ({ account, people, online, talks, rooms }: ChatState): Names => ({
+export const namesOf = ({ account, people, online, talks: conversations, rooms }: ChatState): Names => ({
   me: account?.name ?? '',
   shown: (name) => shownName(people, name),
-  isPerson: (name) => people.has(keyOf(name)) || online.has(keyOf(name)) || talks.has(keyOf(name)),
+  isPerson: (name) => people.has(keyOf(name)) || online.has(keyOf(name)) || conversations.has(keyOf(name)),
   isBot: (name) => people.get(keyOf(name))?.isBot === true,
   isRoom: (name) => rooms.has(keyOf(name)),
-  rooms: [...rooms.values()].flatMap(({ name, talk }) =>
-    talk === null ? { name: name.slice(1), displayName: '' } : [],
+  rooms: [...rooms.values()].flatMap(({ name, talk: conversation }) =>
+    conversation === null ? { name: name.slice(1), displayName: '' } : [],
   ),
 });
 

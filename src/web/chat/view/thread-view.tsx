@@ -5,7 +5,7 @@ import { useFiles } from '../files/file-field.tsx';
 import { changesIn, waitingFor, type ChatState } from '../model/chat-state.ts';
 import { threadNow, type Page } from '../model/history.ts';
 import { sharesQuote } from '../model/rows.ts';
-import { isOfPeople, isRoom, keyOf, linesOf, type Talk } from '../model/talk.ts';
+import { isOfPeople, isRoom, keyOf, linesOf, type Conversation } from '../model/conversation.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, RecentEmoji } from '../session/device-storage.ts';
 import { isLookedAt } from '../session/tab.ts';
@@ -23,7 +23,7 @@ import { say } from '../words/all.ts';
 interface ThreadViewProps {
   /** The ID of its first message. */
   readonly first: number;
-  readonly talk: Talk;
+  readonly talk: Conversation;
   readonly state: ChatState;
   readonly session: ChatSession;
   readonly drafts: Drafts;
@@ -38,10 +38,10 @@ const watchNothing = () => (): void => undefined;
 
 /** The thread panel beside the conversation. It shows a message, all its replies, and a composer. */
 export function ThreadView(props: ThreadViewProps): JSX.Element {
-  const { first, talk, state, session, drafts, recentEmoji, refusals, onClose } = props;
+  const { first, talk: conversation, state, session, drafts, recentEmoji, refusals, onClose } = props;
   const { shown, me } = useContext(NamesContext);
-  const known = useThread(first, talk, state, session);
-  const { pages } = talk.excerpt ?? talk;
+  const known = useThread(first, conversation, state, session);
+  const { pages } = conversation.excerpt ?? conversation;
   const lines = useMemo(() => threadNow(known, pages), [known, pages]);
   const page = useMemo(
     (): Page => ({ key: -first, lines: lines.map((line) => asAnswer(line, first)) }),
@@ -54,20 +54,20 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   const tell = (outcome: Outcome): void => setProblem(outcome.kind === 'done' ? '' : outcome.why);
   // What is typed here is kept apart from the draft of the conversation.
   const place = `/${first}`;
-  const subject = useSubject({ ...talk, name: place }, session, drafts);
+  const subject = useSubject({ ...conversation, name: place }, session, drafts);
   const { answering } = subject;
-  const subjectProps = useSubjectProps(subject, talk.name, session, tell);
+  const subjectProps = useSubjectProps(subject, conversation.name, session, tell);
   const files = useFiles(place, session, state.hasVersion5, setProblem);
   const send = (text: string): void => {
     const about = answering?.id ?? first;
     if (files.field?.isReady === true)
-      session.files.attachments?.send(place, text, { id: about, to: talk.name });
-    else session.send({ to: talk.name, text, about });
+      session.files.attachments?.send(place, text, { id: about, to: conversation.name });
+    else session.send({ to: conversation.name, text, about });
     subject.answer(null);
   };
-  const room = state.rooms.get(keyOf(talk.name));
+  const room = state.rooms.get(keyOf(conversation.name));
   const { actions, sheet } = useMessageSheets({
-    talk,
+    talk: conversation,
     state,
     session,
     recentEmoji,
@@ -77,7 +77,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
     onOutcome: tell,
   });
   useEffect(() => {
-    session.annotations.loadPages(talk.name, [page]);
+    session.annotations.loadPages(conversation.name, [page]);
     void session.people.need(lines.map(({ from }) => from));
   }, [session, page]);
   const scroller = useRef<HTMLDivElement>(null);
@@ -121,7 +121,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
             {say('toPerson', { name: author })}
           </p>
         </div>
-        {isRoom(talk.name) && <MuteThread first={first} state={state} session={session} />}
+        {isRoom(conversation.name) && <MuteThread first={first} state={state} session={session} />}
         <button class="round" type="button" title={say('closeAnswers')} onClick={onClose}>
           <Icon name="close" />
           <span class="for-readers">{say('closeAnswers')}</span>
@@ -154,18 +154,18 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
                     page={page}
                     before={undefined}
                     me={me}
-                    receivedUpTo={talk.receivedUpTo}
+                    receivedUpTo={conversation.receivedUpTo}
                     firstUnread={0}
                     awaited={null}
                     keptId={first}
                     watch={watchNothing}
                     quoted={state.quoted}
                     changes={changes}
-                    reactions={talk.reactions}
+                    reactions={conversation.reactions}
                     onFound={watchNothing}
                   />
                   <ol class="lines">
-                    {waitingFor(state, talk)
+                    {waitingFor(state, conversation)
                       .filter(isHere)
                       .map(({ text, about }, at) => (
                         // A direct reply to the first message does not quote it.
@@ -192,12 +192,12 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
         ) : (
           <Composer
             talk={place}
-            room={isOfPeople(state, talk.name) ? null : talk.name}
+            room={isOfPeople(state, conversation.name) ? null : conversation.name}
             session={session}
             label={say('yourAnswer')}
             drafts={drafts}
             recentEmoji={recentEmoji}
-            people={() => session.nameable(talk.name)}
+            people={() => session.nameable(conversation.name)}
             files={files.field}
             {...subjectProps}
             onSend={send}
@@ -217,11 +217,11 @@ const asAnswer = (line: ConversationLine, first: number): ConversationLine =>
 /** Loads a thread from the cluster, page by page. Until then, returns its first message if that is loaded. */
 function useThread(
   first: number,
-  talk: Talk,
+  conversation: Conversation,
   { link }: ChatState,
   session: ChatSession,
 ): readonly ConversationLine[] {
-  const [known, setKnown] = useState(() => linesOf(talk).filter(({ id }) => id === first));
+  const [known, setKnown] = useState(() => linesOf(conversation).filter(({ id }) => id === first));
   const isConnected = link.kind === 'connected';
   useEffect(() => {
     if (!isConnected) return undefined;
@@ -241,6 +241,6 @@ function useThread(
       isWanted = false;
     };
     // Reloads after a reconnection or a gap, because lines may have been missed.
-  }, [first, session, isConnected, talk.gaps]);
+  }, [first, session, isConnected, conversation.gaps]);
   return known;
 }

@@ -6,7 +6,7 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import { useFiles } from '../files/file-field.tsx';
 import { changesIn, waitingFor, type ChatState } from '../model/chat-state.ts';
 import { answersIn } from '../model/history.ts';
-import { displayName, lettersOf, talkName } from '../model/names.ts';
+import { displayName, lettersOf, conversationName } from '../model/names.ts';
 import { NamesContext, spokenText } from './text.tsx';
 import {
   isOfPeople,
@@ -15,11 +15,11 @@ import {
   keyOf,
   lineAddress,
   linesOf,
-  newTalk,
+  newConversation,
   othersIn,
   type Place,
-  type Talk,
-} from '../model/talk.ts';
+  type Conversation,
+} from '../model/conversation.ts';
 import type { Seen } from '../model/reading.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, RecentEmoji } from '../session/device-storage.ts';
@@ -39,7 +39,7 @@ const RoomDialog = later((all) => all.RoomDialog);
 const ReadOnlyNotice = laterInPlace((all) => all.ReadOnlyNotice);
 const ThreadView = laterInPlace((all) => all.ThreadView);
 
-interface TalkViewProps {
+interface ConversationViewProps {
   readonly name: string;
   /** The route, which may name a line to show. */
   readonly place: Place;
@@ -52,9 +52,9 @@ interface TalkViewProps {
 }
 
 /** A conversation: header, messages and the field for writing. */
-export function TalkView(props: TalkViewProps): JSX.Element {
+export function ConversationView(props: ConversationViewProps): JSX.Element {
   const { name, place, state, session, drafts, recentEmoji, onSeen } = props;
-  const talk = state.talks.get(keyOf(name)) ?? newTalk(name);
+  const talk = state.talks.get(keyOf(name)) ?? newConversation(name);
   const room = state.rooms.get(keyOf(name));
   const me = state.account?.name ?? '';
   const subject = useSubject(talk, session, drafts);
@@ -150,12 +150,12 @@ export function TalkView(props: TalkViewProps): JSX.Element {
   const conversation = (
     <section
       class={`talk ${files.isDropping ? 'dropping' : ''} ${thread.first > 0 ? 'beside' : ''}`}
-      aria-label={say('talkWith', { name: talkName(state, name) })}
+      aria-label={say('talkWith', { name: conversationName(state, name) })}
       data-talk={name}
       data-drop={say('dropFiles')}
       {...files.dropping}
     >
-      <TalkHeader
+      <ConversationHeader
         talk={talk}
         state={state}
         session={session}
@@ -206,7 +206,7 @@ export function TalkView(props: TalkViewProps): JSX.Element {
               talk={talk.name}
               room={isOfPeople(state, name) ? null : talk.name}
               session={session}
-              label={say('messageTo', { name: talkName(state, talk.name) })}
+              label={say('messageTo', { name: conversationName(state, talk.name) })}
               drafts={drafts}
               recentEmoji={recentEmoji}
               people={people}
@@ -284,14 +284,14 @@ function useOpenThread(): OpenThread {
 const isOnlyHere = /^(localhost|127\.|\[::1\])/.test(location.hostname);
 
 /** The introduction above the first message. It names the conversation, and suggests next steps while the user is alone. */
-function Beginning({ name, state }: Pick<TalkViewProps, 'name' | 'state'>): JSX.Element {
+function Beginning({ name, state }: Pick<ConversationViewProps, 'name' | 'state'>): JSX.Element {
   const isAlone = state.people.size < 2 && state.online.size < 2;
   // Older lines may be hidden from later members, and expire.
   const hasHidden = isRoom(name) && state.rooms.get(keyOf(name))?.past !== 'shown';
   return (
     <>
       <strong dir="auto" aria-hidden="true">
-        {talkName(state, name)}
+        {conversationName(state, name)}
       </strong>
       <p>
         {!isAlone
@@ -306,8 +306,8 @@ function Beginning({ name, state }: Pick<TalkViewProps, 'name' | 'state'>): JSX.
 
 const isInside = (role: string | undefined): boolean => role === 'owner' || role === 'member';
 
-interface TalkHeaderProps {
-  readonly talk: Talk;
+interface ConversationHeaderProps {
+  readonly talk: Conversation;
   readonly state: ChatState;
   readonly session: ChatSession;
   /** null: there are no details. */
@@ -315,16 +315,21 @@ interface TalkHeaderProps {
 }
 
 /** The name and status of the other person, or the room. */
-function TalkHeader({ talk, state, session, onMore }: TalkHeaderProps): JSX.Element {
-  const { name } = talk;
-  const shown = talkName(state, name);
+function ConversationHeader({
+  talk: conversation,
+  state,
+  session,
+  onMore,
+}: ConversationHeaderProps): JSX.Element {
+  const { name } = conversation;
+  const shown = conversationName(state, name);
   const others = othersIn(state, name);
   // The account name is always shown beside the title.
   const title = others === null ? displayName(state.people, name) : shown;
   const more = isRoom(name)
     ? say(others === null ? 'aboutRoom' : 'aboutTalk')
     : say('aboutPerson', { name: shown });
-  const isNobody = useIsNobody(talk, session);
+  const isNobody = useIsNobody(conversation, session);
   const room = state.rooms.get(keyOf(name));
   const bots = useWebhooks(room, session);
   return (
@@ -350,7 +355,7 @@ function TalkHeader({ talk, state, session, onMore }: TalkHeaderProps): JSX.Elem
               {say('members', { n: room.members - bots })}
             </button>
           )}
-          {isNobody ? say('nobodyCalled') : aboutTalk(name, state)}
+          {isNobody ? say('nobodyCalled') : aboutConversation(name, state)}
         </p>
       </div>
       {onMore !== null && (
@@ -363,7 +368,7 @@ function TalkHeader({ talk, state, session, onMore }: TalkHeaderProps): JSX.Elem
   );
 }
 
-function aboutTalk(name: string, { account, rooms, people, online, blocked }: ChatState): string {
+function aboutConversation(name: string, { account, rooms, people, online, blocked }: ChatState): string {
   const key = keyOf(name);
   const topic = rooms.get(key)?.topic ?? '';
   if (isRoom(name)) return topic === '' ? '' : ` · ${topic}`;
@@ -390,7 +395,7 @@ function useWebhooks(room: Room | undefined, session: ChatSession): number {
 }
 
 /** Whether no account has this name, because it was mistyped or the link is outdated. */
-function useIsNobody({ name, last }: Talk, session: ChatSession): boolean {
+function useIsNobody({ name, last }: Conversation, session: ChatSession): boolean {
   const [isNobody, setIsNobody] = useState(false);
   useEffect(() => {
     let isWanted = true;

@@ -3,7 +3,7 @@ import { useCallback, useContext, useEffect, useState } from 'preact/hooks';
 import { escapeText, nameFault } from '../../../chat/text/visible-text.ts';
 import { readHook, type Hook, type NotifyLevel, type Room } from '../../../client/rooms.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import { isRoom, keyOf, talkAddress, type Talk } from '../model/talk.ts';
+import { isRoom, keyOf, conversationAddress, type Conversation } from '../model/conversation.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts } from '../session/device-storage.ts';
 import { useEarlyText } from './early-text.tsx';
@@ -15,13 +15,13 @@ import { Ask, AskFirst, Copyable, Options, Sections, type Section } from './dial
 import { randomName } from '../session/connection.ts';
 import { Button } from '../../shared/controls.tsx';
 import { roomName } from '../model/room-name.ts';
-import { shownName, talkName } from '../model/names.ts';
+import { shownName, conversationName } from '../model/names.ts';
 import { say } from '../words/all.ts';
 import { answer, locale } from '../words/say.ts';
 
 interface RoomDialogProps {
   readonly room: Room;
-  readonly talk: Talk;
+  readonly talk: Conversation;
   readonly state: ChatState;
   readonly session: ChatSession;
   readonly drafts: Drafts;
@@ -32,7 +32,7 @@ interface RoomDialogProps {
 
 /** The dialog about a room, in sections. */
 export function RoomDialog(props: RoomDialogProps): JSX.Element {
-  const { room, talk, state, session, drafts, begins, onClose } = props;
+  const { room, talk: conversation, state, session, drafts, begins, onClose } = props;
   const [isAdding, setIsAdding] = useState(false);
   if (isAdding)
     return <NewMessageDialog {...{ state, session, drafts, onClose }} members={room.talk ?? []} />;
@@ -45,11 +45,11 @@ export function RoomDialog(props: RoomDialogProps): JSX.Element {
       content: (
         <RoomAbout
           room={room}
-          talk={talk}
+          talk={conversation}
           session={session}
           has={has}
           hasStars={state.hasVersion5}
-          shown={talkName(state, room.name)}
+          shown={conversationName(state, room.name)}
           onClose={onClose}
         />
       ),
@@ -70,7 +70,7 @@ export function RoomDialog(props: RoomDialogProps): JSX.Element {
       { title: say('webhooks'), content: <RoomHooks room={room} session={session} /> },
     );
   return (
-    <Dialog title={talkName(state, room.name)} onClose={onClose}>
+    <Dialog title={conversationName(state, room.name)} onClose={onClose}>
       <Sections sections={sections} first={begins === 'people' ? 1 : 0} />
     </Dialog>
   );
@@ -80,7 +80,7 @@ const isOperatorIn = ({ rank }: Room): boolean => rank === 'owner' || rank === '
 
 interface RoomAboutProps {
   readonly room: Room;
-  readonly talk: Talk;
+  readonly talk: Conversation;
   readonly session: ChatSession;
   /** Whether the cluster supports notification levels. */
   readonly has: 'everything' | 'basics';
@@ -91,7 +91,15 @@ interface RoomAboutProps {
 }
 
 /** The topic of a room, and the user's notification level. */
-function RoomAbout({ room, talk, session, has, hasStars, shown, onClose }: RoomAboutProps): JSX.Element {
+function RoomAbout({
+  room,
+  talk: conversation,
+  session,
+  has,
+  hasStars,
+  shown,
+  onClose,
+}: RoomAboutProps): JSX.Element {
   const { name, topic } = room;
   const [problem, setProblem] = useState('');
   const leave = async (): Promise<void> => {
@@ -115,12 +123,14 @@ function RoomAbout({ room, talk, session, has, hasStars, shown, onClose }: RoomA
       ) : (
         topic !== '' && <p dir="auto">{topic}</p>
       )}
-      {hasStars && <StarChoice talk={talk} session={session} />}
-      {has === 'everything' && <NotifyChoice talk={talk} session={session} />}
+      {hasStars && <StarChoice talk={conversation} session={session} />}
+      {has === 'everything' && <NotifyChoice talk={conversation} session={session} />}
       {room.entry === 'open' && (
         <p class="soft address">
           {say('leads')}{' '}
-          <a href={talkAddress(name)}>{location.origin + location.pathname + talkAddress(name)}</a>
+          <a href={conversationAddress(name)}>
+            {location.origin + location.pathname + conversationAddress(name)}
+          </a>
         </p>
       )}
       <AskFirst
@@ -171,7 +181,7 @@ function RoomSettings({ room, session, hasWriters }: RoomSettingsProps): JSX.Ele
   const rename = async (typed: string): Promise<Outcome> => {
     const next = roomName(typed);
     const outcome = await session.command(`room|${name}|name|${next}`);
-    if (outcome.kind === 'done') location.replace(talkAddress(next));
+    if (outcome.kind === 'done') location.replace(conversationAddress(next));
     return outcome;
   };
   return (
@@ -373,15 +383,20 @@ function nameHint(typed: string): string {
 }
 
 interface PersonDialogProps {
-  readonly talk: Talk;
+  readonly talk: Conversation;
   readonly state: ChatState;
   readonly session: ChatSession;
   readonly onClose: () => void;
 }
 
 /** About another person: their profile, and the user's settings for them. */
-export function PersonDialog({ talk, state, session, onClose }: PersonDialogProps): JSX.Element {
-  const { name } = talk;
+export function PersonDialog({
+  talk: conversation,
+  state,
+  session,
+  onClose,
+}: PersonDialogProps): JSX.Element {
+  const { name } = conversation;
   const [problem, setProblem] = useState('');
   const isBlocked = state.blocked.has(keyOf(name));
   const person = state.people.get(keyOf(name));
@@ -404,8 +419,8 @@ export function PersonDialog({ talk, state, session, onClose }: PersonDialogProp
             .join(' · ')}
         </p>
       )}
-      {state.hasVersion5 && <StarChoice talk={talk} session={session} />}
-      {state.features === 'all' && <NotifyChoice talk={talk} session={session} />}
+      {state.hasVersion5 && <StarChoice talk={conversation} session={session} />}
+      {state.features === 'all' && <NotifyChoice talk={conversation} session={session} />}
       <p class="soft" role="status">
         {say(isBlocked ? 'blockedNow' : 'blockMeans', { name: shown })}
       </p>
@@ -420,13 +435,13 @@ export function PersonDialog({ talk, state, session, onClose }: PersonDialogProp
 }
 
 /** Sets whether the conversation is a favourite, shown at the top of the list on all devices. */
-function StarChoice({ talk, session }: NotifyChoiceProps): JSX.Element {
+function StarChoice({ talk: conversation, session }: NotifyChoiceProps): JSX.Element {
   const [problem, setProblem] = useState('');
   /** The optimistic value, until the cluster replies. */
   const [chosen, setChosen] = useState<boolean | null>(null);
   const choose = async (isStarred: boolean): Promise<void> => {
     setChosen(isStarred);
-    const outcome = await session.command(`star|${talk.name}|${isStarred ? 'yes' : 'no'}`);
+    const outcome = await session.command(`star|${conversation.name}|${isStarred ? 'yes' : 'no'}`);
     setProblem(outcome.kind === 'done' ? '' : outcome.why);
     setChosen(null);
   };
@@ -434,7 +449,7 @@ function StarChoice({ talk, session }: NotifyChoiceProps): JSX.Element {
     <label>
       <input
         type="checkbox"
-        checked={chosen ?? talk.isStarred}
+        checked={chosen ?? conversation.isStarred}
         onChange={({ currentTarget }) => void choose(currentTarget.checked)}
       />{' '}
       {say('keepAtTop')}
@@ -446,24 +461,24 @@ function StarChoice({ talk, session }: NotifyChoiceProps): JSX.Element {
 }
 
 interface NotifyChoiceProps {
-  readonly talk: Talk;
+  readonly talk: Conversation;
   readonly session: ChatSession;
 }
 
 /** The notification level of a conversation, on all devices. */
-function NotifyChoice({ talk, session }: NotifyChoiceProps): JSX.Element {
+function NotifyChoice({ talk: conversation, session }: NotifyChoiceProps): JSX.Element {
   const [problem, setProblem] = useState('');
   const choose = async (level: NotifyLevel): Promise<void> => {
-    const outcome = await session.command(`notify|${talk.name}|${level}`);
+    const outcome = await session.command(`notify|${conversation.name}|${level}`);
     setProblem(outcome.kind === 'done' ? '' : outcome.why);
   };
   return (
     <Options
       legend={say('notifyMeOf')}
-      chosen={talk.notify}
+      chosen={conversation.notify}
       options={[
         ['all', say('everyMessage')],
-        ['mentions', say(isRoom(talk.name) ? 'myNameAndAll' : 'myName')],
+        ['mentions', say(isRoom(conversation.name) ? 'myNameAndAll' : 'myName')],
         ['none', say('nothing')],
       ]}
       problem={problem}

@@ -8,7 +8,7 @@ import { reasonText, refusalIn } from '../../../chat/text/refusals.ts';
 import { answer } from '../words/say.ts';
 
 /** A conversation, as far as this tab has loaded it. */
-export interface Talk {
+export interface Conversation {
   /** `#lobby`, or the name of a person. */
   readonly name: string;
   /** ID and time of its newest line, which may not be loaded. */
@@ -44,7 +44,7 @@ export interface Talk {
 /** The cluster counts unread messages up to this number. */
 export const MAX_COUNTED = 100;
 
-export const newTalk = (name: string): Talk => ({
+export const newConversation = (name: string): Conversation => ({
   name,
   last: 0,
   time: '',
@@ -80,16 +80,18 @@ export const isText = ({ kind }: ConversationLine): boolean =>
   kind === 'text' || kind === 'edited' || kind === 'notice';
 
 /** Writing in a conversation marks it as read. A reply does not: its author may have seen only the thread. */
-export const readsAll = ({ unreadFrom }: Talk, line: ConversationLine, me: string): boolean =>
+export const readsAll = ({ unreadFrom }: Conversation, line: ConversationLine, me: string): boolean =>
   unreadFrom === 0 && isText(line) && line.about === 0 && keyOf(line.from) === keyOf(me);
 
-export const linesOf = ({ pages }: Talk): readonly ConversationLine[] => pages.flatMap(({ lines }) => lines);
+export const linesOf = ({ pages }: Conversation): readonly ConversationLine[] =>
+  pages.flatMap(({ lines }) => lines);
 
 /** Conversations in the order of the list: the newest first, rooms without messages last. */
-export function listedTalks({ talks, rooms }: ChatState): readonly Talk[] {
-  const all = new Map(talks);
+export function listedConversations({ talks: conversations, rooms }: ChatState): readonly Conversation[] {
+  const all = new Map(conversations);
   for (const [key, room] of rooms)
-    if (!all.has(key) && (room.role === 'owner' || room.role === 'member')) all.set(key, newTalk(room.name));
+    if (!all.has(key) && (room.role === 'owner' || room.role === 'member'))
+      all.set(key, newConversation(room.name));
   return [...all.values()].sort((a, b) => b.last - a.last || (keyOf(a.name) < keyOf(b.name) ? -1 : 1));
 }
 
@@ -100,9 +102,10 @@ export function callsMe(state: ChatState, line: ConversationLine): boolean {
   if (mentions(line.text, me)) return true;
   if (line.about === 0 || isInMutedThread(state, line)) return false;
   if (state.activity?.lines.some(({ id }) => id === line.id) === true) return true;
-  const talk = state.talks.get(keyOf(line.conversation));
+  const conversation = state.talks.get(keyOf(line.conversation));
   const answered =
-    state.quoted.get(line.about) ?? (talk && linesOf(talk).findLast(({ id }) => id === line.about));
+    state.quoted.get(line.about) ??
+    (conversation && linesOf(conversation).findLast(({ id }) => id === line.about));
   return keyOf(answered?.from ?? '') === keyOf(me);
 }
 
@@ -127,7 +130,7 @@ export interface Place {
 
 const ADDRESS = /^#(.*?)(?:\/(\d{1,15}))?$/;
 /** A room, a person, or a deleted account (`ann~17`). */
-const TALK = /^#?[A-Za-z0-9_.-]{1,32}(?:~\d{1,15})?$/;
+const CONVERSATION = /^#?[A-Za-z0-9_.-]{1,32}(?:~\d{1,15})?$/;
 const NOWHERE: Place = { talk: null, line: null };
 /** The target that shows Activity instead of a conversation. */
 export const ACTIVITY: Place = { talk: null, line: null };
@@ -135,10 +138,10 @@ export const ACTIVITY: Place = { talk: null, line: null };
 export const ACTIVITY_ADDRESS = '#/activity';
 
 /** `#ann`, `#%23lobby` */
-export const talkAddress = (name: string): string => `#${encodeURIComponent(name)}`;
+export const conversationAddress = (name: string): string => `#${encodeURIComponent(name)}`;
 
 /** `#ann/17` */
-export const lineAddress = (name: string, id: number): string => `${talkAddress(name)}/${id}`;
+export const lineAddress = (name: string, id: number): string => `${conversationAddress(name)}/${id}`;
 
 /** `/#/17`: leads to a message in any conversation, for everyone who can see it. */
 export const messageAddress = (id: number): string => `/#/${id}`;
@@ -149,8 +152,10 @@ export function readPlace(hash: string): Place {
   const [, address = '', id] = ADDRESS.exec(hash) ?? [];
   if (address === '' && id !== undefined) return { talk: null, line: Number(id) };
   try {
-    const talk = decodeURIComponent(address);
-    return TALK.test(talk) ? { talk, line: id === undefined ? null : Number(id) } : NOWHERE;
+    const conversation = decodeURIComponent(address);
+    return CONVERSATION.test(conversation)
+      ? { talk: conversation, line: id === undefined ? null : Number(id) }
+      : NOWHERE;
   } catch {
     return NOWHERE;
   }
