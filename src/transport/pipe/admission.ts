@@ -159,7 +159,7 @@ class Places {
 
   /** Counts the connection and returns null, or returns why it is refused. */
   enter(address: string): Refusal | null {
-    const { maxConnections, maxConnectionsPerAddress, ownMachine } = this.#options;
+    const { maxConnections, connectionsPerAddress: maxConnectionsPerAddress, ownMachine } = this.#options;
     const fromAddress = this.countOf(address);
     const places = fromAddress === 0 ? placesFor(maxConnections) : maxConnections;
     if (this.#connections >= places) {

@@ -191,7 +191,7 @@ export class Answers {
   }
 
   #isFull({ outbox }: Connection): boolean {
-    return outbox.bufferedBytes >= this.#context.options.maxBufferedBytes;
+    return outbox.bufferedBytes >= this.#context.options.outputBytesPerConnection;
   }
 
   // ---- questions ----

@@ -194,7 +194,7 @@ export class Feeds {
   }
 
   #isFull({ outbox, lineCredit }: Connection): boolean {
-    return lineCredit === 0 || outbox.bufferedBytes >= this.#service.context.options.maxBufferedBytes;
+    return lineCredit === 0 || outbox.bufferedBytes >= this.#service.context.options.outputBytesPerConnection;
   }
 }
 

@@ -146,20 +146,20 @@ export interface PipeOptions {
   /** The most characters in a pattern. */
   readonly maxPatternLength: number;
   /** The most unanswered requests of one connection. Above that, its socket is not read. */
-  readonly maxPipelined: number;
+  readonly pipelinedPerConnection: number;
   /** The most buffered bytes for one socket. Above that, it gets no pushes and its commands are not read. */
-  readonly maxBufferedBytes: number;
+  readonly outputBytesPerConnection: number;
   /** A device that is further behind gets a gap notice, and can request the missing lines. */
   readonly mostLinesBehind: number;
   /** Approximate bytes that wait for all connections together: lines, requests and answers. Above it the slowest readers are closed. */
   readonly maxHeldBytes: number;
   /** The most connections to this node, in total and from one address. */
   readonly maxConnections: number;
-  readonly maxConnectionsPerAddress: number;
+  readonly connectionsPerAddress: number;
   /** The sustained rate and the burst of one connection's commands. */
   readonly commandsPerSecond: number;
   readonly commandBurst: number;
-  /** Whether loopback is exempt from `maxConnectionsPerAddress`. */
+  /** Whether loopback is exempt from `connectionsPerAddress`. */
   readonly ownMachine: 'any-number' | 'as-others';
   /** The per-address limits from the configuration. `config/limits-schema.ts` describes them. */
   readonly clientLimits: ClusterConfig['strangers'];
@@ -189,12 +189,12 @@ export const DEFAULT_PIPE_OPTIONS: PipeOptions = {
   stalledAfterMs: 120_000,
   maxLineBytes: LIMITS.lineBytes,
   maxPatternLength: 128,
-  maxPipelined: LIMITS.pipelinedPerConnection,
-  maxBufferedBytes: LIMITS.outputBytesPerConnection,
+  pipelinedPerConnection: LIMITS.pipelinedPerConnection,
+  outputBytesPerConnection: LIMITS.outputBytesPerConnection,
   mostLinesBehind: 1_000,
   maxHeldBytes: 268_435_456,
   maxConnections: LIMITS.connections,
-  maxConnectionsPerAddress: LIMITS.connectionsPerAddress,
+  connectionsPerAddress: LIMITS.connectionsPerAddress,
   commandsPerSecond: LIMITS.commandsPerSecond,
   commandBurst: 2 * LIMITS.commandsPerSecond,
   ownMachine: 'as-others',

@@ -183,7 +183,7 @@ export class Pushes {
       if (mayBeGone(connection) && connection.carriedByReply.size === 0) return 'done';
       // A pending reply will carry this message. It is only pushed if that reply fails.
       if (item.by === 'collect' && connection.openCollects > 0) return 'wait';
-      if (connection.outbox.bufferedBytes >= this.#service.context.options.maxBufferedBytes) {
+      if (connection.outbox.bufferedBytes >= this.#service.context.options.outputBytesPerConnection) {
         this.#heldBack.add(connection);
         return 'wait';
       }
@@ -258,7 +258,7 @@ export class ChangeNotices {
     const untold = this.#untold.get(connection);
     if (untold === undefined || connection.phase.kind !== 'open' || connection.isMidReply) return;
     // `roomAgain` resumes this once the buffer has space.
-    if (connection.outbox.bufferedBytes >= this.#service.context.options.maxBufferedBytes) return;
+    if (connection.outbox.bufferedBytes >= this.#service.context.options.outputBytesPerConnection) return;
     let text = '';
     for (let told = 0; told < BATCH;) {
       const news = untold.notices === null ? untold.news.shift() : undefined;

@@ -134,7 +134,8 @@ export class RequestFlow {
 
   /** Whether further requests of the connection may start, given its unanswered requests and unread replies. */
   #hasRoom({ queue, outbox }: Connection): boolean {
-    const { maxPipelined, maxBufferedBytes } = this.#service.context.options;
+    const { pipelinedPerConnection: maxPipelined, outputBytesPerConnection: maxBufferedBytes } =
+      this.#service.context.options;
     return (
       queue.length < maxPipelined &&
       queue.characters < PIPELINED_CHARACTERS &&

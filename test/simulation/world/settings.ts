@@ -72,8 +72,8 @@ export function drawSettings(dice: Dice): WorldSettings {
       commandTimeoutMs: stream.pick([150, 400]),
       deliveredAfterMs: stream.pick([5, 20, 200]),
       stalledAfterMs: stream.pick([150, 2_000]),
-      maxBufferedBytes: stream.pick([128, 512, 65_536]),
-      maxPipelined: stream.pick([4, 64]),
+      outputBytesPerConnection: stream.pick([128, 512, 65_536]),
+      pipelinedPerConnection: stream.pick([4, 64]),
     },
     client: {
       ...defaultLimits,

@@ -86,7 +86,7 @@ describe('answers', () => {
   });
 
   it('go on being looked for in turns, also while the socket of who asks is full', () => {
-    const chat = new PipeHarness({ commandBurst: 100_000, maxBufferedBytes: 1_000 });
+    const chat = new PipeHarness({ commandBurst: 100_000, outputBytesPerConnection: 1_000 });
     const [ann, bob] = [chat.person('ann'), chat.person('bob')];
     ann.says('create|#hall');
     bob.says('join|#hall');

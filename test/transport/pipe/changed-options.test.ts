@@ -63,22 +63,22 @@ describe('an option that changes holds at once for a connection that is open', (
   });
 
   it('how many of its commands may wait for their replies', () => {
-    const chat = new PipeHarness({ maxPipelined: 4 });
+    const chat = new PipeHarness({ pipelinedPerConnection: 4 });
     const mason = chat.person('mason');
     mason.sends('3|nobody|x\n'.repeat(10));
     expect(chat.n1.log.open).toBe(4);
-    change(chat, { maxPipelined: 8 });
+    change(chat, { pipelinedPerConnection: 8 });
     mason.sends('3|nobody|x\n');
     expect(chat.n1.log.open).toBe(8);
   });
 
   it('how much may wait for it', () => {
-    const chat = new PipeHarness({ maxBufferedBytes: 1_000 });
+    const chat = new PipeHarness({ outputBytesPerConnection: 1_000 });
     const mason = chat.person('mason');
     mason.stopsReading();
     for (let i = 0; i < 100; i += 1) mason.says('3|nobody|x');
     expect(mason.isPaused).toBe(true);
-    change(chat, { maxBufferedBytes: 1_000_000 });
+    change(chat, { outputBytesPerConnection: 1_000_000 });
     mason.says('3|nobody|x');
     expect(mason.isPaused).toBe(false);
   });
@@ -94,11 +94,11 @@ describe('an option that changes holds at once for a connection that is open', (
 
 describe('an option that changes counts those who are there already', () => {
   it('among the connections of the node, and of an address', () => {
-    const chat = new PipeHarness({ maxConnections: 3, maxConnectionsPerAddress: 3 });
+    const chat = new PipeHarness({ maxConnections: 3, connectionsPerAddress: 3 });
     const people = [1, 2].map(() => chat.n1.connect({}, HOME));
-    change(chat, { maxConnectionsPerAddress: 2 });
+    change(chat, { connectionsPerAddress: 2 });
     expect(chat.n1.knock({}, HOME).read()[0]).toContain('your address has 2 connections');
-    change(chat, { maxConnectionsPerAddress: 9, maxConnections: 2 });
+    change(chat, { connectionsPerAddress: 9, maxConnections: 2 });
     expect(chat.n1.knock({}, HOME).read()[0]).toContain('this node has 2 connections already');
     expect(people.map((one) => one.says('2').length)).toEqual([1, 1]);
     change(chat, { maxConnections: 3 });
@@ -117,7 +117,7 @@ describe('an option that changes counts those who are there already', () => {
 
 it('a connection through a web proxy counts for its own address as soon as the proxy is trusted', () => {
   const chat = new PipeHarness({
-    maxConnectionsPerAddress: 2,
+    connectionsPerAddress: 2,
     clientLimits: StrangersSchema.parse({ commandsPerSecond: 1 }),
   });
   let isTrusted = false;

@@ -111,7 +111,7 @@ describe('of many people at one node', () => {
   });
 
   it('who reads nothing is sent no more notices than may wait for a connection, and is told the rest later', () => {
-    const chat = new PipeHarness({ commandBurst: 1_000_000, maxBufferedBytes: 10_000 });
+    const chat = new PipeHarness({ commandBurst: 1_000_000, outputBytesPerConnection: 10_000 });
     const ann = chat.person('ann');
     ann.says('create|#hall');
     const [slow] = crowdOf(chat, 1);

@@ -258,7 +258,7 @@ describe('delivery', () => {
   });
 
   it('pushes to a socket that takes nothing stop at a limit, and go on when it takes again', () => {
-    const chat = new PipeHarness({ maxBufferedBytes: 1000 });
+    const chat = new PipeHarness({ outputBytesPerConnection: 1000 });
     const wayne = chat.person('wayne');
     wayne.stopsReading();
     const texts = Array.from({ length: 100 }, (_, i) => `${i}`.padStart(90, '.'));

@@ -93,7 +93,7 @@ describe('limits', () => {
   });
 
   it('a connection with many open requests is not read until some are answered', () => {
-    const chat = new PipeHarness({ maxPipelined: 4 });
+    const chat = new PipeHarness({ pipelinedPerConnection: 4 });
     const mason = chat.person('mason');
     mason.sends('3|nobody|x\n'.repeat(10));
     expect(chat.n1.log.open).toBe(4);
@@ -115,7 +115,7 @@ describe('limits', () => {
   });
 
   it('a connection that does not read its replies is not read', () => {
-    const chat = new PipeHarness({ maxBufferedBytes: 1000 });
+    const chat = new PipeHarness({ outputBytesPerConnection: 1000 });
     const mason = chat.person('mason');
     mason.stopsReading();
     for (let i = 0; i < 100; i += 1) {
@@ -138,7 +138,7 @@ describe('limits', () => {
   });
 
   it('when too much waits for all together, those are closed that read the least', () => {
-    const chat = new PipeHarness({ maxHeldBytes: 30_000, maxBufferedBytes: 5_000 });
+    const chat = new PipeHarness({ maxHeldBytes: 30_000, outputBytesPerConnection: 5_000 });
     const ann = chat.person('ann');
     const deaf = Array.from({ length: 10 }, () => chat.connect());
     for (const one of [...deaf, ann]) one.stopsReading();
@@ -155,7 +155,7 @@ describe('limits', () => {
   it('answers that nobody takes count among it, and so do commands that wait', () => {
     const chat = new PipeHarness({
       maxHeldBytes: 3_000_000,
-      maxBufferedBytes: 10_000,
+      outputBytesPerConnection: 10_000,
       commandBurst: 100_000,
     });
     const ann = chat.person('ann');
@@ -179,7 +179,7 @@ describe('limits', () => {
   });
 
   it('too many connections are refused with one clear line', () => {
-    const chat = new PipeHarness({ maxConnections: 3, maxConnectionsPerAddress: 2 });
+    const chat = new PipeHarness({ maxConnections: 3, connectionsPerAddress: 2 });
     chat.n1.connect({}, '10.0.0.1');
     const second = chat.n1.connect({}, '10.0.0.1');
     const third = chat.n1.knock({}, '10.0.0.1');

@@ -5,7 +5,7 @@ const created = (name: string): string => `Success New Account Creation! Your ne
 
 describe('lines', () => {
   it('a reply is contiguous: no push falls inside one', () => {
-    const chat = new PipeHarness({ maxBufferedBytes: 300 });
+    const chat = new PipeHarness({ outputBytesPerConnection: 300 });
     const wayne = chat.person('wayne');
     for (let i = 0; i < 200; i += 1) chat.person(`somebody${i}`).says('bye');
     wayne.stopsReading();

@@ -77,7 +77,7 @@ describe('what one address may do', () => {
   it('is counted for all its connections together, and an IPv6 network is one address', () => {
     const chat = new PipeHarness({
       clientLimits: StrangersSchema.parse({ commandsPerSecond: 5 }),
-      maxConnectionsPerAddress: 2,
+      connectionsPerAddress: 2,
     });
     const [one, other] = ['2001:db8:1:2::1', '2001:db8:1:2:ffff::9'].map((at) => chat.n1.connect({}, at));
     expect(one?.says(...Array.from({ length: 10 }, () => '2'))).toHaveLength(10);

@@ -7,7 +7,11 @@ const COUNT = 900;
 
 /** Somebody away has so many messages, and nobody is to hold much for any connection. */
 const full = (maxBufferedBytes = 10_000): { chat: PipeHarness; ann: Person } => {
-  const chat = new PipeHarness({ maxBufferedBytes, commandsPerSecond: 10_000, commandBurst: 10_000 });
+  const chat = new PipeHarness({
+    outputBytesPerConnection: maxBufferedBytes,
+    commandsPerSecond: 10_000,
+    commandBurst: 10_000,
+  });
   for (const name of ['bob', 'cat']) chat.person(name).says('bye');
   const ann = chat.person('ann');
   for (const name of ['bob', 'cat']) for (let n = 0; n < COUNT; n += 1) ann.says(`3|${name}|${n} ${TEXT}`);

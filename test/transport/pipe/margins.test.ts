@@ -97,7 +97,7 @@ describe('devices', () => {
   });
 
   it('are told behind a long reply what came while it was written', () => {
-    const chat = new PipeHarness({ maxBufferedBytes: 10_000 }, {}, RULES);
+    const chat = new PipeHarness({ outputBytesPerConnection: 10_000 }, {}, RULES);
     chat.pass(10);
     const [ann, bob] = [device(chat, 'ann'), device(chat, 'bob', chat.n2)];
     ann.says('#2|create|#hall');

@@ -43,7 +43,7 @@ describe('the original client', () => {
 
   it('is answered though it read nothing for a while and its command had to wait', () => {
     for (const waits of [10, 30, 45, 60, 100]) {
-      const chat = new PipeHarness({ maxBufferedBytes: 60 });
+      const chat = new PipeHarness({ outputBytesPerConnection: 60 });
       const client = chat.connect();
       client.sends('1|mason');
       chat.pass(60);
@@ -58,7 +58,7 @@ describe('the original client', () => {
   });
 
   it('is not taken for silent while the node does not read it', () => {
-    const chat = new PipeHarness({ maxBufferedBytes: 40 });
+    const chat = new PipeHarness({ outputBytesPerConnection: 40 });
     const client = chat.connect();
     client.sends('1|mason');
     chat.pass(60);
