@@ -1,9 +1,9 @@
 import { parentPort } from 'node:worker_threads';
 import { fileTypeFromBuffer } from 'file-type';
 import probe from 'probe-image-size/sync.js';
-import { UNKNOWN_LOOK, type FileLook } from './upload.ts';
+import { UNKNOWN_FILE_INFO, type FileInfo } from './upload.ts';
 
-/* The worker thread of `FileLooker`. Decoders can be slow on uploaded files, or never return. */
+/* The worker thread of `FileInspector`. Decoders can be slow on uploaded files, or never return. */
 
 const { avif, bmp, gif, jpeg, png, webp } = probe.parsers;
 /** The parsers of picture dimensions, for the types that browsers show. */
@@ -34,7 +34,7 @@ function withoutEnd(start: Uint8Array): Uint8Array {
 const FIRST_TURNED = 5;
 
 /** Detects the type and dimensions. No content makes it throw. */
-export async function lookAtBytes(start: Uint8Array): Promise<FileLook> {
+export async function inspectBytes(start: Uint8Array): Promise<FileInfo> {
   const type = await typeOf(start);
   return { type, ...sizeOf(type, start) };
 }
@@ -42,13 +42,13 @@ export async function lookAtBytes(start: Uint8Array): Promise<FileLook> {
 async function typeOf(start: Uint8Array): Promise<string> {
   try {
     const found = await fileTypeFromBuffer(start);
-    return found?.mime.split(';')[0]?.trim() ?? UNKNOWN_LOOK.type;
+    return found?.mime.split(';')[0]?.trim() ?? UNKNOWN_FILE_INFO.type;
   } catch {
-    return UNKNOWN_LOOK.type;
+    return UNKNOWN_FILE_INFO.type;
   }
 }
 
-function sizeOf(type: string, start: Uint8Array): Pick<FileLook, 'width' | 'height'> {
+function sizeOf(type: string, start: Uint8Array): Pick<FileInfo, 'width' | 'height'> {
   try {
     const { width = 0, height = 0, orientation = 0 } = PARSERS.get(type)?.(start) ?? {};
     if (!isSize(width) || !isSize(height)) return { width: null, height: null };
@@ -61,5 +61,5 @@ function sizeOf(type: string, start: Uint8Array): Pick<FileLook, 'width' | 'heig
 const isSize = (pixels: number): boolean => Number.isInteger(pixels) && pixels > 0 && pixels < 1_000_000;
 
 parentPort?.on('message', (start: Uint8Array) => {
-  void lookAtBytes(start).then((look) => parentPort?.postMessage(look, []));
+  void inspectBytes(start).then((look) => parentPort?.postMessage(look, []));
 });

@@ -2,17 +2,17 @@ import type { Readable } from 'node:stream';
 import type { NodeId } from '../base/ordered-log.ts';
 
 /** A file's type and dimensions, detected from its first bytes and not from its name. */
-export interface FileLook {
+export interface FileInfo {
   readonly type: string;
   /** The displayed size of a picture; null for other files. */
   readonly width: number | null;
   readonly height: number | null;
 }
 
-export const UNKNOWN_LOOK: FileLook = { type: 'application/octet-stream', width: null, height: null };
+export const UNKNOWN_FILE_INFO: FileInfo = { type: 'application/octet-stream', width: null, height: null };
 
 /** The metadata of an uploaded file. */
-export interface Upload extends FileLook {
+export interface Upload extends FileInfo {
   /** 32 hex digits. */
   readonly id: string;
   readonly name: string;

@@ -6,7 +6,7 @@ import type { ChatViews } from '../chat/views/chat-views.ts';
 import type { AccountIndex } from '../chat/ids.ts';
 import { programFile } from '../config/folders.ts';
 import { FileFolder } from '../file-store/file-folder.ts';
-import { FileLooker } from '../file-store/file-looker.ts';
+import { FileInspector } from '../file-store/file-inspector.ts';
 import { SENT_WITHIN_MS } from '../file-store/file-keeper.ts';
 import { FileStore } from '../file-store/file-store.ts';
 import type { Upload } from '../file-store/upload.ts';
@@ -57,7 +57,7 @@ export class NodeFiles implements FileService {
   readonly store: FileStore;
   readonly peerServer: PeerFilesServer;
   readonly peers: HttpPeers;
-  readonly #looker = new FileLooker(beginLooking);
+  readonly #looker = new FileInspector(beginLooking);
   readonly #logger: Logger;
   readonly #warned = new Map<string, number>();
   #context: NodeFilesContext | null = null;

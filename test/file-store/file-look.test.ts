@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import fc from 'fast-check';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
-import { lookAtBytes } from '../../src/file-store/file-look.ts';
-import { FileLooker } from '../../src/file-store/file-looker.ts';
+import { inspectBytes } from '../../src/file-store/file-look.ts';
+import { FileInspector } from '../../src/file-store/file-inspector.ts';
 import { beginLooking } from '../../src/node/node-files.ts';
 import { asFromTelephone } from '../web/media-bytes.ts';
 import { randomRuns } from '../support/random-runs.ts';
@@ -21,20 +21,20 @@ const NOTHING = { type: 'application/octet-stream', width: null, height: null };
 describe('what a file is', () => {
   it('a photo that the camera turned is as high as it is shown', async () => {
     const plain = { type: 'image/jpeg', width: 600, height: 400 };
-    expect(await lookAtBytes(JPEG)).toEqual(plain);
-    expect(await lookAtBytes(asFromTelephone(JPEG))).toEqual({ ...plain, width: 400, height: 600 });
+    expect(await inspectBytes(JPEG)).toEqual(plain);
+    expect(await inspectBytes(asFromTelephone(JPEG))).toEqual({ ...plain, width: 400, height: 600 });
   });
 
   it('an upright photo of a telephone, made of tiles, is as high as it is shown', async () => {
     const tiles = [ispe(512, 512), ispe(4_032, 3_024), ispe(320, 240)];
-    expect(await lookAtBytes(heic(tiles))).toEqual({ type: 'image/heic', width: 4_032, height: 3_024 });
+    expect(await inspectBytes(heic(tiles))).toEqual({ type: 'image/heic', width: 4_032, height: 3_024 });
     for (const turns of [1, 3])
-      expect(await lookAtBytes(heic([...tiles, irot(turns)]))).toEqual({
+      expect(await inspectBytes(heic([...tiles, irot(turns)]))).toEqual({
         type: 'image/heic',
         width: 3_024,
         height: 4_032,
       });
-    expect(await lookAtBytes(heic([...tiles, irot(2)]))).toMatchObject({ width: 4_032, height: 3_024 });
+    expect(await inspectBytes(heic([...tiles, irot(2)]))).toMatchObject({ width: 4_032, height: 3_024 });
   });
 
   it.each([
@@ -44,20 +44,20 @@ describe('what a file is', () => {
   ])('a large WebP %s has its size in its first bytes', async (_, hex) => {
     const start = new Uint8Array(1_000);
     start.set(Buffer.from(hex, 'hex'));
-    expect(await lookAtBytes(start)).toEqual({ type: 'image/webp', width: 600, height: 400 });
+    expect(await inspectBytes(start)).toEqual({ type: 'image/webp', width: 600, height: 400 });
   });
 
   it('what is no picture has no size, whatever it begins with', async () => {
-    expect(await lookAtBytes(Buffer.alloc(0))).toEqual(NOTHING);
-    expect(await lookAtBytes(Buffer.from('<svg onload="alert(1)">'))).toEqual(NOTHING);
+    expect(await inspectBytes(Buffer.alloc(0))).toEqual(NOTHING);
+    expect(await inspectBytes(Buffer.from('<svg onload="alert(1)">'))).toEqual(NOTHING);
     for (let length = 0; length < JPEG.length; length++)
-      await expect(lookAtBytes(JPEG.subarray(0, length))).resolves.toBeDefined();
+      await expect(inspectBytes(JPEG.subarray(0, length))).resolves.toBeDefined();
   });
 });
 
 describe('a look at a file that was made to last for ever', () => {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-look-'));
-  let looker = new FileLooker(beginLooking);
+  let looker = new FileInspector(beginLooking);
   afterEach(() => looker.close());
   afterAll(() => rmSync(folder, { recursive: true }));
 
@@ -67,7 +67,7 @@ describe('a look at a file that was made to last for ever', () => {
   };
 
   it('ends, with an entry of no length in an icon, or in a picture of a telephone', async () => {
-    looker = new FileLooker(beginLooking);
+    looker = new FileInspector(beginLooking);
     const icon = Buffer.from('69636e730000001049434e2300000000', 'hex');
     expect(await lookAt(icon)).toMatchObject({ width: null, height: null });
     const empty = ispe(600, 400);
@@ -81,7 +81,7 @@ describe('a look at a file that was made to last for ever', () => {
     const breaking = `require('node:worker_threads').parentPort.on('message', () => { throw new Error('broken'); });`;
     const kind = `require('node:worker_threads').parentPort.on('message', () => { require('node:worker_threads').parentPort.postMessage('seen'); });`;
     const threads = [hanging, breaking, kind];
-    looker = new FileLooker(() => new Worker(threads.shift() ?? '', { eval: true }), 1);
+    looker = new FileInspector(() => new Worker(threads.shift() ?? '', { eval: true }), 1);
     expect(await lookAt(JPEG)).toEqual(NOTHING);
     expect(await lookAt(JPEG)).toEqual(NOTHING);
     expect(await lookAt(JPEG)).toBe('seen');
@@ -109,7 +109,7 @@ describe('a look at a file that was made to last for ever', () => {
           return header;
         }),
     );
-    looker = new FileLooker(beginLooking);
+    looker = new FileInspector(beginLooking);
     await fc.assert(
       fc.asyncProperty(
         fc.constantFrom(...starts),

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { FileFolder } from '../../src/file-store/file-folder.ts';
 import type { FilePeers, NamedFile, Upload } from '../../src/file-store/upload.ts';
-import { lookAtBytes } from '../../src/file-store/file-look.ts';
+import { inspectBytes } from '../../src/file-store/file-look.ts';
 import { FileStore } from '../../src/file-store/file-store.ts';
 import { nodeId, type NodeId } from '../../src/base/ordered-log.ts';
 
@@ -114,7 +114,7 @@ export class Stores {
       }),
       members: () => this.#nodes.map(({ id }) => ({ id, role: 'voter' })),
       isCurrent: () => true,
-      lookAt: async (path) => lookAtBytes(readFileSync(path)),
+      lookAt: async (path) => inspectBytes(readFileSync(path)),
       warn: (sentence) => this.warnings.push(sentence),
     });
   }

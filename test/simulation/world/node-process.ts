@@ -7,7 +7,7 @@ import { decodeMembers, type MemberAddresses } from '../../../src/raft/driver/pa
 import type { RaftEvent } from '../../../src/raft/driver/node-status.ts';
 import type { PeerNetwork } from '../../../src/raft/driver/peers.ts';
 import type { ReplicaStore } from '../../../src/raft/driver/make-replica.ts';
-import { UNKNOWN_LOOK } from '../../../src/file-store/upload.ts';
+import { UNKNOWN_FILE_INFO } from '../../../src/file-store/upload.ts';
 import type { Disk } from '../../../src/files/disk.ts';
 import type { DiskLogStore, LogBatch, RecoveredLog } from '../../../src/raft/storage/stores.ts';
 import { openFolder, type OpenedFolder } from '../../../src/raft/storage/open-folder.ts';
@@ -147,7 +147,7 @@ const outsideOf = (views: ChatViews): Pick<PipeContext, 'companyLogins' | 'accou
     makeKey: () => 'key',
     ticketFor: (_account, _bytes, done) => done({ ticket: 'ticket' }),
     secure: (id, account, done) =>
-      done({ ...UNKNOWN_LOOK, id, account, name: 'notes', bytes: 300, checksum: 'f'.repeat(64) }),
+      done({ ...UNKNOWN_FILE_INFO, id, account, name: 'notes', bytes: 300, checksum: 'f'.repeat(64) }),
   },
   companyLogins: {
     vouched: (ticket) => ({

@@ -9,7 +9,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { FileViews } from '../../../src/chat/views/outside-views.ts';
 import { FileFolder } from '../../../src/file-store/file-folder.ts';
 import type { FilePeers, NamedFile } from '../../../src/file-store/upload.ts';
-import { lookAtBytes } from '../../../src/file-store/file-look.ts';
+import { inspectBytes } from '../../../src/file-store/file-look.ts';
 import { FileStore } from '../../../src/file-store/file-store.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { writeTicket } from '../../../src/transport/http/file-routes.ts';
@@ -53,7 +53,7 @@ describe('files over HTTP', () => {
       }),
       members: () => [{ id: self, role: 'voter' }],
       isCurrent: () => true,
-      lookAt: async (path) => lookAtBytes(readFileSync(path)),
+      lookAt: async (path) => inspectBytes(readFileSync(path)),
       warn: () => undefined,
     });
     await store.begin();

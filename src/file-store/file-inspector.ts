@@ -1,10 +1,10 @@
 import { open } from 'node:fs/promises';
 import type { Worker } from 'node:worker_threads';
-import { UNKNOWN_LOOK, type FileLook } from './upload.ts';
+import { UNKNOWN_FILE_INFO, type FileInfo } from './upload.ts';
 import { SerialQueue } from './serial-queue.ts';
 
 /** Phones store a thumbnail and metadata before the picture's dimensions. */
-const LOOK_BYTES = 512 * 1_024;
+const INSPECTED_BYTES = 512 * 1_024;
 /** An inspection normally takes a few milliseconds. */
 const TIMEOUT_S = 10;
 const IDLE_MS = 30_000;
@@ -13,7 +13,7 @@ const IDLE_MS = 30_000;
  * Detects a file's type and dimensions from its first bytes. The decoders run in a worker thread, so no file can block the node. If one crashes or
  * times out, the thread is ended and the type is unknown.
  */
-export class FileLooker {
+export class FileInspector {
   readonly #begin: () => Worker;
   readonly #timeoutS: number;
   readonly #turns = new SerialQueue();
@@ -27,11 +27,11 @@ export class FileLooker {
     this.#begin = begin;
   }
 
-  lookAt(path: string): Promise<FileLook> {
+  lookAt(path: string): Promise<FileInfo> {
     return this.#turns.run(async () => {
       if (this.#idle !== null) clearTimeout(this.#idle);
       const start = await beginningOf(path);
-      if (this.#state === 'closed') return UNKNOWN_LOOK;
+      if (this.#state === 'closed') return UNKNOWN_FILE_INFO;
       const look = await this.#ask(start);
       this.#idle = setTimeout(() => void this.#end(), IDLE_MS).unref();
       return look;
@@ -51,9 +51,9 @@ export class FileLooker {
     await worker?.terminate();
   }
 
-  async #ask(start: Uint8Array): Promise<FileLook> {
+  async #ask(start: Uint8Array): Promise<FileInfo> {
     const worker = (this.#worker ??= this.#beginThread());
-    const look = await new Promise<FileLook | null>((resolve) => {
+    const look = await new Promise<FileInfo | null>((resolve) => {
       // Counts ticks instead of elapsed time, so that a paused machine does not cause a timeout.
       let seconds = 0;
       const timer = setInterval(() => {
@@ -61,7 +61,7 @@ export class FileLooker {
         if (seconds > this.#timeoutS) end(null);
       }, 1_000);
       const gone = (): void => end(null);
-      const end = (found: FileLook | null): void => {
+      const end = (found: FileInfo | null): void => {
         clearInterval(timer);
         worker.off('message', end).off('exit', gone);
         resolve(found);
@@ -70,7 +70,7 @@ export class FileLooker {
       worker.postMessage(start, []);
     });
     if (look === null) await this.#end();
-    return look ?? UNKNOWN_LOOK;
+    return look ?? UNKNOWN_FILE_INFO;
   }
 
   #beginThread(): Worker {
@@ -88,7 +88,7 @@ export class FileLooker {
 async function beginningOf(path: string): Promise<Uint8Array> {
   const file = await open(path, 'r');
   try {
-    const { buffer, bytesRead } = await file.read(new Uint8Array(LOOK_BYTES), 0, LOOK_BYTES, 0);
+    const { buffer, bytesRead } = await file.read(new Uint8Array(INSPECTED_BYTES), 0, INSPECTED_BYTES, 0);
     return buffer.slice(0, bytesRead);
   } finally {
     await file.close();
