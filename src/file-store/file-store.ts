@@ -60,7 +60,7 @@ export class FileStore {
   readonly #waiters = new FileWaiters();
   /** The operations in progress, which `close` waits for. */
   readonly #work = new Set<Promise<unknown>>();
-  #hearsNewOnly = false;
+  #isCaughtUp = false;
   #ticker: NodeJS.Timeout | null = null;
   #tickedAtMs = 0;
   #sweptAtMs = 0;
@@ -105,7 +105,7 @@ export class FileStore {
 
   /** Counts the files that this node lacks, as of the last applied entry. */
   lack(): Lack {
-    this.#hear();
+    this.#readLogChanges();
     return this.#keeper.lack(Date.now());
   }
 
@@ -186,7 +186,7 @@ export class FileStore {
       };
       arrival.whole(upload);
       await file.keep(upload);
-      this.#holds(upload);
+      this.#recordUpload(upload);
       if ((await settled) === 'safe') return upload;
       // The upload cannot be sent, and must not count against the account's limit.
       if (this.#find(id) === null) this.#keeper.removeNamed(id);
@@ -241,7 +241,7 @@ export class FileStore {
       const upload = known();
       if (upload === null) throw new UploadError('broken-off', 'the copy was interrupted');
       await file.keep(upload, this.#find(id)?.checksum);
-      this.#holds(upload);
+      this.#recordUpload(upload);
     } catch (error) {
       await file.drop();
       throw error;
@@ -277,10 +277,10 @@ export class FileStore {
     const path = this.#options.folder.fileOf(id);
     const held = await this.#options.folder.look(id);
     // Just after a start, the scan of the folder may not have reached this file.
-    if (held !== null && !this.#keeper.has(id)) this.#isHere(id, held.sinceMs);
+    if (held !== null && !this.#keeper.has(id)) this.#recordHeld(id, held.sinceMs);
     if (held !== null) return path;
     if (this.#keeper.has(id)) this.#keeper.removeHeld(id);
-    this.#hear();
+    this.#readLogChanges();
     const here = this.#waiters.wait(id, withinMs);
     this.#keeper.want(id, Date.now());
     await here;
@@ -316,7 +316,7 @@ export class FileStore {
     const nowMs = Date.now();
     this.#tickedAtMs = nowMs;
     this.#keeper.setMembers(this.#options.members());
-    this.#hear();
+    this.#readLogChanges();
     const isCurrent = this.#options.isCurrent();
     this.#keeper.tick(nowMs, isCurrent);
     if (isCurrent && nowMs - this.#sweptAtMs >= SWEEP_EVERY_MS) {
@@ -336,13 +336,13 @@ export class FileStore {
   }
 
   /** Passes the log's new and deleted files to the keeper. */
-  #hear(): void {
+  #readLogChanges(): void {
     const named = this.#options.named();
     const news = named?.takeNews();
     if (named === null || news === undefined) return;
     // Files from before the start never count as recent, because their disk may have been lost.
-    const isNew = this.#hearsNewOnly;
-    this.#hearsNewOnly = this.#options.isCurrent();
+    const isNew = this.#isCaughtUp;
+    this.#isCaughtUp = this.#options.isCurrent();
     if (news.kind === 'everything') {
       const ids = Array.from(named.all(), ({ id }) => id);
       for (const id of ids) this.#unsent.forget(id);
@@ -375,7 +375,7 @@ export class FileStore {
       if (!there.has(id) && (await folder.look(id)) === null) this.#keeper.removeHeld(id);
     for (const { id, bytes, sinceMs } of files) {
       if ((this.#find(id)?.bytes ?? bytes) !== bytes) this.#mend(id);
-      if (!this.#keeper.has(id)) this.#isHere(id, sinceMs);
+      if (!this.#keeper.has(id)) this.#recordHeld(id, sinceMs);
     }
     return files;
   }
@@ -440,12 +440,12 @@ export class FileStore {
   }
 
   /** Records a file that has just been written. */
-  #holds({ id, account, bytes }: Upload): void {
+  #recordUpload({ id, account, bytes }: Upload): void {
     if (this.#find(id) === null) this.#unsent.add(id, account, bytes);
-    this.#isHere(id, Date.now());
+    this.#recordHeld(id, Date.now());
   }
 
-  #isHere(id: string, sinceMs: number): void {
+  #recordHeld(id: string, sinceMs: number): void {
     this.#keeper.addHeld(id, sinceMs, Date.now());
     this.#waiters.came(id);
   }
