@@ -80,7 +80,7 @@ export class FileStore {
     this.#scrubber = new Scrubber(
       options.folder,
       () => this.#heldAndNamed(),
-      ({ id }) => this.#mend(id),
+      ({ id }) => this.#repair(id),
     );
   }
 
@@ -374,7 +374,7 @@ export class FileStore {
     for (const id of this.#keeper.held)
       if (!there.has(id) && (await folder.look(id)) === null) this.#keeper.removeHeld(id);
     for (const { id, bytes, sinceMs } of files) {
-      if ((this.#find(id)?.bytes ?? bytes) !== bytes) this.#mend(id);
+      if ((this.#find(id)?.bytes ?? bytes) !== bytes) this.#repair(id);
       if (!this.#keeper.has(id)) this.#recordHeld(id, sinceMs);
     }
     return files;
@@ -450,7 +450,7 @@ export class FileStore {
     this.#waiters.came(id);
   }
 
-  #mend(id: string): void {
+  #repair(id: string): void {
     const named = this.#find(id);
     if (named !== null) this.#inBackground(this.#copies.mend(named));
   }
