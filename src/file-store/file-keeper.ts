@@ -20,25 +20,25 @@ interface Spread {
   readonly stored: Set<NodeId>;
   readonly copying: Set<NodeId>;
   /** Nodes that were unreachable or refused the file. */
-  readonly failed: Map<NodeId, Miss>;
+  readonly failed: Map<NodeId, Retry>;
   /** Null while the file is still arriving, because an upload may be slow. */
   dueAtMs: number | null;
 }
 
-interface Miss {
+interface Retry {
   /** Failed attempts so far. */
   tries: number;
   notBeforeMs: number;
 }
 
 /** A missing file. The other nodes are asked for it in rounds. */
-interface MissingFile extends Miss {
+interface MissingFile extends Retry {
   /** How many nodes reported in this round that they lack it. */
   absent: number;
 }
 
 /** Counts of the files that this node lacks. */
-export interface Lack {
+export interface MissingCounts {
   /** Files that messages refer to, and that are not on this disk. */
   readonly missing: number;
   /** Missing files that were sent over a minute ago, and that another node may have. */
@@ -95,7 +95,7 @@ export class FileKeeper {
   }
 
   /** Counts the missing files. */
-  lack(nowMs: number): Lack {
+  lack(nowMs: number): MissingCounts {
     for (const [id, untilMs] of this.#recent) if (nowMs >= untilMs) this.#recent.delete(id);
     const missing = this.#missing.size;
     // In a cluster of one node, a missing file is lost.
@@ -119,7 +119,7 @@ export class FileKeeper {
       members.length !== this.#members.length || members.some(({ id }, at) => id !== this.#members[at]?.id);
     this.#members = members;
     if (isNew) this.#lost.clear();
-    for (const id of this.#spreads.keys()) this.#judge(id);
+    for (const id of this.#spreads.keys()) this.#settleIfOnMajority(id);
   }
 
   // ---- the disk ----
@@ -154,7 +154,7 @@ export class FileKeeper {
     if (spread === undefined) return;
     spread.dueAtMs ??= nowMs + SPREAD_WITHIN_MS;
     spread.stored.add(this.#self);
-    this.#judge(id);
+    this.#settleIfOnMajority(id);
   }
 
   /** The file has disappeared from this disk. */
@@ -199,7 +199,7 @@ export class FileKeeper {
       failed: new Map(),
       dueAtMs: isHere ? nowMs + SPREAD_WITHIN_MS : null,
     });
-    this.#judge(id);
+    this.#settleIfOnMajority(id);
     this.#copy(id, nowMs);
   }
 
@@ -207,7 +207,7 @@ export class FileKeeper {
     const spread = this.#spreads.get(id);
     spread?.copying.delete(to);
     spread?.stored.add(to);
-    this.#judge(id);
+    this.#settleIfOnMajority(id);
   }
 
   notCopied(id: string, to: NodeId, nowMs: number): void {
@@ -309,7 +309,7 @@ export class FileKeeper {
     }
   }
 
-  #judge(id: string): void {
+  #settleIfOnMajority(id: string): void {
     const spread = this.#spreads.get(id);
     if (spread === undefined) return;
     const voters = this.#members.filter(({ role }) => role === 'voter');

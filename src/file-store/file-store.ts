@@ -13,7 +13,7 @@ import {
   SENT_WITHIN_MS,
   UNNAMED_FOR_MS,
   type FileTask,
-  type Lack,
+  type MissingCounts,
 } from './file-keeper.ts';
 import type { HeldFile, IncomingFile } from './file-folder.ts';
 import { Scrubber } from './scrubber.ts';
@@ -104,7 +104,7 @@ export class FileStore {
   }
 
   /** Counts the files that this node lacks, as of the last applied entry. */
-  lack(): Lack {
+  lack(): MissingCounts {
     this.#readLogChanges();
     return this.#keeper.lack(Date.now());
   }
