@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, open, readFile, readdir, rename, rm, stat, statfs, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { createHash, randomBytes } from 'node:crypto';
-import { FileFolderError, explain, isFileId, readUpload, type Upload } from './upload.ts';
+import { FileFolderError, rethrowAsFolderError, isFileId, readUpload, type Upload } from './upload.ts';
 import { SerialQueue } from './serial-queue.ts';
 
 /** Disk space reserved for the log. Uploads are refused before the chat has to stop. */
@@ -47,7 +47,7 @@ export class FileFolder {
         }
         if (names.size > 0) await syncFolder(this.path);
       })
-      .catch(explain);
+      .catch(rethrowAsFolderError);
   }
 
   /** Lists complete files. It checks one at a time, because thousands of parallel calls would delay the log. */
@@ -137,7 +137,7 @@ export class FileFolder {
       const { code } = cause as NodeJS.ErrnoException;
       if (code === 'ENOENT')
         throw new FileFolderError('gone', 'the data folder of this node is gone', { cause });
-      if (code !== 'EEXIST') explain(cause);
+      if (code !== 'EEXIST') rethrowAsFolderError(cause);
     }
   }
 
@@ -182,7 +182,7 @@ export class IncomingFile {
       return new IncomingFile(folder, id, path, await open(path, 'wx', 0o600));
     } catch (error) {
       folder.unfinished.delete(path);
-      return explain(error);
+      return rethrowAsFolderError(error);
     }
   }
 
@@ -203,10 +203,10 @@ export class IncomingFile {
           this.#bytes += bytesWritten;
         }
       })
-      .catch(explain);
+      .catch(rethrowAsFolderError);
     if (this.#bytes - this.#synced < SYNC_EVERY_BYTES) return;
     this.#synced = this.#bytes;
-    await writing.run(() => this.#handle.datasync()).catch(explain);
+    await writing.run(() => this.#handle.datasync()).catch(rethrowAsFolderError);
   }
 
   /** The SHA-256 of the file. No write may follow. */
@@ -235,7 +235,7 @@ export class IncomingFile {
         await rename(this.path, file);
         await syncFolder(folder);
       })
-      .catch(explain);
+      .catch(rethrowAsFolderError);
     this.#folder.unfinished.delete(this.path);
   }
 

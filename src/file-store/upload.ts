@@ -77,7 +77,7 @@ export class FileFolderError extends Error {
 }
 
 /** Rethrows a system error as a `FileFolderError` with a message for operators. */
-export function explain(cause: unknown): never {
+export function rethrowAsFolderError(cause: unknown): never {
   if (cause instanceof FileFolderError) throw cause;
   const { code, message } = cause as NodeJS.ErrnoException;
   if (code === 'ENOSPC' || code === 'EDQUOT')
