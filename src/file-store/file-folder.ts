@@ -41,8 +41,9 @@ export class FileFolder {
         const names = new Set(await this.#names());
         for (const name of names) {
           const path = join(this.path, name);
-          const isLeft = name.endsWith(PART) && !this.unfinished.has(path);
-          const isOfNone = name.endsWith(NOTES) && !names.has(name.slice(0, -NOTES.length));
+          const isLeft = name.endsWith(PART_SUFFIX) && !this.unfinished.has(path);
+          const isOfNone =
+            name.endsWith(METADATA_SUFFIX) && !names.has(name.slice(0, -METADATA_SUFFIX.length));
           if (isLeft || isOfNone) await rm(path, { force: true });
         }
         if (names.size > 0) await syncFolder(this.path);
@@ -86,7 +87,7 @@ export class FileFolder {
   /** A file's metadata; null if it is missing or unreadable. */
   async notes(id: string): Promise<Upload | null> {
     try {
-      return readUpload(await readFile(`${this.fileOf(id)}${NOTES}`, 'utf8'));
+      return readUpload(await readFile(`${this.fileOf(id)}${METADATA_SUFFIX}`, 'utf8'));
     } catch {
       return null;
     }
@@ -124,7 +125,7 @@ export class FileFolder {
   remove(id: string): Promise<void> {
     return this.writing.run(async () => {
       await rm(this.fileOf(id), { force: true });
-      await rm(`${this.fileOf(id)}${NOTES}`, { force: true });
+      await rm(`${this.fileOf(id)}${METADATA_SUFFIX}`, { force: true });
     });
   }
 
@@ -151,9 +152,9 @@ export class FileFolder {
 }
 
 /** The suffix of a file that is still arriving, or that a crashed process left behind. */
-const PART = '.part';
+const PART_SUFFIX = '.part';
 /** The suffix of a file's metadata. */
-const NOTES = '.json';
+const METADATA_SUFFIX = '.json';
 /** Syncing larger amounts at once would delay the log's own syncs. */
 const SYNC_EVERY_BYTES = 2 ** 20;
 
@@ -176,7 +177,7 @@ export class IncomingFile {
   }
 
   static async begin(folder: FileFolder, id: string): Promise<IncomingFile> {
-    const path = asideOf(folder.fileOf(id));
+    const path = temporaryPath(folder.fileOf(id));
     folder.unfinished.add(path);
     try {
       return new IncomingFile(folder, id, path, await open(path, 'wx', 0o600));
@@ -231,7 +232,7 @@ export class IncomingFile {
       .run(async () => {
         await this.#handle.sync();
         await this.#handle.close();
-        await this.#writeNotes(`${file}${NOTES}`, JSON.stringify(upload));
+        await this.#writeNotes(`${file}${METADATA_SUFFIX}`, JSON.stringify(upload));
         await rename(this.path, file);
         await syncFolder(folder);
       })
@@ -247,7 +248,7 @@ export class IncomingFile {
   }
 
   async #writeNotes(path: string, text: string): Promise<void> {
-    const aside = asideOf(path);
+    const aside = temporaryPath(path);
     try {
       const handle = await open(aside, 'wx', 0o600);
       try {
@@ -264,7 +265,7 @@ export class IncomingFile {
   }
 }
 
-const asideOf = (path: string): string => `${path}.${randomBytes(4).toString('hex')}${PART}`;
+const temporaryPath = (path: string): string => `${path}.${randomBytes(4).toString('hex')}${PART_SUFFIX}`;
 
 /** Makes the names in a folder durable. */
 async function syncFolder(path: string): Promise<void> {
