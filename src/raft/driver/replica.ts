@@ -9,7 +9,7 @@ import { CoreRunner, TurnTime, type OtherEffect } from './core-runner.ts';
 import { WHY_REMOVED, WHY_SUPERSEDED, type NodeCore } from './node-core.ts';
 import { decodeFrameOf, type Frame, type RefusalReason } from './frames.ts';
 import { LeaderDuties } from './leader-duties.ts';
-import { OwnSession, type OwnWord } from './sessions.ts';
+import { OwnSession, type LeaderMessage } from './sessions.ts';
 import type { ReplicaInput, ReplicaParts } from './make-replica.ts';
 import { Snapshots } from './snapshots.ts';
 
@@ -355,7 +355,7 @@ export class Replica<Result> {
   }
 
   /** Sends this node's commands or incarnation request to the leader, which may be this node. */
-  sayToLeader(leader: NodeId, word: OwnWord): void {
+  sayToLeader(leader: NodeId, word: LeaderMessage): void {
     if (leader !== this.#parts.id) this.runner.send(leader, word);
     else if (word.kind === 'commands') this.leadership.commands(leader, word.batch);
     else this.leadership.incarnation(leader, word.payload);

@@ -20,7 +20,7 @@ export interface Session {
 const NONE: Session = { incarnation: 0, nonce: ENDED, lastSeq: 0 };
 
 /** Where a batch lies relative to its session's next sequence number. */
-type BatchStanding =
+type BatchPosition =
   | { readonly kind: 'next' }
   /** The batch begins with duplicates. Its new commands start at `from`. */
   | { readonly kind: 'overlaps'; readonly from: number }
@@ -40,7 +40,7 @@ export class Sessions {
   }
 
   /** Classifies a batch against its node's session. */
-  standing(batch: CommandBatch): BatchStanding {
+  standing(batch: CommandBatch): BatchPosition {
     const session = this.get(batch.node);
     if (session.incarnation !== batch.incarnation || session.nonce === ENDED)
       return { kind: 'wrong-incarnation', current: session };
@@ -90,7 +90,7 @@ export class Sessions {
 }
 
 /** What this node sends to the leader. */
-export type OwnWord =
+export type LeaderMessage =
   | { readonly kind: 'commands'; readonly batch: CommandBatch }
   | { readonly kind: 'incarnation'; readonly payload: IncarnationPayload };
 
@@ -112,7 +112,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   readonly #submitter: Submitter;
   readonly #own: OwnIncarnation;
   /** After this many ticks without progress, the commands in flight are presumed lost. */
-  readonly #doubtTicks: number;
+  readonly #resendTicks: number;
   #holdTicks = 0;
   #nextHoldTicks = FIRST_HOLD_TICKS;
   #ticksWithoutProgress = 0;
@@ -126,8 +126,8 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     this.#id = parts.id;
     this.#listener = parts.listener;
     this.#submitter = parts.submitter;
-    this.#doubtTicks = parts.settings.electionTicks;
-    this.#own = new OwnIncarnation(this.#doubtTicks, parts.newNonce);
+    this.#resendTicks = parts.settings.electionTicks;
+    this.#own = new OwnIncarnation(this.#resendTicks, parts.newNonce);
   }
 
   get incarnation(): Incarnation | null {
@@ -143,12 +143,12 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     this.#own.tick();
     if (this.#holdTicks > 0) this.#holdTicks -= 1;
     const { appliedSeq } = this.#submitter;
-    const stands = this.#submitter.hasUnapplied && appliedSeq === this.#progressSeq;
-    this.#ticksWithoutProgress = stands ? this.#ticksWithoutProgress + 1 : 0;
-    if (!stands) this.#nextHoldTicks = FIRST_HOLD_TICKS;
+    const isStalled = this.#submitter.hasUnapplied && appliedSeq === this.#progressSeq;
+    this.#ticksWithoutProgress = isStalled ? this.#ticksWithoutProgress + 1 : 0;
+    if (!isStalled) this.#nextHoldTicks = FIRST_HOLD_TICKS;
     this.#progressSeq = appliedSeq;
     const timeouts = Math.max(1, this.#submitter.oldestBytes / BYTES_PER_TIMEOUT);
-    if (this.#ticksWithoutProgress >= timeouts * this.#doubtTicks) this.doubt();
+    if (this.#ticksWithoutProgress >= timeouts * this.#resendTicks) this.doubt();
   }
 
   /** Presumes the commands in flight lost, so that they are resent. Called on a role change, a new connection or a timeout. */
@@ -169,7 +169,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     }
     this.#submitter.doubt();
     this.#holdTicks = this.#nextHoldTicks;
-    this.#nextHoldTicks = Math.min(this.#doubtTicks, this.#nextHoldTicks * 2);
+    this.#nextHoldTicks = Math.min(this.#resendTicks, this.#nextHoldTicks * 2);
   }
 
   /** Sends pending commands and incarnation requests to the leader. A node that is `leaving` requests no new incarnation. */
@@ -221,7 +221,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
       for (const id of lost) this.#listener.lost(id);
       for (const id of voided) this.#listener.voided(id);
     }
-    this.#tellChange(change, incarnation);
+    this.#reportChange(change, incarnation);
   }
 
   /** Called for every applied command. Notifies the submitting node at once, and reports this node's own results to the listener. */
@@ -238,14 +238,14 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     const change = this.#own.changed(incarnation, nonce);
     // The ended incarnation's unapplied commands will never be applied.
     if (change === 'ended') for (const id of this.#submitter.end()) this.#listener.voided(id);
-    this.#tellChange(change, incarnation);
+    this.#reportChange(change, incarnation);
   }
 
   versionRaised(versions: Versions): void {
     this.#parts.observer({ kind: 'version-raised', ...versions });
   }
 
-  #tellChange(change: OwnChange, incarnation: Incarnation): void {
+  #reportChange(change: OwnChange, incarnation: Incarnation): void {
     switch (change) {
       case 'began':
         this.#submitter.begin(incarnation);
