@@ -98,7 +98,7 @@ export type LeaderMessage =
 const BYTES_PER_TIMEOUT = 256 * 1024;
 
 /** The initial backoff after the leader refuses this node's commands. It doubles with each refusal. */
-const FIRST_HOLD_TICKS = 2;
+const FIRST_BACKOFF_TICKS = 2;
 
 /**
  * Sends this node's commands to the leader under its current incarnation, and delivers their results to the listener. Whenever a send may have been
@@ -113,8 +113,8 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   readonly #own: OwnIncarnation;
   /** After this many ticks without progress, the commands in flight are presumed lost. */
   readonly #resendTicks: number;
-  #holdTicks = 0;
-  #nextHoldTicks = FIRST_HOLD_TICKS;
+  #backoffTicks = 0;
+  #nextBackoffTicks = FIRST_BACKOFF_TICKS;
   #ticksWithoutProgress = 0;
   #progressSeq = 0;
   /** The start of the last gap that was resent. Late refusals for the same gap are ignored. */
@@ -141,11 +141,11 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
 
   tick(): void {
     this.#own.tick();
-    if (this.#holdTicks > 0) this.#holdTicks -= 1;
+    if (this.#backoffTicks > 0) this.#backoffTicks -= 1;
     const { appliedSeq } = this.#submitter;
     const isStalled = this.#submitter.hasUnapplied && appliedSeq === this.#progressSeq;
     this.#ticksWithoutProgress = isStalled ? this.#ticksWithoutProgress + 1 : 0;
-    if (!isStalled) this.#nextHoldTicks = FIRST_HOLD_TICKS;
+    if (!isStalled) this.#nextBackoffTicks = FIRST_BACKOFF_TICKS;
     this.#progressSeq = appliedSeq;
     const timeouts = Math.max(1, this.#submitter.oldestBytes / BYTES_PER_TIMEOUT);
     if (this.#ticksWithoutProgress >= timeouts * this.#resendTicks) this.doubt();
@@ -154,7 +154,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   /** Presumes the commands in flight lost, so that they are resent. Called on a role change, a new connection or a timeout. */
   doubt(): void {
     this.#submitter.doubt();
-    this.#holdTicks = 0;
+    this.#backoffTicks = 0;
     this.#ticksWithoutProgress = 0;
     this.#filledGap = null;
   }
@@ -168,8 +168,8 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
       return;
     }
     this.#submitter.doubt();
-    this.#holdTicks = this.#nextHoldTicks;
-    this.#nextHoldTicks = Math.min(this.#resendTicks, this.#nextHoldTicks * 2);
+    this.#backoffTicks = this.#nextBackoffTicks;
+    this.#nextBackoffTicks = Math.min(this.#resendTicks, this.#nextBackoffTicks * 2);
   }
 
   /** Sends pending commands and incarnation requests to the leader. A node that is `leaving` requests no new incarnation. */
@@ -189,7 +189,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
       });
     }
     const format = program.batches.writtenIn(applier.versions.writes);
-    while (this.#holdTicks === 0) {
+    while (this.#backoffTicks === 0) {
       const batch = this.#submitter.nextBatch(format);
       if (batch === null) return;
       if (batch === 'next-input') return scheduleLater();
