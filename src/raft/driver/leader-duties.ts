@@ -18,7 +18,7 @@ import {
 } from './payloads.ts';
 import type { ReplicaParts } from './make-replica.ts';
 import type { Replica } from './replica.ts';
-import { ClusterClock, LeaderIntake, LogEndSessions, Silence } from './leader-intake.ts';
+import { ClusterClock, LeaderIntake, LogEndSessions, FailureDetector } from './leader-intake.ts';
 
 /** The leader's work outside the core. Accepts the nodes' commands, detects silent nodes, and changes the membership. */
 export class LeaderDuties<Result> {
@@ -27,7 +27,7 @@ export class LeaderDuties<Result> {
   readonly #runner: CoreRunner<Result>;
   readonly #members: ClusterMembers;
   readonly #room: DiskSpace<Result>;
-  readonly #silence: Silence;
+  readonly #failureDetector: FailureDetector;
   readonly #clock = new ClusterClock();
   /** Null unless this node is the leader. */
   #policy: MembershipPolicy | null = null;
@@ -50,12 +50,12 @@ export class LeaderDuties<Result> {
     this.#runner = replica.runner;
     this.#members = replica.members;
     this.#room = replica.room;
-    this.#silence = new Silence([], parts.settings.silenceTicks);
+    this.#failureDetector = new FailureDetector([], parts.settings.silenceTicks);
     this.membershipChanged();
   }
 
   ticksSinceHeard(peer: NodeId): number | null {
-    return this.#silence.ticksSince(peer);
+    return this.#failureDetector.ticksSince(peer);
   }
 
   /** Learners that do not keep up. Empty unless this node is the leader. */
@@ -72,12 +72,12 @@ export class LeaderDuties<Result> {
   }
 
   heard(peer: NodeId): void {
-    this.#silence.heard(peer);
+    this.#failureDetector.heard(peer);
   }
 
   /** Called when the peer has received a snapshot chunk. */
   moved(peer: NodeId): void {
-    this.#silence.moved(peer);
+    this.#failureDetector.moved(peer);
   }
 
   /** Called when this node's role changes. The reason `removed` means that the leader has committed its own removal. */
@@ -94,17 +94,17 @@ export class LeaderDuties<Result> {
     this.#policy = new MembershipPolicy(this.#parts.settings.electionTicks);
     this.#newFolders = new NewFolders();
     this.#areMembersSettled = false;
-    this.#silence.restart();
+    this.#failureDetector.restart();
   }
 
   membershipChanged(): void {
     const members = this.#members.inForce?.members ?? [];
-    this.#silence.watch(members.map(({ id }) => id).filter((id) => id !== this.#parts.id));
+    this.#failureDetector.watch(members.map(({ id }) => id).filter((id) => id !== this.#parts.id));
   }
 
   tick(): void {
     this.#clock.hear(this.#parts.core.log.lastClusterTimeMs, this.#parts.nowMs());
-    this.#silence.tick();
+    this.#failureDetector.tick();
     if (this.#policy === null) return;
     this.#changeMembers(this.#policy);
     this.#tellRaised();
@@ -114,8 +114,9 @@ export class LeaderDuties<Result> {
     this.#handOverIfUseless();
     if (leading === null || this.#isShort) return;
     const { peers, guests, commitIndex } = this.#parts.core;
-    for (const { id, matchIndex } of [...peers, ...guests]) this.#silence.stands(id, matchIndex, commitIndex);
-    for (const node of this.#silence.silent()) this.#end(node, leading);
+    for (const { id, matchIndex } of [...peers, ...guests])
+      this.#failureDetector.stands(id, matchIndex, commitIndex);
+    for (const node of this.#failureDetector.silent()) this.#end(node, leading);
     this.#endStrangers(leading);
   }
 

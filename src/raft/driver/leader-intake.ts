@@ -136,7 +136,7 @@ interface Watched {
  * The leader's failure detector. A node counts as silent if it sends nothing, sends only pre-votes, or its log stalls behind the commit index. Time
  * is counted in ticks. A leader whose process was paused counts few of them (see `PassedTicks`), so it does not mistake its own pause for silence.
  */
-export class Silence {
+export class FailureDetector {
   readonly #limitTicks: number;
   readonly #nodes = new Map<NodeId, Watched>();
 
@@ -268,23 +268,23 @@ export class LogEndSessions implements AppliedSessions {
  */
 export class ClusterClock {
   /** The reference timestamp, and the monotonic time at which it was observed. */
-  #heard: { readonly stampMs: number; readonly atMs: number } | null = null;
+  #reference: { readonly stampMs: number; readonly atMs: number } | null = null;
   #latestMs = 0;
 
   /** Observes the log's last timestamp. Timestamps arrive with a delay, so an existing estimate that is further ahead is more accurate and is kept. */
   hear(stampMs: number, monotonicMs: number): void {
-    if (this.#heard === null || stampMs > this.#reckon(monotonicMs))
-      this.#heard = { stampMs, atMs: monotonicMs };
+    if (this.#reference === null || stampMs > this.#estimate(monotonicMs))
+      this.#reference = { stampMs, atMs: monotonicMs };
   }
 
   /** Returns the timestamp for a new entry. It never decreases, whatever `monotonicMs` is. */
   stamp(monotonicMs: number): number {
-    this.#latestMs = Math.max(this.#latestMs, this.#reckon(monotonicMs));
+    this.#latestMs = Math.max(this.#latestMs, this.#estimate(monotonicMs));
     return this.#latestMs;
   }
 
-  #reckon(monotonicMs: number): number {
-    if (this.#heard === null) return 0;
-    return this.#heard.stampMs + Math.max(0, Math.floor(monotonicMs - this.#heard.atMs));
+  #estimate(monotonicMs: number): number {
+    if (this.#reference === null) return 0;
+    return this.#reference.stampMs + Math.max(0, Math.floor(monotonicMs - this.#reference.atMs));
   }
 }
