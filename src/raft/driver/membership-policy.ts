@@ -51,7 +51,7 @@ export interface PolicyFacts {
   readonly filling?: ReadonlySet<NodeId>;
 }
 
-interface Request {
+interface PendingRequest {
   readonly wish: MembersWish;
   readonly done: AdminDone;
 }
@@ -74,11 +74,11 @@ const FINAL_REFUSALS: ReadonlyMap<ChangeRefusal, string> = new Map([
 export class MembershipPolicy {
   readonly #retryTicks: number;
   readonly #catchingUp: CatchingUp;
-  readonly #waiting: Request[] = [];
+  readonly #waiting: PendingRequest[] = [];
   /** The request whose change is in the log and not committed yet. */
-  #underWay: Request | null = null;
+  #underWay: PendingRequest | null = null;
   /** The request whose change `tick` returned last. */
-  #asked: Request | null = null;
+  #asked: PendingRequest | null = null;
   #holdTicks = 0;
   /** The moved members and their addresses as one string, and for how many ticks that has been unchanged. */
   #moved = { who: '', ticks: 0 };
@@ -152,7 +152,7 @@ export class MembershipPolicy {
   committed(): void {
     const settled = this.#underWay;
     this.#underWay = null;
-    settled?.done({ kind: 'done', what: wordsFor(settled.wish) });
+    settled?.done({ kind: 'done', what: successMessage(settled.wish) });
   }
 
   #requested({ members }: PolicyFacts): MembersPayload | null {
@@ -199,7 +199,7 @@ export class MembershipPolicy {
   #promotion(facts: PolicyFacts): MembersPayload | null {
     const { members } = facts.members;
     const isEven = members.filter(({ role }) => role === 'voter').length % 2 === 0;
-    const mayVote = (pace: Pace, { id, replaces }: ClusterMember): boolean =>
+    const mayVote = (pace: CatchUpStatus, { id, replaces }: ClusterMember): boolean =>
       pace === 'caught-up' ||
       (isEven && (pace === 'lagging' || (replaces === null && this.#catchingUp.hasStayed(id))));
     const ready = members.filter(
@@ -207,7 +207,7 @@ export class MembershipPolicy {
         member.role === 'learner' &&
         member.promote &&
         facts.folders.get(member.id) === member.folderId &&
-        mayVote(this.#paceOf(member.id, facts), member),
+        mayVote(this.#catchUpStatusOf(member.id, facts), member),
     );
     const [first] = ready;
     if (first === undefined) return null;
@@ -234,7 +234,7 @@ export class MembershipPolicy {
     );
   }
 
-  #paceOf(id: NodeId, { matchIndexes, lastIndex, folders }: PolicyFacts): Pace {
+  #catchUpStatusOf(id: NodeId, { matchIndexes, lastIndex, folders }: PolicyFacts): CatchUpStatus {
     const matchIndex = matchIndexes.get(id);
     if (matchIndex === undefined || !folders.has(id)) {
       this.#catchingUp.forget(id);
@@ -280,7 +280,7 @@ function changeFor(wish: MembersWish, now: MembersPayload): MembersChange {
 }
 
 /** The success message for the operator. */
-function wordsFor(wish: MembersWish): string {
+function successMessage(wish: MembersWish): string {
   switch (wish.kind) {
     case 'add-member':
       if (wish.voter === false) return `${wish.member.id} is now a non-voting member`;
@@ -339,12 +339,12 @@ function replacement(old: NodeId, member: NewMember, now: MembersPayload): Membe
       why: `a node cannot replace itself under the same name: start ${old} with an empty data folder, and it rejoins`,
     };
   }
-  if (!now.members.some(({ id }) => id === old)) return stranger(old, now);
+  if (!now.members.some(({ id }) => id === old)) return notAMember(old, now);
   return addition(member, old, now);
 }
 
 function removal(id: NodeId, now: MembersPayload): MembersChange {
-  if (!now.members.some((member) => member.id === id)) return stranger(id, now);
+  if (!now.members.some((member) => member.id === id)) return notAMember(id, now);
   // Clear `replaces`, or the replacement would remove this member again if it is added back.
   const rest = now.members
     .filter((member) => member.id !== id)
@@ -354,7 +354,7 @@ function removal(id: NodeId, now: MembersPayload): MembersChange {
   return { kind: 'change', members: withMembers(now, rest) };
 }
 
-const stranger = (id: NodeId, { members }: MembersPayload): MembersChange => ({
+const notAMember = (id: NodeId, { members }: MembersPayload): MembersChange => ({
   kind: 'refused',
   why: `${id} is not a member of this cluster (${members.map((member) => member.id).join(', ')})`,
 });
@@ -413,7 +413,7 @@ export const ROUNDS = 10;
  * - `caught-up`: it finished a round within an election timeout. This holds until `forget`.
  * - `lagging`: all its rounds took longer. A later round that is fast enough makes it `caught-up`.
  */
-type Pace = 'catching-up' | 'caught-up' | 'lagging';
+type CatchUpStatus = 'catching-up' | 'caught-up' | 'lagging';
 
 /** A round of catching up (dissertation §4.2.1). */
 interface Round {
@@ -448,7 +448,7 @@ export class CatchingUp {
   }
 
   /** Advances the learner's round by one tick, and returns its status. */
-  tick(id: NodeId, matchIndex: number, lastIndex: number): Pace {
+  tick(id: NodeId, matchIndex: number, lastIndex: number): CatchUpStatus {
     if (this.#done.has(id)) return 'caught-up';
     const round = this.#rounds.get(id) ?? { end: lastIndex, number: 1, ticks: 0 };
     this.#rounds.set(id, round);
