@@ -7,7 +7,7 @@ import {
   type MemberAddresses,
   type MembersPayload,
 } from './payloads.ts';
-import { asItSays, type Greeting } from './peers.ts';
+import { withAnnouncedAddresses, type Greeting } from './peers.ts';
 import { CodecError } from '../codec/bytes.ts';
 import { decodeEntry, sealEntry } from '../codec/entries-and-messages.ts';
 import type { Entry } from '../core/entry.ts';
@@ -72,7 +72,7 @@ export function foundingStanding(
     node === self.id ? self.folderId : (greetings.get(node)?.folderId ?? '');
   const addressesOf = (node: MemberAddresses): MemberAddresses => {
     const greeting = greetings.get(node.id);
-    return greeting === undefined ? node : asItSays(node, greeting);
+    return greeting === undefined ? node : withAnnouncedAddresses(node, greeting);
   };
   const byName = self.nodes.toSorted((a, b) => (a.id < b.id ? -1 : 1));
   return {

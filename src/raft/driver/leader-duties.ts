@@ -3,7 +3,7 @@ import type { ChangeRefusal, ProposalRefusal, RoleChangeReason } from '../core/e
 import { votersOf } from '../core/membership.ts';
 import { majorityOf } from '../core/quorum.ts';
 import { MembershipPolicy, NewFolders, type AdminDone, type AdminWish } from './membership-policy.ts';
-import { asItSays, isSamePlace, type ClusterMembers, type DiskSpace } from './peers.ts';
+import { withAnnouncedAddresses, hasSameAddresses, type ClusterMembers, type DiskSpace } from './peers.ts';
 import type { CoreRunner } from './core-runner.ts';
 import {
   ENDED,
@@ -288,7 +288,7 @@ export class LeaderDuties<Result> {
       return own === undefined || own.peer === '' ? member : own;
     }
     const greeting = peers.greetings.get(member.id);
-    return greeting === undefined ? member : asItSays(member, greeting);
+    return greeting === undefined ? member : withAnnouncedAddresses(member, greeting);
   }
 
   /** True if the policy has nothing to do. No member awaits promotion or replaces another, and all folders and addresses match the log. */
@@ -297,7 +297,7 @@ export class LeaderDuties<Result> {
     const isSettled = (member: ClusterMember): boolean => {
       const { id, role, promote, replaces, folderId: known } = member;
       const folder = id === self ? folderId : (peers.listening(id) ?? known);
-      const isAsKnown = folder === known && isSamePlace(member, this.#addressesOf(member));
+      const isAsKnown = folder === known && hasSameAddresses(member, this.#addressesOf(member));
       return (role === 'voter' || !promote) && replaces === null && isAsKnown;
     };
     return members.every(isSettled);

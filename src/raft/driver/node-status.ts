@@ -8,7 +8,7 @@ import type { StoredSnapshot } from '../storage/stores.ts';
 import type { Applier } from './applier.ts';
 import type { NodeSelf } from './founding.ts';
 import { FIRST_VERSIONS, type ClusterMember, type MemberAddresses, type Versions } from './payloads.ts';
-import { asItSays, type Greeting, type Peers } from './peers.ts';
+import { withAnnouncedAddresses, type Greeting, type Peers } from './peers.ts';
 import type { Replica } from './replica.ts';
 import type { Sessions } from './sessions.ts';
 
@@ -257,7 +257,7 @@ function peerSnapshotOf<Result>(
   return {
     id,
     connected: greeting !== undefined,
-    place: greeting === undefined ? null : asItSays(member, greeting),
+    place: greeting === undefined ? null : withAnnouncedAddresses(member, greeting),
     matchIndex: [...guests, ...peers].find((peer) => peer.id === id)?.matchIndex ?? null,
     ticksSinceHeard: replica.leadership.ticksSinceHeard(id),
   };

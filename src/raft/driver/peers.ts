@@ -179,10 +179,13 @@ export class Peers implements PeerFolders {
   }
 }
 
-type Said = Pick<Greeting, 'address' | 'client' | 'http'>;
+type AnnouncedAddresses = Pick<Greeting, 'address' | 'client' | 'http'>;
 
 /** Overrides the known addresses with those that the node announces. The node listens on them, so it is the best source. */
-export function asItSays(known: MemberAddresses, { address, client, http }: Said): MemberAddresses {
+export function withAnnouncedAddresses(
+  known: MemberAddresses,
+  { address, client, http }: AnnouncedAddresses,
+): MemberAddresses {
   return {
     id: known.id,
     peer: address ?? known.peer,
@@ -191,7 +194,7 @@ export function asItSays(known: MemberAddresses, { address, client, http }: Said
   };
 }
 
-export const isSamePlace = (one: MemberAddresses, other: MemberAddresses): boolean =>
+export const hasSameAddresses = (one: MemberAddresses, other: MemberAddresses): boolean =>
   one.peer === other.peer && one.client === other.client && one.http === other.http;
 
 /** Returns the members whose announced addresses differ from the log, with the new addresses. */
@@ -201,7 +204,7 @@ export function movedMembers(
 ): readonly ClusterMember[] {
   return members.flatMap((member) => {
     const place = places.get(member.id);
-    return place === undefined || isSamePlace(member, place) ? [] : [{ ...member, ...place }];
+    return place === undefined || hasSameAddresses(member, place) ? [] : [{ ...member, ...place }];
   });
 }
 
@@ -238,7 +241,7 @@ function payloadInForce({ membership, membershipIndex: index, log, snapshot }: R
 }
 
 /** Reports membership changes to the network, the observer and removed nodes. */
-export class MemberNews<Result> {
+export class MembershipNotifier<Result> {
   readonly #parts: ReplicaParts<Result>;
   readonly #runner: CoreRunner<Result>;
   readonly #members: ClusterMembers;
@@ -347,7 +350,7 @@ export class MemberNews<Result> {
     const peers = new Map<NodeId, PeerAddress>();
     for (const [id, { address }] of this.#leaving) peers.set(id, { id, address });
     for (const { id, peer } of members) {
-      const places = this.#placesOf(id, peer);
+      const places = this.#candidateAddresses(id, peer);
       if (id !== self) peers.set(id, { id, address: peer === '' ? (places[0] ?? '') : peer, places });
     }
     // If no address is known, keep the network's own list. A cluster of one is the exception, because it really has no peers.
@@ -359,7 +362,7 @@ export class MemberNews<Result> {
    * Orders a peer's candidate addresses. The log is stale if all nodes moved while stopped, and the configuration is stale if it was not updated
    * here. An address that entered the log after this process read its configuration is certainly newer.
    */
-  #placesOf(id: NodeId, inLog: string): readonly string[] {
+  #candidateAddresses(id: NodeId, inLog: string): readonly string[] {
     const configured = this.#parts.nodes.find((node) => node.id === id)?.peer ?? '';
     const isNews = this.#atFirst.get(id) !== inLog;
     const places = isNews ? [inLog, configured] : [configured, inLog];

@@ -4,7 +4,7 @@ import type { Ticket } from '../core/ids.ts';
 import { votersOf, type Membership, type Standing } from '../core/membership.ts';
 import type { Message } from '../core/messages.ts';
 import { ApplyTurn } from './applier.ts';
-import { ClusterMembers, DiskSpace, MemberNews } from './peers.ts';
+import { ClusterMembers, DiskSpace, MembershipNotifier } from './peers.ts';
 import { CoreRunner, TurnTime, type OtherEffect } from './core-runner.ts';
 import { WHY_REMOVED, WHY_SUPERSEDED, type NodeCore } from './node-core.ts';
 import { decodeFrameOf, type Frame, type RefusalReason } from './frames.ts';
@@ -41,7 +41,7 @@ export class Replica<Result> {
   readonly snapshots: Snapshots<Result>;
   readonly room: DiskSpace<Result>;
   readonly leadership: LeaderDuties<Result>;
-  readonly news: MemberNews<Result>;
+  readonly news: MembershipNotifier<Result>;
 
   constructor(parts: ReplicaParts<Result>) {
     this.#parts = parts;
@@ -55,7 +55,7 @@ export class Replica<Result> {
     this.snapshots = new Snapshots(this, parts);
     this.room = new DiskSpace(this, parts);
     this.leadership = new LeaderDuties(this, parts);
-    this.news = new MemberNews(this, parts);
+    this.news = new MembershipNotifier(this, parts);
     if (parts.core.membershipCommitted) this.#noteVoters(parts.core.membership);
   }
 
