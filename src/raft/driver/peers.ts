@@ -118,7 +118,7 @@ export class Peers implements PeerFolders {
   /** The greetings of the nodes that are connected. */
   readonly #greetings = new Map<NodeId, Greeting>();
   /** The folder ID on each peer's incoming connection. */
-  readonly #speaking = new Map<NodeId, string>();
+  readonly #incomingFolders = new Map<NodeId, string>();
   /** The peers that refused this node, with their reasons. */
   readonly #refusals = new Map<NodeId, string>();
   readonly #short = new Set<NodeId>();
@@ -157,13 +157,13 @@ export class Peers implements PeerFolders {
 
   /** Records a new incoming connection. From now on the peer's frames come from the process with this folder. */
   comesInWith(peer: NodeId, folderId: string): void {
-    this.#speaking.set(peer, folderId);
+    this.#incomingFolders.set(peer, folderId);
     // A peer whose disk is still full reports that first on each connection, so the old report can be dropped.
     this.#short.delete(peer);
   }
 
   speaking(peer: NodeId): string | undefined {
-    return this.#speaking.get(peer);
+    return this.#incomingFolders.get(peer);
   }
 
   listening(peer: NodeId): string | undefined {
@@ -246,13 +246,13 @@ export class MembershipNotifier<Result> {
   readonly #runner: CoreRunner<Result>;
   readonly #members: ClusterMembers;
   /** The committed membership last reported to the observer. */
-  #told: MembersPayload | null = null;
+  #reported: MembersPayload | null = null;
   /** A membership that a peer reported from beyond this node's commit index. */
   #heard: { readonly commitIndex: number; readonly members: MembersPayload } | null = null;
   /** Removed members that stay connected so that they learn of their removal, with the ticks remaining. */
   readonly #leaving = new Map<NodeId, { readonly address: string; ticks: number }>();
   /** The members' peer addresses in the log when this process started. */
-  readonly #atFirst: ReadonlyMap<NodeId, string>;
+  readonly #addressesAtStart: ReadonlyMap<NodeId, string>;
   /** Whether this node has been a member at any time since this process started. */
   #wasMember: boolean;
 
@@ -260,10 +260,10 @@ export class MembershipNotifier<Result> {
     this.#parts = parts;
     this.#runner = runner;
     this.#members = members;
-    this.#told = members.inForce;
-    this.#atFirst = new Map(members.inForce?.members.map(({ id, peer }) => [id, peer]));
-    this.#wasMember = this.#atFirst.has(parts.id);
-    this.#tellNetwork();
+    this.#reported = members.inForce;
+    this.#addressesAtStart = new Map(members.inForce?.members.map(({ id, peer }) => [id, peer]));
+    this.#wasMember = this.#addressesAtStart.has(parts.id);
+    this.#updateNetwork();
   }
 
   /** True if this node is not a member, according to its own log or to a peer that is further ahead. */
@@ -294,12 +294,12 @@ export class MembershipNotifier<Result> {
   /** Called when the membership in force changes or is committed. */
   changed(committed: boolean): void {
     this.#keepLeaving();
-    this.#tellNetwork();
+    this.#updateNetwork();
     const members = this.#members.inForce;
     if (!committed || members === null) return;
     this.#wasMember ||= members.members.some(({ id }) => id === this.#parts.id);
-    this.#tellChanges(this.#told, members);
-    this.#told = members;
+    this.#reportChanges(this.#reported, members);
+    this.#reported = members;
   }
 
   /** Sends the committed membership to a connected non-member, which cannot learn of its removal from the log. */
@@ -322,7 +322,7 @@ export class MembershipNotifier<Result> {
       const ours = this.#members.inForce;
       if (ours !== null && ours.clusterId !== heard.clusterId) return;
       this.#heard = { commitIndex, members: heard };
-      this.#tellNetwork();
+      this.#updateNetwork();
     } catch (error) {
       if (!(error instanceof CodecError)) throw error;
       observer({ kind: 'bad-frame', from, why: error.message });
@@ -340,11 +340,11 @@ export class MembershipNotifier<Result> {
       leaving.ticks -= 1;
       if (leaving.ticks > 0 || this.#parts.core.peers.some((peer) => peer.id === id)) continue;
       this.#leaving.delete(id);
-      this.#tellNetwork();
+      this.#updateNetwork();
     }
   }
 
-  #tellNetwork(): void {
+  #updateNetwork(): void {
     const { id: self, network } = this.#parts;
     const members = (this.#heardLater ?? this.#members.inForce)?.members ?? [];
     const peers = new Map<NodeId, PeerAddress>();
@@ -364,7 +364,7 @@ export class MembershipNotifier<Result> {
    */
   #candidateAddresses(id: NodeId, inLog: string): readonly string[] {
     const configured = this.#parts.nodes.find((node) => node.id === id)?.peer ?? '';
-    const isNews = this.#atFirst.get(id) !== inLog;
+    const isNews = this.#addressesAtStart.get(id) !== inLog;
     const places = isNews ? [inLog, configured] : [configured, inLog];
     return [...new Set(places)].filter((place) => place !== '');
   }
@@ -373,14 +373,14 @@ export class MembershipNotifier<Result> {
   #keepLeaving(): void {
     const now = this.#members.inForce?.members ?? [];
     const ticks = 2 * this.#parts.settings.electionTicks;
-    for (const { id, peer } of this.#told?.members ?? []) {
+    for (const { id, peer } of this.#reported?.members ?? []) {
       if (id === this.#parts.id || now.some((member) => member.id === id)) continue;
       this.#leaving.set(id, { address: peer, ticks });
     }
     for (const { id } of now) this.#leaving.delete(id);
   }
 
-  #tellChanges(before: MembersPayload | null, now: MembersPayload): void {
+  #reportChanges(before: MembersPayload | null, now: MembersPayload): void {
     if (before === null) return;
     const { observer } = this.#parts;
     const roleBefore = new Map(before.members.map(({ id, role }) => [id, role]));
@@ -398,7 +398,7 @@ export class MembershipNotifier<Result> {
 }
 
 /** Each node repeats its disk status after this many election timeouts, because an old message may have overtaken the newest. */
-const SAID_AGAIN_AFTER = 10;
+const REPORT_EVERY_TIMEOUTS = 10;
 
 /** Tracks the nodes' disk space. Checks this node's disk every tick, and reports to the peers on every change and periodically. */
 export class DiskSpace<Result> {
@@ -407,7 +407,7 @@ export class DiskSpace<Result> {
   /** Bytes of commands already accepted in this turn. */
   #takenBytes = 0;
   #ticksShort = 0;
-  #ticksSinceSaid = 0;
+  #ticksSinceReport = 0;
 
   constructor({ runner }: Replica<Result>, parts: ReplicaParts<Result>) {
     this.#parts = parts;
@@ -470,10 +470,10 @@ export class DiskSpace<Result> {
     this.#ticksShort = store.lacks === 'nothing' ? 0 : this.#ticksShort + 1;
     const word = this.isShort && store.lacks !== 'files' ? 'short' : 'enough';
     const isNews = peers.room(id, word);
-    this.#ticksSinceSaid += 1;
+    this.#ticksSinceReport += 1;
     if (isNews) this.#parts.observer({ kind: 'disk-room', node: id, room: word });
-    else if (this.#ticksSinceSaid < SAID_AGAIN_AFTER * settings.electionTicks) return;
-    this.#ticksSinceSaid = 0;
+    else if (this.#ticksSinceReport < REPORT_EVERY_TIMEOUTS * settings.electionTicks) return;
+    this.#ticksSinceReport = 0;
     for (const peer of peers.greetings.keys()) this.#runner.send(peer, { kind: 'room', room: word });
   }
 
