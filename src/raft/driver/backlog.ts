@@ -9,7 +9,7 @@ import type { Program } from './payloads.ts';
 /** Bytes of entries that are read ahead of being applied. */
 const READ_AHEAD_BYTES = 1024 * 1024;
 /** Attempts for one read, because a disk error may be transient. */
-const READ_AT_MOST = 4;
+const MAX_READ_ATTEMPTS = 4;
 
 interface BacklogParts {
   readonly core: Raft;
@@ -83,7 +83,7 @@ export class Backlog {
       if (index > appliedIndex) break;
       this.#read.delete(index);
     }
-    if (this.#failures >= READ_AT_MOST)
+    if (this.#failures >= MAX_READ_ATTEMPTS)
       throw new DiskError(
         'io',
         '',
