@@ -72,7 +72,7 @@ export class Replica<Result> {
    * asks for every single tick, so it counts the leader's silence only while it is awake itself.
    */
   get ticksUntilDue(): number {
-    if (this.#isRestless) return 1;
+    if (this.#needsNextTick) return 1;
     const { role, timer, ticksUntilDue } = this.#core;
     if (role === 'leader') return ticksUntilDue;
     const onTimeTicks = Math.floor(this.#parts.settings.electionTicks * ON_TIME_SHARE);
@@ -117,7 +117,7 @@ export class Replica<Result> {
     if (!this.snapshots.isLoading) this.applying.applyCommitted();
     this.runner.tellConcerned();
     this.applying.finishReads();
-    this.#tellLeader();
+    this.#reportLeader();
     this.#markEnd();
   }
 
@@ -142,7 +142,7 @@ export class Replica<Result> {
   }
 
   /** True if pending work needs the next tick. */
-  get #isRestless(): boolean {
+  get #needsNextTick(): boolean {
     return (
       this.#inbox.length > 0 ||
       this.runner.waitsForTick ||
@@ -316,7 +316,7 @@ export class Replica<Result> {
         this.news.changed(effect.committed);
         if (effect.committed) {
           this.#noteVoters(effect.membership);
-          this.#tellStanding();
+          this.#reportStanding();
         }
         return;
       case 'send-snapshot':
@@ -344,7 +344,7 @@ export class Replica<Result> {
   }
 
   /** Reports a change of standing, which is whether the cluster recognizes this node's folder. */
-  #tellStanding(): void {
+  #reportStanding(): void {
     const { standing } = this.#core;
     if (standing === this.#standing) return;
     this.#standing = standing;
@@ -368,7 +368,7 @@ export class Replica<Result> {
     else this.runner.send(to, { kind: 'refusal', refusal });
   }
 
-  #tellLeader(): void {
+  #reportLeader(): void {
     const { leader } = this.#core;
     if (leader === this.#leader) return;
     this.#leader = leader;
@@ -376,14 +376,14 @@ export class Replica<Result> {
   }
 
   #advanceStop(): void {
-    const wish = this.#stopping?.advance({
+    const action = this.#stopping?.advance({
       leadsOthers: this.#leadsOtherVoters,
       settled: this.own.settled,
       ended: this.own.incarnation === null,
     });
-    if (wish === 'transfer' && this.#core.transferTarget === null)
+    if (action === 'transfer' && this.#core.transferTarget === null)
       this.runner.step({ kind: 'transfer', to: null });
-    if (wish === 'farewell') this.own.farewell();
+    if (action === 'farewell') this.own.farewell();
   }
 }
 
@@ -401,7 +401,7 @@ interface StopFacts {
 }
 
 /** The next action of a stop, unless it is already in progress. A failed transfer is retried. */
-type StopWish = 'transfer' | 'farewell' | 'nothing';
+type StopAction = 'transfer' | 'farewell' | 'nothing';
 
 const ORDER: readonly StopPhase[] = ['handing-over', 'settling', 'ending', 'stopped'];
 
@@ -426,7 +426,7 @@ class Stopping {
   }
 
   /** Skips the completed phases, and returns the action that the current one needs. */
-  advance({ leadsOthers, settled, ended }: StopFacts): StopWish {
+  advance({ leadsOthers, settled, ended }: StopFacts): StopAction {
     if (this.#phase === 'handing-over' && !leadsOthers) this.#next();
     if (this.#phase === 'settling' && settled) this.#next();
     if (this.#phase === 'ending' && ended) this.#next();
