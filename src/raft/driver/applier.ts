@@ -172,7 +172,7 @@ export class Applier<Result> {
     if (standing.kind !== 'next' && standing.kind !== 'overlaps') return;
     const from = standing.kind === 'next' ? batch.firstSeq : standing.from;
     const { incarnation, payload: bytes } = batch;
-    const node = this.#sameName(batch.node);
+    const node = this.#intern(batch.node);
     const { index, clusterTimeMs } = entry;
     // All commands share one object, because allocating one each would be a large part of a message's cost.
     const command = { index, node, incarnation, clusterTimeMs, bytes, start: 0, end: 0 };
@@ -198,7 +198,7 @@ export class Applier<Result> {
   }
 
   /** Interns a node's name. It is a lookup key for every command, and lookups are faster with the identical string. */
-  #sameName(node: NodeId): NodeId {
+  #intern(node: NodeId): NodeId {
     const known = this.#names.get(node);
     if (known !== undefined) return known;
     this.#names.set(node, node);
