@@ -34,7 +34,7 @@ export class LeaderDuties<Result> {
   #newFolders = new NewFolders();
   #areMembersSettled = false;
   /** Null until a leader can accept commands. It may still be loading a snapshot, or scanning its log. */
-  #leading: LeaderIntake | null = null;
+  #intake: LeaderIntake | null = null;
   #logEnd: LogEndSessions | null = null;
   #lagging: readonly NodeId[] = [];
   #proposalRefusal: ProposalRefusal | null = null;
@@ -67,7 +67,7 @@ export class LeaderDuties<Result> {
   get isBusy(): boolean {
     if (this.#policy === null) return false;
     return (
-      !this.#areMembersSettled || !this.#policy.isAtRest || this.#raising !== null || this.#leading === null
+      !this.#areMembersSettled || !this.#policy.isAtRest || this.#raising !== null || this.#intake === null
     );
   }
 
@@ -87,7 +87,7 @@ export class LeaderDuties<Result> {
     this.#giveUpRaising('the leader changed; check the status and try again');
     this.#policy = null;
     this.#lagging = [];
-    this.#leading = null;
+    this.#intake = null;
     this.#logEnd = null;
     this.#ticksUnready = 0;
     if (this.#parts.core.role !== 'leader') return;
@@ -107,23 +107,23 @@ export class LeaderDuties<Result> {
     this.#failureDetector.tick();
     if (this.#policy === null) return;
     this.#changeMembers(this.#policy);
-    this.#tellRaised();
-    const leading = this.#ready();
-    const isUnready = this.#isLoading || (leading === null && this.#logEnd?.isHeldUp === true);
+    this.#reportRaised();
+    const intake = this.#ready();
+    const isUnready = this.#isLoading || (intake === null && this.#logEnd?.isHeldUp === true);
     this.#ticksUnready = isUnready ? this.#ticksUnready + 1 : 0;
     this.#handOverIfUseless();
-    if (leading === null || this.#isShort) return;
+    if (intake === null || this.#isShort) return;
     const { peers, guests, commitIndex } = this.#parts.core;
     for (const { id, matchIndex } of [...peers, ...guests])
       this.#failureDetector.stands(id, matchIndex, commitIndex);
-    for (const node of this.#failureDetector.silent()) this.#end(node, leading);
-    this.#endStrangers(leading);
+    for (const node of this.#failureDetector.silent()) this.#endIncarnation(node, intake);
+    this.#endNonMembers(intake);
   }
 
   commands(from: NodeId, batch: CommandBatch): void {
-    const leading = this.#ready();
-    if (leading === null) this.#replica.refuse(from, 'not-leader', batch.incarnation, 0);
-    else if (this.#isFullWith(leading, batch))
+    const intake = this.#ready();
+    if (intake === null) this.#replica.refuse(from, 'not-leader', batch.incarnation, 0);
+    else if (this.#isFullWith(intake, batch))
       this.#replica.refuse(from, 'too-much-uncommitted', batch.incarnation, 0);
     else if (
       this.#isShort ||
@@ -133,7 +133,7 @@ export class LeaderDuties<Result> {
       this.#replica.refuse(from, 'no-room', batch.incarnation, 0);
     else {
       this.#replica.runner.betweenCopies(batch.payload.length);
-      const missing = leading.commands(from, batch);
+      const missing = intake.commands(from, batch);
       if (missing !== null) this.#replica.refuse(from, 'gap', batch.incarnation, missing);
     }
   }
@@ -156,18 +156,18 @@ export class LeaderDuties<Result> {
   /** Proposes all accepted payloads in one append. If the core refuses them, sends the reason to each submitting node. */
   proposeTaken(): void {
     if (this.#logEnd !== null) this.#findLogEnd();
-    const leading = this.#ready();
-    if (leading?.hasGathered !== true) return;
-    const { proposals, from } = leading.take(this.#parts.nowMs());
+    const intake = this.#ready();
+    if (intake?.hasGathered !== true) return;
+    const { proposals, from } = intake.take(this.#parts.nowMs());
     this.#proposalRefusal = null;
     const awaited = from.size === 1 && from.has(this.#parts.id) ? 'here' : 'anywhere';
     this.#runner.step({ kind: 'propose', proposals, awaited });
     const refusal = this.#proposalRefusal as ProposalRefusal | null;
     if (refusal === null) {
-      this.#leading?.appended();
+      this.#intake?.appended();
       return;
     }
-    this.#leading?.forget();
+    this.#intake?.forget();
     this.#giveUpRaising(`the entry was not appended (${refusal}); try again`);
     const reason = refusal === 'too-much-uncommitted' ? refusal : 'not-leader';
     for (const node of from)
@@ -187,13 +187,13 @@ export class LeaderDuties<Result> {
     if (this.#policy === null || this.#isLoading) return null;
     // Scan the first slice at once, which covers most logs. Each further slice takes a turn.
     if (this.#logEnd === null) this.#findLogEnd();
-    return this.#leading;
+    return this.#intake;
   }
 
   /** Continues computing the sessions at the log's end. No command can be accepted until they are known. */
   #findLogEnd(): void {
     const { core, backlog, program, nowMs, schedule } = this.#parts;
-    if (this.#policy === null || this.#isLoading || this.#leading !== null) return;
+    if (this.#policy === null || this.#isLoading || this.#intake !== null) return;
     this.#logEnd ??= new LogEndSessions(backlog.sessions);
     const sessions = this.#logEnd.goOn(core.log, backlog.sessions, program.batches);
     if (sessions === null) {
@@ -201,7 +201,7 @@ export class LeaderDuties<Result> {
       if (!this.#logEnd.isHeldUp) schedule();
     } else {
       this.#clock.hear(core.log.lastClusterTimeMs, nowMs());
-      this.#leading = new LeaderIntake(sessions, this.#clock);
+      this.#intake = new LeaderIntake(sessions, this.#clock);
     }
   }
 
@@ -211,20 +211,21 @@ export class LeaderDuties<Result> {
     return applier.appliedIndex < core.log.baseIndex;
   }
 
-  #end(node: NodeId, leading: LeaderIntake): void {
-    const session = leading.sessions.get(node);
+  #endIncarnation(node: NodeId, intake: LeaderIntake): void {
+    const session = intake.sessions.get(node);
     if (session.nonce === ENDED) return;
     const ending = { node, replaces: session.incarnation, nonce: ENDED };
-    if (leading.incarnation(this.#parts.id, ending) === 'taken')
+    if (intake.incarnation(this.#parts.id, ending) === 'taken')
       this.#parts.observer({ kind: 'node-silent', node });
   }
 
   /** Ends the sessions of nodes that are no longer members, and with them the connections of their clients. */
-  #endStrangers(leading: LeaderIntake): void {
+  #endNonMembers(intake: LeaderIntake): void {
     const { core } = this.#parts;
     if (!core.membershipCommitted) return;
     const members = new Set(core.membership.members.map(({ id }) => id));
-    for (const [node] of leading.sessions.entries()) if (!members.has(node)) this.#end(node, leading);
+    for (const [node] of intake.sessions.entries())
+      if (!members.has(node)) this.#endIncarnation(node, intake);
   }
 
   #changeMembers(policy: MembershipPolicy): void {
@@ -255,7 +256,7 @@ export class LeaderDuties<Result> {
       filling,
       places: new Map(members.members.map((member) => [member.id, this.#addressesOf(member)])),
     });
-    this.#tellLagging(policy.laggingOf(members));
+    this.#reportLagging(policy.laggingOf(members));
     if (wanted === null) return;
     if (!this.#mayGrow(members, wanted)) return policy.refused('another-change-under-way');
     this.#changeRefusal = null;
@@ -273,7 +274,7 @@ export class LeaderDuties<Result> {
     return this.#parts.rememberVoters?.(voters) !== 'no-room';
   }
 
-  #tellLagging(lagging: readonly NodeId[]): void {
+  #reportLagging(lagging: readonly NodeId[]): void {
     for (const node of lagging)
       if (!this.#lagging.includes(node)) this.#parts.observer({ kind: 'member-lags', node });
     this.#lagging = lagging;
@@ -304,9 +305,9 @@ export class LeaderDuties<Result> {
   }
 
   /** Counts this turn's accepted bytes too, because all nodes may send their windows at once. One batch always fits, however low the limit. */
-  #isFullWith(leading: LeaderIntake, { payload }: CommandBatch): boolean {
+  #isFullWith(intake: LeaderIntake, { payload }: CommandBatch): boolean {
     const { core, settings } = this.#parts;
-    const before = core.uncommittedBytes + leading.gatheredBytes;
+    const before = core.uncommittedBytes + intake.gatheredBytes;
     return before > 0 && before + payload.length > settings.maxUncommittedBytes;
   }
 
@@ -358,7 +359,7 @@ export class LeaderDuties<Result> {
 
   #raiseVersion(done: AdminDone): void {
     const { applier, core, program, peers, id } = this.#parts;
-    const leading = this.#ready();
+    const intake = this.#ready();
     const target = { writes: program.reads.highest, behaviour: program.behaviour };
     const { writes, behaviour } = applier.versions;
     const readers = { self: id, membership: core.membership, greetings: peers.greetings };
@@ -369,19 +370,19 @@ export class LeaderDuties<Result> {
     if (nothingToRaise && why === null)
       done({ kind: 'done', what: `the cluster writes version ${writes} already` });
     else if (why !== null) done({ kind: 'refused', why });
-    else if (leading === null || this.#raising !== null)
+    else if (intake === null || this.#raising !== null)
       done({
         kind: 'refused',
         why: 'this node was just elected, or is already raising the version; try again',
       });
     else {
-      leading.version(id, target);
+      intake.version(id, target);
       this.#raising = { writes: target.writes, done };
     }
   }
 
   /** Completes a `raise-version` request once its entry has been applied here. */
-  #tellRaised(): void {
+  #reportRaised(): void {
     const { writes } = this.#parts.applier.versions;
     if (this.#raising === null || writes < this.#raising.writes) return;
     this.#raising.done({ kind: 'done', what: `the cluster writes version ${writes} from now on` });

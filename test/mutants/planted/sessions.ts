@@ -90,7 +90,7 @@ export const sessionBugs: readonly Mutant[] = [
     breaks:
       'A leader that must apply a long log before it knows whose commands come next keeps the others waiting.',
     file: 'src/raft/driver/leader-duties.ts',
-    find: 'this.#isLoading || (leading === null && this.#logEnd?.isHeldUp === true);',
+    find: 'this.#isLoading || (intake === null && this.#logEnd?.isHeldUp === true);',
     replace: 'this.#isLoading;',
     heldBy: 'test/raft/driver/backlog.test.ts',
   },
