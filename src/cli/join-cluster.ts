@@ -7,7 +7,7 @@ import { PLAIN, type Credentials } from '../keys/cluster-keys.ts';
 import { heapAdvice, mostChatBytes } from '../node/settings.ts';
 import { nodeId, type NodeId } from '../base/ordered-log.ts';
 import type { VersionRange } from '../raft/driver/peers.ts';
-import { rangeWords } from '../raft/driver/payloads.ts';
+import { formatRange } from '../raft/driver/payloads.ts';
 import type { MemberStatus, NodeStatus } from '../transport/http/node-status.ts';
 import { CliError, NotYetError } from './output.ts';
 import { administer } from './admin-request.ts';
@@ -124,7 +124,7 @@ function whatWasKept(
 }
 
 function unreadable(self: NodeId, writes: number, reads: VersionRange): string {
-  return `${self} cannot join: the cluster uses data format ${writes}, but this version supports ${rangeWords(reads)}. Install the version that the other nodes run.`;
+  return `${self} cannot join: the cluster uses data format ${writes}, but this version supports ${formatRange(reads)}. Install the version that the other nodes run.`;
 }
 
 async function askMember(at: Address, credentials: readonly Credentials[]): Promise<NodeStatus> {

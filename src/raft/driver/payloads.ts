@@ -360,13 +360,13 @@ export function assertReadable({ reads, behaviour }: Program, inForce: Versions)
   if (inForce.writes >= reads.lowest && inForce.writes <= reads.highest && inForce.behaviour <= behaviour)
     return;
   throw new VersionError(
-    `The cluster writes version ${inForce.writes} (rules ${inForce.behaviour}); this program reads ${rangeWords(reads)} ` +
+    `The cluster writes version ${inForce.writes} (rules ${inForce.behaviour}); this program reads ${formatRange(reads)} ` +
       `(rules up to ${behaviour}). Nothing was changed. Upgrade this node to a release that reads version ${inForce.writes}, as the other nodes do.`,
   );
 }
 
 /** `version 1`, `versions 1 to 3`. */
-export function rangeWords({ lowest, highest }: VersionRange): string {
+export function formatRange({ lowest, highest }: VersionRange): string {
   return lowest === highest ? `version ${lowest}` : `versions ${lowest} to ${highest}`;
 }
 
@@ -388,7 +388,7 @@ export function whyNotRaised(
     return `${missing.join(' and ')} cannot be reached, so the versions supported there are unknown`;
   const old = others.filter((id) => (greetings.get(id)?.reads.highest ?? 0) < version);
   if (old.length > 0)
-    return `${run(old, 'a program that does', 'programs that do')} not read version ${version}: upgrade there first`;
+    return `${describeNodes(old, 'a program that does', 'programs that do')} not read version ${version}: upgrade there first`;
   return null;
 }
 
@@ -399,11 +399,11 @@ export function whyLeaderCannot(highest: number, { self, membership, greetings }
   if (newer.length === 0) return null;
   const version = Math.max(...newer.map(readBy));
   return (
-    `${run(newer, 'a newer program, which reads', 'newer programs, which read')} version ${version}; ` +
+    `${describeNodes(newer, 'a newer program, which reads', 'newer programs, which read')} version ${version}; ` +
     `the leader, ${self}, reads only up to version ${highest}: upgrade ${self} first`
   );
 }
 
-function run(who: readonly NodeId[], one: string, several: string): string {
+function describeNodes(who: readonly NodeId[], one: string, several: string): string {
   return who.length === 1 ? `${who[0]} runs ${one}` : `${who.join(' and ')} run ${several}`;
 }
