@@ -3,7 +3,7 @@ import type { Undecided } from '../../src/chat/state/settings-and-hooks.ts';
 import type { OutsideViews } from '../../src/chat/views/outside-views.ts';
 import { statusSource, type StatusParts } from '../../src/node/node-status-source.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
-import { emptySnapshot, type NodeSnapshot } from '../../src/raft/driver/node-status.ts';
+import { emptyStatus, type NodeSnapshot } from '../../src/raft/driver/node-status.ts';
 import { foundingMember } from '../../src/raft/driver/payloads.ts';
 
 const [n1, n2, n3] = ['n1', 'n2', 'n3'].map(nodeId) as [
@@ -35,7 +35,7 @@ function source(
     forgotCluster: false,
   };
   const whole = {
-    ...emptySnapshot(self, '00', null, 1),
+    ...emptyStatus(self, '00', null, 1),
     clusterId: 'cd',
     members,
     leader: n2,

@@ -31,7 +31,7 @@ import {
 import { LostMajorityWatch, noteForgotten, whyRecovering } from './node-core.ts';
 import { encodeFrame, mayOvertake } from './frames.ts';
 import { makeReplica, type ClusterNodeParts, type ReplicaInput, type ReplicaStart } from './make-replica.ts';
-import { emptySnapshot, snapshotOf, type NodeSnapshot } from './node-status.ts';
+import { emptyStatus, statusOf, type NodeSnapshot } from './node-status.ts';
 import { PassedTicks } from './passed-ticks.ts';
 import { Peers, type Greeting, type PeerNetworkListener } from './peers.ts';
 import { PROGRAM, type Program } from './payloads.ts';
@@ -318,10 +318,10 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     const { self, machine, snapshots, doubt } = this.#parts;
     if (this.#phase.kind !== 'running') {
       const waitingFor = this.#phase.kind === 'founding' ? this.#phase.waitingFor : 'its disk';
-      return emptySnapshot(self, machine.stateHash(), waitingFor, this.#program.reads.highest);
+      return emptyStatus(self, machine.stateHash(), waitingFor, this.#program.reads.highest);
     }
     const { replica, applier, clusterId } = this.#phase;
-    return snapshotOf({
+    return statusOf({
       self,
       clusterId,
       replica,

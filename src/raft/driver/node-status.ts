@@ -151,7 +151,7 @@ export interface PeerSnapshot {
 }
 
 /** Returns the status of a node that has no replica yet. */
-export function emptySnapshot(
+export function emptyStatus(
   self: NodeSelf,
   stateHash: string,
   waitingFor: string | null,
@@ -194,7 +194,7 @@ export function hashOfAll(stateHash: string, sessions: Sessions): string {
   return `${stateHash}${sum.toString(16).padStart(8, '0')}`;
 }
 
-interface SnapshotSources<Result> {
+interface StatusSources<Result> {
   readonly self: NodeSelf;
   readonly clusterId: string;
   readonly replica: Replica<Result>;
@@ -207,7 +207,7 @@ interface SnapshotSources<Result> {
   readonly highestReadable: number;
 }
 
-export function snapshotOf<Result>(sources: SnapshotSources<Result>): NodeSnapshot {
+export function statusOf<Result>(sources: StatusSources<Result>): NodeSnapshot {
   const { self, clusterId, replica, applier, peers, twins, snapshot, doubt, waitingFor } = sources;
   const { core } = replica;
   const { machineHash, sessions } = applier.comparable;
@@ -241,13 +241,13 @@ export function snapshotOf<Result>(sources: SnapshotSources<Result>): NodeSnapsh
     lagging: replica.leadership.lagging,
     peers: members
       .filter(({ id }) => id !== self.id)
-      .map((member) => peerSnapshotOf(member, peers.greetings.get(member.id), replica)),
+      .map((member) => peerStatusOf(member, peers.greetings.get(member.id), replica)),
     twins,
     waitingFor,
   };
 }
 
-function peerSnapshotOf<Result>(
+function peerStatusOf<Result>(
   member: ClusterMember,
   greeting: Greeting | undefined,
   replica: Replica<Result>,
