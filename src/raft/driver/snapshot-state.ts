@@ -54,7 +54,7 @@ export class SnapshotTaker {
   /** Starts a snapshot. If one is already being taken, does nothing and does not call `freeze`. */
   begin(freeze: () => FrozenReplica): void {
     if (this.#taking !== null) return;
-    this.#survivingMachine(() => {
+    this.#catchMachineError(() => {
       const { meta, pieces } = fromMachine(freeze);
       const writer = this.#parts.store.write(meta);
       this.#taking = { meta, pieces, writer, startedMs: this.#parts.nowMs(), busy: false };
@@ -67,11 +67,11 @@ export class SnapshotTaker {
     const taking = this.#taking;
     if (taking === null || taking.busy) return;
     taking.busy = true;
-    this.#survivingMachine(() => this.#writeNext(taking));
+    this.#catchMachineError(() => this.#writeNext(taking));
   }
 
   /** Runs `work`, and fails only the snapshot if the state machine throws. The replica can continue, because the log is still complete. */
-  #survivingMachine(work: () => void): void {
+  #catchMachineError(work: () => void): void {
     try {
       work();
     } catch (error) {
@@ -218,13 +218,13 @@ export class SnapshotLoader<Result> {
       // Read the next pieces while these are processed.
       this.#next(loading);
     }
-    this.#lookAt(loading);
+    this.#processPieces(loading);
     if (loading.waiting.length > 0 || loading.arrived !== null) this.#parts.schedule();
     return null;
   }
 
   /** Processes at least one piece, and more while the turn has time. */
-  #lookAt(loading: Loading): void {
+  #processPieces(loading: Loading): void {
     do {
       const piece = loading.waiting.shift();
       if (piece === undefined) return;
@@ -285,7 +285,7 @@ const SESSION_BYTES = MAX_PIECE_BYTES - 1_024;
 
 /** Encodes the head as JSON. It takes about 100 bytes per past or present member, so one piece holds hundreds of nodes. */
 export function encodeSnapshotHead({ versions, sessions }: SnapshotHead): readonly Uint8Array[] {
-  const shares = sharesOf(sessions.entries());
+  const shares = splitSessions(sessions.entries());
   return shares.map((sessions, place) => {
     const more = place < shares.length - 1 ? { more: true } : {};
     return Buffer.from(JSON.stringify({ format: FORMAT, versions, sessions, ...more }), 'utf8');
@@ -293,7 +293,7 @@ export function encodeSnapshotHead({ versions, sessions }: SnapshotHead): readon
 }
 
 /** Splits the sessions into groups that each fit into one piece. */
-function sharesOf(sessions: readonly SessionOfNode[]): readonly (readonly SessionOfNode[])[] {
+function splitSessions(sessions: readonly SessionOfNode[]): readonly (readonly SessionOfNode[])[] {
   const shares: SessionOfNode[][] = [[]];
   let bytes = 0;
   for (const session of sessions) {
