@@ -22,9 +22,9 @@ import {
   admitToCluster,
   admitToFounding,
   clusterIn,
-  foundingStanding,
+  foundingStatus,
   firstEntryOf,
-  whyTurnedAway,
+  duplicateRefusal,
   frameForEmptyNode,
   type Admission,
 } from './founding.ts';
@@ -375,11 +375,11 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     }
     const what = this.#duplicates.turnedAway(from, member, folderId);
     if (what !== null) this.#parts.observer({ kind: 'twins-seen', node: from, what });
-    return { kind: 'refused', why: whyTurnedAway(from, member, folderId) };
+    return { kind: 'refused', why: duplicateRefusal(from, member, folderId) };
   }
 
   #tryFounding(phase: Extract<Phase<Result>, { kind: 'founding' }>): void {
-    const standing = foundingStanding(this.#parts.self, this.#peers.greetings, this.#peers.refusals);
+    const standing = foundingStatus(this.#parts.self, this.#peers.greetings, this.#peers.refusals);
     if (standing.kind === 'wait') {
       const waitingFor = this.#misfit ?? standing.for;
       if (phase.waitingFor === waitingFor) return;

@@ -27,7 +27,7 @@ export interface NodeSelf {
   readonly forgotCluster: boolean;
 }
 
-type FoundingStanding =
+type FoundingStatus =
   /** All configured nodes are connected with empty folders, and this node is the one to found the cluster. */
   | { readonly kind: 'found'; readonly members: readonly ClusterMember[] }
   | { readonly kind: 'wait'; readonly for: string };
@@ -41,11 +41,11 @@ function founderOf(nodes: readonly NodeId[]): NodeId | undefined {
  * Decides whether a cluster may be founded now. That requires every configured node to be connected and empty. Two wiped disks therefore never look
  * like a first start, because the third node is not empty.
  */
-export function foundingStanding(
+export function foundingStatus(
   self: NodeSelf,
   greetings: ReadonlyMap<NodeId, Greeting>,
   refusals: ReadonlyMap<NodeId, string>,
-): FoundingStanding {
+): FoundingStatus {
   const nodes = self.nodes.map(({ id }) => id);
   const [refusal] = refusals;
   if (refusal !== undefined)
@@ -90,7 +90,7 @@ export function isFounder(self: NodeSelf, members: MembersPayload): boolean {
 }
 
 /** Describes the mismatch if a founder's configured nodes differ from the founding members. Returns null if they match. */
-function whyNotFounder(self: NodeSelf, { members }: MembersPayload): string | null {
+function configurationMismatch(self: NodeSelf, { members }: MembersPayload): string | null {
   const founded = members.map(({ id }) => id).toSorted();
   const configured = self.nodes.map(({ id }) => id).toSorted();
   if (founded.join() === configured.join()) return null;
@@ -173,7 +173,7 @@ function clusterFoundedBy(self: NodeSelf, bytes: Uint8Array): ClusterFound {
     throw new CodecError('the first entry of a cluster must name its members, at index 1');
   const members = decodeMembers(firstEntry.payload);
   if (!isFounder(self, members)) return { kind: 'nothing' };
-  const why = whyNotFounder(self, members);
+  const why = configurationMismatch(self, members);
   return why === null
     ? { kind: 'founder', firstEntry, clusterId: members.clusterId }
     : { kind: 'misfit', why };
@@ -222,12 +222,12 @@ interface Duplicate {
 
 /** Remembers for a while under which names a second process tried to connect while the member of that name was connected. */
 export class DuplicateNodes {
-  readonly #patienceTicks: number;
+  readonly #rememberTicks: number;
   readonly #seen = new Map<NodeId, Duplicate>();
   readonly #processes = new Map<NodeId, Processes>();
 
   constructor(patienceTicks: number) {
-    this.#patienceTicks = patienceTicks;
+    this.#rememberTicks = patienceTicks;
   }
 
   /** Records the process of an accepted connection. */
@@ -266,24 +266,24 @@ export class DuplicateNodes {
   turnedAway(node: NodeId, memberFolder: string, otherFolder: string): string | null {
     const words =
       memberFolder === otherFolder
-        ? `two processes run as ${node}, on copies of one data folder (${brief(memberFolder)}). Stop the duplicate`
-        : `two processes run as ${node}: the member, with the data folder ${brief(memberFolder)}, and one with the folder ${brief(otherFolder)}. ` +
+        ? `two processes run as ${node}, on copies of one data folder (${shortId(memberFolder)}). Stop the duplicate`
+        : `two processes run as ${node}: the member, with the data folder ${shortId(memberFolder)}, and one with the folder ${shortId(otherFolder)}. ` +
           'Stop the duplicate, or rename it and add it to the cluster';
     const isNews = this.#seen.get(node)?.words !== words;
-    this.#seen.set(node, { words, ticksLeft: this.#patienceTicks });
+    this.#seen.set(node, { words, ticksLeft: this.#rememberTicks });
     return isNews ? words : null;
   }
 }
 
 /** The refusal message for the duplicate process. */
-export function whyTurnedAway(node: NodeId, memberFolder: string, otherFolder: string): string {
+export function duplicateRefusal(node: NodeId, memberFolder: string, otherFolder: string): string {
   if (memberFolder === otherFolder)
-    return `another process runs as ${node}, on a copy of the same data folder (${brief(memberFolder)}); stop the duplicate`;
+    return `another process runs as ${node}, on a copy of the same data folder (${shortId(memberFolder)}); stop the duplicate`;
   return (
     `another process runs as ${node}, with the data folder that the cluster knows ` +
-    `(${brief(memberFolder)}, not ${brief(otherFolder)}); stop the duplicate`
+    `(${shortId(memberFolder)}, not ${shortId(otherFolder)}); stop the duplicate`
   );
 }
 
 /** Shortens a folder ID for messages. The full ID is in the folder's identity.json. */
-const brief = (folderId: string): string => `${folderId.slice(0, 8)}…`;
+const shortId = (folderId: string): string => `${folderId.slice(0, 8)}…`;

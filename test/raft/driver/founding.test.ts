@@ -5,7 +5,7 @@ import {
   admitToCluster,
   admitToFounding,
   isFounder,
-  foundingStanding,
+  foundingStatus,
   type ClusterFound,
 } from '../../../src/raft/driver/founding.ts';
 import { encodeFrame } from '../../../src/raft/driver/frames.ts';
@@ -43,23 +43,23 @@ const members = {
 
 describe('the birth of a cluster', () => {
   it('waits for every configured node and says for which', () => {
-    const standing = foundingStanding(self(n1), greetings(greeting(n3)), none);
+    const standing = foundingStatus(self(n1), greetings(greeting(n3)), none);
     expect(standing).toEqual({ kind: 'wait', for: 'n2 (a first start needs all nodes: n2, n1, n3)' });
   });
 
   it('is the first node by name that founds, once all are present and empty', () => {
-    expect(foundingStanding(self(n1), greetings(greeting(n2), greeting(n3)), none)).toEqual({
+    expect(foundingStatus(self(n1), greetings(greeting(n2), greeting(n3)), none)).toEqual({
       kind: 'found',
       members: members.members,
     });
-    expect(foundingStanding(self(n2), greetings(greeting(n1), greeting(n3)), none)).toEqual({
+    expect(foundingStatus(self(n2), greetings(greeting(n1), greeting(n3)), none)).toEqual({
       kind: 'wait',
       for: 'n1 to start the cluster',
     });
   });
 
   it('does not happen again when two of three folders were emptied', () => {
-    const standing = foundingStanding(self(n1), greetings(greeting(n2), greeting(n3, 'c1')), none);
+    const standing = foundingStatus(self(n1), greetings(greeting(n2), greeting(n3, 'c1')), none);
     expect(standing.kind).toBe('wait');
     expect(standing.kind === 'wait' && standing.for).toBe(
       'n3, part of a cluster, to elect a leader that admits this node',
@@ -68,14 +68,14 @@ describe('the birth of a cluster', () => {
 
   it('is not waited for by a node that the others refuse: it says who refuses it, and why', () => {
     const refusals = new Map([[n2, 'n1 came with an empty data folder']]);
-    expect(foundingStanding(self(n1), new Map(), refusals)).toEqual({
+    expect(foundingStatus(self(n1), new Map(), refusals)).toEqual({
       kind: 'wait',
       for: 'n2 to admit this node, which was refused: n1 came with an empty data folder',
     });
   });
 
   it('of a single node needs nobody else', () => {
-    expect(foundingStanding(self(n1, [n1]), new Map(), none)).toEqual({
+    expect(foundingStatus(self(n1, [n1]), new Map(), none)).toEqual({
       kind: 'found',
       members: [foundingMember(addressesOf(n1), folderOf(n1))],
     });
@@ -83,13 +83,13 @@ describe('the birth of a cluster', () => {
 
   it('is not the business of a node that is to join a living one', () => {
     const joining = { ...self(n1), joining: true };
-    const standing = foundingStanding(joining, greetings(greeting(n2), greeting(n3)), none);
+    const standing = foundingStatus(joining, greetings(greeting(n2), greeting(n3)), none);
     expect(standing).toEqual({ kind: 'wait', for: 'the cluster to admit it' });
   });
 
   it('does not happen with a node that has forgotten a cluster: it neither founds one nor lets others do so with it', () => {
     const forgetful = { ...self(n1), forgotCluster: true };
-    const standing = foundingStanding(forgetful, greetings(greeting(n2), greeting(n3)), none);
+    const standing = foundingStatus(forgetful, greetings(greeting(n2), greeting(n3)), none);
     expect(standing.kind === 'wait' && standing.for).toMatch(
       /^its cluster to admit it: the data folder of n1 held data of a cluster, which was set aside/,
     );
