@@ -44,7 +44,7 @@ export type { ClusterNodeParts, RaftSettings } from './make-replica.ts';
 export const PEER_PROTOCOL = { lowest: 1, highest: 1 } as const;
 
 /** How long a duplicate process is remembered, in multiples of `silenceTicks`. */
-const DUPLICATE_PATIENCE = 10;
+const DUPLICATE_MEMORY_TIMEOUTS = 10;
 
 type Phase<Result> =
   | { readonly kind: 'founding'; waitingFor: string | null }
@@ -87,7 +87,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     this.#parts = parts;
     this.#program = parts.program ?? PROGRAM;
     this.#submitter = new Submitter(parts.self.id, parts.settings.submitter);
-    this.#duplicates = new DuplicateNodes(DUPLICATE_PATIENCE * parts.settings.silenceTicks);
+    this.#duplicates = new DuplicateNodes(DUPLICATE_MEMORY_TIMEOUTS * parts.settings.silenceTicks);
     this.#process = Buffer.from(parts.randomBytes(16)).toString('hex');
     this.#lostMajority = new LostMajorityWatch(parts.recoverWords);
     this.#passed = new PassedTicks(parts.tickMs, parts.nowMs());
@@ -183,7 +183,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     if (this.#phase.kind !== 'running') return admitToFounding(this.#parts.self, greeting);
     const { clusterId, replica } = this.#phase;
     const admission = admitToCluster(clusterId, replica.members.inForce?.members ?? null, greeting);
-    return admission.kind === 'refused' ? admission : this.#admitOnce(replica, greeting);
+    return admission.kind === 'refused' ? admission : this.#admitUnlessDuplicate(replica, greeting);
   }
 
   connected(peer: NodeId, greeting: Greeting): void {
@@ -194,7 +194,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
         `${peer} runs with ${greeting.timings}, and ${greeting.to} with ${this.#timings}. Use the same on all nodes, or they may hold needless elections.`,
       );
     if (this.#phase.kind === 'running') {
-      this.#tellEmptyNodes(this.#phase.replica);
+      this.#announceToEmptyNodes(this.#phase.replica);
       this.#phase.replica.connected(peer);
     }
     this.#parts.schedule();
@@ -268,7 +268,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     this.#ticksToEmptyNodes -= 1;
     if (this.#ticksToEmptyNodes > 0) return;
     this.#ticksToEmptyNodes = this.#parts.settings.electionTicks;
-    this.#tellEmptyNodes(this.#phase.replica);
+    this.#announceToEmptyNodes(this.#phase.replica);
     const { core, members } = this.#phase.replica;
     const { id, folderId } = this.#parts.self;
     const why = this.#lostMajority.look(core.leader, members.inForce?.members ?? [], (node) =>
@@ -363,7 +363,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
    * Refuses a second process while the member of that name is connected, or the two would displace each other forever. A leader treats a long-silent
    * member as gone, even if its connection is still open. Of two processes on copies of one folder, the later one stays.
    */
-  #admitOnce(replica: Replica<Result>, greeting: Greeting): Admission {
+  #admitUnlessDuplicate(replica: Replica<Result>, greeting: Greeting): Admission {
     const { from, folderId } = greeting;
     const member = replica.members.inForce?.members.find(({ id }) => id === from)?.folderId;
     const isSilent = (replica.leadership.ticksSinceHeard(from) ?? 0) >= this.#parts.settings.silenceTicks;
@@ -451,13 +451,13 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     const why = whyRecovering(replica.news.ownPlace, doubt?.what ?? null, self);
     if (why !== null) observer({ kind: 'recovering', why });
     for (const peer of this.#peers.greetings.keys()) replica.give({ kind: 'peer-connected', peer });
-    this.#tellEmptyNodes(replica);
+    this.#announceToEmptyNodes(replica);
     // `stop` was called before the replica existed.
     if (this.#stopping) replica.stop();
   }
 
   /** Announces the cluster to the peers that greeted with an empty folder and have not joined since. */
-  #tellEmptyNodes({ core, members }: Replica<Result>): void {
+  #announceToEmptyNodes({ core, members }: Replica<Result>): void {
     const { inForce, payload } = members;
     if (inForce === null || payload === null) return;
     for (const [peer, greeting] of this.#peers.greetings) {
