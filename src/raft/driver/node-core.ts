@@ -57,18 +57,19 @@ export class NodeCore extends Raft {
     recorder.begin(this);
     this.#folders = folders;
     this.#leaders = leaders;
-    leaders.observe(this.#office);
+    leaders.observe(this.#termView);
   }
 
   override step(input: Input): readonly Effect[] {
     const named = this.#withServers(input);
-    if (named.kind === 'receive' && !this.#leaders.heeds(named.from, named.message, this.#office)) return [];
+    if (named.kind === 'receive' && !this.#leaders.heeds(named.from, named.message, this.#termView))
+      return [];
     const effects = super.step(named);
     this.recorder.stepEnds();
-    this.#leaders.observe(this.#office);
+    this.#leaders.observe(this.#termView);
     if (effects.length === 0) return effects;
     return effects
-      .filter((effect) => !this.#isForNobody(effect))
+      .filter((effect) => !this.#cancelIfStale(effect))
       .flatMap((effect) => this.#withNames(effect));
   }
 
@@ -115,12 +116,12 @@ export class NodeCore extends Raft {
     switch (input.kind) {
       case 'receive':
       case 'arriving':
-        return { ...input, from: this.#speaker(input.from) };
+        return { ...input, from: this.#incomingServer(input.from) };
       case 'snapshot-received': {
         // Another process may use that name by now. The snapshot came from the leader of `input.term`.
         const leader = this.#leaders.of(input.term);
         const isItsOwn = leader !== null && nodeOf(leader) === input.from;
-        return { ...input, from: isItsOwn ? leader : this.#speaker(input.from) };
+        return { ...input, from: isItsOwn ? leader : this.#incomingServer(input.from) };
       }
       case 'transfer':
         return input.to === null ? input : { ...input, to: this.#member(input.to) };
@@ -129,7 +130,7 @@ export class NodeCore extends Raft {
       case 'snapshot-not-sent':
         return { ...input, to: this.#follower(input.to) };
       case 'guests':
-        return { ...input, ids: input.ids.flatMap((id) => this.#listener(id) ?? []) };
+        return { ...input, ids: input.ids.flatMap((id) => this.#outgoingServer(id) ?? []) };
       case 'leader-suspected':
         return {
           ...input,
@@ -148,7 +149,7 @@ export class NodeCore extends Raft {
   }
 
   /** Cancels a snapshot for a server whose node is connected with another folder. The core asks again when that server responds. */
-  #isForNobody(effect: Effect): boolean {
+  #cancelIfStale(effect: Effect): boolean {
     if (effect.kind !== 'send-snapshot' || this.#isHere(effect.to)) return false;
     super.step({ kind: 'snapshot-not-sent', to: effect.to });
     this.recorder.stepEnds();
@@ -157,7 +158,7 @@ export class NodeCore extends Raft {
 
   /** False only if the node is connected with another folder. A disconnected node is assumed to still have this one. */
   #isHere(server: NodeId): boolean {
-    const here = this.#listener(nodeOf(server));
+    const here = this.#outgoingServer(nodeOf(server));
     return here === null || here === server;
   }
 
@@ -185,24 +186,24 @@ export class NodeCore extends Raft {
   }
 
   /** The core's own view, with server IDs instead of node names. */
-  get #office(): Office {
+  get #termView(): TermView {
     return { term: super.term, leader: super.leader, log: super.log };
   }
 
   /** The server to which the log is sent under this name. */
   #follower(node: NodeId): NodeId {
-    const here = this.#listener(node);
+    const here = this.#outgoingServer(node);
     return here !== null && [...super.guests, ...super.peers].some(({ id }) => id === here)
       ? here
       : this.#member(node);
   }
 
-  #listener(node: NodeId): NodeId | null {
+  #outgoingServer(node: NodeId): NodeId | null {
     const folder = this.#folders.listening(node);
     return folder === undefined ? null : serverOf(node, folder);
   }
 
-  #speaker(node: NodeId): NodeId {
+  #incomingServer(node: NodeId): NodeId {
     const folder = this.#folders.speaking(node);
     return folder === undefined ? this.#member(node) : serverOf(node, folder);
   }
@@ -246,7 +247,7 @@ interface Leaders {
 }
 
 /** The part of the core's state that `TermLeaders` needs. */
-interface Office {
+interface TermView {
   readonly term: Term;
   readonly leader: NodeId | null;
   readonly log: LogView;
@@ -266,12 +267,12 @@ class TermLeaders {
   sealing(self: NodeId, seal: SealEntry): SealEntry {
     return (term, index, proposal) => {
       if (proposal.kind !== 'noop' || this.#log === null) return seal(term, index, proposal);
-      return seal(term, index, { ...proposal, payload: wordOf(self, this.#log) });
+      return seal(term, index, { ...proposal, payload: encodeLeaders(self, this.#log) });
     };
   }
 
   /** Called at startup and after each step. */
-  observe({ term, leader, log }: Office): void {
+  observe({ term, leader, log }: TermView): void {
     this.#log = log;
     if (leader !== null) {
       if (this.#known?.leader !== leader || this.#known.term !== term) this.#known = { term, leader };
@@ -291,7 +292,7 @@ class TermLeaders {
    * Check-quorum then deposes the leader that too few follow. After that, throws `DifferentHistoryError` if this server's entries of that term are
    * not the cluster's.
    */
-  heeds(from: NodeId, message: Message, { term, leader, log }: Office): boolean {
+  heeds(from: NodeId, message: Message, { term, leader, log }: TermView): boolean {
     if (message.kind !== 'append-entries' && message.kind !== 'heartbeat' && message.kind !== 'timeout-now')
       return true;
     const known = message.term === term ? this.of(term) : null;
@@ -324,7 +325,7 @@ function ledTwice(term: Term, known: NodeId, other: NodeId): never {
   );
 }
 
-function wordOf(self: NodeId, log: LogView): Uint8Array {
+function encodeLeaders(self: NodeId, log: LogView): Uint8Array {
   const before = leaderNamedIn(log, log.lastTerm);
   return new TextEncoder().encode(JSON.stringify(before === null ? [self] : [self, log.lastTerm, before]));
 }
@@ -354,10 +355,10 @@ function leadersIn({ kind, payload }: Entry): Leaders | null {
   }
 }
 
-const TAKES_PART = 'this node cannot vote until it has copied the missing data from the others';
+const CANNOT_VOTE_YET = 'this node cannot vote until it has copied the missing data from the others';
 
 /** The message for a node whose folder the cluster no longer recognizes. */
-export const WHY_SUPERSEDED = `its data folder is outdated: the cluster knows a newer one; ${TAKES_PART}`;
+export const WHY_SUPERSEDED = `its data folder is outdated: the cluster knows a newer one; ${CANNOT_VOTE_YET}`;
 
 /** The message for a node that was removed from the cluster. */
 export const WHY_REMOVED = 'it was removed from the cluster, and does not vote';
@@ -378,7 +379,7 @@ export function whyRecovering(
     ? 'it is new to this cluster, or has a new data folder'
     : 'its data folder is new, outdated or damaged';
   // `found` is already a complete explanation.
-  return found ?? `${unsaid}; ${TAKES_PART}`;
+  return found ?? `${unsaid}; ${CANNOT_VOTE_YET}`;
 }
 
 const WHY_DISKS_FORGET =
