@@ -13,7 +13,7 @@ import type { ReplicaParts, ReplicaStore } from './make-replica.ts';
 import type { Replica } from './replica.ts';
 
 /** How long `hedge` waits before sending to all followers. A majority usually responds several times sooner. */
-const TIMEOUT_MS = 1;
+const HEDGE_AFTER_MS = 1;
 
 /** Copying this many bytes can take 10 ms. */
 const LONG_COPY_BYTES = 8 * 1024 * 1024;
@@ -38,7 +38,7 @@ export class CoreRunner<Result> {
   /** Nodes that must learn of this turn's commits at once. */
   readonly #dirtyNodes = new Set<NodeId>();
   /** The deadline for the followers that usually form the majority. Null if no entries are withheld from the others. */
-  #patience: { readonly commitIndex: LogIndex; readonly endsAtMs: number } | null = null;
+  #hedgeDeadline: { readonly commitIndex: LogIndex; readonly endsAtMs: number } | null = null;
   /** The memory before `oldest` is freed once ticket `after` is confirmed. Until then, truncated entries may still be being written from it. */
   #freeing: { readonly oldest: Entry; readonly after: number } | null = null;
 
@@ -100,18 +100,18 @@ export class CoreRunner<Result> {
   }
 
   /**
-   * Sends withheld entries to all followers if the usually fast ones have not committed them within `TIMEOUT_MS`. Otherwise one slow disk would delay
+   * Sends withheld entries to all followers if the usually fast ones have not committed them within `HEDGE_AFTER_MS`. Otherwise one slow disk would delay
    * a message.
    */
   hedge(): void {
     const { core, nowMs, scheduleLater } = this.#parts;
     if (!core.hasPutOff) {
-      this.#patience = null;
+      this.#hedgeDeadline = null;
       return;
     }
-    if (this.#patience?.commitIndex !== core.commitIndex)
-      this.#patience = { commitIndex: core.commitIndex, endsAtMs: nowMs() + TIMEOUT_MS };
-    if (nowMs() < this.#patience.endsAtMs) scheduleLater();
+    if (this.#hedgeDeadline?.commitIndex !== core.commitIndex)
+      this.#hedgeDeadline = { commitIndex: core.commitIndex, endsAtMs: nowMs() + HEDGE_AFTER_MS };
+    if (nowMs() < this.#hedgeDeadline.endsAtMs) scheduleLater();
     else this.step({ kind: 'hurry', to: null });
   }
 
@@ -240,7 +240,7 @@ export class PersistGathering {
 type AppendEntries = Extract<Message, { kind: 'append-entries' }>;
 
 /** Failed reads of the same entries before they count as damaged. A disk error may be transient. */
-const READ_AT_MOST = 4;
+const MAX_READ_ATTEMPTS = 4;
 const MAX_FAILURES = 100;
 
 /**
@@ -308,7 +308,7 @@ class StoredSends {
       const byIndex = new Map(read.map((entry) => [entry.index, entry]));
       queue[0] = { ...message, entries: message.entries.map((entry) => byIndex.get(entry.index) ?? entry) };
       // More of the message's entries may have been evicted during the read.
-      this.#goOn(to, queue);
+      this.#drain(to, queue);
     });
   }
 
@@ -319,10 +319,10 @@ class StoredSends {
     const times = (this.#failures.get(first.index) ?? 0) + 1;
     if (this.#failures.size === MAX_FAILURES) this.#failures.clear();
     this.#failures.set(first.index, times);
-    if (times >= READ_AT_MOST) this.#unreadable(last.index);
+    if (times >= MAX_READ_ATTEMPTS) this.#unreadable(last.index);
   }
 
-  #goOn(to: NodeId, queue: AppendEntries[]): void {
+  #drain(to: NodeId, queue: AppendEntries[]): void {
     for (let next = queue[0]; next !== undefined && !hasStored(next); next = queue[0]) {
       queue.shift();
       this.#send(to, next);
@@ -340,9 +340,9 @@ const hasStored = ({ entries }: AppendEntries): boolean => entries.some(isStored
  */
 const TURN_MS = 8;
 /** The part of `TURN_MS` for processing inputs. The rest is for the work that they cause. */
-const TAKING_MS = 4;
+const INPUT_MS = 4;
 /** The minimum for each later part of a turn. Without it, a process that competes for a CPU could take in more than it applies. */
-const LEAST_MS = 2;
+const MIN_PART_MS = 2;
 
 /** The time budget that the parts of a turn share. Each part does some work before it checks the budget, so all of them make progress. */
 export class TurnTime {
@@ -357,13 +357,13 @@ export class TurnTime {
   /** Starts a turn with the budget for its inputs, and returns the start time. */
   begin(): number {
     this.#beganMs = this.#nowMs();
-    this.#untilMs = this.#beganMs + TAKING_MS;
+    this.#untilMs = this.#beganMs + INPUT_MS;
     return this.#beganMs;
   }
 
   /** Starts the next part of the turn. */
   nextPart(): void {
-    this.#untilMs = Math.max(this.#beganMs + TURN_MS, this.#nowMs() + LEAST_MS);
+    this.#untilMs = Math.max(this.#beganMs + TURN_MS, this.#nowMs() + MIN_PART_MS);
   }
 
   /** Whether the current part has time left. */

@@ -206,7 +206,7 @@ export const replicationBugs: readonly Mutant[] = [
     origin: shippedBy('Conclave', '0.4.0'),
     breaks: 'A follower that lacks an entry which its leader cannot read stays behind for ever.',
     file: 'src/raft/driver/core-runner.ts',
-    find: '    if (times >= READ_AT_MOST) this.#unreadable(last.index);\n',
+    find: '    if (times >= MAX_READ_ATTEMPTS) this.#unreadable(last.index);\n',
     replace: '',
     heldBy: 'test/raft/driver/stored-commands.test.ts',
   },
