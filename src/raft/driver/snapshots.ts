@@ -15,11 +15,11 @@ import { SnapshotOutbox, SnapshotReceiver } from './snapshot-transfer.ts';
 /** A replica that has more committed entries than this still to apply is catching up. */
 const CATCHING_UP_ENTRIES = 64;
 /** While it catches up, a snapshot is due only after this many times as much log. */
-const PATIENCE = 2;
+const CATCH_UP_FACTOR = 2;
 /** The resolution of the random `jitter`. */
 const JITTER_STEPS = 1_024;
 /** The largest overhead of an entry in the log on disk. */
-const BESIDE_ENTRY = recordBytes(1);
+const ENTRY_OVERHEAD_BYTES = recordBytes(1);
 
 /** Coordinates a replica's snapshots. Takes them, sends them to followers, receives them from the leader, and loads them (§7). */
 export class Snapshots<Result> {
@@ -29,7 +29,7 @@ export class Snapshots<Result> {
   readonly #receiver: SnapshotReceiver;
   readonly #outbox: SnapshotOutbox;
   readonly #loader: SnapshotLoader<Result>;
-  #asked: AdminDone[] = [];
+  #requests: AdminDone[] = [];
   /** A stored snapshot that turned out to be damaged. It no longer matters once there is a newer one. */
   #damaged: StoredSnapshot | null = null;
   /** Entries up to here cannot all be read back from the log. */
@@ -127,7 +127,7 @@ export class Snapshots<Result> {
     if (this.#loader.isBusy || this.#receiver.isBusy)
       done({ kind: 'refused', why: 'this node is installing a snapshot from the leader; try again later' });
     else
-      this.#asked.push((answer) => {
+      this.#requests.push((answer) => {
         if (answer.kind === 'done') this.#dropLog(dropLogUpTo);
         done(answer);
       });
@@ -217,16 +217,16 @@ export class Snapshots<Result> {
       return false;
     const isDamaged = this.damagedAt !== null;
     if (applier.appliedIndex <= (snapshots.newest?.meta.index ?? 0) && !isDamaged) {
-      this.#tellAsked('there is nothing new since the last snapshot');
+      this.#completeRequests('there is nothing new since the last snapshot');
       return false;
     }
-    if (this.#asked.length > 0) return true;
+    if (this.#requests.length > 0) return true;
     if (this.#ticksToRetry !== null) return this.#ticksToRetry === 0;
     return (
       isDamaged ||
       // A leader may be far behind with applying. A snapshot can replace the unreadable entry only once that is applied.
       (this.#lacksEntry && applier.appliedIndex >= (this.#unreadableLogAt ?? 0)) ||
-      applier.bytesSinceSnapshot >= this.#logBytesWanted * (this.#catchesUp ? PATIENCE : 1) ||
+      applier.bytesSinceSnapshot >= this.#logBytesWanted * (this.#catchesUp ? CATCH_UP_FACTOR : 1) ||
       (applier.msSinceSnapshot >= this.#applyMsWanted && !this.#catchesUp && !this.#isStarting)
     );
   }
@@ -287,7 +287,7 @@ export class Snapshots<Result> {
       unreadable <= meta.index ? unreadable : 0,
     );
     this.#replica.give({ kind: 'snapshot-taken', meta, dropUpTo: logIndex(dropUpTo) });
-    this.#tellAsked(`took a snapshot of ${bytes} bytes, up to entry ${meta.index}`);
+    this.#completeRequests(`took a snapshot of ${bytes} bytes, up to entry ${meta.index}`);
   }
 
   /** Deletes from disk the part of the log that the core has dropped. */
@@ -297,7 +297,8 @@ export class Snapshots<Result> {
 
   #notTaken(why: string): void {
     this.#parts.observer({ kind: 'snapshot-failed', why });
-    for (const done of this.#asked.splice(0)) done({ kind: 'refused', why: `no snapshot was taken: ${why}` });
+    for (const done of this.#requests.splice(0))
+      done({ kind: 'refused', why: `no snapshot was taken: ${why}` });
   }
 
   #abandonTaking(): void {
@@ -306,8 +307,8 @@ export class Snapshots<Result> {
     this.#notTaken('the leader is sending a newer one');
   }
 
-  #tellAsked(what: string): void {
-    for (const done of this.#asked.splice(0)) done({ kind: 'done', what });
+  #completeRequests(what: string): void {
+    for (const done of this.#requests.splice(0)) done({ kind: 'done', what });
   }
 }
 
@@ -317,7 +318,7 @@ function trailingFrom(log: LogView, index: LogIndex, trailingBytes: number): Log
   let high: number = index;
   while (low < high) {
     const middle = Math.floor((low + high) / 2);
-    const bytes = log.bytesBetween(logIndex(middle), index) + (index - middle) * BESIDE_ENTRY;
+    const bytes = log.bytesBetween(logIndex(middle), index) + (index - middle) * ENTRY_OVERHEAD_BYTES;
     if (bytes <= trailingBytes) high = middle;
     else low = middle + 1;
   }

@@ -182,7 +182,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     origin: shippedBy('Conclave', '0.4.0'),
     breaks: 'What has left memory counts for nothing, so no log is dropped until the disk is full.',
     file: 'src/raft/driver/snapshots.ts',
-    find: 'const bytes = log.bytesBetween(logIndex(middle), index) + (index - middle) * BESIDE_ENTRY;',
+    find: 'const bytes = log.bytesBetween(logIndex(middle), index) + (index - middle) * ENTRY_OVERHEAD_BYTES;',
     replace:
       'let bytes = 0;\n    for (let at = middle + 1; at <= index; at += 1) bytes += log.entryAt(logIndex(at)).bytes.byteLength;',
     heldBy: 'test/raft/driver/disk-room.test.ts',
