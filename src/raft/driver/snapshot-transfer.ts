@@ -105,7 +105,7 @@ export class SnapshotOutbox {
   turn(wanted: (peer: NodeId) => boolean): void {
     for (const [to, transfer] of this.#transfers) {
       if (!wanted(to)) {
-        this.#tellSent(to, transfer);
+        this.#reportSent(to, transfer);
         this.#end(to);
       } else if (transfer.sender.isOverdue) {
         this.#end(to);
@@ -126,10 +126,10 @@ export class SnapshotOutbox {
 
   #read(to: NodeId, transfer: Transfer): void {
     if (transfer.reading) return;
-    const wish = transfer.sender.next();
-    if (wish === null) return;
+    const range = transfer.sender.next();
+    if (range === null) return;
     transfer.reading = true;
-    transfer.file.read(wish.offset, wish.bytes, (error, bytes) => {
+    transfer.file.read(range.offset, range.bytes, (error, bytes) => {
       transfer.reading = false;
       if (this.#transfers.get(to) !== transfer) return;
       if (error !== null || bytes === null) {
@@ -139,12 +139,12 @@ export class SnapshotOutbox {
         return;
       }
       const { term, file } = transfer.sender;
-      this.#parts.send(to, { term, file, offset: wish.offset, bytes });
+      this.#parts.send(to, { term, file, offset: range.offset, bytes });
       this.#parts.schedule();
     });
   }
 
-  #tellSent(to: NodeId, { sender, startedMs }: Transfer): void {
+  #reportSent(to: NodeId, { sender, startedMs }: Transfer): void {
     if (!sender.arrived) return;
     this.#arrived.set(to, this.#parts.settings.stallTicks);
     this.#late.delete(to);
@@ -165,7 +165,7 @@ export class SnapshotOutbox {
 }
 
 /** The range of the file to send next. */
-interface ChunkWish {
+interface ChunkRange {
   readonly offset: number;
   readonly bytes: number;
 }
@@ -185,7 +185,7 @@ export class SnapshotSender {
   /** The number of bytes sent. */
   #sent = 0;
   #ticks = 0;
-  #ticksStanding = 0;
+  #ticksStalled = 0;
   #ticksSinceResend = 0;
 
   constructor(
@@ -202,21 +202,21 @@ export class SnapshotSender {
   }
 
   /** Returns the next range to send, or null if everything is sent or the window is full. */
-  next(): ChunkWish | null {
+  next(): ChunkRange | null {
     const room = this.#settings.windowBytes - (this.#sent - this.#received);
     const bytes = Math.min(this.#settings.chunkBytes, this.file.bytes - this.#sent);
     // One chunk may always be in flight, however small the window.
     if (bytes <= 0 || (room < bytes && this.#sent > this.#received)) return null;
-    const wish = { offset: this.#sent, bytes };
+    const range = { offset: this.#sent, bytes };
     this.#sent += bytes;
-    return wish;
+    return range;
   }
 
   /** Records the follower's progress. A lower value than before means that it has restarted, so sending rewinds too. */
   progress({ file, received }: SnapshotProgress): void {
     if (!isSameFile(file, this.file)) return;
     if (received > this.#received) {
-      this.#ticksStanding = 0;
+      this.#ticksStalled = 0;
       this.#ticksSinceResend = 0;
     }
     if (received < this.#received) this.#sent = received;
@@ -232,7 +232,7 @@ export class SnapshotSender {
 
   tick(): void {
     this.#ticks += 1;
-    this.#ticksStanding += 1;
+    this.#ticksStalled += 1;
     this.#ticksSinceResend += 1;
     if (this.#ticksSinceResend >= this.#settings.resendTicks) this.resend();
   }
@@ -244,7 +244,7 @@ export class SnapshotSender {
 
   /** True if the transfer has stalled or taken too long. Restarting it with the newest snapshot releases the log that was kept for it. */
   get isOverdue(): boolean {
-    return this.#ticksStanding >= this.#settings.stallTicks || this.#ticks >= this.#settings.transferTicks;
+    return this.#ticksStalled >= this.#settings.stallTicks || this.#ticks >= this.#settings.transferTicks;
   }
 }
 
@@ -262,13 +262,13 @@ interface SnapshotReceiverParts {
 }
 
 /** The core's current term and leader. */
-interface Office {
+interface TermView {
   readonly term: Term;
   readonly leader: NodeId | null;
 }
 
 /** A snapshot that is arriving. */
-interface Partial {
+interface IncomingSnapshot {
   readonly file: SnapshotFileId;
   readonly disk: PartialFile;
   readonly queue: Uint8Array[];
@@ -284,7 +284,7 @@ interface Partial {
  */
 export class SnapshotReceiver {
   readonly #parts: SnapshotReceiverParts;
-  #partial: Partial | null = null;
+  #partial: IncomingSnapshot | null = null;
   #from: NodeId | null = null;
   #term: Term | null = null;
   /** The last complete snapshot, whose chunks may arrive again. */
@@ -303,15 +303,15 @@ export class SnapshotReceiver {
     return this.#partial !== null;
   }
 
-  chunk(from: NodeId, chunk: SnapshotChunk, office: Office): void {
+  chunk(from: NodeId, chunk: SnapshotChunk, current: TermView): void {
     const { file } = chunk;
     // Rule 1: reply immediately if term < currentTerm. The reply shows the sender that it is no longer the leader.
-    if (chunk.term < office.term) {
-      this.#parts.answer(from, { term: office.term, file, received: 0 });
+    if (chunk.term < current.term) {
+      this.#parts.answer(from, { term: current.term, file, received: 0 });
       return;
     }
     // Accept chunks only from the current leader. Only the core's messages start a new term, and chunks of a later term will be resent.
-    if (chunk.term > office.term || from !== office.leader) return;
+    if (chunk.term > current.term || from !== current.leader) return;
     this.#from = from;
     this.#term = chunk.term;
     this.#idleTicks = 0;
@@ -323,7 +323,7 @@ export class SnapshotReceiver {
     if (this.#ticksSinceFailure !== null || this.#hasNoRoomFor(chunk)) return;
     const partial = this.#fileFor(chunk);
     if (partial === null) {
-      this.#parts.answer(from, { term: office.term, file, received: 0 });
+      this.#parts.answer(from, { term: current.term, file, received: 0 });
       return;
     }
     // Rule 3: write data into the snapshot file at the given offset. Only appends are accepted, so there can be no gap.
@@ -334,7 +334,7 @@ export class SnapshotReceiver {
       partial.queuedBytes += chunk.bytes.length;
       partial.takenBytes += chunk.bytes.length;
       this.#write(partial);
-    } else this.#tellProgress(partial);
+    } else this.#sendProgress(partial);
   }
 
   /** Abandons a stalled transfer, so that a silent leader cannot keep this node from taking its own snapshots. */
@@ -361,7 +361,7 @@ export class SnapshotReceiver {
   }
 
   /** Rule 2: create a new snapshot file on the first chunk (offset is 0). Chunks of another file never go into this one. */
-  #fileFor({ file, offset }: SnapshotChunk): Partial | null {
+  #fileFor({ file, offset }: SnapshotChunk): IncomingSnapshot | null {
     if (this.#partial !== null && isSameFile(this.#partial.file, file)) return this.#partial;
     if (offset !== 0) return null;
     this.abandon();
@@ -371,7 +371,7 @@ export class SnapshotReceiver {
     return this.#partial;
   }
 
-  #write(partial: Partial): void {
+  #write(partial: IncomingSnapshot): void {
     if (partial.busy) return;
     const bytes = partial.queue.shift();
     if (bytes === undefined) return;
@@ -389,13 +389,13 @@ export class SnapshotReceiver {
         return;
       }
       // Rule 4: reply, and wait for more data chunks if done is false.
-      this.#tellProgress(partial);
+      this.#sendProgress(partial);
       this.#write(partial);
     });
   }
 
   /** Rule 5: save the snapshot file, discard any existing or partial snapshot with a smaller index. */
-  #finish(partial: Partial): void {
+  #finish(partial: IncomingSnapshot): void {
     partial.busy = true;
     partial.disk.finish((error, stored) => {
       if (partial !== this.#partial) return;
@@ -425,7 +425,7 @@ export class SnapshotReceiver {
     this.#failure = code;
   }
 
-  #tellProgress(partial: Partial): void {
+  #sendProgress(partial: IncomingSnapshot): void {
     this.#answer(partial.file, partial.disk.received);
   }
 
