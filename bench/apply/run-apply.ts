@@ -8,7 +8,7 @@ import { sealEntry } from '../../src/raft/codec/entries-and-messages.ts';
 import type { Entry, EntryKind } from '../../src/raft/core/entry.ts';
 import { logIndex, term } from '../../src/raft/core/ids.ts';
 import { Applier, type ApplyVisitor } from '../../src/raft/driver/applier.ts';
-import { BatchPieces, CommandKeeper } from '../../src/raft/driver/submitter.ts';
+import { BatchPieces, CommandPool } from '../../src/raft/driver/submitter.ts';
 import {
   encodeCommandBatch,
   encodeIncarnation,
@@ -98,7 +98,7 @@ export class Replica {
     const entries: Entry[] = [];
     let batch: Uint8Array[] = [];
     const seal = (): void => {
-      const keeper = new CommandKeeper();
+      const keeper = new CommandPool();
       const pieces = new BatchPieces();
       for (const command of batch) pieces.add(keeper.keep(submissionId(1), command));
       const { payload } = encodeCommandBatch(NODE, 1, this.#seq, batch.length, pieces.finish());

@@ -26,7 +26,7 @@ export interface SubmitterLimits extends BatchLimits {
 export class Submitter {
   readonly #node: NodeId;
   readonly #limits: SubmitterLimits;
-  readonly #keeper = new CommandKeeper();
+  readonly #pool = new CommandPool();
   readonly #pacing: BatchPacing;
   /** Withdrawn commands stay in this queue until they reach the front. */
   readonly #waiting = new Deque<KeptCommand>();
@@ -80,7 +80,7 @@ export class Submitter {
     }
     const id = submissionId(this.#nextId);
     this.#nextId += 1;
-    this.#waiting.push(this.#keeper.keep(id, command));
+    this.#waiting.push(this.#pool.keep(id, command));
     this.#waitingBytes += command.length;
     return { kind: 'accepted', id };
   }
@@ -127,7 +127,7 @@ export class Submitter {
     }
     this.#window.shift();
     this.#windowBytes -= bytesOf(item);
-    this.#keeper.release(item);
+    this.#pool.release(item);
     this.#appliedSeq = seq;
     if (this.#sentSeq < seq) this.#sentSeq = seq;
     this.#pacing.applied(seq, this.#waiting.length);
@@ -205,7 +205,7 @@ export class Submitter {
   #dropWithdrawn(): void {
     for (let first = this.#waiting.at(0); first?.standing === 'withdrawn'; first = this.#waiting.at(0)) {
       this.#waiting.shift();
-      this.#keeper.release(first);
+      this.#pool.release(first);
     }
   }
 }
@@ -310,14 +310,14 @@ const bytesOf = ({ from, to }: KeptCommand): number => to - from - LENGTH_BYTES;
  * Stores commands consecutively in large slabs, so that consecutive submissions go into a batch as one piece. A slab is reused once all its commands
  * are released, because fresh memory is slow.
  */
-export class CommandKeeper {
+export class CommandPool {
   readonly #spare: CommandSlab[] = [];
   #slab = newSlab(SLAB_BYTES);
   #used = 0;
 
   /** Copies the bytes. */
   keep(id: SubmissionId, command: Uint8Array): KeptCommand {
-    const from = this.#room(LENGTH_BYTES + command.length);
+    const from = this.#allocate(LENGTH_BYTES + command.length);
     const slab = this.#slab;
     const { bytes } = slab;
     const { length } = command;
@@ -337,7 +337,7 @@ export class CommandKeeper {
     if (isFree && this.#spare.length < MAX_SPARE) this.#spare.push(slab);
   }
 
-  #room(bytes: number): number {
+  #allocate(bytes: number): number {
     if (this.#used + bytes > this.#slab.bytes.length) {
       const spare = bytes > SLAB_BYTES ? undefined : this.#spare.pop();
       this.#slab = spare ?? newSlab(Math.max(SLAB_BYTES, bytes));

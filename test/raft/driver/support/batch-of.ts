@@ -1,5 +1,5 @@
 import { submissionId, type NodeId } from '../../../../src/base/ordered-log.ts';
-import { BatchPieces, CommandKeeper } from '../../../../src/raft/driver/submitter.ts';
+import { BatchPieces, CommandPool } from '../../../../src/raft/driver/submitter.ts';
 import { encodeCommandBatch, type CommandBatch } from '../../../../src/raft/driver/payloads.ts';
 
 /** A batch of these commands, numbered from `firstSeq` on. */
@@ -9,7 +9,7 @@ export function batchOf(
   firstSeq: number,
   commands: readonly Uint8Array[],
 ): CommandBatch {
-  const keeper = new CommandKeeper();
+  const keeper = new CommandPool();
   const pieces = new BatchPieces();
   for (const command of commands) pieces.add(keeper.keep(submissionId(1), command));
   return encodeCommandBatch(node, incarnation, firstSeq, commands.length, pieces.finish());
