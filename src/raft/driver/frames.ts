@@ -26,14 +26,14 @@ export type Frame =
   /** The first entry of a new cluster's log, for a node whose folder is empty and named in it. */
   | { readonly kind: 'first-entry'; readonly entry: Uint8Array }
   /** The cluster's ID and members, for a node that has an empty folder or was removed. */
-  | { readonly kind: 'cluster'; readonly news: ClusterLog }
+  | { readonly kind: 'cluster'; readonly news: MembershipReport }
   | { readonly kind: 'snapshot-chunk'; readonly chunk: SnapshotChunk }
   | { readonly kind: 'snapshot-progress'; readonly progress: SnapshotProgress }
   /** Whether the sender's disk has room for more. */
   | { readonly kind: 'room'; readonly room: Room };
 
 /** A membership with the sender's commit index. The one with the higher index wins. */
-export interface ClusterLog {
+export interface MembershipReport {
   /** The sender's commit index. */
   readonly commitIndex: number;
   /** A `members` payload. */
@@ -130,7 +130,7 @@ function decodeRefusal(body: Uint8Array): Refusal {
   return { reason, incarnation: bytes.readUInt32LE(1), expected: Number(bytes.readBigUInt64LE(5)) };
 }
 
-function decodeNews(body: Uint8Array): ClusterLog {
+function decodeMembershipReport(body: Uint8Array): MembershipReport {
   const reader = new ByteReader(body);
   return { commitIndex: reader.u64(), members: reader.raw(reader.remaining) };
 }
@@ -160,7 +160,7 @@ export function decodeFrame(
     case TAGS['first-entry']:
       return { kind: 'first-entry', entry: body };
     case TAGS.cluster:
-      return { kind: 'cluster', news: decodeNews(body) };
+      return { kind: 'cluster', news: decodeMembershipReport(body) };
     case TAGS['snapshot-chunk']:
       return { kind: 'snapshot-chunk', chunk: decodeSnapshotChunk(body) };
     case TAGS['snapshot-progress']:
@@ -184,12 +184,12 @@ export function decodeFrameOf(
 ): Frame {
   const frame = decodeFrame(bytes, batches, memory);
   if (frame.kind === 'commands') checkCommandBatch(frame.batch);
-  const speaker = speakerOf(frame) ?? from;
+  const speaker = senderOf(frame) ?? from;
   if (speaker !== from) throw new CodecError(`a frame from ${from} claims to be from ${speaker}`);
   return frame;
 }
 
-function speakerOf(frame: Frame): NodeId | null {
+function senderOf(frame: Frame): NodeId | null {
   if (frame.kind === 'commands') return frame.batch.node;
   return frame.kind === 'incarnation' ? frame.payload.node : null;
 }
@@ -266,7 +266,7 @@ type AppendEntries = Extract<Message, { kind: 'append-entries' }>;
 export class Outbox {
   readonly #frames = new Map<NodeId, Frame[]>();
   /** The newest heartbeat that each peer was sent. */
-  readonly #told = new Map<NodeId, Heartbeat>();
+  readonly #lastHeartbeats = new Map<NodeId, Heartbeat>();
   /** The AppendEntries that was encoded last in this turn. */
   #encoded: { readonly message: AppendEntries; readonly bytes: Uint8Array } | null = null;
   #next: 'everything' | 'all-but-held-back' = 'all-but-held-back';
@@ -280,7 +280,7 @@ export class Outbox {
     const last = frames.at(-1);
     if (last?.kind !== 'raft' || frame.kind !== 'raft') frames.push(frame);
     else if (supersedes(frame.message, last.message)) frames[frames.length - 1] = frame;
-    else if (this.#isHeldBack(to, frames) && tellsCommitToo(frame.message, last.message))
+    else if (this.#isHeldBack(to, frames) && carriesCommit(frame.message, last.message))
       frames[frames.length - 1] = frame;
     else frames.push(frame);
   }
@@ -311,20 +311,21 @@ export class Outbox {
 
   /** Sends the last heartbeat of this term again, at once. To Raft this is a duplicate made by the network. */
   repeatHeartbeats(network: PeerNetwork, currentTerm: Term): void {
-    for (const [to, message] of this.#told)
+    for (const [to, message] of this.#lastHeartbeats)
       if (message.term === currentTerm) network.send(to, [encodeFrame({ kind: 'raft', message })]);
   }
 
   /** Drops the frames queued for this peer. */
   forget(peer: NodeId): void {
     this.#frames.delete(peer);
-    this.#told.delete(peer);
+    this.#lastHeartbeats.delete(peer);
   }
 
   #send(network: PeerNetwork, to: NodeId, frames: readonly Frame[]): void {
     this.#frames.delete(to);
     for (const frame of frames) {
-      if (frame.kind === 'raft' && frame.message.kind === 'heartbeat') this.#told.set(to, frame.message);
+      if (frame.kind === 'raft' && frame.message.kind === 'heartbeat')
+        this.#lastHeartbeats.set(to, frame.message);
     }
     network.send(
       to,
@@ -336,7 +337,7 @@ export class Outbox {
   #encode(frame: Frame): Uint8Array {
     if (frame.kind !== 'raft' || frame.message.kind !== 'append-entries') return encodeFrame(frame);
     const { message } = frame;
-    if (this.#encoded === null || !saysTheSame(message, this.#encoded.message))
+    if (this.#encoded === null || !isSameAppend(message, this.#encoded.message))
       this.#encoded = { message, bytes: encodeFrame(frame) };
     return this.#encoded.bytes;
   }
@@ -351,7 +352,7 @@ export class Outbox {
 
   #onlyPassesCommitOn(to: NodeId, [first, second]: readonly Frame[]): boolean {
     if (second !== undefined || first?.kind !== 'raft' || first.message.kind !== 'heartbeat') return false;
-    const told = this.#told.get(to);
+    const told = this.#lastHeartbeats.get(to);
     return told?.term === first.message.term && told.readSeq === first.message.readSeq;
   }
 }
@@ -370,7 +371,7 @@ function supersedes(newer: Message, older: Message): boolean {
 }
 
 /** All entries of a term come from one log, so two messages with the same first entry and the same count hold the same entries. */
-function saysTheSame(one: AppendEntries, other: AppendEntries): boolean {
+function isSameAppend(one: AppendEntries, other: AppendEntries): boolean {
   return (
     one.term === other.term &&
     one.prevLogIndex === other.prevLogIndex &&
@@ -382,7 +383,7 @@ function saysTheSame(one: AppendEntries, other: AppendEntries): boolean {
 }
 
 /** An AppendEntries that starts after a heartbeat's commit index replaces it, because it lets the follower commit at least as far. */
-function tellsCommitToo(newer: Message, older: Message): boolean {
+function carriesCommit(newer: Message, older: Message): boolean {
   return (
     newer.kind === 'append-entries' &&
     older.kind === 'heartbeat' &&

@@ -1,5 +1,5 @@
 import type { NodeId } from '../../base/ordered-log.ts';
-import type { ClusterLog, Room } from './frames.ts';
+import type { MembershipReport, Room } from './frames.ts';
 import type { PeerFolders } from './node-core.ts';
 import { decodeMembers, type ClusterMember, type MemberAddresses, type MembersPayload } from './payloads.ts';
 import type { Raft } from '../core/raft.ts';
@@ -314,7 +314,7 @@ export class MembershipNotifier<Result> {
     });
   }
 
-  heard(from: NodeId, { commitIndex, members }: ClusterLog): void {
+  heard(from: NodeId, { commitIndex, members }: MembershipReport): void {
     const { core, observer } = this.#parts;
     if (commitIndex <= core.commitIndex) return;
     try {

@@ -135,8 +135,8 @@ export const boundsBugs: readonly Mutant[] = [
     breaks:
       'A heartbeat is replaced by an append, which only the disk of the follower answers: slow disks depose a leader.',
     file: 'src/raft/driver/frames.ts',
-    find: 'else if (this.#isHeldBack(to, frames) && tellsCommitToo(frame.message, last.message))',
-    replace: 'else if (tellsCommitToo(frame.message, last.message))',
+    find: 'else if (this.#isHeldBack(to, frames) && carriesCommit(frame.message, last.message))',
+    replace: 'else if (carriesCommit(frame.message, last.message))',
   },
   {
     name: 'full-disk-takes-commands',
