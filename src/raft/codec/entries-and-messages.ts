@@ -145,11 +145,11 @@ const receivedEntries = new SlabCutter();
 
 /** Encodes a message. Entries are copied unchanged, because their leader has already encoded and checksummed them. */
 export function encodeMessage(message: Message): Uint8Array {
-  return writeMessage(new ByteWriter(roomFor(message)), message).finish();
+  return writeMessage(new ByteWriter(maxMessageBytes(message)), message).finish();
 }
 
 /** An upper bound for a message's encoded size, so that the writer need not grow. */
-export function roomFor(message: Message): number {
+export function maxMessageBytes(message: Message): number {
   return SMALL_MESSAGE_BYTES + (message.kind === 'append-entries' ? totalBytes(message.entries) : 0);
 }
 
@@ -218,7 +218,7 @@ function readFields(code: number, term: Term, reader: ByteReader, memory: Cutter
     }
     case KIND['request-vote-response']: {
       const granted = reader.boolean();
-      passStanding(reader);
+      skipStanding(reader);
       return { kind: 'request-vote-response', term, granted };
     }
     case KIND['pre-vote']:
@@ -231,14 +231,14 @@ function readFields(code: number, term: Term, reader: ByteReader, memory: Cutter
       };
     case KIND['pre-vote-response']: {
       const answer = { nextTerm: readTerm(reader), granted: reader.boolean() };
-      passStanding(reader);
+      skipStanding(reader);
       return { kind: 'pre-vote-response', term, ...answer };
     }
     case KIND['append-entries']:
       return readAppendEntries(term, reader, memory);
     case KIND['append-entries-accepted']: {
       const matchIndex = readIndex(reader);
-      passStanding(reader);
+      skipStanding(reader);
       return { kind: 'append-entries-accepted', term, matchIndex };
     }
     case KIND['append-entries-rejected']:
@@ -310,7 +310,7 @@ function writeStanding(writer: ByteWriter): ByteWriter {
   return writer.u8(1);
 }
 
-function passStanding(reader: ByteReader): void {
+function skipStanding(reader: ByteReader): void {
   reader.boolean();
 }
 

@@ -1,7 +1,12 @@
 import type { Cutter } from '../../base/memory.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import { ByteReader, ByteWriter, CodecError } from '../codec/bytes.ts';
-import { decodeMessage, isAppendEntries, roomFor, writeMessage } from '../codec/entries-and-messages.ts';
+import {
+  decodeMessage,
+  isAppendEntries,
+  maxMessageBytes,
+  writeMessage,
+} from '../codec/entries-and-messages.ts';
 import type { Message } from '../core/messages.ts';
 import {
   PROGRAM,
@@ -85,7 +90,10 @@ function tagged(tag: number, body: Uint8Array): Uint8Array {
 export function encodeFrame(frame: Frame): Uint8Array {
   switch (frame.kind) {
     case 'raft':
-      return writeMessage(new ByteWriter(1 + roomFor(frame.message)).u8(TAGS.raft), frame.message).finish();
+      return writeMessage(
+        new ByteWriter(1 + maxMessageBytes(frame.message)).u8(TAGS.raft),
+        frame.message,
+      ).finish();
     case 'commands':
       return tagged(TAGS.commands, frame.batch.payload);
     case 'incarnation':
