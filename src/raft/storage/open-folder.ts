@@ -84,7 +84,7 @@ export interface OpenedFolder {
  *   1. identity.json records the new ID and the doubt (the problem found). Nothing is changed before this.
  *   2. Data that is cut off or does not belong to the log is set aside, and the log is truncated.
  *   3. The doubt is removed from identity.json.
- * After a crash, the next start repeats these steps with the same result (see `cutLog`). A log is never truncated under an ID that has
+ * After a crash, the next start repeats these steps with the same result (see `truncateLog`). A log is never truncated under an ID that has
  * sent messages. Another node's folder has no ID of this node, and is handled by `identifyFolder`.
  *
  * A sole voter keeps its ID if the log has lost its tail, because no other node remembers the lost entries. The voters are those of the newest
@@ -99,7 +99,7 @@ export interface OpenedFolder {
  */
 export function openFolder(options: FolderOptions): OpenedFolder {
   const { disk } = options;
-  const identity = allAside(disk, identifyFolder(options));
+  const identity = setAllAside(disk, identifyFolder(options));
   const snapshots = scanSnapshots(disk);
   const finding = examine(options, identity, snapshots);
   const aside = nextAside(disk.list());
@@ -109,10 +109,10 @@ export function openFolder(options: FolderOptions): OpenedFolder {
   }
   // If a process died during a repair, the recorded doubt describes the problem better than the half-repaired files do.
   const doubt = identity.doubt ?? finding.doubt;
-  const doubted = inDoubt(options, identity, doubt);
+  const doubted = withDoubt(options, identity, doubt);
   writeIdentity(disk, doubted);
   for (const { name } of snapshots.invalid) moveAside(disk, doubt.aside, doubt.kind, name);
-  if (finding.kept !== undefined) cutLog(disk, finding.kept, { number: doubt.aside, why: doubt.kind });
+  if (finding.kept !== undefined) truncateLog(disk, finding.kept, { number: doubt.aside, why: doubt.kind });
   const snapshot = snapshots.newest?.meta ?? null;
   return open(options, doubted, snapshots, recoverLog({ disk, folderIds: folderIdsOf(doubted), snapshot }));
 }
@@ -134,7 +134,7 @@ export function dropCoveredLog(disk: Disk, nodeId: string): void {
 }
 
 /** Sets aside the whole log and all snapshots, if the recorded doubt still requires that. */
-function allAside(disk: Disk, identity: Identity): Identity {
+function setAllAside(disk: Disk, identity: Identity): Identity {
   const { doubt } = identity;
   if (doubt?.setsAllAside !== true) return identity;
   for (const name of disk.list().filter(isOwned)) moveAside(disk, doubt.aside, doubt.kind, name);
@@ -150,7 +150,7 @@ const votersOf = ({ voters }: Identity, { configured }: FolderOptions): readonly
 const isAlone = (identity: Identity, options: FolderOptions): boolean =>
   votersOf(identity, options).every((voter) => voter === options.nodeId);
 
-function inDoubt(options: FolderOptions, identity: Identity, doubt: NotedDoubt): Identity {
+function withDoubt(options: FolderOptions, identity: Identity, doubt: NotedDoubt): Identity {
   if (isAlone(identity, options)) return { ...identity, doubt };
   const { folderId, pastFolderIds } = identity;
   return {
@@ -192,7 +192,7 @@ function examine(options: FolderOptions, identity: Identity, snapshots: FoundSna
       file,
       `${sentence} Nothing was changed. Restore the log, because a node that has lost its log must not vote as if it were new. ${OR_RECOVER}`,
     );
-  const what = `${file}: ${sentence} ${wholeUpTo(null, newest)} ${RECOVERS}`;
+  const what = `${file}: ${sentence} ${intactMessage(null, newest)} ${RECOVERS}`;
   return { kind: 'doubted', doubt: { kind: 'lost', what, file, offset: 0, aside: nextAside(disk.list()) } };
 }
 
@@ -208,8 +208,8 @@ function doubtOf(
   const names = asidesOfCut(disk, kept, { number: aside, why: kind });
   const setAside = names.length === 0 ? '' : ` Set aside: ${names.join(', ')}.`;
   const unusable = invalid.map(({ name, why }) => ` The snapshot ${name} cannot be used: ${why}.`).join('');
-  const then = hasOthers ? RECOVERS : GOES_ON_ALONE;
-  const what = `${problem.summary}${unusable} ${wholeUpTo(kept, newest)}${setAside} ${then}`;
+  const then = hasOthers ? RECOVERS : CONTINUES_ALONE;
+  const what = `${problem.summary}${unusable} ${intactMessage(kept, newest)}${setAside} ${then}`;
   const { file, offset } = problem;
   const lostTerm = problem instanceof LogSuspectError ? problem.mark.term : 0;
   return { kind, what, file, offset, aside, lostTerm };
@@ -217,10 +217,10 @@ function doubtOf(
 
 const RECOVERS =
   'Nothing was deleted. This node cannot vote until it has copied the missing entries from the others.';
-const GOES_ON_ALONE =
+const CONTINUES_ALONE =
   "Nothing was deleted. This is the cluster's only node, so it continues without the lost entries.";
 
-function wholeUpTo(kept: SoundPrefix | null, newest: StoredSnapshot | null): string {
+function intactMessage(kept: SoundPrefix | null, newest: StoredSnapshot | null): string {
   const end = kept?.end ?? null;
   if (end !== null && end.index >= (newest?.meta.index ?? 0))
     return `The log is intact up to entry ${end.index} of term ${end.term}.`;
@@ -251,7 +251,7 @@ function open(
     // The term of the lost entries must not be used again.
     termAbove: term(doubt?.lostTerm ?? 0),
     done: () => {
-      if (identity.doubt === doubt && doubt !== null) noteIfThereIsRoom(() => note({ doubt: null }));
+      if (identity.doubt === doubt && doubt !== null) writeIfPossible(() => note({ doubt: null }));
     },
   });
   const isEmpty = newest === null && recovered.base.index === 0 && recovered.entries.length === 0;
@@ -265,7 +265,7 @@ function open(
     forgotCluster: forgotCluster || (isEmpty && clusterId !== null),
     rememberCluster: (clusterId) => note({ clusterId }),
     rememberVoters: (voters) =>
-      voters.join() === identity.voters.join() ? 'noted' : noteIfThereIsRoom(() => note({ voters })),
+      voters.join() === identity.voters.join() ? 'noted' : writeIfPossible(() => note({ voters })),
     noteForgotten: (what, log = 'incomplete') => {
       const file = disk.pathOf(IDENTITY_FILE);
       const aside = nextAside(disk.list());
@@ -281,13 +281,13 @@ function open(
         aside,
         setsAllAside,
       } as const;
-      note(inDoubt(options, identity, told));
+      note(withDoubt(options, identity, told));
     },
   };
 }
 
 /** Skips the write if the disk lacks resources. The next start then finds the fact again, or the node is more cautious than necessary. */
-function noteIfThereIsRoom(note: () => void): 'noted' | 'no-room' {
+function writeIfPossible(note: () => void): 'noted' | 'no-room' {
   try {
     note();
     return 'noted';
@@ -327,7 +327,7 @@ interface Aside {
   readonly why: DoubtKind;
 }
 
-/** The names under which `cutLog` sets files aside. */
+/** The names under which `truncateLog` sets files aside. */
 function asidesOfCut(disk: Disk, prefix: SoundPrefix | null, { number, why }: Aside): readonly string[] {
   const last = prefix?.segment.sequence ?? 0;
   const beyond = segmentsBeyond(disk, last).map((sequence) => segmentFileName(sequence));
@@ -341,7 +341,7 @@ function asidesOfCut(disk: Disk, prefix: SoundPrefix | null, { number, why }: As
  * segment's remainder, and writes a mark for the new end. After a crash between any two steps, the log is still found broken and is cut at the same
  * place.
  */
-function cutLog(disk: Disk, prefix: SoundPrefix | null, { number, why }: Aside): void {
+function truncateLog(disk: Disk, prefix: SoundPrefix | null, { number, why }: Aside): void {
   for (const sequence of segmentsBeyond(disk, prefix?.segment.sequence ?? 0).toReversed())
     moveAside(disk, number, why, segmentFileName(sequence));
   if (prefix === null) return;
