@@ -16,7 +16,7 @@ import {
 } from '../driver/payloads.ts';
 import {
   asideFilesIn,
-  isOwned,
+  isLogOrSnapshot,
   newFolderId,
   writeIdentity,
   type AsideFiles,
@@ -91,7 +91,7 @@ export async function openRaftFolder(
     const members = membersOf(folder);
     // An earlier process died after writing the first entry, but before storing the cluster ID.
     if (members !== null && folder.clusterId === null) folder.rememberCluster(members.clusterId);
-    disk.guard(isOwned);
+    disk.guard(isLogOrSnapshot);
     const care = new FolderCare({ disk, onAlarm: options.onFolder ?? (() => undefined), onFailure });
     const tend = (): void => {
       care.tend();

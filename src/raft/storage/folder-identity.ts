@@ -27,14 +27,14 @@ export interface Identity {
   /** True if the folder held a cluster's data that was set aside. Its node then never founds another cluster. */
   readonly forgotCluster: boolean;
   /** A problem whose repair is not finished. */
-  readonly doubt: NotedDoubt | null;
+  readonly doubt: StoredDoubt | null;
 }
 
 /** What other nodes have proved about a log. It lacks entries (`incomplete`), or none of it can be trusted (`useless`). */
 export type ForgottenLog = 'incomplete' | 'useless';
 
 /** A doubt as stored in identity.json. `aside` is the number under which its files are set aside. */
-export interface NotedDoubt extends Doubt {
+export interface StoredDoubt extends Doubt {
   readonly aside: number;
   /** The term of the last entry that is lost, if that is known. */
   readonly lostTerm?: number;
@@ -89,7 +89,7 @@ function parse(path: string, text: string): Identity {
   const names = typeof format === 'number' && typeof nodeId === 'string' && nodeId !== '';
   const ids = isId(folderId) && (clusterId === null || isId(clusterId));
   const lists = isIdList(pastFolderIds) && isNameList(voters);
-  const isNoted = doubt === null || isNotedDoubt(doubt);
+  const isNoted = doubt === null || isStoredDoubt(doubt);
   if (!names || !ids || !lists || !isNoted) {
     throw new IdentityError(path, `it does not hold a node, a folder and a cluster. ${PUT_BACK}`);
   }
@@ -113,7 +113,7 @@ function isId(value: unknown): value is string {
   return typeof value === 'string' && HEX_ID.test(value);
 }
 
-function isNotedDoubt(value: unknown): value is NotedDoubt {
+function isStoredDoubt(value: unknown): value is StoredDoubt {
   const { kind, what, file, offset, aside } = (value ?? {}) as Readonly<Record<string, unknown>>;
   const isKnown = DOUBT_KINDS.some((known) => known === kind);
   const numbers = Number.isSafeInteger(offset) && Number.isSafeInteger(aside);
@@ -160,16 +160,16 @@ export function identifyFolder(options: FolderOptions): Identity {
   }
   if (!areMajorityWithout(nodeId, configured)) throw found.error;
   const forgotCluster = found.isOfCluster;
-  const names = disk.list().filter(isOwned);
+  const names = disk.list().filter(isLogOrSnapshot);
   const aside = nextAside(disk.list());
   for (const name of names) moveAside(disk, aside, found.doubt, name);
   if (disk.list().includes(IDENTITY_FILE))
     copyAside(disk, aside, found.doubt, IDENTITY_FILE, disk.readFile(IDENTITY_FILE));
   const file = disk.pathOf(IDENTITY_FILE);
   const what =
-    `${found.summary} ${asideWords(aside)} ` +
+    `${found.summary} ${asideMessage(aside)} ` +
     'Nothing was deleted. This node starts with an empty folder. It cannot vote until it has copied everything from the others.';
-  const doubt: NotedDoubt = { kind: found.doubt, what, file, offset: 0, aside };
+  const doubt: StoredDoubt = { kind: found.doubt, what, file, offset: 0, aside };
   const made = newIdentity(nodeId, newFolderId(randomBytes), { forgotCluster, doubt });
   writeIdentity(disk, made);
   return made;
@@ -212,7 +212,7 @@ function findIdentity(disk: Disk, nodeId: string): FoundIdentity {
     return { kind: 'not-ours', doubt: 'damaged', summary, isOfCluster: holdsRecords(disk), error };
   }
   // `holdsRecords` also checks aside files, in case a process died while setting everything aside.
-  if (!disk.list().some(isOwned) && !holdsRecords(disk)) return { kind: 'none' };
+  if (!disk.list().some(isLogOrSnapshot) && !holdsRecords(disk)) return { kind: 'none' };
   const error = new IdentityError(
     file,
     'the file is missing, though the folder holds a log. Nothing was changed. Without the file, the owner of this log is unknown. Restore it; ' +
@@ -228,11 +228,11 @@ function findIdentity(disk: Disk, nodeId: string): FoundIdentity {
 }
 
 /** The operator's message about files that were set aside. */
-export const asideWords = (aside: number): string =>
+export const asideMessage = (aside: number): string =>
   `The folder's files were renamed with the prefix aside-${String(aside).padStart(4, '0')}.`;
 
 /** Whether a file is part of a log or a snapshot. */
-export function isOwned(name: string): boolean {
+export function isLogOrSnapshot(name: string): boolean {
   return sequenceOf(name) !== null || isSnapshotFileName(name);
 }
 

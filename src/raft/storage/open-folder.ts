@@ -31,10 +31,10 @@ import {
   areMajorityWithout,
   asideName,
   asideReader,
-  asideWords,
+  asideMessage,
   copyAside,
   identifyFolder,
-  isOwned,
+  isLogOrSnapshot,
   moveAside,
   newFolderId,
   nextAside,
@@ -44,7 +44,7 @@ import {
   type DoubtKind,
   type ForgottenLog,
   type Identity,
-  type NotedDoubt,
+  type StoredDoubt,
 } from './folder-identity.ts';
 import { endOfData, nextMark, segmentFileName, sequenceOf } from './segments.ts';
 import { alignFound } from '../core/align-found.ts';
@@ -137,7 +137,7 @@ export function dropCoveredLog(disk: Disk, nodeId: string): void {
 function setAllAside(disk: Disk, identity: Identity): Identity {
   const { doubt } = identity;
   if (doubt?.setsAllAside !== true) return identity;
-  for (const name of disk.list().filter(isOwned)) moveAside(disk, doubt.aside, doubt.kind, name);
+  for (const name of disk.list().filter(isLogOrSnapshot)) moveAside(disk, doubt.aside, doubt.kind, name);
   const done = { ...identity, doubt: { ...doubt, setsAllAside: false } };
   writeIdentity(disk, done);
   return done;
@@ -150,7 +150,7 @@ const votersOf = ({ voters }: Identity, { configured }: FolderOptions): readonly
 const isAlone = (identity: Identity, options: FolderOptions): boolean =>
   votersOf(identity, options).every((voter) => voter === options.nodeId);
 
-function withDoubt(options: FolderOptions, identity: Identity, doubt: NotedDoubt): Identity {
+function withDoubt(options: FolderOptions, identity: Identity, doubt: StoredDoubt): Identity {
   if (isAlone(identity, options)) return { ...identity, doubt };
   const { folderId, pastFolderIds } = identity;
   return {
@@ -164,7 +164,7 @@ function withDoubt(options: FolderOptions, identity: Identity, doubt: NotedDoubt
 type Finding =
   | { readonly kind: 'sound'; readonly found: FoundLog }
   /** `kept` is the prefix to truncate the log to, or undefined if no truncation is needed. */
-  | { readonly kind: 'doubted'; readonly doubt: NotedDoubt; readonly kept?: SoundPrefix | null };
+  | { readonly kind: 'doubted'; readonly doubt: StoredDoubt; readonly kept?: SoundPrefix | null };
 
 /** Checks the log and the snapshots together, without changing them. Throws the problem if no other nodes can restore the lost data. */
 function examine(options: FolderOptions, identity: Identity, snapshots: FoundSnapshots): Finding {
@@ -202,7 +202,7 @@ function doubtOf(
   problem: LogProblem,
   kept: SoundPrefix | null,
   hasOthers: boolean,
-): NotedDoubt {
+): StoredDoubt {
   const kind = problem instanceof LogSuspectError ? 'suspect' : 'damaged';
   const aside = nextAside(disk.list());
   const names = asidesOfCut(disk, kept, { number: aside, why: kind });
@@ -272,7 +272,7 @@ function open(
       // Keep the log if the other nodes are no majority without this one, because they need its data.
       const setsAllAside =
         log === 'useless' && areMajorityWithout(options.nodeId, votersOf(identity, options));
-      const then = setsAllAside ? `${asideWords(aside)} ${RECOVERS}` : RECOVERS;
+      const then = setsAllAside ? `${asideMessage(aside)} ${RECOVERS}` : RECOVERS;
       const told = {
         kind: 'suspect',
         what: `${what}. ${then}`,
