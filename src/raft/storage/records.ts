@@ -168,7 +168,7 @@ export function encodeBody(record: LogRecord): RecordBody {
       };
     case 'hard-state': {
       const { term, votedFor, standing } = record.hardState;
-      return summed(
+      return withChecksum(
         HARD_STATE,
         new ByteWriter(32)
           .u64(term)
@@ -178,9 +178,9 @@ export function encodeBody(record: LogRecord): RecordBody {
       );
     }
     case 'truncate':
-      return summed(TRUNCATE, new ByteWriter(16).u64(record.from).u64(record.previousTerm).finish());
+      return withChecksum(TRUNCATE, new ByteWriter(16).u64(record.from).u64(record.previousTerm).finish());
     case 'reset':
-      return summed(RESET, new ByteWriter(16).u64(record.base.index).u64(record.base.term).finish());
+      return withChecksum(RESET, new ByteWriter(16).u64(record.base.index).u64(record.base.term).finish());
     default:
       return record satisfies never;
   }
@@ -244,7 +244,7 @@ function readStanding(reader: ByteReader): Standing {
   return code === VOTING ? 'voting' : 'recovering';
 }
 
-function summed(kindCode: number, bytes: Uint8Array): RecordBody {
+function withChecksum(kindCode: number, bytes: Uint8Array): RecordBody {
   return { kindCode, bytes, checksum: crc32(bytes) };
 }
 
