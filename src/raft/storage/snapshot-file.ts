@@ -185,7 +185,7 @@ export class PieceReader implements SnapshotReader {
   readonly #closed: () => void;
   /** One buffer is filled while the caller processes the other. Allocating one per block would cost more than the read. */
   #reading: Uint8Array;
-  #lookedAt: Uint8Array;
+  #processing: Uint8Array;
   /** Where the next piece begins; 0 before the head was read. */
   #offset = 0;
   #pieces = 0;
@@ -198,7 +198,7 @@ export class PieceReader implements SnapshotReader {
     this.#fileBytes = fileBytes;
     const blockBytes = Math.min(BLOCK_BYTES, fileBytes);
     this.#reading = new Uint8Array(blockBytes);
-    this.#lookedAt = new Uint8Array(blockBytes);
+    this.#processing = new Uint8Array(blockBytes);
     this.#closed = closed;
   }
 
@@ -225,7 +225,7 @@ export class PieceReader implements SnapshotReader {
 
   #readPieces(done: PiecesDone): void {
     const offset = this.#offset;
-    [this.#reading, this.#lookedAt] = [this.#lookedAt, this.#reading];
+    [this.#reading, this.#processing] = [this.#processing, this.#reading];
     this.#disk.read(this.#name, offset, this.#reading, (error, block) => {
       if (error !== null || block === null) return done(error, null);
       try {
@@ -341,7 +341,7 @@ export class VerifiedFile implements SnapshotFile {
 }
 
 /** The block size for checksumming, small enough to stay in the processor's cache. */
-const SUMMED_AT_ONCE = 256 * 1024;
+const CHECKSUM_BLOCK_BYTES = 256 * 1024;
 
 /** A file that is named like a snapshot but is not a valid one. */
 interface InvalidSnapshot {
@@ -396,7 +396,7 @@ export function readSnapshotFile(disk: DiskReader, name: string): StoredSnapshot
     if (!(error instanceof CodecError)) throw error;
     return error.message;
   }
-  const { bytes, checksum, last } = sumOf(disk, name);
+  const { bytes, checksum, last } = checksumFile(disk, name);
   const stored: StoredSnapshot = { meta, bytes, checksum };
   const trailer = viewOf(last);
   const isWhole =
@@ -406,14 +406,14 @@ export function readSnapshotFile(disk: DiskReader, name: string): StoredSnapshot
 }
 
 /** Computes the CRC-32 of a file without its last 4 bytes. Reads in blocks, because a snapshot may be large. */
-function sumOf(
+function checksumFile(
   disk: DiskReader,
   name: string,
 ): { readonly bytes: number; readonly checksum: number; readonly last: Uint8Array } {
   let checksum = 0;
   let bytes = 0;
   let held: Uint8Array = new Uint8Array();
-  const memory = new Uint8Array(SUMMED_AT_ONCE);
+  const memory = new Uint8Array(CHECKSUM_BLOCK_BYTES);
   for (;;) {
     const block = disk.readRange(name, bytes, memory);
     bytes += block.byteLength;
@@ -424,6 +424,6 @@ function sumOf(
     const summed = Math.max(0, all.byteLength - CHECKSUM_BYTES);
     checksum = continueChecksum(checksum, all.subarray(0, summed));
     held = Uint8Array.from(all.subarray(summed));
-    if (block.byteLength < SUMMED_AT_ONCE) return { bytes, checksum, last: held };
+    if (block.byteLength < CHECKSUM_BLOCK_BYTES) return { bytes, checksum, last: held };
   }
 }

@@ -36,9 +36,9 @@ export const snapshotFileBugs: readonly Mutant[] = [
     breaks:
       'The sum at the end of a snapshot is believed: one whose bytes have changed is taken for a good one.',
     file: 'src/raft/storage/snapshot-file.ts',
-    find: '  const { bytes, checksum, last } = sumOf(disk, name);\n',
+    find: '  const { bytes, checksum, last } = checksumFile(disk, name);\n',
     replace:
-      '  const { bytes, last } = sumOf(disk, name);\n  const checksum = viewOf(last).getUint32(last.byteLength - CHECKSUM_BYTES, true);\n',
+      '  const { bytes, last } = checksumFile(disk, name);\n  const checksum = viewOf(last).getUint32(last.byteLength - CHECKSUM_BYTES, true);\n',
   },
   {
     name: 'older-snapshot-counts',
