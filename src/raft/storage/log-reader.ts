@@ -118,7 +118,7 @@ export class LogReplay {
     switch (record.kind) {
       case 'entry':
         this.terms.append(record.entry.index, record.entry.term);
-        this.entries.push(this.keepsCommands ? withoutItsFile(record.entry) : withoutCommands(record.entry));
+        this.entries.push(this.keepsCommands ? detached(record.entry) : withoutCommands(record.entry));
         return;
       case 'truncate':
         this.#truncate(record.from, record.previousTerm);
@@ -146,11 +146,11 @@ export class LogReplay {
 }
 
 /** Copies an entry that is not `commands`. Such entries stay in memory, and would otherwise keep their segment's whole buffer alive. */
-const withoutItsFile = (entry: Entry): Entry =>
+const detached = (entry: Entry): Entry =>
   entry.kind === 'commands' ? entry : decodeEntry(entry.bytes.slice(), 0);
 
 const withoutCommands = (entry: Entry): Entry =>
-  entry.kind === 'commands' ? stored(entry) : withoutItsFile(entry);
+  entry.kind === 'commands' ? stored(entry) : detached(entry);
 
 /** Terms never fall, and a vote is never changed within its term (§5.2). */
 function successor(before: HardState, after: HardState): HardState {
@@ -166,7 +166,7 @@ function successor(before: HardState, after: HardState): HardState {
 }
 
 /** Reads whole files into one reused buffer. Each result is valid only until the next read. */
-export class FileAfterFile {
+export class ReusedFileBuffer {
   /** One byte longer than the largest file so far, because a read that fills the buffer may be incomplete. */
   #memory = new Uint8Array(0);
 
@@ -272,7 +272,7 @@ function none(why: string): BatchReading {
 }
 
 /** Identifies an entry. The term is needed because truncations can leave several records with the same index on disk. */
-export type EntryName = Pick<Entry, 'index' | 'term'>;
+export type EntryId = Pick<Entry, 'index' | 'term'>;
 /**
  * Receives the entries, or null if they cannot be read. `for-now` means that they were dropped meanwhile, or that the disk lacks a resource. Without
  * it, they are permanently damaged.
@@ -281,12 +281,12 @@ export type EntriesRead = (entries: readonly Entry[] | null, hindrance?: 'for-no
 
 const PIECE_BYTES = 256 * 1024;
 /** How many read positions are cached, so that each follower's next read continues where its last one ended. */
-const MAX_PLACES = 8;
+const MAX_POSITIONS = 8;
 const TERM_OFFSET = 8;
 const INDEX_OFFSET = 16;
 
 /** The position of a record in a segment. */
-interface Place {
+interface ReadPosition {
   readonly name: string;
   readonly identity: Uint8Array;
   readonly position: number;
@@ -297,7 +297,7 @@ export class EntryReader {
   readonly #disk: Pick<Disk, 'read'>;
   readonly #segmentOf: (index: number) => string | null;
   /** The positions where earlier reads ended, by the index of the next entry. */
-  readonly #places = new RecentMap<number, Place>(MAX_PLACES);
+  readonly #positions = new RecentMap<number, ReadPosition>(MAX_POSITIONS);
 
   /** `segmentOf` returns the name of the segment that holds an entry. */
   constructor(disk: Pick<Disk, 'read'>, segmentOf: (index: number) => string | null) {
@@ -306,12 +306,12 @@ export class EntryReader {
   }
 
   /** Reads these entries, which must be consecutive and durable. */
-  read(wanted: readonly EntryName[], done: EntriesRead): void {
+  read(wanted: readonly EntryId[], done: EntriesRead): void {
     this.#open(wanted, [], done);
   }
 
   /** Continues in the segment of the next missing entry. */
-  #open(wanted: readonly EntryName[], found: readonly Entry[], done: EntriesRead): void {
+  #open(wanted: readonly EntryId[], found: readonly Entry[], done: EntriesRead): void {
     const next = wanted[found.length];
     const name = next === undefined ? null : this.#segmentOf(next.index);
     if (next === undefined) {
@@ -322,14 +322,14 @@ export class EntryReader {
       done(null, 'for-now');
       return;
     }
-    const known = this.#places.get(next.index);
+    const known = this.#positions.get(next.index);
     if (known?.name === name) {
       this.#scan(known, wanted, found, done);
       return;
     }
     this.#disk.read(name, 0, new Uint8Array(RECORDS_START), (error, bytes) => {
       if (bytes === null) {
-        refuse(done, error);
+        failRead(done, error);
         return;
       }
       const header = readHeader(bytes);
@@ -340,18 +340,18 @@ export class EntryReader {
   }
 
   #scan(
-    place: Place,
-    wanted: readonly EntryName[],
+    place: ReadPosition,
+    wanted: readonly EntryId[],
     found: readonly Entry[],
     done: EntriesRead,
     pieceBytes = PIECE_BYTES,
   ): void {
     this.#disk.read(place.name, place.position, new Uint8Array(pieceBytes), (error, bytes) => {
       if (bytes === null) {
-        refuse(done, error);
+        failRead(done, error);
         return;
       }
-      const piece = soundPiece(bytes, place.identity, wanted.slice(found.length));
+      const piece = tryReadPiece(bytes, place.identity, wanted.slice(found.length));
       if (piece === null) {
         done(null);
         return;
@@ -359,7 +359,7 @@ export class EntryReader {
       const all = [...found, ...piece.entries];
       const next = { ...place, position: place.position + piece.end };
       if (all.length === wanted.length) {
-        this.#places.set((wanted.at(-1)?.index ?? 0) + 1, next);
+        this.#positions.set((wanted.at(-1)?.index ?? 0) + 1, next);
         done(all);
       } else if (piece.wants === 'nothing' || bytes.byteLength < pieceBytes)
         this.#openNext(place.name, wanted, all, done);
@@ -368,7 +368,7 @@ export class EntryReader {
   }
 
   /** Called at the end of a segment. The missing entries must be in another one. */
-  #openNext(before: string, wanted: readonly EntryName[], found: readonly Entry[], done: EntriesRead): void {
+  #openNext(before: string, wanted: readonly EntryId[], found: readonly Entry[], done: EntriesRead): void {
     const next = wanted[found.length];
     if (next === undefined || this.#segmentOf(next.index) === before) done(null);
     else this.#open(wanted, found, done);
@@ -376,7 +376,7 @@ export class EntryReader {
 }
 
 /** Reports a failed read. A missing file counts as temporary, because it was dropped or will return with its folder. */
-function refuse(done: EntriesRead, error: DiskError | null): void {
+function failRead(done: EntriesRead, error: DiskError | null): void {
   const isForNow = error !== null && (lackOf(error) !== null || error.code === 'closed');
   if (isForNow) done(null, 'for-now');
   else done(null);
@@ -391,7 +391,7 @@ interface Piece {
 }
 
 /** Runs `readPiece`, and returns null if a record is damaged. */
-function soundPiece(bytes: Uint8Array, identity: Uint8Array, wanted: readonly EntryName[]): Piece | null {
+function tryReadPiece(bytes: Uint8Array, identity: Uint8Array, wanted: readonly EntryId[]): Piece | null {
   try {
     return readPiece(bytes, identity, wanted);
   } catch (error) {
@@ -401,7 +401,7 @@ function soundPiece(bytes: Uint8Array, identity: Uint8Array, wanted: readonly En
 }
 
 /** Finds the wanted entries among the records of a piece. Throws `CodecError`. */
-function readPiece(bytes: Uint8Array, identity: Uint8Array, wanted: readonly EntryName[]): Piece {
+function readPiece(bytes: Uint8Array, identity: Uint8Array, wanted: readonly EntryId[]): Piece {
   const file: RecordFile = { bytes, view: viewOf(bytes) };
   const entries: Entry[] = [];
   let end = 0;
@@ -425,7 +425,7 @@ const isNamed = (
   { view }: RecordFile,
   start: number,
   header: RecordHeader,
-  { index, term }: EntryName,
+  { index, term }: EntryId,
 ): boolean =>
   isEntry(header) &&
   getU64(view, start + INDEX_OFFSET) === index &&

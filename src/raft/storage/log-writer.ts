@@ -18,7 +18,7 @@ import {
 } from './segments.ts';
 import { recoverLog, type FoundLog } from './recover-log.ts';
 import { bytesOf, encodeBatch, encodeBody, recordsOf, type LogRecord, type RecordBody } from './records.ts';
-import { EntryReader, type EntriesRead, type EntryName, type TermRuns } from './log-reader.ts';
+import { EntryReader, type EntriesRead, type EntryId, type TermRuns } from './log-reader.ts';
 
 const WRITTEN_AT_ONCE = 16 * 1024 * 1024;
 
@@ -201,7 +201,7 @@ class LogWriter implements DiskLogStore {
     );
   }
 
-  readEntries(wanted: readonly EntryName[], done: EntriesRead): void {
+  readEntries(wanted: readonly EntryId[], done: EntriesRead): void {
     this.#reader.read(wanted, done);
   }
 

@@ -31,7 +31,7 @@ import { RaftInvariantError } from '../core/errors.ts';
 import { logIndex } from '../core/ids.ts';
 import {
   BEGINNING,
-  FileAfterFile,
+  ReusedFileBuffer,
   LogReplay,
   readSegment,
   type FoundBatch,
@@ -254,7 +254,7 @@ interface Visited {
 class LogWalk {
   readonly #disk: DiskReader;
   readonly #folderIds: readonly string[];
-  readonly #files = new FileAfterFile();
+  readonly #files = new ReusedFileBuffer();
   readonly #older = new OlderSegments();
   #replay = new LogReplay(BEGINNING);
   #prefix: SoundPrefix | null = null;

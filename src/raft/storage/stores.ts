@@ -3,7 +3,7 @@ import type { HardState } from '../core/effect.ts';
 import type { LogIndex } from '../core/ids.ts';
 import type { LogPosition, SnapshotMeta } from '../core/snapshot-meta.ts';
 import type { Disk, DiskDone, DiskError, Lack } from '../../files/disk.ts';
-import type { EntriesRead, EntryName } from './log-reader.ts';
+import type { EntriesRead, EntryId } from './log-reader.ts';
 import type { Mark } from './segments.ts';
 
 /** A set of log changes that is made durable atomically, with one write and one sync. */
@@ -77,7 +77,7 @@ export interface DiskLogStore extends LogStore {
    * Reads back consecutive durable entries. On failure, `done` gets null and whether the failure is temporary. If a store lacks this method, all
    * entries stay in memory.
    */
-  readEntries?(wanted: readonly EntryName[], done: EntriesRead): void;
+  readEntries?(wanted: readonly EntryId[], done: EntriesRead): void;
   /** Retries reserving a segment after a lack of space, and otherwise does nothing. Call it periodically. */
   retryReserve(): void;
 }

@@ -5,7 +5,7 @@ import type { Entry } from '../../../../src/raft/core/entry.ts';
 import { NO_INDEX, NO_TERM, type LogIndex } from '../../../../src/raft/core/ids.ts';
 import type { LogPosition } from '../../../../src/raft/core/snapshot-meta.ts';
 import type { Lack } from '../../../../src/files/disk.ts';
-import type { EntriesRead, EntryName } from '../../../../src/raft/storage/log-reader.ts';
+import type { EntriesRead, EntryId } from '../../../../src/raft/storage/log-reader.ts';
 import type { LogBatch, RecoveredLog } from '../../../../src/raft/storage/stores.ts';
 
 /** A log that outlives its node's processes, and is written when the lab lets the disk answer. */
@@ -52,7 +52,7 @@ export class MemoryLog {
     this.lacks = 'nothing';
   }
 
-  readEntries(wanted: readonly EntryName[], done: EntriesRead): void {
+  readEntries(wanted: readonly EntryId[], done: EntriesRead): void {
     this.#owe(() => {
       const read = wanted.flatMap(({ index }) => this.entries[index - this.base.index - 1] ?? []);
       done(read.length === wanted.length ? read : null);
