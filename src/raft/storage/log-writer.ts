@@ -20,7 +20,7 @@ import { recoverLog, type FoundLog } from './recover-log.ts';
 import { bytesOf, encodeBatch, encodeBody, recordsOf, type LogRecord, type RecordBody } from './records.ts';
 import { EntryReader, type EntriesRead, type EntryId, type TermRuns } from './log-reader.ts';
 
-const WRITTEN_AT_ONCE = 16 * 1024 * 1024;
+const REWRITE_BLOCK_BYTES = 16 * 1024 * 1024;
 
 export interface OpenedLog {
   readonly recovered: RecoveredLog;
@@ -37,7 +37,7 @@ export function openLog(options: LogOptions): OpenedLog {
 }
 
 /** Facts about a log's history that are not in the log itself. */
-interface LogPast {
+interface LogHistory {
   /** True if the log may just have been truncated, so that even its zeros may not be durable. */
   readonly isInDoubt: boolean;
   /** The term of entries that the log may have lost. The node's next term must be later. */
@@ -46,19 +46,19 @@ interface LogPast {
   readonly done: () => void;
 }
 
-const WHOLE: LogPast = { isInDoubt: false, termAbove: NO_TERM, done: () => undefined };
+const WHOLE: LogHistory = { isInDoubt: false, termAbove: NO_TERM, done: () => undefined };
 
 /**
  * Opens a recovered log for appending. The returned state is durable, or follows from durable data. A log that does not match the snapshot is reset.
  * That reset, and any term that the log lacks, are written before all later appends.
  */
-export function startLog(options: LogOptions, found: FoundLog, past: LogPast = WHOLE): OpenedLog {
+export function startLog(options: LogOptions, found: FoundLog, past: LogHistory = WHOLE): OpenedLog {
   const { snapshot, disk } = options;
   if (found.current !== null) {
     const { name, capacity } = found.current;
     writeAgain(disk, name, past.isInDoubt ? { from: 0, to: capacity } : found.unmarked);
   }
-  const settled = settle(disk, found);
+  const settled = makeDurable(disk, found);
   const store = new LogWriter(options, settled);
   const { hardState, tornTail } = settled.log;
   const { base, log, reset } = alignFound(snapshot, settled.log.base, settled.log.entries);
@@ -78,14 +78,14 @@ export function startLog(options: LogOptions, found: FoundLog, past: LogPast = W
  * read normally, and no later sync writes them.
  */
 function writeAgain(disk: Disk, name: string, { from, to }: FoundLog['unmarked']): void {
-  for (let at = from; at < to; at += WRITTEN_AT_ONCE) {
-    const bytes = disk.readRange(name, at, new Uint8Array(Math.min(WRITTEN_AT_ONCE, to - at)));
+  for (let at = from; at < to; at += REWRITE_BLOCK_BYTES) {
+    const bytes = disk.readRange(name, at, new Uint8Array(Math.min(REWRITE_BLOCK_BYTES, to - at)));
     disk.writeDurably(name, at, bytes);
   }
 }
 
 /** Writes a mark. Returns false if there is no space for it, which does not affect the durability of its records. */
-function isWritten(disk: Disk, name: string, { offset, bytes }: NextMark): boolean {
+function tryWriteMark(disk: Disk, name: string, { offset, bytes }: NextMark): boolean {
   try {
     disk.writeDurably(name, offset, bytes);
     return true;
@@ -99,11 +99,11 @@ function isWritten(disk: Disk, name: string, { offset, bytes }: NextMark): boole
  * Makes the recovered log durable before anything relies on it. A killed process may have left its last batch unsynced and unmarked, so a loss of
  * that batch would go unnoticed.
  */
-function settle(disk: Disk, found: FoundLog): FoundLog {
+function makeDurable(disk: Disk, found: FoundLog): FoundLog {
   const { current, unsealed, end } = found;
   if (current === null) return found;
   const mark = nextMark(current, end, 'open');
-  if (!isWritten(disk, current.name, mark)) return found;
+  if (!tryWriteMark(disk, current.name, mark)) return found;
   if (unsealed !== null) {
     const seal = nextMark(unsealed, end, 'sealed');
     disk.writeDurably(unsealed.name, seal.offset, seal.bytes);
@@ -160,7 +160,7 @@ class LogWriter implements DiskLogStore {
   #state: 'idle' | 'busy' | 'failed' = 'idle';
   #refused: RefusedWrite | null = null;
   /** The lack reported by the last alarm. */
-  #toldLack: Lack = 'nothing';
+  #reportedLack: Lack = 'nothing';
   #segment: OpenSegment | null;
   /** Whether the newest mark names the end of the segment's records. */
   #isMarked = true;
@@ -191,7 +191,7 @@ class LogWriter implements DiskLogStore {
       segmentBytes: options.segmentBytes,
       spareBytes: found.spare?.bytes ?? 0,
       onReady: () => this.#writeNext(),
-      onLack: () => this.#tellLack(),
+      onLack: () => this.#reportLack(),
       onFailure: (error) => this.#fail(error),
     });
     this.#reserver.prepare(0);
@@ -420,13 +420,13 @@ class LogWriter implements DiskLogStore {
 
   #nowRefused(refused: RefusedWrite | null): void {
     this.#refused = refused;
-    this.#tellLack();
+    this.#reportLack();
   }
 
-  #tellLack(): void {
+  #reportLack(): void {
     const { lacks } = this;
-    if (lacks === this.#toldLack) return;
-    this.#toldLack = lacks;
+    if (lacks === this.#reportedLack) return;
+    this.#reportedLack = lacks;
     this.#options.onAlarm(lacks === 'nothing' ? 'room-again' : `no-${lacks}`);
   }
 
