@@ -22,7 +22,7 @@ import {
   tryRecoverLog,
   type FoundLog,
   type LogProblem,
-  type SoundPrefix,
+  type ValidPrefix,
 } from './recover-log.ts';
 import { startLog } from './log-writer.ts';
 import { SnapshotFolder, uselessSnapshots } from './snapshot-folder.ts';
@@ -164,7 +164,7 @@ function withDoubt(options: FolderOptions, identity: Identity, doubt: StoredDoub
 type Finding =
   | { readonly kind: 'sound'; readonly found: FoundLog }
   /** `kept` is the prefix to truncate the log to, or undefined if no truncation is needed. */
-  | { readonly kind: 'doubted'; readonly doubt: StoredDoubt; readonly kept?: SoundPrefix | null };
+  | { readonly kind: 'doubted'; readonly doubt: StoredDoubt; readonly kept?: ValidPrefix | null };
 
 /** Checks the log and the snapshots together, without changing them. Throws the problem if no other nodes can restore the lost data. */
 function examine(options: FolderOptions, identity: Identity, snapshots: FoundSnapshots): Finding {
@@ -200,7 +200,7 @@ function doubtOf(
   { disk }: FolderOptions,
   { newest, invalid }: FoundSnapshots,
   problem: LogProblem,
-  kept: SoundPrefix | null,
+  kept: ValidPrefix | null,
   hasOthers: boolean,
 ): StoredDoubt {
   const kind = problem instanceof LogSuspectError ? 'suspect' : 'damaged';
@@ -220,7 +220,7 @@ const RECOVERS =
 const CONTINUES_ALONE =
   "Nothing was deleted. This is the cluster's only node, so it continues without the lost entries.";
 
-function intactMessage(kept: SoundPrefix | null, newest: StoredSnapshot | null): string {
+function intactMessage(kept: ValidPrefix | null, newest: StoredSnapshot | null): string {
   const end = kept?.end ?? null;
   if (end !== null && end.index >= (newest?.meta.index ?? 0))
     return `The log is intact up to entry ${end.index} of term ${end.term}.`;
@@ -328,7 +328,7 @@ interface Aside {
 }
 
 /** The names under which `truncateLog` sets files aside. */
-function asidesOfCut(disk: Disk, prefix: SoundPrefix | null, { number, why }: Aside): readonly string[] {
+function asidesOfCut(disk: Disk, prefix: ValidPrefix | null, { number, why }: Aside): readonly string[] {
   const last = prefix?.segment.sequence ?? 0;
   const beyond = segmentsBeyond(disk, last).map((sequence) => segmentFileName(sequence));
   const cut =
@@ -341,7 +341,7 @@ function asidesOfCut(disk: Disk, prefix: SoundPrefix | null, { number, why }: As
  * segment's remainder, and writes a mark for the new end. After a crash between any two steps, the log is still found broken and is cut at the same
  * place.
  */
-function truncateLog(disk: Disk, prefix: SoundPrefix | null, { number, why }: Aside): void {
+function truncateLog(disk: Disk, prefix: ValidPrefix | null, { number, why }: Aside): void {
   for (const sequence of segmentsBeyond(disk, prefix?.segment.sequence ?? 0).toReversed())
     moveAside(disk, number, why, segmentFileName(sequence));
   if (prefix === null) return;
@@ -356,7 +356,7 @@ function truncateLog(disk: Disk, prefix: SoundPrefix | null, { number, why }: As
   disk.writeDurably(segment.name, mark.offset, mark.bytes);
 }
 
-function restOf(disk: Disk, { segment }: SoundPrefix): { readonly file: Uint8Array; readonly end: number } {
+function restOf(disk: Disk, { segment }: ValidPrefix): { readonly file: Uint8Array; readonly end: number } {
   const file = disk.readFile(segment.name);
   return { file, end: endOfData(file, Math.min(segment.position, file.byteLength)) };
 }

@@ -43,13 +43,13 @@ import {
 export type LogProblem = LogDamagedError | LogSuspectError | LogForeignError;
 
 type Recovery =
-  { readonly kind: 'sound'; readonly found: FoundLog; readonly kept: SoundPrefix | null } | BrokenLog;
+  { readonly kind: 'sound'; readonly found: FoundLog; readonly kept: ValidPrefix | null } | BrokenLog;
 
 interface BrokenLog {
   readonly kind: 'broken';
   readonly problem: LogProblem;
   /** The readable part of the log before the problem. */
-  readonly kept: SoundPrefix | null;
+  readonly kept: ValidPrefix | null;
   /** The entries of `kept`. */
   readonly entries: readonly Entry[];
 }
@@ -232,7 +232,7 @@ export interface FoundLog {
 }
 
 /** The part of a log that is readable before its first problem, which determines where to truncate it. */
-export interface SoundPrefix {
+export interface ValidPrefix {
   /** The last segment with a readable batch. Its position is the end of that batch. */
   readonly segment: OpenSegment;
   readonly end: LogEnd;
@@ -257,7 +257,7 @@ class LogWalk {
   readonly #files = new ReusedFileBuffer();
   readonly #older = new OlderSegments();
   #replay = new LogReplay(BEGINNING);
-  #prefix: SoundPrefix | null = null;
+  #prefix: ValidPrefix | null = null;
   #previous: Visited | null = null;
   #current: Visited | null = null;
   #spare: FoundLog['spare'] = null;
@@ -271,7 +271,7 @@ class LogWalk {
   }
 
   /** The part read so far, which stays valid if `visit` throws. Null before the first batch. */
-  get prefix(): SoundPrefix | null {
+  get prefix(): ValidPrefix | null {
     return this.#prefix;
   }
 
