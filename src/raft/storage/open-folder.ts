@@ -25,7 +25,7 @@ import {
   type ValidPrefix,
 } from './recover-log.ts';
 import { startLog } from './log-writer.ts';
-import { SnapshotFolder, uselessSnapshots } from './snapshot-folder.ts';
+import { SnapshotFolder, obsoleteSnapshots } from './snapshot-folder.ts';
 import { scanSnapshots, snapshotFileName, type FoundSnapshots } from './snapshot-file.ts';
 import {
   areMajorityWithout,
@@ -245,7 +245,7 @@ function open(
   const { folderId, pastFolderIds, clusterId, forgotCluster, doubt } = identity;
   const snapshot = newest?.meta ?? null;
   // Free space first, because there may be none for anything else. A folder in doubt keeps all its files.
-  if (doubt === null) removeAtStart(disk, [...log.covered, ...uselessSnapshots(disk.list(), newest)]);
+  if (doubt === null) removeAtStart(disk, [...log.covered, ...obsoleteSnapshots(disk.list(), newest)]);
   const { recovered, store } = startLog({ ...options, folderId, pastFolderIds, snapshot }, log, {
     isInDoubt: doubt !== null,
     // The term of the lost entries must not be used again.

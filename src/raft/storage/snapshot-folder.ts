@@ -46,7 +46,7 @@ const shownMB = (bytes: number): string => String(Number((bytes / 1e6).toPrecisi
 export class SnapshotFolder implements SnapshotStore {
   readonly #disk: Disk;
   readonly #onAlarm: AlarmListener;
-  readonly #end: SnapshotEnd;
+  readonly #listener: SnapshotListener;
   /** The number of open readers of each file. */
   readonly #readers = new Map<string, number>();
   /** Files to delete when their last reader closes. */
@@ -63,13 +63,13 @@ export class SnapshotFolder implements SnapshotStore {
     this.#disk = disk;
     this.#newest = newest;
     this.#onAlarm = onAlarm;
-    this.#end = {
+    this.#listener = {
       published: (stored) => this.#published(stored),
       failed: (error) => this.#failed(error),
     };
     const names = disk.list();
     this.#parts = Math.max(0, ...names.map(partNumber));
-    for (const name of uselessSnapshots(names, newest)) disk.remove(name);
+    for (const name of obsoleteSnapshots(names, newest)) disk.remove(name);
   }
 
   get newest(): StoredSnapshot | null {
@@ -78,7 +78,7 @@ export class SnapshotFolder implements SnapshotStore {
 
   write(meta: SnapshotMeta): SnapshotWriter {
     this.#writing?.abandon();
-    this.#writing = new OwnSnapshot(meta, this.#part('snapshot-own'), this.#end);
+    this.#writing = new OwnSnapshot(meta, this.#part('snapshot-own'), this.#listener);
     return this.#writing;
   }
 
@@ -94,7 +94,7 @@ export class SnapshotFolder implements SnapshotStore {
 
   receive(file: SnapshotFileId): SnapshotReceiver {
     this.#receiving?.abandon();
-    this.#receiving = new ReceivedSnapshot(file, this.#part('snapshot-received'), this.#end);
+    this.#receiving = new ReceivedSnapshot(file, this.#part('snapshot-received'), this.#listener);
     return this.#receiving;
   }
 
@@ -162,7 +162,10 @@ export class SnapshotFolder implements SnapshotStore {
 }
 
 /** Returns the names of the unfinished files and of all snapshots but the newest. */
-export function uselessSnapshots(names: readonly string[], newest: StoredSnapshot | null): readonly string[] {
+export function obsoleteSnapshots(
+  names: readonly string[],
+  newest: StoredSnapshot | null,
+): readonly string[] {
   const kept = newest === null ? null : nameOf(newest);
   return names.filter((name) => isPartFileName(name) || (isSnapshotFileName(name) && name !== kept));
 }
@@ -172,7 +175,7 @@ function nameOf({ meta, checksum }: StoredSnapshot): string {
 }
 
 /** Is notified of each snapshot that fails or becomes durable, even if it was abandoned at the last moment. */
-interface SnapshotEnd {
+interface SnapshotListener {
   published(stored: StoredSnapshot): void;
   failed(error: DiskError): void;
 }
@@ -181,7 +184,7 @@ interface SnapshotEnd {
 class OwnSnapshot implements SnapshotWriter {
   readonly #meta: SnapshotMeta;
   readonly #part: PartFile;
-  readonly #end: SnapshotEnd;
+  readonly #listener: SnapshotListener;
   #head: readonly Uint8Array[];
   /** The buffer for one write, reused for the next. */
   #gathered = new Uint8Array(0);
@@ -191,10 +194,10 @@ class OwnSnapshot implements SnapshotWriter {
   #checksum = 0;
   #isAbandoned = false;
 
-  constructor(meta: SnapshotMeta, part: PartFile, end: SnapshotEnd) {
+  constructor(meta: SnapshotMeta, part: PartFile, end: SnapshotListener) {
     this.#meta = meta;
     this.#part = part;
-    this.#end = end;
+    this.#listener = end;
     const head = encodeHead(meta);
     this.#count(head);
     this.#head = [head];
@@ -222,14 +225,14 @@ class OwnSnapshot implements SnapshotWriter {
     const { bytes, checksum } = encodeTrailer(this.#pieces, this.#bytes, this.#checksum);
     const stored = { meta: this.#meta, bytes: this.#bytes + bytes.byteLength, checksum };
     const failed = (error: DiskError): void => {
-      this.#end.failed(error);
+      this.#listener.failed(error);
       if (!this.#isAbandoned) done(error, null);
     };
     this.#part.append([...this.#head, bytes], (error) => {
       if (error !== null) return failed(error);
       this.#part.publish(snapshotFileName({ ...this.#meta, checksum }), (error) => {
         if (error !== null) return failed(error);
-        this.#end.published(stored);
+        this.#listener.published(stored);
         if (!this.#isAbandoned) done(null, stored);
       });
     });
@@ -256,7 +259,7 @@ class OwnSnapshot implements SnapshotWriter {
     const all = [...this.#head, chunk];
     this.#head = [];
     this.#part.append(all, (error) => {
-      if (error !== null) this.#end.failed(error);
+      if (error !== null) this.#listener.failed(error);
       done(error);
     });
   }
@@ -271,7 +274,7 @@ class OwnSnapshot implements SnapshotWriter {
 class ReceivedSnapshot implements SnapshotReceiver {
   readonly file: SnapshotFileId;
   readonly #part: PartFile;
-  readonly #end: SnapshotEnd;
+  readonly #listener: SnapshotListener;
   /** The CRC-32 of all before the last 4 bytes. */
   #checksum = 0;
   /** The file's first bytes up to the end of its head, and its last 4 bytes. */
@@ -280,10 +283,10 @@ class ReceivedSnapshot implements SnapshotReceiver {
   #tooLong = false;
   #isAbandoned = false;
 
-  constructor(file: SnapshotFileId, part: PartFile, end: SnapshotEnd) {
+  constructor(file: SnapshotFileId, part: PartFile, end: SnapshotListener) {
     this.file = file;
     this.#part = part;
-    this.#end = end;
+    this.#listener = end;
   }
 
   get received(): number {
@@ -295,9 +298,9 @@ class ReceivedSnapshot implements SnapshotReceiver {
   }
 
   add(bytes: Uint8Array, done: DiskDone): void {
-    this.#lookAt(bytes);
+    this.#inspect(bytes);
     this.#part.append([bytes], (error) => {
-      if (error !== null) this.#end.failed(error);
+      if (error !== null) this.#listener.failed(error);
       done(error);
     });
   }
@@ -314,8 +317,8 @@ class ReceivedSnapshot implements SnapshotReceiver {
     }
     const stored = { meta, bytes: this.file.bytes, checksum: this.file.checksum };
     this.#part.publish(snapshotFileName(this.file), (error) => {
-      if (error === null) this.#end.published(stored);
-      else this.#end.failed(error);
+      if (error === null) this.#listener.published(stored);
+      else this.#listener.failed(error);
       if (!this.#isAbandoned) done(error, error === null ? stored : null);
     });
   }
@@ -325,7 +328,7 @@ class ReceivedSnapshot implements SnapshotReceiver {
     this.#part.abandon();
   }
 
-  #lookAt(bytes: Uint8Array): void {
+  #inspect(bytes: Uint8Array): void {
     const at = this.received;
     this.#tooLong ||= at + bytes.byteLength > this.file.bytes;
     if (this.#tooLong) return;

@@ -201,7 +201,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     origin: shippedBy('Conclave', '0.4.0'),
     breaks: 'A node does not start, or takes nothing, on a disk that is full of log which nobody needs.',
     file: 'src/raft/storage/open-folder.ts',
-    find: '  if (doubt === null) removeAtStart(disk, [...log.covered, ...uselessSnapshots(disk.list(), newest)]);\n',
+    find: '  if (doubt === null) removeAtStart(disk, [...log.covered, ...obsoleteSnapshots(disk.list(), newest)]);\n',
     replace: '',
     heldBy: 'test/releases/full-disk.test.ts',
   },
