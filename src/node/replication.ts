@@ -24,7 +24,7 @@ import { ClusterEvents } from './cluster-events.ts';
 import { ClusterLog, memberAddresses, reachableNodes, streamMembers } from './members.ts';
 import type { EventLoopWatch } from './process-and-disk.ts';
 import { RaftCounts } from './counts.ts';
-import { letGoOfLog, type RaftFolder } from '../raft/runtime/raft-folder.ts';
+import { releaseRecoveredLog, type RaftFolder } from '../raft/runtime/raft-folder.ts';
 import { LogPurge } from './log-purge.ts';
 import { NodeHistory } from './node-history.ts';
 import type { Release } from './release.ts';
@@ -212,7 +212,7 @@ export class Replication {
         return this.#service;
       },
     );
-    letGoOfLog(folder);
+    releaseRecoveredLog(folder);
     this.#purge = new LogPurge({ store: folder.store, node: this.node, jitter: random.below(1_000) / 1_000 });
     this.#newest = new NewestVersion(this.node, () =>
       this.#service.nodeCommands.limitConversations(conversationLimits(config), () => undefined),

@@ -6,9 +6,9 @@ import { ClusterNode, type ClusterNodeParts } from '../driver/cluster-node.ts';
 import type { NodeSnapshot } from '../driver/node-status.ts';
 import {
   diskAlarm,
-  letGoOfLog,
+  releaseRecoveredLog,
   openRaftFolder,
-  tellDiskAlarm,
+  reportDiskAlarm,
   type RaftFolder,
   type RaftFolderOptions,
 } from '../runtime/raft-folder.ts';
@@ -153,8 +153,8 @@ async function openFolderOf<Result>(
     nodeId: id,
     segmentBytes: SEGMENT_BYTES,
     configured: options.nodes,
-    onAlarm: (code, message) => tellDiskAlarm(diskAlarm(code, message), options.onDiskAlarm),
-    onFolder: (alarm) => tellDiskAlarm(alarm, options.onDiskAlarm),
+    onAlarm: (code, message) => reportDiskAlarm(diskAlarm(code, message), options.onDiskAlarm),
+    onFolder: (alarm) => reportDiskAlarm(alarm, options.onDiskAlarm),
     onFailure: (error) => failure.because(error),
   });
   return folder.catch((error: unknown) => {
@@ -237,7 +237,7 @@ async function run<Result>(
     (orderedLog) =>
       (log = new PromisedLog<Result>(orderedLog, () => network.maxCommandBytes, platform.after)),
   );
-  letGoOfLog(folder);
+  releaseRecoveredLog(folder);
   const promised = log ?? new PromisedLog<Result>(node);
   const admin = new PromisedAdmin(
     (wish, done) => node.administer(wish, done),

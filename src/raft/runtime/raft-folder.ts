@@ -92,14 +92,14 @@ export async function openRaftFolder(
     // An earlier process died after writing the first entry, but before storing the cluster ID.
     if (members !== null && folder.clusterId === null) folder.rememberCluster(members.clusterId);
     disk.guard(isLogOrSnapshot);
-    const care = new FolderCare({ disk, onAlarm: options.onFolder ?? (() => undefined), onFailure });
+    const monitor = new FolderMonitor({ disk, onAlarm: options.onFolder ?? (() => undefined), onFailure });
     const tend = (): void => {
-      care.tend();
+      monitor.tend();
       folder.store.retryReserve();
     };
     const clusterId = folder.clusterId ?? members?.clusterId ?? null;
     const keepRecording = (json: string): string | null => writeRecording(options.path, json);
-    return { ...folder, clusterId, members, aside, tend, keepRecording, isGone: () => care.isGone, close };
+    return { ...folder, clusterId, members, aside, tend, keepRecording, isGone: () => monitor.isGone, close };
   } catch (error) {
     await close();
     throw error;
@@ -126,22 +126,22 @@ function membersOf({ recovered, snapshots }: OpenedFolder): MembersPayload | nul
 }
 
 /** Releases the recovered entries. Call it once the node has its own copy of the log, or they stay in memory for the life of the process. */
-export function letGoOfLog({ recovered }: Pick<RaftFolder, 'recovered'>): void {
+export function releaseRecoveredLog({ recovered }: Pick<RaftFolder, 'recovered'>): void {
   (recovered.entries as Entry[]).length = 0;
 }
 
-interface FolderCareOptions {
+interface FolderMonitorOptions {
   readonly disk: Pick<GuardedDisk, 'look'>;
   readonly onAlarm: (alarm: DiskAlarm) => void;
   readonly onFailure: (error: DiskError) => void;
 }
 
 /** Monitors a data folder while it is in use, and reports each change of its state once. */
-class FolderCare {
-  readonly #options: FolderCareOptions;
+class FolderMonitor {
+  readonly #options: FolderMonitorOptions;
   #told: string | null = null;
 
-  constructor(options: FolderCareOptions) {
+  constructor(options: FolderMonitorOptions) {
     this.#options = options;
   }
 
@@ -156,12 +156,12 @@ class FolderCare {
     if (state === null) return;
     switch (state.kind) {
       case 'there':
-        return this.#isThere('the data folder is available again');
+        return this.#reportPresent('the data folder is available again');
       case 'gone':
-        return this.#isNotThere(state.what);
+        return this.#reportMissing(state.what);
       case 'written-again':
-        this.#isNotThere(state.what);
-        return this.#isThere(
+        this.#reportMissing(state.what);
+        return this.#reportPresent(
           'the data folder was rewritten completely, and nothing is lost. To start with an empty chat, stop all nodes first, then remove it',
         );
       default:
@@ -169,13 +169,13 @@ class FolderCare {
     }
   }
 
-  #isNotThere(message: string): void {
+  #reportMissing(message: string): void {
     if (message === this.#told) return;
     this.#told = message;
     this.#options.onAlarm({ code: 'folder-gone', about: 'folder', state: 'begun', message });
   }
 
-  #isThere(message: string): void {
+  #reportPresent(message: string): void {
     if (this.#told === null) return;
     this.#told = null;
     this.#options.onAlarm({ code: 'folder-there-again', about: 'folder', state: 'over', message });
@@ -241,7 +241,10 @@ const ALARMS: Readonly<Record<LogStoreAlarm, Row>> = {
 };
 
 /** Passes an alarm to `listener`. Without one, the start of an alarm is emitted as a process warning. */
-export function tellDiskAlarm(news: LogStoreAlarm | DiskAlarm, listener?: (alarm: DiskAlarm) => void): void {
+export function reportDiskAlarm(
+  news: LogStoreAlarm | DiskAlarm,
+  listener?: (alarm: DiskAlarm) => void,
+): void {
   const alarm = typeof news === 'string' ? diskAlarm(news) : news;
   if (listener !== undefined) listener(alarm);
   else if (alarm.state === 'begun') process.emitWarning(alarm.message, 'ConclaveDiskWarning');
@@ -263,7 +266,7 @@ export interface SavedState {
 }
 
 /** An unlimited time budget, because there is no other work to yield to. */
-const NO_HURRY = { mayDoMore: true } as const;
+const UNLIMITED_TIME = { mayDoMore: true } as const;
 
 /** For commands that are applied without a caller. */
 export const IGNORE_RESULTS: ApplyVisitor<unknown> = {
@@ -306,7 +309,7 @@ function load<Result>(
       store: { read: () => new PieceReader(disk, name, stored.bytes, () => undefined) },
       machine,
       program,
-      time: NO_HURRY,
+      time: UNLIMITED_TIME,
       nowMs: () => performance.now(),
       schedule: () => void setImmediate(turn),
     });
@@ -384,7 +387,7 @@ function write(disk: NodeDisk, frozen: FrozenReplica): Promise<StoredSnapshot> {
   return new Promise((resolve, reject) => {
     const taker: SnapshotTaker = new SnapshotTaker({
       store: new SnapshotFolder(disk, null, () => undefined),
-      time: NO_HURRY,
+      time: UNLIMITED_TIME,
       nowMs: () => performance.now(),
       taken: resolve,
       failed: (why) => reject(new Error(why)),

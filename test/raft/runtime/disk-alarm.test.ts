@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { describe, expect, it } from 'vitest';
-import { diskAlarm, tellDiskAlarm, type DiskAlarm } from '../../../src/raft/runtime/raft-folder.ts';
+import { diskAlarm, reportDiskAlarm, type DiskAlarm } from '../../../src/raft/runtime/raft-folder.ts';
 
 describe('an alarm of the disk', () => {
   it.each([
@@ -25,11 +25,11 @@ describe('an alarm of the disk', () => {
 
   it('reaches whoever asked for it, and else is a warning of the process', async () => {
     const told: DiskAlarm[] = [];
-    tellDiskAlarm('no-space', (alarm) => told.push(alarm));
-    tellDiskAlarm('room-again', (alarm) => told.push(alarm));
+    reportDiskAlarm('no-space', (alarm) => told.push(alarm));
+    reportDiskAlarm('room-again', (alarm) => told.push(alarm));
     expect(told.map(({ state }) => state)).toEqual(['begun', 'over']);
     const warned = once(process, 'warning');
-    tellDiskAlarm('no-space');
+    reportDiskAlarm('no-space');
     expect(await warned).toMatchObject([{ name: 'ConclaveDiskWarning', message: told[0]!.message }]);
   });
 });

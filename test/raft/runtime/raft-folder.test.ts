@@ -4,7 +4,7 @@ import type { DiskError } from '../../../src/files/disk.ts';
 import { sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';
-import { letGoOfLog } from '../../../src/raft/runtime/raft-folder.ts';
+import { releaseRecoveredLog } from '../../../src/raft/runtime/raft-folder.ts';
 import { batchOf, entryOf, votes } from '../storage/log-lab.ts';
 import { temporaryFolder } from '../storage/temporary-folder.ts';
 
@@ -57,7 +57,7 @@ describe('the folder of a replica', () => {
     expect(found).toEqual(noop);
     expect(found!.bytes.buffer.byteLength).toBeLessThan(options.segmentBytes / 4);
     expect(folder.recovered.entries).toHaveLength(2);
-    letGoOfLog(folder);
+    releaseRecoveredLog(folder);
     expect(folder.recovered.entries).toEqual([]);
     await folder.close();
   });
