@@ -227,7 +227,7 @@ const TABLE = Uint32Array.from({ length: 256 }, (_, byte) => {
 });
 
 /** CRC-32 of a few dozen bytes. It runs for every record of a log, and a call into Node's crc32 would cost more than the computation. */
-export function checksumOfFew(bytes: Uint8Array, from: number, to: number): number {
+export function shortChecksum(bytes: Uint8Array, from: number, to: number): number {
   let remainder = 0xffff_ffff;
   for (let at = from; at < to; at += 1)
     remainder = (remainder >>> 8) ^ (TABLE[(remainder ^ (bytes[at] ?? 0)) & 0xff] ?? 0);

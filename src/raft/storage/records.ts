@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import { ByteReader, ByteWriter, CodecError, checksumOfFew, putU64, viewOf } from '../codec/bytes.ts';
+import { ByteReader, ByteWriter, CodecError, shortChecksum, putU64, viewOf } from '../codec/bytes.ts';
 import { NO_TERM, logIndex, term, type LogIndex, type NodeId, type Term } from '../core/ids.ts';
 import type { HardState } from '../core/effect.ts';
 import type { Entry } from '../core/entry.ts';
@@ -80,7 +80,7 @@ export function readRecordHeader(
   if (offset + RECORD_HEADER_BYTES > bytes.byteLength) return null;
   for (let at = 0; at < identity.byteLength; at += 1)
     if (bytes[offset + IDENTITY_OFFSET + at] !== identity[at]) return null;
-  if (checksumOfFew(bytes, offset + 4, offset + RECORD_HEADER_BYTES) !== view.getUint32(offset, true))
+  if (shortChecksum(bytes, offset + 4, offset + RECORD_HEADER_BYTES) !== view.getUint32(offset, true))
     return null;
   return {
     length: view.getUint32(offset + 4, true),

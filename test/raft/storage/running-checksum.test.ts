@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { checksumOfFew, continueChecksum, joinChecksums } from '../../../src/raft/codec/bytes.ts';
+import { shortChecksum, continueChecksum, joinChecksums } from '../../../src/raft/codec/bytes.ts';
 
 describe('a checksum', () => {
   it('goes on with further bytes, or with what stands for them, as if they had been summed together', () => {
@@ -10,7 +10,7 @@ describe('a checksum', () => {
         const together = crc32(Buffer.concat([one, other]));
         expect(continueChecksum(crc32(one), other)).toBe(together);
         expect(joinChecksums(crc32(one), crc32(other), other.length)).toBe(together);
-        expect(checksumOfFew(Buffer.concat([one, other]), 0, one.length + other.length)).toBe(together);
+        expect(shortChecksum(Buffer.concat([one, other]), 0, one.length + other.length)).toBe(together);
       }),
     );
   });
