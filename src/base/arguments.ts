@@ -28,7 +28,7 @@ export function whenAborted(signal: AbortSignalLike | undefined, act: () => void
 const LONGEST = 60;
 
 /** Describes an invalid argument for an error message: `"10"`, `undefined`, `an array`. */
-export function nameValue(value: unknown): string {
+export function describeValue(value: unknown): string {
   switch (typeof value) {
     case 'string':
       return JSON.stringify(value.length > LONGEST ? `${value.slice(0, LONGEST)}…` : value);

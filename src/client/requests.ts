@@ -1,4 +1,4 @@
-import { isAbortSignal, nameValue, type AbortSignalLike } from '../base/arguments.ts';
+import { isAbortSignal, describeValue, type AbortSignalLike } from '../base/arguments.ts';
 import {
   messageInMailboxLine,
   nameInLogin,
@@ -87,42 +87,44 @@ const bad = (sentence: string): ClientError =>
 /** Checks an account name or ID, which must fit into one `|`-separated field. */
 export function assertAccount(what: string, value: unknown): void {
   if (typeof value !== 'string' || value.trim() === '')
-    throw bad(`${what} must be the name or ID of an account, not ${nameValue(value)}.`);
+    throw bad(`${what} must be the name or ID of an account, not ${describeValue(value)}.`);
   if (/[|\r\n]/.test(value))
-    throw bad(`${what} must be a name without | or line breaks, not ${nameValue(value)}.`);
+    throw bad(`${what} must be a name without | or line breaks, not ${describeValue(value)}.`);
 }
 
 /** Checks a room name, for commands that apply only to rooms. */
 export function assertRoom(value: unknown): void {
   if (typeof value !== 'string' || !/^#[^|\r\n]+$/.test(value.trim()))
-    throw bad(`a room name must start with #, as in '#lobby', not ${nameValue(value)}.`);
+    throw bad(`a room name must start with #, as in '#lobby', not ${describeValue(value)}.`);
 }
 
 /** A room, or the name of a person. */
 export function assertConversation(value: unknown): void {
   if (typeof value !== 'string' || !/^[^|\r\n]+$/.test(value.trim()))
-    throw bad(`a conversation must be a room or a user, as in '#lobby' or 'ann', not ${nameValue(value)}.`);
+    throw bad(
+      `a conversation must be a room or a user, as in '#lobby' or 'ann', not ${describeValue(value)}.`,
+    );
 }
 
 export function assertWhole(what: string, value: unknown, least: number): void {
   if (!Number.isSafeInteger(value) || Number(value) < least)
-    throw bad(`${what} must be a whole number from ${least}, not ${nameValue(value)}.`);
+    throw bad(`${what} must be a whole number from ${least}, not ${describeValue(value)}.`);
 }
 
 export function assertOneOf(what: string, value: unknown, choice: readonly string[]): void {
   if (typeof value !== 'string' || !choice.includes(value))
-    throw bad(`${what} must be ${choice.map((it) => `'${it}'`).join(' or ')}, not ${nameValue(value)}.`);
+    throw bad(`${what} must be ${choice.map((it) => `'${it}'`).join(' or ')}, not ${describeValue(value)}.`);
 }
 
 export function assertText(what: string, value: unknown): void {
-  if (typeof value !== 'string') throw bad(`${what} must be a string, not ${nameValue(value)}.`);
+  if (typeof value !== 'string') throw bad(`${what} must be a string, not ${describeValue(value)}.`);
 }
 
 export function assertMessage(value: unknown, use: 'needed' | 'optional' = 'optional'): void {
   if (value === undefined && use === 'optional') return;
   const id = typeof value === 'object' && value !== null && 'id' in value ? value.id : undefined;
   if (!Number.isSafeInteger(id))
-    throw bad(`a message must be an object with an id, not ${nameValue(value)}.`);
+    throw bad(`a message must be an object with an id, not ${describeValue(value)}.`);
 }
 
 /** Checks that a message includes its conversation. The result of `send` does not. */
@@ -142,15 +144,15 @@ export function assertMessageRef(value: unknown): void {
 
 export function assertEmoji(value: unknown): void {
   if (typeof value !== 'string' || !/^[^|\r\n]+$/.test(value.trim()))
-    throw bad(`the emoji must be a single emoji, as in '👍', not ${nameValue(value)}.`);
+    throw bad(`the emoji must be a single emoji, as in '👍', not ${describeValue(value)}.`);
 }
 
 export function assertSignal(options: unknown): void {
   if (typeof options !== 'object' || options === null)
-    throw bad(`options must be an object, as in { signal }, not ${nameValue(options)}.`);
+    throw bad(`options must be an object, as in { signal }, not ${describeValue(options)}.`);
   const { signal } = options as { readonly signal?: unknown };
   if (signal !== undefined && !isAbortSignal(signal))
-    throw bad(`signal must be an AbortSignal, not ${nameValue(signal)}.`);
+    throw bad(`signal must be an AbortSignal, not ${describeValue(signal)}.`);
 }
 
 /* Parsers for the cluster's replies. Only a reply's code shows whether the command ran, never its text. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { nameValue } from '../../src/base/arguments.ts';
+import { describeValue } from '../../src/base/arguments.ts';
 
 describe('a value in a sentence that refuses it', () => {
   it.each([
@@ -12,6 +12,6 @@ describe('a value in a sentence that refuses it', () => {
     ['a function', () => 1],
     [`"${'x'.repeat(60)}…"`, 'x'.repeat(1_000)],
   ])('is called %s', (name, value) => {
-    expect(nameValue(value)).toBe(name);
+    expect(describeValue(value)).toBe(name);
   });
 });

@@ -7,7 +7,7 @@ import { CodecError, getU64, putU64, viewOf } from '../codec/bytes.ts';
 import { assertReadable, type Nonce, type Program, type Versions } from './payloads.ts';
 import { MAX_PIECE_BYTES } from '../storage/snapshot-file.ts';
 import { Sessions, type Session } from './sessions.ts';
-import { nameValue } from '../../base/arguments.ts';
+import { describeValue } from '../../base/arguments.ts';
 
 /** Bytes of snapshot pieces produced per turn, if time allows. With one piece per turn, the turns would cost more than the pieces. */
 const WRITE_BYTES = 256 * 1024;
@@ -369,7 +369,7 @@ export function* storedPieces(pieces: Iterator<Uint8Array, unknown>): Generator<
   for (let next = pieces.next(); next.done !== true; next = pieces.next()) {
     const piece = next.value;
     if (!isUint8Array(piece))
-      throw new TypeError(`takeSnapshot must yield Uint8Arrays, not ${nameValue(piece)}`);
+      throw new TypeError(`takeSnapshot must yield Uint8Arrays, not ${describeValue(piece)}`);
     if (piece.byteLength <= MAX_PIECE_BYTES && !isMarked(piece)) yield piece;
     else {
       const announcement = new Uint8Array(ANNOUNCEMENT_BYTES);

@@ -1,5 +1,5 @@
 import { isUint8Array } from 'node:util/types';
-import { isAbortSignal, nameValue, whenAborted, type AbortSignalLike } from '../../base/arguments.ts';
+import { isAbortSignal, describeValue, whenAborted, type AbortSignalLike } from '../../base/arguments.ts';
 import {
   nodeId,
   type LogListener,
@@ -229,7 +229,10 @@ export class PromisedLog<Result> implements LogListener<Result> {
   /** Returns the error with which to refuse a new request, or null if it may proceed. */
   #refuse(signal: AbortSignalLike | undefined): ProposalError | null {
     if (signal !== undefined && !isAbortSignal(signal))
-      return new ProposalError('BAD_ARGUMENT', `signal must be an AbortSignal, not ${nameValue(signal)}.`);
+      return new ProposalError(
+        'BAD_ARGUMENT',
+        `signal must be an AbortSignal, not ${describeValue(signal)}.`,
+      );
     if (this.#outOfWork !== null) return new ProposalError('NOT_DONE', this.#outOfWork);
     if (signal?.aborted !== true) return null;
     return new ProposalError('NOT_DONE', 'Nothing was done, because the signal was already aborted.', {
@@ -265,7 +268,7 @@ function refuseCommand(command: unknown, maxBytes: number): ProposalError | null
   const advice = typeof command === 'string' ? '; encode it with new TextEncoder().encode(…)' : '';
   return new ProposalError(
     'BAD_ARGUMENT',
-    `A command must be a Uint8Array, not ${nameValue(command)}${advice}.`,
+    `A command must be a Uint8Array, not ${describeValue(command)}${advice}.`,
   );
 }
 
@@ -332,7 +335,7 @@ export class PromisedAdmin implements ReplicaAdmin {
   addMember(id: string, address = '', { voter = true }: MemberOptions = {}): Promise<void> {
     return this.#ask(() => {
       if (typeof voter !== 'boolean')
-        throw new AdminError('REFUSED', `voter must be true or false, not ${nameValue(voter)}.`);
+        throw new AdminError('REFUSED', `voter must be true or false, not ${describeValue(voter)}.`);
       return { kind: 'add-member', member: this.#memberOf(id, address), ...(voter ? {} : { voter }) };
     });
   }
@@ -367,7 +370,7 @@ export class PromisedAdmin implements ReplicaAdmin {
   #memberOf(id: string, peer: string): NewMember {
     const name = nameOf(id);
     if (typeof peer !== 'string' || (peer !== '' && !this.#takesAddress(name, peer)))
-      throw new AdminError('REFUSED', `An address must be host:port, not ${nameValue(peer)}.`);
+      throw new AdminError('REFUSED', `An address must be host:port, not ${describeValue(peer)}.`);
     return { id: name, peer, client: '', http: '', folderId: null };
   }
 
@@ -409,7 +412,7 @@ function nameOf(id: unknown): NodeId {
   if (typeof id !== 'string' || id === '' || id.length > 256)
     throw new AdminError(
       'REFUSED',
-      `The name of a node must have 1 to 256 characters, not ${nameValue(id)}.`,
+      `The name of a node must have 1 to 256 characters, not ${describeValue(id)}.`,
     );
   return nodeId(id);
 }

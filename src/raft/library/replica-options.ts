@@ -1,6 +1,6 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import { isPromise, isUint8Array } from 'node:util/types';
-import { nameValue } from '../../base/arguments.ts';
+import { describeValue } from '../../base/arguments.ts';
 import type { Observer } from '../driver/node-status.ts';
 import type { PeerAddress, PeerNetwork, PeerNetworkListener } from '../driver/peers.ts';
 import type { DiskAlarm } from '../runtime/raft-folder.ts';
@@ -77,22 +77,22 @@ export interface ReplicaOptions<Result> {
 /** Throws `ReplicaOptionsError`. */
 export function assertReplicaOptions<Result>(options: ReplicaOptions<Result>): void {
   if (typeof options !== 'object' || options === null)
-    throw new ReplicaOptionsError(`startReplica takes an object of options, not ${nameValue(options)}.`);
+    throw new ReplicaOptionsError(`startReplica takes an object of options, not ${describeValue(options)}.`);
   const { id, nodes, folder, machine, genesis, tickMs = 1, snapshotEveryBytes = 1 } = options;
   assertNodes(id, nodes);
   assertReplicaFolder(folder);
   if (options.joining !== undefined && typeof options.joining !== 'boolean')
-    throw new ReplicaOptionsError(`joining must be true or false, not ${nameValue(options.joining)}.`);
+    throw new ReplicaOptionsError(`joining must be true or false, not ${describeValue(options.joining)}.`);
   assertReplicaMachine(machine);
   if (genesis !== undefined && !isUint8Array(genesis))
-    throw new ReplicaOptionsError(`genesis must be a Uint8Array, not ${nameValue(genesis)}.`);
+    throw new ReplicaOptionsError(`genesis must be a Uint8Array, not ${describeValue(genesis)}.`);
   if (typeof options.network !== 'function')
     throw new ReplicaOptionsError(
-      `network must be a function that creates the network, such as tcpNetwork(…) from conclave/raft/tcp, not ${nameValue(options.network)}.`,
+      `network must be a function that creates the network, such as tcpNetwork(…) from conclave/raft/tcp, not ${describeValue(options.network)}.`,
     );
   for (const name of ['observer', 'onDiskAlarm', 'onLeaderChanged', 'onWarning'] as const)
     if (options[name] !== undefined && typeof options[name] !== 'function')
-      throw new ReplicaOptionsError(`${name} must be a function, not ${nameValue(options[name])}.`);
+      throw new ReplicaOptionsError(`${name} must be a function, not ${describeValue(options[name])}.`);
   assertAtLeastOne('tickMs', tickMs);
   if (tickMs > MAX_TICK_MS)
     throw new ReplicaOptionsError(`tickMs must be at most ${MAX_TICK_MS}, not ${tickMs}.`);
@@ -110,7 +110,7 @@ export function settingsOf<Result>(options: ReplicaOptions<Result>): RaftSetting
     if (ms === undefined) return undefined;
     if (typeof ms === 'number' && ms >= tickMs && ms <= MAX_TICK_MS) return Math.round(ms / tickMs);
     throw new ReplicaOptionsError(
-      `${name} must be from tickMs (${tickMs}) to ${MAX_TICK_MS}, not ${nameValue(ms)}.`,
+      `${name} must be from tickMs (${tickMs}) to ${MAX_TICK_MS}, not ${describeValue(ms)}.`,
     );
   };
   const usual = replicaSettings(options.snapshotEveryBytes);
@@ -140,19 +140,19 @@ export function settingsOf<Result>(options: ReplicaOptions<Result>): RaftSetting
 
 export function assertReplicaFolder(folder: unknown): void {
   if (typeof folder !== 'string' || folder === '')
-    throw new ReplicaOptionsError(`folder must be the path of a folder, not ${nameValue(folder)}.`);
+    throw new ReplicaOptionsError(`folder must be the path of a folder, not ${describeValue(folder)}.`);
 }
 
 export function assertNodes(id: string, nodes: readonly string[]): void {
   if (!Array.isArray(nodes))
     throw new ReplicaOptionsError(
-      `nodes must be an array with the names of all nodes, not ${nameValue(nodes)}.`,
+      `nodes must be an array with the names of all nodes, not ${describeValue(nodes)}.`,
     );
   if (nodes.length < 1 || nodes.length > MAX_NODES)
     throw new ReplicaOptionsError(`nodes must name 1 to ${MAX_NODES} nodes, not ${nodes.length}.`);
   for (const name of nodes as readonly unknown[]) {
     if (typeof name !== 'string')
-      throw new ReplicaOptionsError(`The name of a node must be a string, not ${nameValue(name)}.`);
+      throw new ReplicaOptionsError(`The name of a node must be a string, not ${describeValue(name)}.`);
     if (name.length < 1 || name.length > MAX_ID_CHARACTERS)
       throw new ReplicaOptionsError(
         `The name of a node must have 1 to ${MAX_ID_CHARACTERS} characters, not ${name.length}.`,
@@ -167,7 +167,7 @@ export function assertNodes(id: string, nodes: readonly string[]): void {
 function assertAtLeastOne(name: string, value: unknown): void {
   // The negated comparison also rejects NaN.
   if (typeof value !== 'number' || !(value >= 1))
-    throw new ReplicaOptionsError(`${name} must be at least 1, not ${nameValue(value)}.`);
+    throw new ReplicaOptionsError(`${name} must be at least 1, not ${describeValue(value)}.`);
 }
 
 const SNAPSHOT_EVERY_BYTES = 64 * 1024 * 1024;
@@ -236,17 +236,17 @@ const OPTIONAL: readonly OptionalMethod[] = [
 export function assertReplicaMachine(machine: unknown): void {
   if (typeof machine !== 'object' || machine === null)
     throw new ReplicaOptionsError(
-      `machine must be the state machine to replicate, an object with ${REQUIRED.join(', ')}, not ${nameValue(machine)}.`,
+      `machine must be the state machine to replicate, an object with ${REQUIRED.join(', ')}, not ${describeValue(machine)}.`,
     );
   const methods = machine as Readonly<Record<string, unknown>>;
   for (const name of REQUIRED)
     if (typeof methods[name] !== 'function')
       throw new ReplicaOptionsError(
-        `machine must have a method ${name}, but ${name} is ${nameValue(methods[name])}.`,
+        `machine must have a method ${name}, but ${name} is ${describeValue(methods[name])}.`,
       );
   for (const name of [...OPTIONAL, 'takeConcerned'])
     if (methods[name] !== undefined && typeof methods[name] !== 'function')
-      throw new ReplicaOptionsError(`machine.${name} must be a method, not ${nameValue(methods[name])}.`);
+      throw new ReplicaOptionsError(`machine.${name} must be a method, not ${describeValue(methods[name])}.`);
 }
 
 /** Wraps a machine, adding no-op defaults for its missing methods. `isAsync` is called whenever `apply` returns a promise. */
@@ -311,7 +311,7 @@ export class LateNetwork implements PeerNetwork {
     for (const name of ['send', 'setPeers'] as const)
       if (typeof (network as ReplicaNetwork | undefined)?.[name] !== 'function')
         throw new ReplicaOptionsError(
-          `network must return an object with the methods send and setPeers, not ${nameValue(network)}.`,
+          `network must return an object with the methods send and setPeers, not ${describeValue(network)}.`,
         );
     this.#network = network;
     if (this.#peers !== null) network.setPeers(this.#peers);

@@ -1,5 +1,5 @@
 /** The network between replicas of `conclave/raft`, over TCP. Imports nothing beyond Node. See docs/embedding.md. */
-import { nameValue } from '../../base/arguments.ts';
+import { describeValue } from '../../base/arguments.ts';
 import { parseAddress } from '../../config/address.ts';
 import {
   MIN_SECRET_CHARACTERS,
@@ -123,12 +123,12 @@ const isSecret = (secret: unknown): boolean =>
 function readAddresses(addresses: unknown): Readonly<Record<string, string>> {
   if (typeof addresses !== 'object' || addresses === null || Array.isArray(addresses))
     throw new ReplicaOptionsError(
-      `tcpNetwork takes the addresses of the nodes by their names, { n1: '10.0.0.1:7001', … }, not ${nameValue(addresses)}.`,
+      `tcpNetwork takes the addresses of the nodes by their names, { n1: '10.0.0.1:7001', … }, not ${describeValue(addresses)}.`,
     );
   for (const [name, address] of Object.entries(addresses)) {
     if (!isPeerName(name))
       throw new ReplicaOptionsError(
-        `Over TCP the name of a node must have 1 to 64 visible ASCII characters, not ${nameValue(name)}.`,
+        `Over TCP the name of a node must have 1 to 64 visible ASCII characters, not ${describeValue(name)}.`,
       );
     readAddress(name, address);
   }
@@ -139,7 +139,7 @@ function readAddress(of: string, text: unknown) {
   const address = typeof text === 'string' ? parseAddress(text) : undefined;
   if (address === undefined)
     throw new ReplicaOptionsError(
-      `The address of ${of} must be host:port, as in 10.0.0.1:7001, not ${nameValue(text)}.`,
+      `The address of ${of} must be host:port, as in 10.0.0.1:7001, not ${describeValue(text)}.`,
     );
   return address;
 }
