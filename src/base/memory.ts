@@ -5,7 +5,7 @@ export const SLAB_BYTES = 256 * 1024;
 /** One in this many bytes is allocated where V8 counts it. See `uncountedBytes`. */
 const COUNTED_OF = 4;
 
-let madeBytes = 0;
+let allocatedBytes = 0;
 let countedBytes = 0;
 
 /**
@@ -18,8 +18,8 @@ let countedBytes = 0;
  * A quarter of the bytes is still counted, so that V8 collects at least every 256 MiB and frees unreferenced buffers.
  */
 export function uncountedBytes(bytes: number): Uint8Array {
-  madeBytes += bytes;
-  if (countedBytes * COUNTED_OF >= madeBytes) return new Uint8Array(new SharedArrayBuffer(bytes));
+  allocatedBytes += bytes;
+  if (countedBytes * COUNTED_OF >= allocatedBytes) return new Uint8Array(new SharedArrayBuffer(bytes));
   countedBytes += bytes;
   return new Uint8Array(bytes);
 }
@@ -54,13 +54,13 @@ function copyThrough(shift: number, from: Uint8Array, to: Uint8Array, at: number
 const LARGE_BYTES = SLAB_BYTES / 4;
 
 /** Allocates byte arrays. */
-export type Cutter = Pick<SlabCutter, 'cut' | 'copy'>;
+export type Allocator = Pick<SlabAllocator, 'cut' | 'copy'>;
 
 /**
  * A bump allocator over slabs, which is cheaper than one allocation for each piece. A slab is freed only when none of its pieces is referenced, so
  * pieces should be released in roughly the order of allocation.
  */
-export class SlabCutter {
+export class SlabAllocator {
   #slab: Uint8Array = new Uint8Array(0);
   #used = 0;
 
@@ -157,18 +157,18 @@ export function grown<Numbers extends Uint32Array | Float64Array>(old: Numbers, 
 
 /** A map of limited size. When it is full, it evicts the least recently set entry. */
 export class RecentMap<Key, Value> extends Map<Key, Value> {
-  readonly #most: number;
+  readonly #capacity: number;
 
-  constructor(most: number) {
+  constructor(capacity: number) {
     super();
-    this.#most = most;
+    this.#capacity = capacity;
   }
 
   /** Setting an existing key makes it the newest entry. */
   override set(key: Key, value: Value): this {
     this.delete(key);
     super.set(key, value);
-    if (this.size <= this.#most) return this;
+    if (this.size <= this.#capacity) return this;
     for (const oldest of this.keys()) {
       this.delete(oldest);
       break;

@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import { SlabCutter, type Cutter } from '../../base/memory.ts';
+import { SlabAllocator, type Allocator } from '../../base/memory.ts';
 import { logIndex, term, type LogIndex, type Term } from '../core/ids.ts';
 import type { Entry, EntryKind, Proposal, SealEntry } from '../core/entry.ts';
 import { ByteReader, ByteWriter, CodecError, getU64, putU64, viewOf } from './bytes.ts';
@@ -34,18 +34,18 @@ const kindOfCode: ReadonlyMap<number, EntryKind> = new Map(
 );
 
 /** Memory for locally sealed entries. Slabs suit them, because the log drops entries in order. */
-const ownEntries = new SlabCutter();
+const ownEntries = new SlabAllocator();
 
 /** Encodes a proposal as the entry with this term and index. This is the only time that the leader copies the payload. */
 export const sealEntry: SealEntry = (term, index, proposal) => seal(ownEntries, term, index, proposal);
 
 /** Returns a `SealEntry` that allocates commands in `memory`. Other entries do not use it, because they are rare and widely referenced. */
 export const sealEntryIn =
-  (memory: Cutter): SealEntry =>
+  (memory: Allocator): SealEntry =>
   (term, index, proposal) =>
     seal(proposal.kind === 'commands' ? memory : ownEntries, term, index, proposal);
 
-function seal(memory: Cutter, term: Term, index: LogIndex, proposal: Proposal): Entry {
+function seal(memory: Allocator, term: Term, index: LogIndex, proposal: Proposal): Entry {
   const { kind, clusterTimeMs } = proposal;
   if (!isTime(clusterTimeMs))
     throw new CodecError(`a cluster time must be a number of milliseconds, not ${clusterTimeMs}`);
@@ -141,7 +141,7 @@ export const isAppendEntries = (kind: number | undefined): boolean => kind === K
 
 const SMALL_MESSAGE_BYTES = 40;
 /** Memory for received entries. Slabs suit them, because the log drops entries in order. */
-const receivedEntries = new SlabCutter();
+const receivedEntries = new SlabAllocator();
 
 /** Encodes a message. Entries are copied unchanged, because their leader has already encoded and checksummed them. */
 export function encodeMessage(message: Message): Uint8Array {
@@ -202,7 +202,7 @@ export function writeMessage(writer: ByteWriter, message: Message): ByteWriter {
  * throws only `CodecError`, and allocates no more than the frame's length.
  * @param memory Holds the commands. Entries of other kinds are widely referenced, and get their own memory.
  */
-export function decodeMessage(frame: Uint8Array, memory: Cutter = receivedEntries): Message {
+export function decodeMessage(frame: Uint8Array, memory: Allocator = receivedEntries): Message {
   const reader = new ByteReader(frame);
   const code = reader.u8();
   const message = readFields(code, readTerm(reader), reader, memory);
@@ -210,7 +210,7 @@ export function decodeMessage(frame: Uint8Array, memory: Cutter = receivedEntrie
   return message;
 }
 
-function readFields(code: number, term: Term, reader: ByteReader, memory: Cutter): Message {
+function readFields(code: number, term: Term, reader: ByteReader, memory: Allocator): Message {
   switch (code) {
     case KIND['request-vote']: {
       const last = { lastLogIndex: readIndex(reader), lastLogTerm: readTerm(reader) };
@@ -271,7 +271,7 @@ function readFields(code: number, term: Term, reader: ByteReader, memory: Cutter
   }
 }
 
-function readAppendEntries(term: Term, reader: ByteReader, memory: Cutter): AppendEntries {
+function readAppendEntries(term: Term, reader: ByteReader, memory: Allocator): AppendEntries {
   const prevLogIndex = readIndex(reader);
   const prevLogTerm = readTerm(reader);
   const leaderCommit = readIndex(reader);

@@ -1,4 +1,4 @@
-import type { Cutter } from '../../base/memory.ts';
+import type { Allocator } from '../../base/memory.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import { ByteReader, ByteWriter, CodecError } from '../codec/bytes.ts';
 import {
@@ -153,7 +153,7 @@ function decodeRoom(body: Uint8Array): Room {
 export function decodeFrame(
   bytes: Uint8Array,
   batches: BatchFormats = PROGRAM.batches,
-  memory?: Cutter,
+  memory?: Allocator,
 ): Frame {
   const body = bytes.subarray(1);
   switch (bytes[0]) {
@@ -188,7 +188,7 @@ export function decodeFrameOf(
   from: NodeId,
   bytes: Uint8Array,
   batches: BatchFormats = PROGRAM.batches,
-  memory?: Cutter,
+  memory?: Allocator,
 ): Frame {
   const frame = decodeFrame(bytes, batches, memory);
   if (frame.kind === 'commands') checkCommandBatch(frame.batch);
