@@ -98,7 +98,7 @@ export class DiskError extends Error {
 export type Lack = 'nothing' | 'space' | 'files' | 'folder';
 
 /** Returns the missing resource if the error is temporary and worth retrying, otherwise null. */
-export function lackOf({ code }: DiskError): Exclude<Lack, 'nothing'> | null {
+export function shortageOf({ code }: DiskError): Exclude<Lack, 'nothing'> | null {
   if (code === 'no-space') return 'space';
   if (code === 'not-found') return 'folder';
   return code === 'too-many-files' ? 'files' : null;
@@ -130,7 +130,7 @@ export function diskErrorCode(error: unknown): DiskErrorCode {
 }
 
 /** Whether the error means that the file or its parent folder does not exist. */
-export function isNothingThere(error: unknown): boolean {
+export function isNotFound(error: unknown): boolean {
   return ['ENOENT', 'ENOTDIR'].includes(systemCode(error));
 }
 

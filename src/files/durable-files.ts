@@ -19,7 +19,7 @@ import {
 } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { readFile } from 'node:fs/promises';
-import { DiskError, diskErrorCode, isNothingThere, systemCode } from './disk.ts';
+import { DiskError, diskErrorCode, isNotFound, systemCode } from './disk.ts';
 
 /** The suffix of temporary files. Such a file is ignored, because it may be left over from a crash. */
 export const ASIDE = '.tmp';
@@ -116,7 +116,7 @@ function isFolder(path: string): boolean {
     if (statSync(path).isDirectory()) return true;
   } catch (cause) {
     // If a parent is a file, the caller detects that as it walks up the path.
-    if (isNothingThere(cause)) return false;
+    if (isNotFound(cause)) return false;
     throw new DiskError(diskErrorCode(cause), path, `cannot access ${path}: ${(cause as Error).message}`, {
       cause,
     });

@@ -16,7 +16,7 @@ import { join, resolve } from 'node:path';
 import { hostname } from 'node:os';
 import { spawnSync } from 'node:child_process';
 import { adoptFile, makeFolder } from './durable-files.ts';
-import { DiskError, diskErrorCode, isNothingThere } from './disk.ts';
+import { DiskError, diskErrorCode, isNotFound } from './disk.ts';
 
 const LOCK = 'lock';
 const ATTEMPTS = 5;
@@ -174,7 +174,7 @@ function ifThere<T>(look: () => T): T | null {
   try {
     return look();
   } catch (error) {
-    if (isNothingThere(error)) return null;
+    if (isNotFound(error)) return null;
     throw error;
   }
 }

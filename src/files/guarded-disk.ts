@@ -6,7 +6,7 @@ import {
   DiskError,
   IDENTITY_FILE,
   JOINED_FILE,
-  isNothingThere,
+  isNotFound,
   type Disk,
   type DiskDone,
   type DiskReadDone,
@@ -327,7 +327,7 @@ function leadsTo(path: string, { device, inode }: HeldFile): boolean {
     return dev === device && ino === inode;
   } catch (error) {
     // After a permission or I/O error the answer is unknown, so assume that the file is there.
-    return !isNothingThere(error);
+    return !isNotFound(error);
   }
 }
 

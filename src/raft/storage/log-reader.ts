@@ -19,7 +19,7 @@ import {
 import { CodecError, getU64, viewOf } from '../codec/bytes.ts';
 import { decodeEntry } from '../codec/entries-and-messages.ts';
 import { RECORDS_START, readHeader } from './segments.ts';
-import { lackOf, type Disk, type DiskError, type DiskReader } from '../../files/disk.ts';
+import { shortageOf, type Disk, type DiskError, type DiskReader } from '../../files/disk.ts';
 
 /** The position before entry 1. */
 export const BEGINNING: LogPosition = { index: NO_INDEX, term: NO_TERM };
@@ -377,7 +377,7 @@ export class EntryReader {
 
 /** Reports a failed read. A missing file counts as temporary, because it was dropped or will return with its folder. */
 function failRead(done: EntriesRead, error: DiskError | null): void {
-  const isForNow = error !== null && (lackOf(error) !== null || error.code === 'closed');
+  const isForNow = error !== null && (shortageOf(error) !== null || error.code === 'closed');
   if (isForNow) done(null, 'for-now');
   else done(null);
 }

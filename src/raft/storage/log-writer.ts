@@ -1,7 +1,14 @@
 import { alignFound } from '../core/align-found.ts';
 import type { HardState } from '../core/effect.ts';
 import { NO_TERM, term, type LogIndex, type Term } from '../core/ids.ts';
-import { DiskError, lackOf, type Disk, type DiskDone, type FilePart, type Lack } from '../../files/disk.ts';
+import {
+  DiskError,
+  shortageOf,
+  type Disk,
+  type DiskDone,
+  type FilePart,
+  type Lack,
+} from '../../files/disk.ts';
 import type { DiskLogStore, LogBatch, LogOptions, RecoveredLog } from './stores.ts';
 import {
   OlderSegments,
@@ -408,7 +415,7 @@ class LogWriter implements DiskLogStore {
   #then(next: () => void, refused: (lack: Lack) => void): DiskDone {
     return (error) => {
       if (this.#state === 'failed') return;
-      const lack = error === null ? null : lackOf(error);
+      const lack = error === null ? null : shortageOf(error);
       if (lack !== null) refused(lack);
       else if (error !== null) this.#fail(error);
       else {

@@ -2,7 +2,7 @@ import { term } from '../core/ids.ts';
 import {
   DiskError,
   IDENTITY_FILE,
-  lackOf,
+  shortageOf,
   removeAtStart,
   type Disk,
   type DiskReader,
@@ -292,7 +292,7 @@ function writeIfPossible(note: () => void): 'noted' | 'no-room' {
     note();
     return 'noted';
   } catch (error) {
-    if (!(error instanceof DiskError) || lackOf(error) === null) throw error;
+    if (!(error instanceof DiskError) || shortageOf(error) === null) throw error;
     return 'no-room';
   }
 }

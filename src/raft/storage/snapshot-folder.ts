@@ -1,7 +1,7 @@
 import type { SnapshotMeta } from '../core/snapshot-meta.ts';
 import {
   SYNC_EVERY_BYTES,
-  lackOf,
+  shortageOf,
   type Disk,
   type DiskDone,
   type DiskError,
@@ -129,7 +129,7 @@ export class SnapshotFolder implements SnapshotStore {
   }
 
   #failed(error: DiskError): void {
-    const lack = lackOf(error);
+    const lack = shortageOf(error);
     if (lack !== null) this.#nowLacks(lack);
   }
 
