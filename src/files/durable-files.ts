@@ -22,7 +22,7 @@ import { readFile } from 'node:fs/promises';
 import { DiskError, diskErrorCode, isNotFound, systemCode } from './disk.ts';
 
 /** The suffix of temporary files. Such a file is ignored, because it may be left over from a crash. */
-export const ASIDE = '.tmp';
+export const TEMP_SUFFIX = '.tmp';
 /** The files hold data, secrets and addresses, which other users of the machine must not read. */
 const OWNER_ONLY = 0o600;
 
@@ -33,17 +33,17 @@ const OWNER_ONLY = 0o600;
  * An existing file keeps its owner and permissions. A new file is accessible only to the folder's owner.
  */
 export function replaceFile(path: string, content: Uint8Array | string): void {
-  const aside = `${path}${ASIDE}`;
-  rmSync(aside, { force: true });
+  const tempPath = `${path}${TEMP_SUFFIX}`;
+  rmSync(tempPath, { force: true });
   try {
-    withFile(aside, 'wx', (file) => {
-      keepRights(file, aside, path);
+    withFile(tempPath, 'wx', (file) => {
+      keepRights(file, tempPath, path);
       writeWhole(file, typeof content === 'string' ? Buffer.from(content) : content, 0);
       fsyncSync(file);
     });
-    renameSync(aside, path);
+    renameSync(tempPath, path);
   } catch (error) {
-    rmSync(aside, { force: true });
+    rmSync(tempPath, { force: true });
     throw error;
   }
   syncFolder(dirname(path));

@@ -93,13 +93,13 @@ function take(folder: string, path: string): Taken {
 
 /** Atomically creates the lock file, already written and locked. @returns its descriptor, or null if a lock file exists. */
 function claim(path: string, mine: string): number | null {
-  const aside = asideOf(path);
-  const file = openSync(aside, 'wx+', 0o600);
+  const tempPath = tempPathOf(path);
+  const file = openSync(tempPath, 'wx+', 0o600);
   try {
-    adoptFile(file, aside);
+    adoptFile(file, tempPath);
     writeFileSync(file, mine);
     takeKernelLock(file);
-    linkSync(aside, path);
+    linkSync(tempPath, path);
     return file;
   } catch (error) {
     closeSync(file);
@@ -107,7 +107,7 @@ function claim(path: string, mine: string): number | null {
     throw error;
   } finally {
     // On a full disk the temporary file exists but is empty.
-    rmSync(aside, { force: true });
+    rmSync(tempPath, { force: true });
   }
 }
 
@@ -133,19 +133,19 @@ function takeOver(folder: string, path: string, file: number): void {
  * content differs.
  */
 function removeStale(path: string, stale: string): void {
-  const aside = asideOf(path);
+  const tempPath = tempPathOf(path);
   try {
-    renameSync(path, aside);
+    renameSync(path, tempPath);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
     throw error;
   }
-  if (readFileSync(aside, 'utf8') !== stale) linkSync(aside, path);
-  unlinkSync(aside);
+  if (readFileSync(tempPath, 'utf8') !== stale) linkSync(tempPath, path);
+  unlinkSync(tempPath);
 }
 
 /** Returns a unique temporary name. The PID alone is not enough, because the node may be process 1 in each of two containers. */
-function asideOf(path: string): string {
+function tempPathOf(path: string): string {
   return `${path}.${process.pid}-${randomBytes(6).toString('hex')}.tmp`;
 }
 

@@ -301,14 +301,14 @@ class HeldFiles {
   writeAgain(path: string): void {
     const held = this.#files.get(path);
     if (held === undefined) return;
-    const aside = `${path}.again.tmp`;
-    const copy = fs.openSync(aside, 'w', 0o600);
+    const tempPath = `${path}.again.tmp`;
+    const copy = fs.openSync(tempPath, 'w', 0o600);
     try {
       copyTo(copy, held.descriptor);
       fs.fsyncSync(copy);
-      fs.renameSync(aside, path);
+      fs.renameSync(tempPath, path);
     } catch (error) {
-      fs.rmSync(aside, { force: true });
+      fs.rmSync(tempPath, { force: true });
       throw error;
     } finally {
       fs.closeSync(copy);

@@ -1,6 +1,6 @@
 import * as fs from 'node:fs';
 import { dirname, resolve, sep } from 'node:path';
-import { ASIDE, adoptFile, makeFolder, replaceFile, syncFolder, writeWhole } from './durable-files.ts';
+import { TEMP_SUFFIX, adoptFile, makeFolder, replaceFile, syncFolder, writeWhole } from './durable-files.ts';
 import { uncountedBytes } from '../base/memory.ts';
 import {
   DiskError,
@@ -28,7 +28,7 @@ export class NodeDisk implements Disk {
       syncFolder(this.#folder);
       const names = fs.readdirSync(this.#folder, { withFileTypes: true });
       return names
-        .filter((entry) => entry.isFile() && !entry.name.endsWith(ASIDE))
+        .filter((entry) => entry.isFile() && !entry.name.endsWith(TEMP_SUFFIX))
         .map(({ name }) => name)
         .sort();
     });
@@ -179,9 +179,9 @@ export class NodeDisk implements Disk {
 
   reserve(name: string, bytes: number, done: DiskDone): void {
     const path = this.pathOf(name);
-    const aside = `${path}${ASIDE}`;
+    const tempPath = `${path}${TEMP_SUFFIX}`;
     this.#enter('reserve', path, done, (finish) =>
-      fillWithZeros(aside, path, bytes, (error, descriptor) => {
+      fillWithZeros(tempPath, path, bytes, (error, descriptor) => {
         if (descriptor !== null) this.#handles.adopt(path, descriptor);
         finish(error);
       }),
@@ -321,14 +321,14 @@ type Reserved = (error: Error | null, descriptor: number | null) => void;
  * under a temporary name and then renamed, so it is either complete or absent. Calls back with its open descriptor, or with an error after cleaning
  * up.
  */
-function fillWithZeros(aside: string, path: string, bytes: number, reserved: Reserved): void {
-  fs.open(aside, 'w+', 0o600, (error, file) => {
+function fillWithZeros(tempPath: string, path: string, bytes: number, reserved: Reserved): void {
+  fs.open(tempPath, 'w+', 0o600, (error, file) => {
     if (error !== null) return reserved(error, null);
     const giveUp = (error: Error): void => {
-      fs.close(file, () => fs.unlink(aside, () => reserved(error, null)));
+      fs.close(file, () => fs.unlink(tempPath, () => reserved(error, null)));
     };
     const publish = (): void => {
-      fs.rename(aside, path, (error) => {
+      fs.rename(tempPath, path, (error) => {
         if (error !== null) return giveUp(error);
         syncFolderLater(dirname(path), (error) => (error === null ? reserved(null, file) : giveUp(error)));
       });
@@ -346,7 +346,7 @@ function fillWithZeros(aside: string, path: string, bytes: number, reserved: Res
       });
     };
     try {
-      adoptFile(file, aside);
+      adoptFile(file, tempPath);
     } catch (error) {
       return giveUp(error as Error);
     }

@@ -15,7 +15,7 @@ import { readSnapshotFile } from '../raft/storage/snapshot-file.ts';
 import type { SnapshotFile, StoredSnapshot } from '../raft/storage/stores.ts';
 import { memberAddresses } from './members.ts';
 import { THIS_RELEASE } from './release.ts';
-import { ASIDE, adoptPath, adoptTree, publishFile, syncFolder } from '../files/durable-files.ts';
+import { TEMP_SUFFIX, adoptPath, adoptTree, publishFile, syncFolder } from '../files/durable-files.ts';
 import { filesFolder } from './node-files.ts';
 import type { AdminAnswer } from '../raft/driver/membership-policy.ts';
 import type { Replication } from './replication.ts';
@@ -288,9 +288,12 @@ export class BackupNotes {
         mkdirSync(this.#folder, { mode: 0o700 });
         adoptPath(this.#folder);
       }
-      await writeFile(`${file}${ASIDE}`, `${JSON.stringify(this.#notes)}\n`, { mode: 0o600, flush: true });
-      adoptPath(`${file}${ASIDE}`);
-      await rename(`${file}${ASIDE}`, file);
+      await writeFile(`${file}${TEMP_SUFFIX}`, `${JSON.stringify(this.#notes)}\n`, {
+        mode: 0o600,
+        flush: true,
+      });
+      adoptPath(`${file}${TEMP_SUFFIX}`);
+      await rename(`${file}${TEMP_SUFFIX}`, file);
     } catch {
       // A failing disk has its own warning. The value stays in memory.
     }

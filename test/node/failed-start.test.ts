@@ -6,7 +6,7 @@ import pino from 'pino';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { findFreePorts } from '../../src/cli/preflight.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
-import { ASIDE } from '../../src/files/durable-files.ts';
+import { TEMP_SUFFIX } from '../../src/files/durable-files.ts';
 import { NodeDisk } from '../../src/files/node-disk.ts';
 import { THIS_RELEASE } from '../../src/node/release.ts';
 import { startNode } from '../../src/node/start-node.ts';
@@ -47,7 +47,7 @@ it('a node whose disk fails while it is put together says so, and does nothing a
   // It has to note who votes, and cannot.
   writeIdentity(disk, { ...identity, voters: [] });
   await disk.close();
-  mkdirSync(join(folder, `n1/identity.json${ASIDE}/in-the-way`), { recursive: true });
+  mkdirSync(join(folder, `n1/identity.json${TEMP_SUFFIX}/in-the-way`), { recursive: true });
 
   const thrown: unknown[] = [];
   const note = (error: unknown): void => void thrown.push(error);
