@@ -37,7 +37,7 @@ export function replaceFile(path: string, content: Uint8Array | string): void {
   rmSync(tempPath, { force: true });
   try {
     withFile(tempPath, 'wx', (file) => {
-      keepRights(file, tempPath, path);
+      copyPermissions(file, tempPath, path);
       writeWhole(file, typeof content === 'string' ? Buffer.from(content) : content, 0);
       fsyncSync(file);
     });
@@ -52,7 +52,7 @@ export function replaceFile(path: string, content: Uint8Array | string): void {
 /** Durably renames a finished file to its final name. If it replaces a file, it inherits that file's owner and permissions. */
 export function publishFile(from: string, to: string): void {
   withFile(from, 'r+', (file) => {
-    keepRights(file, from, to);
+    copyPermissions(file, from, to);
     fsyncSync(file);
   });
   renameSync(from, to);
@@ -60,7 +60,7 @@ export function publishFile(from: string, to: string): void {
 }
 
 /** Gives an open file the owner and permissions of the file `to`, which it is about to replace. */
-function keepRights(file: number, from: string, to: string): void {
+function copyPermissions(file: number, from: string, to: string): void {
   const before = lstatSync(to, { throwIfNoEntry: false });
   adoptFile(file, from, before);
   if (before?.isFile() === true) fchmodSync(file, before.mode & 0o777);
@@ -179,32 +179,32 @@ export class WatchedFiles {
   readonly #failed: (error: Error) => void;
   readonly #timer: NodeJS.Timeout;
   #known: readonly Buffer[];
-  #look: Promise<void> | null = null;
+  #polling: Promise<void> | null = null;
 
   /**
    * @param known the files' current contents.
-   * @param tell `changed` receives the contents of all files. `failed` is called on every poll in which a file cannot be read.
+   * @param listener `changed` receives the contents of all files. `failed` is called on every poll in which a file cannot be read.
    */
   constructor(
     files: readonly string[],
     known: readonly Buffer[],
-    tell: { changed(contents: readonly Buffer[]): void; failed(error: Error): void },
+    listener: { changed(contents: readonly Buffer[]): void; failed(error: Error): void },
   ) {
     this.#files = files;
     this.#known = known;
-    this.#changed = (contents) => tell.changed(contents);
-    this.#failed = (error) => tell.failed(error);
+    this.#changed = (contents) => listener.changed(contents);
+    this.#failed = (error) => listener.failed(error);
     this.#timer = setInterval(() => {
-      this.#look ??= this.#lookAgain().finally(() => (this.#look = null));
+      this.#polling ??= this.#poll().finally(() => (this.#polling = null));
     }, POLL_EVERY_MS).unref();
   }
 
   async close(): Promise<void> {
     clearInterval(this.#timer);
-    await this.#look;
+    await this.#polling;
   }
 
-  async #lookAgain(): Promise<void> {
+  async #poll(): Promise<void> {
     let contents: readonly Buffer[];
     try {
       contents = await Promise.all(this.#files.map((file) => readFile(file)));
