@@ -41,12 +41,12 @@ export interface FolderLock {
  */
 export function lockFolder(folder: string, makeRoom: () => void = () => undefined): FolderLock {
   const path = join(resolve(folder), LOCK);
-  let taken = takeWithRoom(folder, path, makeRoom);
+  let taken = acquireFreeingSpace(folder, path, makeRoom);
   return {
     name: LOCK,
     renew: () => {
       if (readIfThere(path) === taken.text) return;
-      const again = take(folder, path);
+      const again = acquire(folder, path);
       closeSync(taken.file);
       taken = again;
     },
@@ -54,23 +54,23 @@ export function lockFolder(folder: string, makeRoom: () => void = () => undefine
   };
 }
 
-function takeWithRoom(folder: string, path: string, makeRoom: () => void): Taken {
+function acquireFreeingSpace(folder: string, path: string, makeRoom: () => void): HeldLock {
   try {
-    return take(folder, path);
+    return acquire(folder, path);
   } catch (error) {
     if (!(error instanceof DiskError) || error.code !== 'no-space') throw error;
     makeRoom();
-    return take(folder, path);
+    return acquire(folder, path);
   }
 }
 
-interface Taken {
+interface HeldLock {
   readonly text: string;
   /** The descriptor that holds the kernel lock while it is open. */
   readonly file: number;
 }
 
-function take(folder: string, path: string): Taken {
+function acquire(folder: string, path: string): HeldLock {
   const text = JSON.stringify(thisProcess());
   try {
     makeFolder(folder);
@@ -150,7 +150,7 @@ function tempPathOf(path: string): string {
 }
 
 /** Removes the file before unlocking it, so that no process finds the lock file present but unlocked. */
-function release(path: string, { text, file }: Taken): void {
+function release(path: string, { text, file }: HeldLock): void {
   try {
     if (readIfThere(path) === text) unlinkSync(path);
   } finally {
@@ -216,7 +216,7 @@ function thisProcess(): Holder {
     pid: process.pid,
     started: processStart(process.pid),
     host: hostname(),
-    processes: processesHere(),
+    processes: pidNamespace(),
     since: new Date().toISOString(),
   };
 }
@@ -247,7 +247,7 @@ function isRunning({ pid, started }: Holder): boolean {
 
 /** Whether the holder is in another container or on another machine, so that its PID is meaningless here. */
 function isElsewhere({ host, processes }: Holder): boolean {
-  return host !== null && (host !== hostname() || processes !== processesHere());
+  return host !== null && (host !== hostname() || processes !== pidNamespace());
 }
 
 /** `process 7 on 3fa8c1d2 (another container or machine)` */
@@ -257,7 +257,7 @@ function nameOf(holder: Holder): string {
     : `process ${holder.pid}`;
 }
 
-function processesHere(): string | null {
+function pidNamespace(): string | null {
   try {
     return readlinkSync('/proc/self/ns/pid');
   } catch {
