@@ -58,7 +58,7 @@ export class GuardedDisk implements Disk {
       this.#state = THERE;
       return THERE;
     }
-    const what = this.#whereItIs(missing) ?? this.#writeAgain(missing);
+    const what = this.#restoreBlocker(missing) ?? this.#restore(missing);
     this.#state = what === null ? THERE : { kind: 'gone', what };
     return what === null
       ? {
@@ -194,7 +194,7 @@ export class GuardedDisk implements Disk {
   }
 
   /** Returns why the folder must not be restored: it was moved, unmounted or replaced. Returns null if it was just deleted. */
-  #whereItIs(missing: readonly string[]): string | null {
+  #restoreBlocker(missing: readonly string[]): string | null {
     const place = missing.map((path) => this.#held.currentPath(path)).find((found) => found !== null);
     if (place !== undefined) {
       const back = 'If this node stops before that, do not start it until the folder is back';
@@ -203,12 +203,12 @@ export class GuardedDisk implements Disk {
         : `the data folder ${this.#folder} was moved to ${dirname(place)}. Move it back. ${back}`;
     }
     const identity = this.pathOf(IDENTITY_FILE);
-    if (!missing.includes(identity) || !isOther(identity, this.#held.read(identity))) return null;
+    if (!missing.includes(identity) || !isOtherFolder(identity, this.#held.read(identity))) return null;
     return `the data folder ${this.#folder} was replaced by a different one. Do not stop this node, or its data is lost. Move the new folder away, and the node will restore its own`;
   }
 
   /** Restores the missing files. @returns null on success, otherwise the reason for the failure. */
-  #writeAgain(missing: readonly string[]): string | null {
+  #restore(missing: readonly string[]): string | null {
     const identity = this.pathOf(IDENTITY_FILE);
     try {
       makeFolder(this.#folder);
@@ -230,7 +230,7 @@ export class GuardedDisk implements Disk {
 }
 
 /** Whether the identity file at `path` belongs to a different folder than `held`. An older copy of the same folder does not count. */
-function isOther(path: string, held: string): boolean {
+function isOtherFolder(path: string, held: string): boolean {
   try {
     return folderIdIn(fs.readFileSync(path, 'utf8')) !== folderIdIn(held);
   } catch {
