@@ -23,7 +23,7 @@ export class NodeDisk implements Disk {
   }
 
   list(): readonly string[] {
-    return this.#told('list', this.#folder, () => {
+    return this.#runSync('list', this.#folder, () => {
       makeFolder(this.#folder);
       syncFolder(this.#folder);
       const names = fs.readdirSync(this.#folder, { withFileTypes: true });
@@ -50,7 +50,7 @@ export class NodeDisk implements Disk {
 
   readFile(name: string): Uint8Array {
     const path = this.pathOf(name);
-    return this.#told('read', path, () => {
+    return this.#runSync('read', path, () => {
       const file = fs.openSync(path, 'r');
       try {
         return readAll(file, 0, uncountedBytes(fs.fstatSync(file).size));
@@ -62,7 +62,7 @@ export class NodeDisk implements Disk {
 
   readRange(name: string, offset: number, into: Uint8Array): Uint8Array {
     const path = this.pathOf(name);
-    return this.#told('read', path, () => readAll(this.#handles.descriptor(path), offset, into));
+    return this.#runSync('read', path, () => readAll(this.#handles.descriptor(path), offset, into));
   }
 
   /** Drops the cached descriptor after the file was replaced. The new file is opened on next use. */
@@ -72,7 +72,7 @@ export class NodeDisk implements Disk {
 
   rename(from: string, to: string): void {
     const path = this.pathOf(from);
-    this.#told('rename', path, () => {
+    this.#runSync('rename', path, () => {
       this.#handles.forget(path);
       this.#handles.forget(this.pathOf(to));
       fs.renameSync(path, this.pathOf(to));
@@ -93,12 +93,12 @@ export class NodeDisk implements Disk {
 
   replaceFile(name: string, bytes: Uint8Array): void {
     const path = this.pathOf(name);
-    this.#told('write', path, () => replaceFile(path, bytes));
+    this.#runSync('write', path, () => replaceFile(path, bytes));
   }
 
   writeDurably(name: string, offset: number, bytes: Uint8Array): void {
     const path = this.pathOf(name);
-    this.#told('write', path, () => {
+    this.#runSync('write', path, () => {
       const file = this.#handles.descriptor(path);
       fs.fdatasyncSync(file);
       writeWhole(file, bytes, offset);
@@ -236,7 +236,7 @@ export class NodeDisk implements Disk {
   }
 
   /** Runs a blocking operation, and converts its errors to `DiskError`. */
-  #told<T>(verb: string, path: string, operate: () => T): T {
+  #runSync<T>(verb: string, path: string, operate: () => T): T {
     try {
       return operate();
     } catch (error) {
@@ -415,7 +415,7 @@ class FileHandles {
     this.#inFlight += 1;
     return () => {
       this.#inFlight -= 1;
-      this.#tellIfIdle();
+      this.#notifyIfIdle();
     };
   }
 
@@ -426,7 +426,7 @@ class FileHandles {
     const handles = [...this.#handles.values()];
     this.#handles.clear();
     for (const handle of handles) this.#retire(handle);
-    this.#tellIfIdle();
+    this.#notifyIfIdle();
   }
 
   #handle(path: string): Handle {
@@ -470,10 +470,10 @@ class FileHandles {
     if (handle.inFlight === 0) fs.closeSync(handle.descriptor);
   }
 
-  #tellIfIdle(): void {
+  #notifyIfIdle(): void {
     if (this.#inFlight > 0 || this.#whenIdle === null) return;
-    const tell = this.#whenIdle;
+    const notify = this.#whenIdle;
     this.#whenIdle = null;
-    tell();
+    notify();
   }
 }
