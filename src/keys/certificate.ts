@@ -53,7 +53,7 @@ export class Certificate {
   #watch(known: readonly Buffer[]): WatchedFiles {
     const { certFile, keyFile } = this.#files;
     return new WatchedFiles([certFile, keyFile], known, {
-      changed: ([cert = Buffer.alloc(0), key = Buffer.alloc(0)]) => this.#take(cert, key),
+      changed: ([cert = Buffer.alloc(0), key = Buffer.alloc(0)]) => this.#reload(cert, key),
       failed: ({ message }) => this.#listener.trouble(`${message}; the previous certificate is still in use`),
     });
   }
@@ -79,7 +79,7 @@ export class Certificate {
     await this.#watched.close();
   }
 
-  #take(cert: Buffer, key: Buffer): void {
+  #reload(cert: Buffer, key: Buffer): void {
     try {
       this.#inUse = load(this.#files, cert, key);
     } catch (error) {
@@ -187,7 +187,7 @@ export function missingIssuer(pem: string): MissingIssuer | null {
     const issuer = others.find((other) => !chain.includes(other) && isIssuedBy(last, other));
     if (issuer === undefined) {
       const isPublic = last.infoAccess?.includes('CA Issuers') === true;
-      if ((chain.length > 1 && !isPublic) || isKnownHere(last)) return null;
+      if ((chain.length > 1 && !isPublic) || hasTrustedIssuer(last)) return null;
       return { name: nameOf(last.issuer), fault: isPublic ? 'certain' : 'possible' };
     }
     chain.push(issuer);
@@ -199,7 +199,7 @@ export function missingIssuer(pem: string): MissingIssuer | null {
 const isIssuedBy = (one: X509Certificate, issuer: X509Certificate): boolean =>
   one.checkIssued(issuer) && one.verify(issuer.publicKey);
 
-function isKnownHere(certificate: X509Certificate): boolean {
+function hasTrustedIssuer(certificate: X509Certificate): boolean {
   const files = [process.env['NODE_EXTRA_CA_CERTS'] ?? '', ...SYSTEM_FILES];
   const isAmong = (pem: string): boolean =>
     certificatesIn(pem).some((authority) => isIssuedBy(certificate, authority));
