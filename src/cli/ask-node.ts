@@ -6,7 +6,7 @@ import type { NodeId } from '../base/ordered-log.ts';
 import type { MemberStatus, NodeStatus } from '../transport/http/node-status.ts';
 import {
   PLAIN,
-  giveProof,
+  connectPsk,
   credentialName,
   credentialsTo,
   type SharedKey,
@@ -287,7 +287,7 @@ function provingBy(key: SharedKey, timeoutMs: number): NonNullable<RequestOption
         ),
       );
     socket.on('error', fail).once('connect', () => {
-      const proving = giveProof(socket, key);
+      const proving = connectPsk(socket, key);
       proving
         .on('error', refuse)
         .on('close', refuse)

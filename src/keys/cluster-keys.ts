@@ -176,7 +176,7 @@ export const keyIn = (credentials: readonly Credentials[], identity: string): Bu
  * TLS 1.3 with a pre-shared key, which authenticates both ends. ECDHE provides forward secrecy. Node's PSK callback supports only this cipher.
  * Session tickets are disabled, because a ticket would let an operator reconnect after the key was revoked.
  */
-const PROVING: SecureContextOptions = {
+const PSK_OPTIONS: SecureContextOptions = {
   minVersion: 'TLSv1.3',
   maxVersion: 'TLSv1.3',
   ciphers: 'TLS_AES_128_GCM_SHA256',
@@ -184,7 +184,7 @@ const PROVING: SecureContextOptions = {
 };
 
 /** Without a certificate, so the key is the only way in. */
-const asServer = createSecureContext(PROVING);
+const asServer = createSecureContext(PSK_OPTIONS);
 
 /** The diagnostics channel that publishes each TLS socket wrapped around another socket, like Node's `net.client.socket` for plain ones. */
 export const SECURED = 'conclave.secured.socket';
@@ -201,7 +201,7 @@ export interface Proof {
  * @param keyOf returns the key for an identity, or null.
  * @param proved called once on success. On failure the socket is closed, and nothing is called.
  */
-export function demandProof(
+export function acceptPsk(
   socket: Socket,
   keyOf: (identity: string) => Buffer | null,
   proved: (proof: Proof) => void,
@@ -229,9 +229,9 @@ export function demandProof(
  * Runs the client side of the PSK handshake on a connected socket. It authenticates both ends.
  * @returns the TLS socket, usable after `secureConnect`. If the other end lacks the key, it emits `error` and `close` instead.
  */
-export function giveProof(socket: Socket, { identity, key }: SharedKey): TLSSocket {
+export function connectPsk(socket: Socket, { identity, key }: SharedKey): TLSSocket {
   const secured = connect({
-    ...PROVING,
+    ...PSK_OPTIONS,
     socket,
     // Trust no certificate, so that only the key can authenticate the server.
     ca: [],

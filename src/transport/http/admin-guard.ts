@@ -1,7 +1,7 @@
 import type { Server, Socket } from 'node:net';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { IncomingMessage } from 'node:http';
-import { demandProof, type FindOperator } from '../../keys/cluster-keys.ts';
+import { acceptPsk, type FindOperator } from '../../keys/cluster-keys.ts';
 import { send } from './admin-answers.ts';
 
 /** How a node authenticates operators. */
@@ -183,7 +183,7 @@ export function letOperatorsIn(server: Server, find: FindOperator, silenceMs: nu
         return;
       }
       const keyOf = (identity: string): Buffer | null => find(identity)?.key ?? null;
-      demandProof(socket, keyOf, (proof) => {
+      acceptPsk(socket, keyOf, (proof) => {
         began();
         provedBy(proof.socket, proof.identity);
         serve(proof.socket);

@@ -22,7 +22,7 @@ import {
 } from '../../file-store/upload.ts';
 import type { FileStore } from '../../file-store/file-store.ts';
 import { parseAddress } from '../../config/address.ts';
-import { giveProof, type Credentials } from '../../keys/cluster-keys.ts';
+import { connectPsk, type Credentials } from '../../keys/cluster-keys.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 
 /** Carries the cluster ID, which the receiver checks. Web pages cannot send this header, because it requires a CORS preflight. */
@@ -292,7 +292,7 @@ export class HttpPeers implements FilePeers {
         await opened(tcp, 'connect');
         return credential.kind === 'plain'
           ? tcp
-          : await opened(giveProof(tcp, credential.key), 'secureConnect');
+          : await opened(connectPsk(tcp, credential.key), 'secureConnect');
       } catch (error) {
         tcp.destroy();
         why = error;

@@ -1,5 +1,5 @@
 import { connect, type Socket } from 'node:net';
-import { giveProof, type Credentials } from '../../keys/cluster-keys.ts';
+import { connectPsk, type Credentials } from '../../keys/cluster-keys.ts';
 import { encodeFrames, encodeOpening, type HeartbeatOpening } from './protocol.ts';
 
 /** The main connection counts as backlogged once this much is queued on it: 20 ms at 100 Mbit/s. */
@@ -58,7 +58,7 @@ export class HeartbeatConnection {
     const socket = this.#use(connect({ host, port, noDelay: true }));
     socket.once('connect', () => {
       if (credential.kind === 'plain') this.#open();
-      else this.#use(giveProof(socket, credential.key)).once('secureConnect', () => this.#open());
+      else this.#use(connectPsk(socket, credential.key)).once('secureConnect', () => this.#open());
     });
   }
 
@@ -74,7 +74,7 @@ export class HeartbeatConnection {
   }
 
   #open(): void {
-    // `giveProof` destroys the socket if the peer has no key.
+    // `connectPsk` destroys the socket if the peer has no key.
     if (this.#socket?.destroyed !== false) return;
     this.#isOpen = true;
     this.#socket.resume().write(encodeFrames([encodeOpening(this.#opening)]));

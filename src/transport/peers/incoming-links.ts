@@ -16,7 +16,7 @@ import {
   judgeGreeting,
   type HeartbeatOpening,
 } from './protocol.ts';
-import { PLAIN, demandProof, keyIn, credentialName, type Credentials } from '../../keys/cluster-keys.ts';
+import { PLAIN, acceptPsk, keyIn, credentialName, type Credentials } from '../../keys/cluster-keys.ts';
 
 /** The limit for connections that are not identified yet. Above it the oldest is closed, because a real node identifies itself quickly. */
 const MAX_UNGREETED = 64;
@@ -411,7 +411,7 @@ function secureConnection(
     socket.pause();
     socket.unshift(first);
     if (beginsTls(first))
-      return demandProof(
+      return acceptPsk(
         socket,
         (identity) => keyIn(credentials(), identity),
         (proof) => entered({ socket: proof.socket, way: proof.identity }),

@@ -1,7 +1,7 @@
 import { connect, type LookupFunction, type Socket } from 'node:net';
 import { lookup } from 'node:dns/promises';
 import { parseAddress } from '../../config/address.ts';
-import { PLAIN, giveProof, credentialName, type Credentials } from '../../keys/cluster-keys.ts';
+import { PLAIN, connectPsk, credentialName, type Credentials } from '../../keys/cluster-keys.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { Greeting } from '../../raft/driver/peers.ts';
 import {
@@ -149,7 +149,7 @@ export class OutgoingConnection {
         if (this.#socket === socket) this.#failed(error);
       })
       .once('connect', () => {
-        if (this.#state === 'opening') this.#socket = this.#prove(giveProof(socket, credential.key));
+        if (this.#state === 'opening') this.#socket = this.#prove(connectPsk(socket, credential.key));
       });
   }
 
