@@ -16,7 +16,7 @@ import {
   type Credentials,
 } from '../keys/cluster-keys.ts';
 import { ConfigError } from '../config/config-error.ts';
-import { looseRights, readSecretFile } from '../keys/secret-file.ts';
+import { permissionWarning, readSecretFile } from '../keys/secret-file.ts';
 import { configToRun, type StartOptions } from './preflight.ts';
 
 /** The operator key file that `conclave keys add` writes. */
@@ -130,7 +130,7 @@ function folderKeys(options: StartOptions): readonly SharedKey[] {
 }
 
 function warnOfRights(file: string): void {
-  const sentence = looseRights(file);
+  const sentence = permissionWarning(file);
   if (sentence !== null) complain(`warning: ${sentence}`);
 }
 

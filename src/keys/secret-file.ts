@@ -11,7 +11,7 @@ export const SECRET_FILE_NAME = 'cluster.secret.json';
 const ABOUT =
   'The secret of a Conclave cluster. It must be the same on every machine. Keep it private. ' +
   'Change it with "conclave secret" and "conclave keys", then copy it to the other machines. Running nodes reload it.';
-const CURE =
+const FIX =
   'Copy the file from another machine of the cluster. Only if no machine has it, create a new one: npx --no conclave secret new';
 
 export const OPERATOR_NAME = /^[a-z0-9][a-z0-9._-]{0,31}$/;
@@ -50,7 +50,7 @@ export function parseSecretFile(bytes: Uint8Array, file: string): ClusterKeys {
     written = JSON.parse(decodeText(bytes));
   } catch {
     // The parser's message would quote the file.
-    throw new ConfigError({ file, key: null, what: `is not valid JSON. ${CURE}.` });
+    throw new ConfigError({ file, key: null, what: `is not valid JSON. ${FIX}.` });
   }
   const checked = SecretFileContents.safeParse(written);
   if (checked.success) return checked.data;
@@ -61,7 +61,7 @@ export function parseSecretFile(bytes: Uint8Array, file: string): ClusterKeys {
     : issue?.code === 'unrecognized_keys'
       ? `contains the unknown key ${issue.keys[0] ?? ''}`
       : (issue?.message ?? 'is invalid');
-  throw new ConfigError({ file, key: formatKeyPath(issue?.path ?? []), what: `${what}. ${CURE}.` });
+  throw new ConfigError({ file, key: formatKeyPath(issue?.path ?? []), what: `${what}. ${FIX}.` });
 }
 
 /** Creates or replaces the file. A new file is readable only by its owner. */
@@ -70,7 +70,7 @@ export function writeSecretFile(file: string, keys: ClusterKeys): void {
 }
 
 /** Returns a startup warning if other users can access the file, otherwise null. */
-export function looseRights(file: string): string | null {
+export function permissionWarning(file: string): string | null {
   const { mode } = statSync(file);
   // systemd grants access to a credential with an ACL, which shows as group permissions.
   if (dirname(file) === process.env['CREDENTIALS_DIRECTORY']) return null;
@@ -86,7 +86,7 @@ export function readSecretBytes(file: string): Buffer {
     const code = (cause as NodeJS.ErrnoException).code ?? 'unknown error';
     const what =
       code === 'ENOENT'
-        ? `the secretFile does not exist. ${CURE}.`
+        ? `the secretFile does not exist. ${FIX}.`
         : `cannot be read (${code}). The user that runs Conclave must own it.`;
     throw new ConfigError({ file, key: null, what }, { cause });
   }

@@ -16,7 +16,7 @@ import {
   type FindOperator,
   type Credentials,
 } from '../keys/cluster-keys.ts';
-import { looseRights, parseSecretFile, readSecretBytes } from '../keys/secret-file.ts';
+import { permissionWarning, parseSecretFile, readSecretBytes } from '../keys/secret-file.ts';
 import { AT_THIS_MACHINE, isLoopback } from '../transport/http/admin-guard.ts';
 import type { KeysStatus } from '../transport/http/node-status.ts';
 import type { Alarms } from './operator-log.ts';
@@ -91,7 +91,7 @@ class NodeKeys {
   }
 
   #checkRights(alarms: Alarms): void {
-    alarms.file(this.#file, looseRights(this.#file));
+    alarms.file(this.#file, permissionWarning(this.#file));
   }
 }
 

@@ -2,7 +2,7 @@ import { chmodSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { looseRights, readSecretFile, writeSecretFile } from '../../src/keys/secret-file.ts';
+import { permissionWarning, readSecretFile, writeSecretFile } from '../../src/keys/secret-file.ts';
 import { newSecret } from '../../src/keys/cluster-keys.ts';
 
 let folder: string;
@@ -23,9 +23,9 @@ describe('the file with the secret of a cluster', () => {
     writeSecretFile(file, keys);
     expect(readSecretFile(file)).toMatchObject(keys);
     expect(statSync(file).mode & 0o777).toBe(0o600);
-    expect(looseRights(file)).toBeNull();
+    expect(permissionWarning(file)).toBeNull();
     chmodSync(file, 0o640);
-    expect(looseRights(file)).toContain(`chmod 600 ${file}`);
+    expect(permissionWarning(file)).toContain(`chmod 600 ${file}`);
   });
 
   const secret = newSecret();
@@ -54,10 +54,10 @@ describe('the file with the secret of a cluster', () => {
   it('that systemd passes as a credential may look readable to its group', () => {
     writeFileSync(file, '');
     chmodSync(file, 0o440);
-    expect(looseRights(file)).toContain('chmod 600');
+    expect(permissionWarning(file)).toContain('chmod 600');
     vi.stubEnv('CREDENTIALS_DIRECTORY', dirname(file));
     onTestFinished(() => void vi.unstubAllEnvs());
-    expect(looseRights(file)).toBeNull();
+    expect(permissionWarning(file)).toBeNull();
   });
 
   it('that is missing is named, too', () => {
