@@ -15,7 +15,7 @@ export interface AlignedLog {
  * log is discarded if it ends before the snapshot, or has a different term at the snapshot's index (Figure 13, steps 6 and 7). Throws
  * `RaftInvariantError` if entries are missing between the two.
  */
-export function alignFound(
+export function alignLogWithSnapshot(
   snapshot: LogPosition | null,
   base: LogPosition,
   log: readonly Entry[],

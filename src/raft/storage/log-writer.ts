@@ -1,4 +1,4 @@
-import { alignFound } from '../core/align-found.ts';
+import { alignLogWithSnapshot } from '../core/align-found.ts';
 import type { HardState } from '../core/effect.ts';
 import { NO_TERM, term, type LogIndex, type Term } from '../core/ids.ts';
 import {
@@ -68,7 +68,7 @@ export function startLog(options: LogOptions, found: FoundLog, past: LogHistory 
   const settled = makeDurable(disk, found);
   const store = new LogWriter(options, settled);
   const { hardState, tornTail } = settled.log;
-  const { base, log, reset } = alignFound(snapshot, settled.log.base, settled.log.entries);
+  const { base, log, reset } = alignLogWithSnapshot(snapshot, settled.log.base, settled.log.entries);
   // The snapshot's term may be newer than the log's. That term had a leader, and this node did not vote in it, or the vote would be on disk.
   const known = term(Math.max(snapshot?.term ?? 0, past.termAbove));
   const isBehind = hardState.term < known;

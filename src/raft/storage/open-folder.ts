@@ -47,7 +47,7 @@ import {
   type StoredDoubt,
 } from './folder-identity.ts';
 import { endOfData, nextMark, segmentFileName, sequenceOf } from './segments.ts';
-import { alignFound } from '../core/align-found.ts';
+import { alignLogWithSnapshot } from '../core/align-found.ts';
 import type { Entry } from '../core/entry.ts';
 import type { LogPosition } from '../core/snapshot-meta.ts';
 import { BEGINNING } from './log-reader.ts';
@@ -411,7 +411,7 @@ function readLog(disk: DiskReader, identity: Identity): FolderContents {
   const isSound = recovery.kind === 'sound';
   const base = isSound ? recovery.found.log.base : (recovery.kept?.base ?? covered);
   const found = isSound ? recovery.found.log.entries : recovery.entries;
-  const { log } = alignFound(covered, base ?? BEGINNING, found);
+  const { log } = alignLogWithSnapshot(covered, base ?? BEGINNING, found);
   const entries = log.filter(({ index }) => index > (covered?.index ?? 0));
   const name = stored === null ? '' : snapshotFileName({ ...stored.meta, checksum: stored.checksum });
   return {

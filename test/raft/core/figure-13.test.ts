@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { alignFound } from '../../../src/raft/core/align-found.ts';
+import { alignLogWithSnapshot } from '../../../src/raft/core/align-found.ts';
 import { RaftInvariantError } from '../../../src/raft/core/errors.ts';
 import { logIndex, term, type NodeId } from '../../../src/raft/core/ids.ts';
 import type { SnapshotMeta } from '../../../src/raft/core/snapshot-meta.ts';
@@ -217,16 +217,24 @@ describe('a log and a snapshot as a power cut between the two may leave them', (
   const origin = { index: logIndex(0), term: term(0) };
 
   it('stay as they are where they fit', () => {
-    expect(alignFound(null, origin, logOf(1))).toEqual({ base: origin, log: logOf(1), reset: null });
-    expect(alignFound(at(1, 1), origin, logOf(1, 2))).toMatchObject({ base: origin, reset: null });
+    expect(alignLogWithSnapshot(null, origin, logOf(1))).toEqual({
+      base: origin,
+      log: logOf(1),
+      reset: null,
+    });
+    expect(alignLogWithSnapshot(at(1, 1), origin, logOf(1, 2))).toMatchObject({ base: origin, reset: null });
     const base = { index: logIndex(9), term: term(2) };
-    expect(alignFound(at(9, 2), base, [])).toEqual({ base, log: [], reset: null });
+    expect(alignLogWithSnapshot(at(9, 2), base, [])).toEqual({ base, log: [], reset: null });
   });
 
   it('the log goes, if it ends before the snapshot or has another entry there', () => {
     const after = { index: 9, term: 2 };
-    expect(alignFound(at(9, 2), origin, logOf(1, 1))).toEqual({ base: after, log: [], reset: after });
-    expect(alignFound(at(2, 2), origin, logOf(1, 1, 1))).toMatchObject({
+    expect(alignLogWithSnapshot(at(9, 2), origin, logOf(1, 1))).toEqual({
+      base: after,
+      log: [],
+      reset: after,
+    });
+    expect(alignLogWithSnapshot(at(2, 2), origin, logOf(1, 1, 1))).toMatchObject({
       log: [],
       reset: { index: 2, term: 2 },
     });
@@ -234,7 +242,7 @@ describe('a log and a snapshot as a power cut between the two may leave them', (
 
   it('entries that are missing between them are damage, and nothing to be passed over', () => {
     const base = { index: logIndex(9), term: term(2) };
-    expect(() => alignFound(at(5, 1), base, [])).toThrow(/between are gone/);
-    expect(() => alignFound(null, base, [])).toThrow(RaftInvariantError);
+    expect(() => alignLogWithSnapshot(at(5, 1), base, [])).toThrow(/between are gone/);
+    expect(() => alignLogWithSnapshot(null, base, [])).toThrow(RaftInvariantError);
   });
 });

@@ -1,4 +1,4 @@
-import { alignFound } from '../../../../src/raft/core/align-found.ts';
+import { alignLogWithSnapshot } from '../../../../src/raft/core/align-found.ts';
 import type { HardState } from '../../../../src/raft/core/effect.ts';
 import type { Entry } from '../../../../src/raft/core/entry.ts';
 import { logIndex, NO_TERM, term } from '../../../../src/raft/core/ids.ts';
@@ -46,7 +46,7 @@ export function withoutUpTo(disk: Disk, dropUpTo: number): Disk {
 
 /** As a start finds it: log and snapshot made to fit. */
 export function aligned(disk: Disk): Disk {
-  const { base, log } = alignFound(disk.snapshot, disk.base, disk.log);
+  const { base, log } = alignLogWithSnapshot(disk.snapshot, disk.base, disk.log);
   const found = disk.snapshot?.term ?? NO_TERM;
   const hardState =
     found > disk.hardState.term ? { ...disk.hardState, term: found, votedFor: null } : disk.hardState;

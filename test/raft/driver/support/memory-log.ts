@@ -1,5 +1,5 @@
 import { decodeEntry } from '../../../../src/raft/codec/entries-and-messages.ts';
-import { alignFound } from '../../../../src/raft/core/align-found.ts';
+import { alignLogWithSnapshot } from '../../../../src/raft/core/align-found.ts';
 import type { HardState } from '../../../../src/raft/core/effect.ts';
 import type { Entry } from '../../../../src/raft/core/entry.ts';
 import { NO_INDEX, NO_TERM, type LogIndex } from '../../../../src/raft/core/ids.ts';
@@ -68,7 +68,7 @@ export class MemoryLog {
 
   /** Makes the log one that goes on from this snapshot, as opening a folder does. */
   align(snapshot: LogPosition | null): void {
-    const { base, log } = alignFound(snapshot, this.base, this.entries);
+    const { base, log } = alignLogWithSnapshot(snapshot, this.base, this.entries);
     this.base = base;
     this.entries = [...log];
   }
