@@ -1,7 +1,7 @@
 import type { Effect, RoleName } from '../core/effect.ts';
 import type { Input } from '../core/input.ts';
 import { votersOf, type Standing } from '../core/membership.ts';
-import { revived } from '../core/copy.ts';
+import { jsonReviver } from '../core/copy.ts';
 import type { StateCopy } from '../core/state.ts';
 import type { Resumed } from './trace-file.ts';
 import type { Raft } from '../core/raft.ts';
@@ -54,7 +54,10 @@ export interface CoreStart {
 
 /** Captures a core's state for the start of a trace. `age` is `running` if the core has already taken steps. */
 export function startOf(core: Raft, age: 'new' | 'running'): CoreStart {
-  const { settings, log, membership, role, durability, gate } = JSON.parse(core.copy(), revived) as StateCopy;
+  const { settings, log, membership, role, durability, gate } = JSON.parse(
+    core.copy(),
+    jsonReviver,
+  ) as StateCopy;
   const terms: number[] = [];
   for (const [term, upTo] of log.terms) while (log.base.index + terms.length < upTo) terms.push(term);
   const confs = membership.map(({ index, voters }) => ({ index, voters }));

@@ -11,13 +11,13 @@ export interface LogOutline {
 }
 
 /** The replacer for `JSON.stringify`. */
-export function plain(_key: string, value: unknown): unknown {
+export function jsonReplacer(_key: string, value: unknown): unknown {
   if (value instanceof Map) return { map: [...value] };
   return value instanceof Set ? { set: [...value] } : value;
 }
 
 /** The reviver for `JSON.parse`. */
-export function revived(_key: string, value: unknown): unknown {
+export function jsonReviver(_key: string, value: unknown): unknown {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
   if ('map' in value) return new Map(value.map as [unknown, unknown][]);
   if ('set' in value) return new Set(value.set as unknown[]);

@@ -1,6 +1,6 @@
 import { advanceCommitIndex } from './commit.ts';
 import { onSnapshotTaken } from './compaction.ts';
-import { plain } from './copy.ts';
+import { jsonReplacer } from './copy.ts';
 import type { Effect, RoleName } from './effect.ts';
 import { countOwnVote, giveUpIfRemoved } from './election.ts';
 import { passCommitOn } from './heartbeat.ts';
@@ -54,7 +54,7 @@ export class Raft {
 
   /** Returns all state that later steps depend on as JSON, except the contents and sizes of entries. Equal cores give equal strings. */
   copy(): string {
-    return JSON.stringify(this.#state, plain);
+    return JSON.stringify(this.#state, jsonReplacer);
   }
 
   /**

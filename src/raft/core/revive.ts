@@ -1,4 +1,4 @@
-import { revived, type LogOutline } from './copy.ts';
+import { jsonReviver, type LogOutline } from './copy.ts';
 import type { Entry } from './entry.ts';
 import { logIndex } from './ids.ts';
 import type { RaftOptions } from './options.ts';
@@ -14,7 +14,7 @@ export function revive(
   copy: string,
   outside: Pick<RaftOptions, 'random' | 'seal' | 'readMembership' | 'measured'>,
 ): Raft {
-  const state = JSON.parse(copy, revived) as StateCopy;
+  const state = JSON.parse(copy, jsonReviver) as StateCopy;
   const { settings, term, votedFor, snapshot, log } = state;
   return new Raft({
     ...settings,
