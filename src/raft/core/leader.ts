@@ -11,7 +11,7 @@ import {
   probeAgain,
   replicateTo,
   replicateToAll,
-  sendPutOff,
+  sendDeferred,
 } from './replication-leader.ts';
 import { majorityOf } from './quorum.ts';
 import { becomeFollower, changeRole } from './role-change.ts';
@@ -52,7 +52,7 @@ export function tickLeader(state: RaftState, role: Leader): void {
     return;
   }
   tickTransfer(state, role);
-  sendPutOff(state, role);
+  sendDeferred(state, role);
   role.ticksSinceHeartbeat += 1;
   if (role.ticksSinceHeartbeat >= state.options.heartbeatTicks) beat(state, role);
 }

@@ -19,7 +19,7 @@ import { onLeaderSuspected, tickElectionTimer } from './pre-vote.ts';
 import type { Peer, Progress } from './progress.ts';
 import { read } from './reads.ts';
 import { onArriving, receive } from './receive.ts';
-import { hurry, isPutOff, onSnapshotNotSent, propose, sendPutOff } from './replication-leader.ts';
+import { hurry, hasDeferred, onSnapshotNotSent, propose, sendDeferred } from './replication-leader.ts';
 import type { LogPosition, SnapshotMeta } from './snapshot-meta.ts';
 import { RaftState } from './state.ts';
 import { ticksUntilDue, timerOf, type TimerView } from './timer-view.ts';
@@ -195,7 +195,7 @@ export class Raft {
   get hasPutOff(): boolean {
     const { role, log, commitIndex } = this.#state;
     if (role.kind !== 'leader' || commitIndex === log.lastIndex) return false;
-    for (const peer of role.peers.values()) if (isPutOff(this.#state, peer)) return true;
+    for (const peer of role.peers.values()) if (hasDeferred(this.#state, peer)) return true;
     return false;
   }
 
@@ -235,7 +235,7 @@ export class Raft {
         return;
       case 'transfer':
         // The next leader needs the whole log, so send the deferred entries.
-        if (this.#state.role.kind === 'leader') sendPutOff(this.#state, this.#state.role);
+        if (this.#state.role.kind === 'leader') sendDeferred(this.#state, this.#state.role);
         startTransfer(this.#state, input.to);
         return;
       case 'change-members':

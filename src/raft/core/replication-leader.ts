@@ -45,7 +45,7 @@ export function propose(
     appendToOwnLog(state, role, proposals);
     const isForAll = role.asksAll || awaited === 'anywhere';
     for (const peer of role.peers.values())
-      if (isForAll || !mayBePutOff(state, role, peer)) replicateTo(state, role, peer);
+      if (isForAll || !mayDefer(state, role, peer)) replicateTo(state, role, peer);
     role.asksAll = false;
   }
 }
@@ -54,7 +54,7 @@ export function propose(
  * Whether this follower's new entries may be deferred until the next tick, and sent as one batch. They may if the voters that were fastest last time
  * form a majority without it. See the comment at the top of this file.
  */
-function mayBePutOff({ log, options }: RaftState, role: Leader, peer: Peer): boolean {
+function mayDefer({ log, options }: RaftState, role: Leader, peer: Peer): boolean {
   const { putOffBytes = 0 } = options;
   if (putOffBytes === 0 || role.quickest.length === 0 || role.quickest.includes(peer.id)) return false;
   if (peer.progress.kind !== 'replicate' || peer.leavingAt !== null || role.transfer !== null) return false;
@@ -62,13 +62,13 @@ function mayBePutOff({ log, options }: RaftState, role: Leader, peer: Peer): boo
 }
 
 /** Sends all deferred entries. Called on every tick. */
-export function sendPutOff(state: RaftState, role: Leader): void {
+export function sendDeferred(state: RaftState, role: Leader): void {
   role.asksAll = true;
-  for (const peer of role.peers.values()) if (isPutOff(state, peer)) replicateTo(state, role, peer);
+  for (const peer of role.peers.values()) if (hasDeferred(state, peer)) replicateTo(state, role, peer);
 }
 
 /** Whether this follower has deferred entries. */
-export function isPutOff(state: RaftState, peer: Peer): boolean {
+export function hasDeferred(state: RaftState, peer: Peer): boolean {
   const { log, options } = state;
   const { putOffBytes = 0 } = options;
   if (putOffBytes === 0 || peer.progress.kind !== 'replicate' || peer.nextIndex > log.lastIndex) return false;
@@ -89,7 +89,7 @@ function isWindowFull({ log, options }: RaftState, peer: Peer): boolean {
 export function hurry(state: RaftState, to: NodeId | null): void {
   const { role } = state;
   if (to === null) {
-    if (role.kind === 'leader') sendPutOff(state, role);
+    if (role.kind === 'leader') sendDeferred(state, role);
     return;
   }
   const peer = role.kind === 'leader' ? role.peers.get(to) : undefined;
@@ -161,7 +161,7 @@ export function onAppendEntriesAccepted(
   }
   acknowledge(peer, matchIndex, state.log.baseIndex);
   advanceCommitIndex(state, role);
-  if (!mayBePutOff(state, role, peer)) replicateTo(state, role, peer);
+  if (!mayDefer(state, role, peer)) replicateTo(state, role, peer);
   continueTransfer(state, role);
 }
 

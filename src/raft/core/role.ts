@@ -55,7 +55,7 @@ export interface Leader {
   /** All other members, plus guests, and removed nodes until they are notified. */
   readonly peers: Map<NodeId, Peer>;
   readonly reads: ReadRounds;
-  /** The voters that formed the last commit's majority. See `mayBePutOff`. Empty before the first commit. */
+  /** The voters that formed the last commit's majority. See `mayDefer`. Empty before the first commit. */
   quickest: readonly NodeId[];
   /** Set on each tick. The next entries then go to all followers, which shows whose disks are fastest now. */
   asksAll: boolean;

@@ -1,4 +1,4 @@
-import { isPutOff } from './replication-leader.ts';
+import { hasDeferred } from './replication-leader.ts';
 import type { RaftState } from './state.ts';
 
 /** What a server waits for, in ticks: a follower or a candidate for its election timeout, a leader for its next heartbeat (§5.2). */
@@ -28,7 +28,7 @@ export function ticksUntilDue(state: RaftState): number {
     const readTicks = oldest === undefined ? Infinity : electionTicks - oldest.waitedTicks;
     return Math.max(1, Math.min(role.timer.timeoutTicks - role.timer.elapsedTicks, readTicks));
   }
-  for (const peer of role.peers.values()) if (isPutOff(state, peer)) return 1;
+  for (const peer of role.peers.values()) if (hasDeferred(state, peer)) return 1;
   const silences = [...role.peers.values()]
     .map(({ ticksSinceHeard }) => electionTicks - ticksSinceHeard)
     .filter((ticks) => ticks > 0);

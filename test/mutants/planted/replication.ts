@@ -123,7 +123,7 @@ export const replicationBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'What a follower was not sent at once does not come with the next tick.',
     file: 'src/raft/core/replication-leader.ts',
-    find: '  for (const peer of role.peers.values()) if (isPutOff(state, peer)) replicateTo(state, role, peer);\n',
+    find: '  for (const peer of role.peers.values()) if (hasDeferred(state, peer)) replicateTo(state, role, peer);\n',
     replace: '',
     heldBy: 'test/raft/core/put-off.test.ts',
   },
