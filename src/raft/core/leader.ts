@@ -7,7 +7,7 @@ import { ReadRounds } from './read-rounds.ts';
 import { beginWaitingRound, confirmReads } from './reads.ts';
 import {
   appendToOwnLog,
-  askAfterSnapshot,
+  probeAfterSnapshot,
   probeAgain,
   replicateTo,
   replicateToAll,
@@ -94,7 +94,7 @@ function beat(state: RaftState, role: Leader): void {
   const patience = 2 * state.options.heartbeatTicks;
   for (const peer of role.peers.values()) {
     const { progress } = peer;
-    askAfterSnapshot(state, role, peer);
+    probeAfterSnapshot(state, role, peer);
     if (progress.kind !== 'replicate' || !hasInflight(peer)) continue;
     if (progress.ticksWithoutAck >= patience) probeAgain(state, role, peer);
   }

@@ -6,7 +6,7 @@ import { votersOf } from './membership.ts';
 import { newPeer } from './progress.ts';
 import { majorityOf } from './quorum.ts';
 import { confirmReads } from './reads.ts';
-import { appendToOwnLog, lacksDropped, replicateTo, replicateToAll } from './replication-leader.ts';
+import { appendToOwnLog, needsSnapshot, replicateTo, replicateToAll } from './replication-leader.ts';
 import { becomeFollower } from './role-change.ts';
 import type { Leader } from './role.ts';
 import type { RaftState } from './state.ts';
@@ -58,7 +58,7 @@ export function dropRemovedPeers(state: RaftState, role: Leader): void {
   for (const peer of role.peers.values()) {
     const { id, leavingAt, commitTold, ticksSinceHeard, progress } = peer;
     if (leavingAt === null || leavingAt > state.commitIndex) continue;
-    const cannotLearn = progress.kind !== 'snapshot' && lacksDropped(state, peer);
+    const cannotLearn = progress.kind !== 'snapshot' && needsSnapshot(state, peer);
     if (commitTold >= leavingAt || cannotLearn || ticksSinceHeard >= state.options.electionTicks)
       role.peers.delete(id);
   }

@@ -72,7 +72,7 @@ export function hasDeferred(state: RaftState, peer: Peer): boolean {
   const { log, options } = state;
   const { putOffBytes = 0 } = options;
   if (putOffBytes === 0 || peer.progress.kind !== 'replicate' || peer.nextIndex > log.lastIndex) return false;
-  return lacksDropped(state, peer) || !isWindowFull(state, peer);
+  return needsSnapshot(state, peer) || !isWindowFull(state, peer);
 }
 
 /** Whether so much is in flight to this follower that the next entry must wait for an acknowledgement. */
@@ -93,10 +93,10 @@ export function hurry(state: RaftState, to: NodeId | null): void {
     return;
   }
   const peer = role.kind === 'leader' ? role.peers.get(to) : undefined;
-  if (role.kind !== 'leader' || peer?.progress.kind !== 'replicate' || lacksDropped(state, peer)) return;
+  if (role.kind !== 'leader' || peer?.progress.kind !== 'replicate' || needsSnapshot(state, peer)) return;
   replicateTo(state, role, peer);
   if (peer.commitTold < state.commitIndex && peer.commitTold < peer.nextIndex - 1)
-    sendAppend(state, role, peer, beforeNext(state, peer), []);
+    sendAppend(state, role, peer, prevLogPosition(state, peer), []);
 }
 
 /** Appends to the leader's own log, in the term that it was elected in. Cluster time never decreases. */
@@ -120,7 +120,7 @@ export function replicateToAll(state: RaftState, role: Leader): void {
 export function replicateTo(state: RaftState, role: Leader, peer: Peer): void {
   const { progress } = peer;
   if (progress.kind === 'snapshot') return;
-  if (lacksDropped(state, peer)) {
+  if (needsSnapshot(state, peer)) {
     sendSnapshot(state, role, peer);
     return;
   }
@@ -128,13 +128,13 @@ export function replicateTo(state: RaftState, role: Leader, peer: Peer): void {
     if (progress.awaitsAnswer) return;
     progress.awaitsAnswer = true;
     const entries = nextEntries(state, peer, state.options.maxAppendBytes);
-    sendAppend(state, role, peer, beforeNext(state, peer), entries);
+    sendAppend(state, role, peer, prevLogPosition(state, peer), entries);
     return;
   }
   while (peer.nextIndex <= state.log.lastIndex && !isWindowFull(state, peer)) {
     const room = state.options.maxInflightBytes - inflightBytes(peer, state.log);
     const entries = nextEntries(state, peer, Math.min(room, state.options.maxAppendBytes));
-    sendAppend(state, role, peer, beforeNext(state, peer), entries);
+    sendAppend(state, role, peer, prevLogPosition(state, peer), entries);
     peer.nextIndex = logIndex(peer.nextIndex + entries.length);
   }
 }
@@ -144,8 +144,8 @@ export function replicateTo(state: RaftState, role: Leader, peer: Peer): void {
  * If its disk is just slow, the response is delayed and nothing is sent twice.
  */
 export function probeAgain(state: RaftState, role: Leader, peer: Peer): void {
-  if (lacksDropped(state, peer)) sendSnapshot(state, role, peer);
-  else sendAppend(state, role, peer, beforeNext(state, peer), []);
+  if (needsSnapshot(state, peer)) sendSnapshot(state, role, peer);
+  else sendAppend(state, role, peer, prevLogPosition(state, peer), []);
 }
 
 export function onAppendEntriesAccepted(
@@ -175,7 +175,7 @@ export function onAppendEntriesRejected(
 }
 
 /** Probes whether the follower has installed the snapshot, because its acknowledgement may have been lost. A rejection is ignored. */
-export function askAfterSnapshot(state: RaftState, role: Leader, peer: Peer): void {
+export function probeAfterSnapshot(state: RaftState, role: Leader, peer: Peer): void {
   const { progress } = peer;
   if (progress.kind === 'snapshot') sendAppend(state, role, peer, progress.sent, []);
 }
@@ -187,7 +187,7 @@ export function onSnapshotNotSent(state: RaftState, to: NodeId): void {
 }
 
 /** Whether the entry before the next one to send was dropped, so that the consistency check is no longer possible (§7). */
-export const lacksDropped = (state: RaftState, peer: Peer): boolean => peer.nextIndex <= state.log.baseIndex;
+export const needsSnapshot = (state: RaftState, peer: Peer): boolean => peer.nextIndex <= state.log.baseIndex;
 
 function sendSnapshot(state: RaftState, role: Leader, peer: Peer): void {
   // A removed node need not catch up again.
@@ -204,7 +204,7 @@ function nextEntries({ log }: RaftState, peer: Peer, maxBytes: number): readonly
 }
 
 /** Returns prevLogIndex and prevLogTerm for the next AppendEntries. */
-function beforeNext({ log }: RaftState, { nextIndex }: Peer): LogPosition {
+function prevLogPosition({ log }: RaftState, { nextIndex }: Peer): LogPosition {
   const index = logIndex(nextIndex - 1);
   return { index, term: log.termAt(index) ?? broken(`no entry ${index} to append after`) };
 }

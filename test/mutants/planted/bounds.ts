@@ -23,7 +23,7 @@ export const boundsBugs: readonly Mutant[] = [
     origin: shippedBy('Conclave', '0.4.1'),
     breaks: 'A node that is down keeps an idle leader awake.',
     file: 'src/raft/core/replication-leader.ts',
-    find: 'return lacksDropped(state, peer) || !isWindowFull(state, peer);',
+    find: 'return needsSnapshot(state, peer) || !isWindowFull(state, peer);',
     replace: 'return true;',
     heldBy: 'test/raft/core/put-off.test.ts',
   },

@@ -161,7 +161,7 @@ export const replicationBugs: readonly Mutant[] = [
     breaks:
       'A follower in a hurry is told to commit an entry that it was not sent, and may have another one in its place.',
     file: 'src/raft/core/replication-leader.ts',
-    find: '    sendAppend(state, role, peer, beforeNext(state, peer), []);\n}\n\n/** Appends to the leader',
+    find: '    sendAppend(state, role, peer, prevLogPosition(state, peer), []);\n}\n\n/** Appends to the leader',
     replace:
       "    state.send(to, { kind: 'heartbeat', term: role.term, commitIndex: state.commitIndex, readSeq: role.reads.newestSeq });\n}\n\n/** Appends to the leader",
   },
