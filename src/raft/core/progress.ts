@@ -42,10 +42,10 @@ export interface Peer {
 }
 
 /** One failed round may be a lost connection. Two suggest that the follower's disk is full, which may last for days. */
-const MAX_VAIN_ROUNDS = 2;
+const MAX_FAILED_ROUNDS = 2;
 
 /** Whether the follower keeps accepting nothing. It is then sent one entry at a time, until it accepts one. */
-export const takesNothing = ({ vainRounds }: Peer): boolean => vainRounds >= MAX_VAIN_ROUNDS;
+export const isStalled = ({ vainRounds }: Peer): boolean => vainRounds >= MAX_FAILED_ROUNDS;
 
 export function newPeer(
   id: NodeId,
@@ -127,7 +127,7 @@ export function backtrack(peer: Peer, rejection: AppendEntriesRejected, log: Log
   if (prevLogIndex <= peer.matchIndex || prevLogIndex >= peer.nextIndex) return false;
   if (peer.progress.kind === 'snapshot') return false;
   if (peer.progress.kind === 'probe' && prevLogIndex !== peer.nextIndex - 1) return false;
-  const guess = Math.min(mayFollow(rejection, log), prevLogIndex);
+  const guess = Math.min(guessNextIndex(rejection, log), prevLogIndex);
   peer.nextIndex = logIndex(Math.max(guess, peer.matchIndex + 1));
   if (peer.progress.kind === 'replicate') peer.vainRounds += 1;
   peer.progress = { kind: 'probe', awaitsAnswer: false };
@@ -138,7 +138,7 @@ export function backtrack(peer: Peer, rejection: AppendEntriesRejected, log: Log
  * Between conflictIndex and prevLogIndex the follower has only conflictTerm. If the leader has that term there
  * too, the logs may agree up to its last such entry; if not, at best just before conflictIndex.
  */
-function mayFollow({ conflictTerm, conflictIndex }: AppendEntriesRejected, log: Log): number {
+function guessNextIndex({ conflictTerm, conflictIndex }: AppendEntriesRejected, log: Log): number {
   const lastOfTerm = log.lastIndexOfTerm(conflictTerm);
   return lastOfTerm !== null && lastOfTerm >= conflictIndex ? lastOfTerm + 1 : conflictIndex;
 }

@@ -3,7 +3,7 @@ import type { Entry, Proposal } from './entry.ts';
 import { broken, differentHistory } from './errors.ts';
 import { logIndex, type LogIndex, type NodeId } from './ids.ts';
 import type { AppendEntriesAccepted, AppendEntriesRejected } from './messages.ts';
-import { acknowledge, backtrack, hasInflight, inflightBytes, takesNothing, type Peer } from './progress.ts';
+import { acknowledge, backtrack, hasInflight, inflightBytes, isStalled, type Peer } from './progress.ts';
 import type { Leader } from './role.ts';
 import type { LogPosition } from './snapshot-meta.ts';
 import type { RaftState } from './state.ts';
@@ -79,7 +79,7 @@ export function hasDeferred(state: RaftState, peer: Peer): boolean {
 function isWindowFull({ log, options }: RaftState, peer: Peer): boolean {
   if (!hasInflight(peer)) return false;
   const next = log.bytesBetween(logIndex(peer.nextIndex - 1), peer.nextIndex);
-  return takesNothing(peer) || inflightBytes(peer, log) + next > options.maxInflightBytes;
+  return isStalled(peer) || inflightBytes(peer, log) + next > options.maxInflightBytes;
 }
 
 /**
@@ -200,7 +200,7 @@ function sendSnapshot(state: RaftState, role: Leader, peer: Peer): void {
 
 /** Returns the next entries to send, at least one if any is unsent. */
 function nextEntries({ log }: RaftState, peer: Peer, maxBytes: number): readonly Entry[] {
-  return log.slice(peer.nextIndex, log.lastIndex, takesNothing(peer) ? 0 : maxBytes);
+  return log.slice(peer.nextIndex, log.lastIndex, isStalled(peer) ? 0 : maxBytes);
 }
 
 /** Returns prevLogIndex and prevLogTerm for the next AppendEntries. */

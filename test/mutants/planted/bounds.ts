@@ -33,7 +33,7 @@ export const boundsBugs: readonly Mutant[] = [
     breaks:
       'A follower with a full disk is sent all that it lacks, many times a second, for as long as it is full.',
     file: 'src/raft/core/progress.ts',
-    find: 'vainRounds >= MAX_VAIN_ROUNDS;',
+    find: 'vainRounds >= MAX_FAILED_ROUNDS;',
     replace: 'vainRounds < 0;',
     heldBy: 'test/raft/driver/bounds.test.ts',
   },

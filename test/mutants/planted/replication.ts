@@ -81,8 +81,8 @@ export const replicationBugs: readonly Mutant[] = [
     origin: shippedBy('openraft', '#1501'),
     breaks: 'A leader does not go back when a follower rejects.',
     file: 'src/raft/core/progress.ts',
-    find: 'const guess = Math.min(mayFollow(rejection, log), prevLogIndex);',
-    replace: 'const guess = Math.max(mayFollow(rejection, log), peer.nextIndex);',
+    find: 'const guess = Math.min(guessNextIndex(rejection, log), prevLogIndex);',
+    replace: 'const guess = Math.max(guessNextIndex(rejection, log), peer.nextIndex);',
   },
   {
     name: 'optimist-never-doubts',
