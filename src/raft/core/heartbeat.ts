@@ -20,7 +20,7 @@ export function broadcastHeartbeats(state: RaftState, role: Leader): void {
 }
 
 /** Sends the new commit index to followers that did not get it with an AppendEntries, because their clients are waiting for it. */
-export function passCommitOn(state: RaftState, role: Leader): void {
+export function broadcastCommit(state: RaftState, role: Leader): void {
   for (const peer of role.peers.values()) {
     if (knownCommitIndex(state, peer) > peer.commitTold) sendHeartbeat(state, role, peer);
   }

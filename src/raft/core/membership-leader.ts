@@ -1,5 +1,5 @@
 import type { ChangeRefusal } from './effect.ts';
-import { passCommitOn } from './heartbeat.ts';
+import { broadcastCommit } from './heartbeat.ts';
 import { logIndex, type NodeId } from './ids.ts';
 import type { Input } from './input.ts';
 import { votersOf } from './membership.ts';
@@ -70,7 +70,7 @@ export function dropRemovedPeers(state: RaftState, role: Leader): void {
  */
 export function stepDownIfRemoved(state: RaftState, role: Leader): void {
   if (!state.membershipCommitted || state.membership.isVoter(state.id)) return;
-  passCommitOn(state, role);
+  broadcastCommit(state, role);
   const successor = furthestAhead(state, role);
   if (successor !== undefined) state.send(successor.id, { kind: 'timeout-now', term: role.term });
   becomeFollower(state, state.term, null, 'removed');

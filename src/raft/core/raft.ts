@@ -3,7 +3,7 @@ import { onSnapshotTaken } from './compaction.ts';
 import { jsonReplacer } from './copy.ts';
 import type { Effect, RoleName } from './effect.ts';
 import { countOwnVote, giveUpIfRemoved } from './election.ts';
-import { passCommitOn } from './heartbeat.ts';
+import { broadcastCommit } from './heartbeat.ts';
 import { logIndex, type NodeId, type Term, type Ticket, type LogIndex } from './ids.ts';
 import type { Entry } from './entry.ts';
 import type { Input } from './input.ts';
@@ -66,7 +66,7 @@ export class Raft {
     state.options.hears?.(input);
     const before = observe(state);
     this.#dispatch(input);
-    if (state.role.kind === 'leader') passCommitOn(state, state.role);
+    if (state.role.kind === 'leader') broadcastCommit(state, state.role);
     if (state.commitIndex > before.commitIndex) this.#committed();
     if (state.role.kind === 'leader') dropRemovedPeers(state, state.role);
     state.announceMembership();
