@@ -5,7 +5,7 @@ import type { RequestVote, RequestVoteResponse } from './messages.ts';
 import { becomeFollower, changeRole } from './role-change.ts';
 import type { Candidate, Follower, PreCandidate } from './role.ts';
 import type { RaftState } from './state.ts';
-import { holdsOnToLeader } from './stickiness.ts';
+import { hasLiveLeader } from './stickiness.ts';
 import { isElectedBy, mayCampaign } from './voters.ts';
 
 /** Elections (§5.2, §5.4.1). The pre-vote phase is in `pre-vote.ts`. */
@@ -38,7 +38,7 @@ export function onTimeoutNow(state: RaftState, role: Follower, from: NodeId): vo
 
 /** A node with a live leader refuses a vote request without adopting its term, unless the request comes from a leadership transfer. */
 export function refusesToListen(state: RaftState, from: NodeId, { reason }: RequestVote): boolean {
-  return reason === 'timeout' && holdsOnToLeader(state, from);
+  return reason === 'timeout' && hasLiveLeader(state, from);
 }
 
 /**

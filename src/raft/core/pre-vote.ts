@@ -6,7 +6,7 @@ import { becomeFollower, changeRole } from './role-change.ts';
 import { tickForwardedReads } from './reads.ts';
 import type { Candidate, Follower, PreCandidate } from './role.ts';
 import type { RaftState } from './state.ts';
-import { holdsOnToLeader } from './stickiness.ts';
+import { hasLiveLeader } from './stickiness.ts';
 import { isElectedBy, mayCampaign } from './voters.ts';
 
 /** Pre-vote checks whether an election could be won (dissertation §9.6). It changes no term, no vote and no other node's timer. */
@@ -40,7 +40,7 @@ export function onLeaderSuspected(state: RaftState, leader: NodeId): void {
 export function onPreVote(state: RaftState, from: NodeId, message: PreVote): void {
   const granted =
     message.nextTerm > state.term &&
-    !holdsOnToLeader(state, from) &&
+    !hasLiveLeader(state, from) &&
     state.log.isOutdatedOrEqualTo(message.lastLogTerm, message.lastLogIndex);
   state.send(from, {
     kind: 'pre-vote-response',

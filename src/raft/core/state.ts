@@ -11,7 +11,7 @@ import type { Message } from './messages.ts';
 import type { RaftOptions } from './options.ts';
 import { newFollower, type Role } from './role.ts';
 import type { SnapshotMeta } from './snapshot-meta.ts';
-import { holdsOnToLeader } from './stickiness.ts';
+import { hasLiveLeader } from './stickiness.ts';
 
 const NO_EFFECTS: readonly Effect[] = [];
 
@@ -219,7 +219,7 @@ export class RaftState {
   /** Updates a message that waited for the disk to the current state. Returns null if it should be dropped. */
   #asOfNow(to: NodeId, message: Message): Message | null {
     if (message.kind === 'request-vote') return this.role.kind === 'candidate' ? message : null;
-    if (message.kind !== 'pre-vote-response' || !holdsOnToLeader(this, to)) return message;
+    if (message.kind !== 'pre-vote-response' || !hasLiveLeader(this, to)) return message;
     // A leader has appeared since the pre-vote was granted. Sending the grant now would help to unseat it (dissertation §4.2.3).
     return { ...message, granted: false };
   }

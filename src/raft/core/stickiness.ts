@@ -6,7 +6,7 @@ import type { RaftState } from './state.ts';
  * its leader within the shortest election timeout. It does not apply if the leader itself campaigns, and so has stepped down, or is suspected to be
  * down.
  */
-export function holdsOnToLeader(state: RaftState, campaigner: NodeId): boolean {
+export function hasLiveLeader(state: RaftState, campaigner: NodeId): boolean {
   const { role } = state;
   if (role.kind === 'leader') return true;
   if (role.kind !== 'follower' || role.leader === null || role.leader === campaigner) return false;

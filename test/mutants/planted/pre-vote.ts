@@ -35,8 +35,8 @@ export const preVoteBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A pre-vote is granted whatever the log: a node that cannot win unseats leaders.',
     file: 'src/raft/core/pre-vote.ts',
-    find: '    !holdsOnToLeader(state, from) &&\n    state.log.isOutdatedOrEqualTo(message.lastLogTerm, message.lastLogIndex);',
-    replace: '    !holdsOnToLeader(state, from);',
+    find: '    !hasLiveLeader(state, from) &&\n    state.log.isOutdatedOrEqualTo(message.lastLogTerm, message.lastLogIndex);',
+    replace: '    !hasLiveLeader(state, from);',
   },
   {
     name: 'pre-vote-won-by-one',
@@ -59,8 +59,8 @@ export const preVoteBugs: readonly Mutant[] = [
     origin: shippedBy('RedisLabs/raft', '#88'),
     breaks: 'Nodes that hear the leader refuse even the successor that it named: no transfer succeeds.',
     file: 'src/raft/core/election.ts',
-    find: "return reason === 'timeout' && holdsOnToLeader(state, from);",
-    replace: 'return reason !== undefined && holdsOnToLeader(state, from);',
+    find: "return reason === 'timeout' && hasLiveLeader(state, from);",
+    replace: 'return reason !== undefined && hasLiveLeader(state, from);',
   },
   {
     name: 'check-quorum-missing',
