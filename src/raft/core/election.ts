@@ -37,7 +37,7 @@ export function onTimeoutNow(state: RaftState, role: Follower, from: NodeId): vo
 }
 
 /** A node with a live leader refuses a vote request without adopting its term, unless the request comes from a leadership transfer. */
-export function refusesToListen(state: RaftState, from: NodeId, { reason }: RequestVote): boolean {
+export function ignoresVoteRequest(state: RaftState, from: NodeId, { reason }: RequestVote): boolean {
   return reason === 'timeout' && hasLiveLeader(state, from);
 }
 

@@ -3,7 +3,7 @@ import {
   onRequestVote,
   onRequestVoteResponse,
   onTimeoutNow,
-  refusesToListen,
+  ignoresVoteRequest,
 } from './election.ts';
 import { forgotten } from './errors.ts';
 import type { NodeId } from './ids.ts';
@@ -27,7 +27,7 @@ export function receive(state: RaftState, from: NodeId, message: Message): void 
     onPreVote(state, from, message);
     return;
   }
-  if (message.kind === 'request-vote' && refusesToListen(state, from, message)) {
+  if (message.kind === 'request-vote' && ignoresVoteRequest(state, from, message)) {
     answerRequestVote(state, from, 'refused');
     return;
   }
