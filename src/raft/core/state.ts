@@ -48,7 +48,7 @@ export class RaftState {
   #votedFor: NodeId | null;
   #effects: Effect[] = [];
   #announced: { readonly role: Role['kind']; readonly term: Term; readonly leader: NodeId | null };
-  #told: { readonly inForce: Configuration; readonly committed: boolean };
+  #announcedMembership: { readonly inForce: Configuration; readonly committed: boolean };
   #nextReadRequest: number;
 
   constructor(options: RaftOptions) {
@@ -64,12 +64,12 @@ export class RaftState {
     this.#votedFor = options.hardState.votedFor;
     this.role = newFollower(null, drawElectionTimer(options));
     this.#announced = { role: this.role.kind, term: this.#term, leader: null };
-    this.#told = { inForce: this.membership.inForce, committed: this.membershipCommitted };
+    this.#announcedMembership = { inForce: this.membership.inForce, committed: this.membershipCommitted };
     // Start at a random ID, so that a late response to a request from before a restart cannot confirm a new read.
     this.#nextReadRequest = options.random.below(2 ** 31) * 2 ** 21;
     // A leader's snapshot may have become durable before the term in which it came.
     if (snapshot !== null && snapshot.term > this.#term) this.enterTerm(snapshot.term, null);
-    if (options.copy !== undefined) this.#recall(options.copy);
+    if (options.copy !== undefined) this.#restore(options.copy);
   }
 
   toJSON() {
@@ -82,7 +82,7 @@ export class RaftState {
       term: this.#term,
       votedFor: this.#votedFor,
       announced: this.#announced,
-      committedTold: this.#told.committed,
+      committedTold: this.#announcedMembership.committed,
       nextReadRequest: this.#nextReadRequest,
       commitIndex,
       snapshot: snapshot === null ? null : { index: snapshot.index, term: snapshot.term },
@@ -195,8 +195,9 @@ export class RaftState {
   announceMembership(): void {
     const { membershipCommitted: committed } = this;
     const { inForce } = this.membership;
-    if (inForce === this.#told.inForce && committed === this.#told.committed) return;
-    this.#told = { inForce, committed };
+    if (inForce === this.#announcedMembership.inForce && committed === this.#announcedMembership.committed)
+      return;
+    this.#announcedMembership = { inForce, committed };
     this.emit({ kind: 'membership-changed', membership: { members: inForce.members }, committed });
   }
 
@@ -224,7 +225,7 @@ export class RaftState {
     return { ...message, granted: false };
   }
 
-  #recall(copy: StateCopy): void {
+  #restore(copy: StateCopy): void {
     this.#term = copy.term;
     this.#votedFor = copy.votedFor;
     this.commitIndex = copy.commitIndex;
@@ -234,7 +235,7 @@ export class RaftState {
     this.durability.recall(copy.durability);
     this.gate.recall(copy.gate);
     this.#announced = copy.announced;
-    this.#told = { inForce: this.membership.inForce, committed: copy.committedTold };
+    this.#announcedMembership = { inForce: this.membership.inForce, committed: copy.committedTold };
     this.#nextReadRequest = copy.nextReadRequest;
   }
 
