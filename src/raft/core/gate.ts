@@ -59,7 +59,7 @@ export class Gate {
  * Returns the ticket that must be confirmed before this message is sent. Every message waits until its term is durable. A granted vote or a
  * candidate's RequestVote also waits for the vote, and an acceptance waits for the accepted entries.
  */
-export function ticketBefore(message: Message, durability: Durability): Ticket {
+export function requiredTicket(message: Message, durability: Durability): Ticket {
   switch (message.kind) {
     case 'request-vote':
       return durability.voteTicket;

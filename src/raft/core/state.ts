@@ -3,7 +3,7 @@ import type { Effect, RoleChangeReason } from './effect.ts';
 import { drawElectionTimer } from './election-timer.ts';
 import type { Entry } from './entry.ts';
 import { broken } from './errors.ts';
-import { Gate, ticketBefore } from './gate.ts';
+import { Gate, requiredTicket } from './gate.ts';
 import { NO_INDEX, type LogIndex, type NodeId, type Term } from './ids.ts';
 import { Log } from './log.ts';
 import { MembershipTracker, type Configuration } from './membership-tracker.ts';
@@ -168,7 +168,7 @@ export class RaftState {
 
   /** Sends at once, or as soon as all that the message depends on is on disk. */
   send(to: NodeId, message: Message): void {
-    const ticket = ticketBefore(message, this.durability);
+    const ticket = requiredTicket(message, this.durability);
     if (this.durability.isConfirmed(ticket)) this.emit({ kind: 'send', to, message });
     else this.gate.withhold(ticket, to, message);
   }
