@@ -1,7 +1,7 @@
 import { ClusterModel } from './cluster-model.ts';
 import { NodeModel } from './node-model.ts';
-import { receives } from './receives.ts';
-import { sends } from './sends.ts';
+import { checkReceive } from './receives.ts';
+import { checkSend } from './sends.ts';
 import { TermLog } from './term-log.ts';
 import { reject, type TraceLine, type TraceStep } from './trace-file.ts';
 
@@ -34,7 +34,7 @@ export class TraceChecker {
     const ledBefore = node.role === 'leader' && node.term === cause.state.term;
     const leads = ledBefore || cause.role === 'leader';
     this.#changesRole(node, step);
-    const expected = receives(node, cause);
+    const expected = checkReceive(node, cause);
     if (cause.msg !== undefined && this.#isComplete && !this.#cluster.wasSent(cause.msg))
       reject(cause, 'nobody has sent that');
     node.reads.takes(node, cause);
@@ -49,7 +49,7 @@ export class TraceChecker {
     for (const event of events) {
       node.reads.checks(node, event, cause, leads);
       if (event.msg === undefined) continue;
-      sends(node, event, event.msg, leads);
+      checkSend(node, event, event.msg, leads);
       if (this.#isComplete) this.#cluster.sends(event.msg);
     }
   }

@@ -6,7 +6,7 @@ import { reject, type TraceLine, type TraceMessage } from './trace-file.ts';
  * Records what a node receives. Called after its term is updated and before its log changes. Returns the log that the node must have after the step,
  * or null if this input must not change a follower's log.
  */
-export function receives(node: NodeModel, line: TraceLine): TermLog | null {
+export function checkReceive(node: NodeModel, line: TraceLine): TermLog | null {
   const { name, msg } = line;
   if (name === 'ReceiveSnapshot') return installed(node, line);
   if (msg === undefined || !name.startsWith('Receive')) return null;

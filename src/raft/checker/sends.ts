@@ -2,7 +2,7 @@ import type { NodeModel } from './node-model.ts';
 import { reject, type TraceLine, type TraceMessage } from './trace-file.ts';
 
 /** Checks a message that a node sends. `leads`: it leads at some moment of this step. */
-export function sends(node: NodeModel, line: TraceLine, msg: TraceMessage, leads: boolean): void {
+export function checkSend(node: NodeModel, line: TraceLine, msg: TraceMessage, leads: boolean): void {
   if (msg.from !== node.nid) reject(line, `it sends as ${msg.from}`);
   if (msg.term !== node.term) reject(line, `it sends for term ${msg.term}`);
   if (!node.isTermDurable) reject(line, `term ${node.term} is not on its disk`);
