@@ -31,7 +31,7 @@ export class ProposalError extends Error {
 /** No leader could confirm that a read is safe. A retry may succeed. */
 class UnsafeRead extends ProposalError {}
 
-const ASK_AGAIN_MS = 50;
+const READ_RETRY_MS = 50;
 
 /** Calls back after a time. Returns a function that cancels the call. */
 export type After = (ms: number, callback: () => void) => () => void;
@@ -102,7 +102,7 @@ export class PromisedLog<Result> implements LogListener<Result> {
   /** The wake-up functions of failed reads that wait to retry. */
   readonly #asleep = new Set<() => void>();
   /** Why all requests are refused (the replica was stopped or removed), or null. */
-  #outOfWork: string | null = null;
+  #refusalReason: string | null = null;
 
   /** `maxCommandBytes`: larger commands are refused. There is no limit by default. */
   constructor(log: OrderedLog, maxCommandBytes: () => number = () => Infinity, after = afterRealTime) {
@@ -119,7 +119,7 @@ export class PromisedLog<Result> implements LogListener<Result> {
     if (answer.kind === 'refused')
       return Promise.reject(new ProposalError('NOT_DONE', `The command was refused: ${answer.reason}.`));
     return this.#proposals.wait(answer.id, signal, () =>
-      this.#givenUp(answer.id, 'The signal was aborted', { cause: signal?.reason }),
+      this.#abandon(answer.id, 'The signal was aborted', { cause: signal?.reason }),
     );
   }
 
@@ -130,7 +130,7 @@ export class PromisedLog<Result> implements LogListener<Result> {
         return await this.read(options);
       } catch (error) {
         if (!(error instanceof UnsafeRead)) throw error;
-        await this.#aMoment(options.signal);
+        await this.#waitToRetry(options.signal);
         if (options.signal?.aborted === true) throw endedRead(options.signal);
       }
     }
@@ -150,9 +150,9 @@ export class PromisedLog<Result> implements LogListener<Result> {
 
   /** Sets whether the cluster has removed this replica. If so, pending and new requests are rejected until it is added again. */
   setLeftOut(isLeftOut: boolean): void {
-    if (this.#outOfWork === HAS_STOPPED || isLeftOut === (this.#outOfWork !== null)) return;
+    if (this.#refusalReason === HAS_STOPPED || isLeftOut === (this.#refusalReason !== null)) return;
     if (isLeftOut) this.#refuseAll(WAS_REMOVED, 'The replica was removed from its cluster');
-    else this.#outOfWork = null;
+    else this.#refusalReason = null;
   }
 
   applied(id: SubmissionId, _index: number, result: Result): void {
@@ -201,14 +201,14 @@ export class PromisedLog<Result> implements LogListener<Result> {
   }
 
   #refuseAll(why: string, what: string): void {
-    this.#outOfWork = why;
-    this.#proposals.rejectAll((id) => this.#givenUp(id, what));
+    this.#refusalReason = why;
+    this.#proposals.rejectAll((id) => this.#abandon(id, what));
     this.#reads.rejectAll(() => new ProposalError('NOT_DONE', why));
     this.#wakeAll();
   }
 
   /** Waits until the leader changes, the signal is aborted, or the retry interval has passed. */
-  #aMoment(signal: AbortSignalLike | undefined): Promise<void> {
+  #waitToRetry(signal: AbortSignalLike | undefined): Promise<void> {
     return new Promise((resolve) => {
       const wake = (): void => {
         cancel();
@@ -216,7 +216,7 @@ export class PromisedLog<Result> implements LogListener<Result> {
         this.#asleep.delete(wake);
         resolve();
       };
-      const cancel = this.#after(ASK_AGAIN_MS, wake);
+      const cancel = this.#after(READ_RETRY_MS, wake);
       const stopListening = whenAborted(signal, wake);
       this.#asleep.add(wake);
     });
@@ -233,7 +233,7 @@ export class PromisedLog<Result> implements LogListener<Result> {
         'BAD_ARGUMENT',
         `signal must be an AbortSignal, not ${describeValue(signal)}.`,
       );
-    if (this.#outOfWork !== null) return new ProposalError('NOT_DONE', this.#outOfWork);
+    if (this.#refusalReason !== null) return new ProposalError('NOT_DONE', this.#refusalReason);
     if (signal?.aborted !== true) return null;
     return new ProposalError('NOT_DONE', 'Nothing was done, because the signal was already aborted.', {
       cause: signal.reason,
@@ -241,7 +241,7 @@ export class PromisedLog<Result> implements LogListener<Result> {
   }
 
   /** Tries to withdraw an abandoned command. Returns a `NOT_DONE` error if that worked, otherwise an `IN_DOUBT` error. */
-  #givenUp(id: SubmissionId, why: string, options?: { readonly cause?: unknown }): ProposalError {
+  #abandon(id: SubmissionId, why: string, options?: { readonly cause?: unknown }): ProposalError {
     return this.#log.withdraw(id) === 'withdrawn'
       ? new ProposalError('NOT_DONE', `${why} before the command was sent. It will not be applied.`, options)
       : new ProposalError(
@@ -318,14 +318,14 @@ export interface ReplicaAdmin {
 
 /** A promise-based wrapper around a node's administrative requests. */
 export class PromisedAdmin implements ReplicaAdmin {
-  readonly #administer: (wish: AdminWish, done: AdminDone) => void;
+  readonly #administer: (request: AdminWish, done: AdminDone) => void;
   readonly #takesAddress: (id: string, address: string) => boolean;
   readonly #waiting = new Set<(error: AdminError) => void>();
   #ended = false;
 
   /** `takesAddress`: whether an address is valid for a new node. By default, all are. */
   constructor(
-    administer: (wish: AdminWish, done: AdminDone) => void,
+    administer: (request: AdminWish, done: AdminDone) => void,
     takesAddress: (id: string, address: string) => boolean = () => true,
   ) {
     this.#administer = administer;
@@ -374,12 +374,12 @@ export class PromisedAdmin implements ReplicaAdmin {
     return { id: name, peer, client: '', http: '', folderId: null };
   }
 
-  #ask(wishOf: () => AdminWish): Promise<void> {
+  #ask(requestOf: () => AdminWish): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.#ended) throw hasStopped();
-      const wish = wishOf();
+      const request = requestOf();
       this.#waiting.add(reject);
-      this.#administer(wish, (answer) => {
+      this.#administer(request, (answer) => {
         this.#waiting.delete(reject);
         const error = errorOf(answer);
         if (error === null) resolve();
