@@ -16,7 +16,7 @@ import {
   assertNodes,
   assertReplicaFolder,
   assertReplicaMachine,
-  wholeMachine,
+  withDefaultMethods,
   type ReplicaOptions,
 } from './replica-options.ts';
 
@@ -61,7 +61,7 @@ export async function recoverReplica<Result>(options: RecoverOptions<Result>): P
     const contents = readFolder(disk);
     if (contents === null || endOf(contents).index === 0)
       throw new ReplicaOptionsError(`${folder} holds no state to recover.`);
-    const applier = await replay(contents, wholeMachine(machine), PROGRAM);
+    const applier = await replay(contents, withDefaultMethods(machine), PROGRAM);
     const problem = contents.problem?.summary ?? null;
     found = { index: applier.appliedIndex, problem };
     await foundWithState(applier, clusterAt(fresh, options));
@@ -102,7 +102,7 @@ export async function foundCluster<Result>(options: RecoverOptions<Result>): Pro
     clusterTimeMs: 0,
     payload: new Uint8Array(),
   });
-  const applier = new Applier(wholeMachine(machine), PROGRAM);
+  const applier = new Applier(withDefaultMethods(machine), PROGRAM);
   applier.apply(first, IGNORE_RESULTS);
   await foundWithState(applier, clusterAt(resolve(folder), options));
 }

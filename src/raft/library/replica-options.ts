@@ -250,7 +250,7 @@ export function assertReplicaMachine(machine: unknown): void {
 }
 
 /** Wraps a machine, adding no-op defaults for its missing methods. `isAsync` is called whenever `apply` returns a promise. */
-export function wholeMachine<Result>(
+export function withDefaultMethods<Result>(
   machine: ReplicaMachine<Result>,
   isAsync = (): void => undefined,
 ): StateMachine<Result> {
@@ -279,10 +279,10 @@ function piecesOf(
   if (isPromise(taken) || Symbol.asyncIterator in taken)
     throw new TypeError('takeSnapshot must not be async');
   const pieces: Iterator<Uint8Array, unknown> = Symbol.iterator in taken ? taken[Symbol.iterator]() : taken;
-  return goOn(pieces, pieces.next());
+  return continueIteration(pieces, pieces.next());
 }
 
-function* goOn(
+function* continueIteration(
   pieces: Iterator<Uint8Array, unknown>,
   first: IteratorResult<Uint8Array, unknown>,
 ): Generator<Uint8Array, undefined> {

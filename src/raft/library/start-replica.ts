@@ -22,7 +22,7 @@ import {
   SEGMENT_BYTES,
   assertReplicaOptions,
   settingsOf,
-  wholeMachine,
+  withDefaultMethods,
   type ReplicaOptions,
 } from './replica-options.ts';
 
@@ -186,7 +186,7 @@ function partsOf<Result>(
     clusterId,
     store,
     snapshots,
-    machine: wholeMachine(options.machine, () => monitor.warn('async-apply', ASYNC_APPLY)),
+    machine: withDefaultMethods(options.machine, () => monitor.warn('async-apply', ASYNC_APPLY)),
     genesis: options.genesis ?? new Uint8Array(),
     network,
     observer: monitor.observe,
