@@ -72,21 +72,21 @@ export const ClusterNode: new <Result>(
   listenerOf: (log: OrderedLog) => LogListener<Result>,
 ) => ClusterNode<Result> = Node;
 
-interface Former {
+interface ObsoleteMembers {
   /** Obsolete and always empty. `settledMembersIndex` is always 0, and `rememberSettledMembers` does nothing. */
   readonly formerFolderIds: readonly string[];
   readonly settledMembersIndex: number;
   rememberSettledMembers(index: number): void;
 }
-export interface OpenedFolder extends Opened, Former {}
-export interface RaftFolder extends Folder, Former {}
+export interface OpenedFolder extends Opened, ObsoleteMembers {}
+export interface RaftFolder extends Folder, ObsoleteMembers {}
 
 /**
  * Opens a data folder, and creates it if it is missing. Throws `DiskError` if another process uses it, and other errors if its contents are invalid.
  * Each error has a message for the operator.
  */
 export async function openRaftFolder(options: RaftFolderOptions): Promise<RaftFolder> {
-  const former: Former = {
+  const former: ObsoleteMembers = {
     formerFolderIds: [],
     settledMembersIndex: 0,
     rememberSettledMembers: () => undefined,
