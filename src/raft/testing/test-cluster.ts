@@ -9,7 +9,7 @@ import { TestClock } from './test-clock.ts';
 import { TestNetwork } from './test-network.ts';
 
 const SEGMENT_BYTES = 256 * 1024;
-const PATIENCE_MS = 60_000;
+const DEFAULT_TIMEOUT_MS = 60_000;
 
 /** The options of `startReplica` that a test can choose. */
 export type TestReplicaOptions = Omit<
@@ -147,7 +147,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   /** Advances time until the promise settles or the condition holds. Throws after `withinMs` simulated milliseconds, by default a minute. */
   until<T>(promise: PromiseLike<T>, withinMs?: number): Promise<T>;
   until(condition: () => boolean, withinMs?: number): Promise<void>;
-  async until<T>(what: PromiseLike<T> | (() => boolean), withinMs = PATIENCE_MS): Promise<T | void> {
+  async until<T>(what: PromiseLike<T> | (() => boolean), withinMs = DEFAULT_TIMEOUT_MS): Promise<T | void> {
     let isSettled = false;
     const settled = (): void => void (isSettled = true);
     if (typeof what !== 'function') what.then(settled, settled);
