@@ -45,7 +45,7 @@ export class IncomingLinks {
   readonly #events: IncomingLinksEvents;
   readonly #servers: Server[] = [];
   /** The unauthenticated connections, each with a function that closes it with a reason. */
-  readonly #unproved = new Map<Socket, (why: string) => void>();
+  readonly #unauthenticated = new Map<Socket, (why: string) => void>();
   readonly #ungreeted = new Set<IncomingConnection>();
   readonly #peers = new Map<NodeId, Accepted>();
   #lastPlace = 0;
@@ -100,7 +100,7 @@ export class IncomingLinks {
     );
     const peers = [...this.#peers.values()].map(({ connection }) => connection);
     for (const connection of [...this.#ungreeted, ...peers]) connection.close(null);
-    for (const socket of this.#unproved.keys()) socket.destroy();
+    for (const socket of this.#unauthenticated.keys()) socket.destroy();
     await Promise.all(closed);
   }
 
@@ -108,32 +108,32 @@ export class IncomingLinks {
     const remote = `${socket.remoteAddress ?? 'unknown'}:${socket.remotePort ?? 0}`;
     const closed = (why: string): void =>
       this.#options.observe({ kind: 'closed-incoming', peer: null, remote, why });
-    if (this.#ungreeted.size + this.#unproved.size >= MAX_UNGREETED) this.#turnOutOldest();
+    if (this.#ungreeted.size + this.#unauthenticated.size >= MAX_UNGREETED) this.#evictOldest();
     this.#lastPlace += 1;
     const place = this.#lastPlace;
     const { openingMs } = this.#options.timeouts ?? PEER_TIMEOUTS;
     const leave = (why: string): void => {
       clearTimeout(patience);
-      if (this.#unproved.delete(socket)) closed(why);
+      if (this.#unauthenticated.delete(socket)) closed(why);
       socket.destroy();
     };
     const patience = setTimeout(() => leave(`did not authenticate within ${openingMs} ms`), openingMs);
     const gone = (): void => leave('disconnected before it authenticated');
-    this.#unproved.set(socket, leave);
+    this.#unauthenticated.set(socket, leave);
     socket.once('close', gone);
     const { secretAdvice } = this.#options;
     const needsSecret = `${NEEDS_SECRET}${secretAdvice === undefined ? `. ${COPY_SECRET}` : `: ${secretAdvice}`}`;
     secureConnection(socket, this.#credentials, needsSecret, (entry) => {
       clearTimeout(patience);
       socket.off('close', gone);
-      this.#unproved.delete(socket);
+      this.#unauthenticated.delete(socket);
       this.#enter(entry, place, remote);
     });
   }
 
-  #turnOutOldest(): void {
+  #evictOldest(): void {
     const why = 'too many unauthenticated connections';
-    const [unproved] = this.#unproved.values();
+    const [unproved] = this.#unauthenticated.values();
     const [inside] = this.#ungreeted;
     if (unproved !== undefined) unproved(why);
     else inside?.close(why);
