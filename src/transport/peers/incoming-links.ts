@@ -21,7 +21,7 @@ import { PLAIN, acceptPsk, keyIn, credentialName, type Credentials } from '../..
 /** The limit for connections that are not identified yet. Above it the oldest is closed, because a real node identifies itself quickly. */
 const MAX_UNGREETED = 64;
 
-const WAY_IS_CLOSED = 'used a secret that is no longer accepted, or none';
+const CREDENTIALS_REVOKED = 'used a secret that is no longer accepted, or none';
 
 interface IncomingLinksEvents {
   /** A peer has connected and was admitted. Its frames follow. */
@@ -90,7 +90,7 @@ export class IncomingLinks {
   /** Call this when the accepted credentials have changed. Peers that used removed ones are disconnected. */
   waysChanged(): void {
     for (const { connection, way: credential } of this.#peers.values())
-      if (!this.#isOpen(credential)) connection.close(WAY_IS_CLOSED);
+      if (!this.#isAccepted(credential)) connection.close(CREDENTIALS_REVOKED);
   }
 
   /** Stops listening and ends every connection. */
@@ -139,9 +139,9 @@ export class IncomingLinks {
     else inside?.close(why);
   }
 
-  #enter({ socket, way: credential }: Entry, place: number, remote: string): void {
+  #enter({ socket, way: credential }: SecuredConnection, place: number, remote: string): void {
     const connection: IncomingConnection = new IncomingConnection(socket, this.#options, {
-      tooLate: (peer) => (this.#isOpen(credential) ? this.#tooLate(peer, place) : WAY_IS_CLOSED),
+      tooLate: (peer) => (this.#isAccepted(credential) ? this.#tooLate(peer, place) : CREDENTIALS_REVOKED),
       admitted: (greeting) => this.#admitted(greeting, { connection, place, way: credential }),
       mainOf: ({ from }) => {
         this.#ungreeted.delete(connection);
@@ -161,7 +161,7 @@ export class IncomingLinks {
 
   readonly #credentials = () => this.#options.credentials?.() ?? PLAIN;
 
-  #isOpen(credential: string): boolean {
+  #isAccepted(credential: string): boolean {
     return this.#credentials().some((open) => credentialName(open) === credential);
   }
 
@@ -240,7 +240,11 @@ class IncomingConnection {
     });
     const { openingMs } = this.#timeouts;
     this.#timer = setTimeout(() => this.close(`sent no greeting within ${openingMs} ms`), openingMs);
-    socket.on('data', this.#heard).on('error', this.#gone).on('end', this.#gone).on('close', this.#gone);
+    socket
+      .on('data', this.#onData)
+      .on('error', this.#onClose)
+      .on('end', this.#onClose)
+      .on('close', this.#onClose);
   }
 
   /** Closes the connection. `why` is null if there is nothing to report. */
@@ -255,8 +259,8 @@ class IncomingConnection {
     this.#events.ended(peer, why);
   }
 
-  readonly #heard = (chunk: Uint8Array): void => this.#read(chunk);
-  readonly #gone = (): void => this.close(null);
+  readonly #onData = (chunk: Uint8Array): void => this.#read(chunk);
+  readonly #onClose = (): void => this.close(null);
 
   #read(chunk: Uint8Array): void {
     const { serveHttp } = this.#options;
@@ -298,7 +302,7 @@ class IncomingConnection {
     const socket = this.#socket;
     this.#state = { kind: 'over' };
     clearTimeout(this.#timer);
-    socket.off('data', this.#heard).off('end', this.#gone).off('close', this.#gone);
+    socket.off('data', this.#onData).off('end', this.#onClose).off('close', this.#onClose);
     this.#events.ended(null, null);
     socket.pause();
     socket.unshift(first);
@@ -386,7 +390,7 @@ const COPY_SECRET =
   'Copy the file cluster.secret.json of another node to this machine, and name it in the configuration: "secretFile": "./cluster.secret.json"';
 
 /** A connection that may send its greeting now. */
-interface Entry {
+interface SecuredConnection {
   /** The stream to use. */
   readonly socket: Socket;
   /** The name of the credentials that it used. See `credentialName`. */
@@ -403,7 +407,7 @@ function secureConnection(
   socket: Socket,
   credentials: () => readonly Credentials[],
   needsSecret: string,
-  entered: (entry: Entry) => void,
+  entered: (entry: SecuredConnection) => void,
 ): void {
   if (credentials().every(({ kind }) => kind === 'plain')) return entered({ socket, way: 'plain' });
   socket.on('error', () => undefined);
