@@ -55,22 +55,22 @@ export class OutgoingConnection {
   readonly #peer: NodeId;
   readonly #options: PeerLinksOptions;
   readonly #events: OutgoingConnectionEvents;
-  readonly #place: Place;
+  readonly #place: DialTarget;
   #socket: Socket;
   #way: Credentials;
   /** The credentials to try next if the peer rejects the current ones. */
-  #otherWays: readonly Credentials[];
+  #otherCredentials: readonly Credentials[];
   readonly #parser = new FrameParser({ firstFrameBytes: MAX_GREETING_BYTES, frameBytes: MAX_GREETING_BYTES });
   #state: 'opening' | 'open' | 'over' = 'opening';
   /** The timeout for opening, and later for unread data. */
   #deadline: NodeJS.Timeout | undefined;
   /** Null if the peer does not support heartbeat connections. */
   #heartbeats: HeartbeatConnection | null = null;
-  #toldQueueFull = false;
+  #reportedQueueFull = false;
   #at: string;
   #addresses = 1;
 
-  constructor(peer: NodeId, place: Place, options: PeerLinksOptions, events: OutgoingConnectionEvents) {
+  constructor(peer: NodeId, place: DialTarget, options: PeerLinksOptions, events: OutgoingConnectionEvents) {
     this.#peer = peer;
     this.#at = place.address;
     this.#options = options;
@@ -78,7 +78,7 @@ export class OutgoingConnection {
     this.#place = place;
     const [credential, ...others] = options.credentials?.() ?? PLAIN;
     this.#way = credential ?? { kind: 'plain' };
-    this.#otherWays = others;
+    this.#otherCredentials = others;
     this.#socket = this.#dial();
   }
 
@@ -142,7 +142,7 @@ export class OutgoingConnection {
       lookup,
     });
     const credential = this.#way;
-    if (credential.kind === 'plain') return this.#speakOver(socket.on('connect', () => this.#greet()));
+    if (credential.kind === 'plain') return this.#attachHandlers(socket.on('connect', () => this.#greet()));
     return socket
       .on('error', (error) => {
         // Once the TLS handshake has begun, the TLS socket reports the errors.
@@ -155,23 +155,23 @@ export class OutgoingConnection {
 
   #prove(socket: Socket): Socket {
     const unproved = (error?: Error): void => {
-      if (this.#socket === socket) this.#unproved(error);
+      if (this.#socket === socket) this.#handshakeFailed(error);
     };
     return socket
       .on('error', unproved)
       .on('close', unproved)
       .once('secureConnect', () => {
         if (socket.destroyed) return;
-        this.#speakOver(socket).off('error', unproved).off('close', unproved);
+        this.#attachHandlers(socket).off('error', unproved).off('close', unproved);
         this.#greet();
       });
   }
 
-  #speakOver(socket: Socket): Socket {
+  #attachHandlers(socket: Socket): Socket {
     return socket
       .on('data', (chunk) => this.#read(chunk))
       .on('drain', () => {
-        this.#toldQueueFull = false;
+        this.#reportedQueueFull = false;
       })
       .on('error', (error) => this.#failed(error))
       .on('end', () => this.#brokenOff('closed the connection'))
@@ -179,9 +179,9 @@ export class OutgoingConnection {
   }
 
   /** The TCP connection succeeded, but the TLS handshake failed. Redials with the next credentials, if there are any. */
-  #unproved(error: Error | undefined): void {
+  #handshakeFailed(error: Error | undefined): void {
     if (this.#state === 'over') return;
-    const [next, ...others] = this.#otherWays;
+    const [next, ...others] = this.#otherCredentials;
     if (next === undefined) {
       const { code = '' } = (error ?? {}) as NodeJS.ErrnoException;
       const why = `${NO_PROOF}: ${this.#options.secretAdvice ?? COMPARE_SECRETS}`;
@@ -189,7 +189,7 @@ export class OutgoingConnection {
       return code.startsWith('ERR_SSL') ? this.#end(why, 'refused-by') : this.#brokenOff(why);
     }
     this.#way = next;
-    this.#otherWays = others;
+    this.#otherCredentials = others;
     this.#socket.destroy();
     this.#socket = this.#dial();
   }
@@ -265,8 +265,8 @@ export class OutgoingConnection {
   }
 
   #dropped(): void {
-    if (this.#toldQueueFull) return;
-    this.#toldQueueFull = true;
+    if (this.#reportedQueueFull) return;
+    this.#reportedQueueFull = true;
     this.#events.queueFull();
   }
 
@@ -308,7 +308,7 @@ export class OutgoingConnection {
 }
 
 /** One address to try for a peer. */
-export interface Place {
+export interface DialTarget {
   /** `host:port`, as it was given. */
   readonly address: string;
   /** The index among the IP addresses that the host name resolves to. */
@@ -322,13 +322,13 @@ const MAX_PER_NAME = 8;
  * Orders the addresses to try for a peer: where it last answered, then the address that it advertises, then all others. The answering node must
  * identify itself as that peer, so a wrong address only costs a moment. Does no I/O.
  */
-export class Route {
+export class DialOrder {
   /** The known addresses, most likely first. Never empty. */
   known: readonly string[];
-  #said: string | null = null;
-  #answered: Place | null = null;
+  #advertised: string | null = null;
+  #answered: DialTarget | null = null;
   /** Still to be tried in this round. */
-  #left: Place[] = [];
+  #left: DialTarget[] = [];
 
   constructor(known: readonly string[]) {
     this.known = known;
@@ -340,20 +340,20 @@ export class Route {
   }
 
   /** Returns the address to try next. */
-  next(): Place {
+  next(): DialTarget {
     if (this.#left.length === 0) this.#left = this.#round();
     return this.#left.shift() ?? { address: this.known[0] ?? '', nth: 0 };
   }
 
   /** The peer has connected, and sent the address at which it listens. */
   says(address: string): void {
-    if (address === this.#said) return;
-    this.#said = address;
+    if (address === this.#advertised) return;
+    this.#advertised = address;
     this.#left = [{ address, nth: 0 }];
   }
 
   /** Records where the peer answered. After a disconnect, the next round starts there. */
-  answeredAt(place: Place): void {
+  answeredAt(place: DialTarget): void {
     this.#answered = place;
   }
 
@@ -363,21 +363,21 @@ export class Route {
   }
 
   /** Records a failed attempt, and queues the host name's next IP address. `addresses` is the number of its IP addresses. */
-  failedAt({ address, nth }: Place, addresses: number): void {
+  failedAt({ address, nth }: DialTarget, addresses: number): void {
     if (nth + 1 < Math.min(addresses, MAX_PER_NAME)) this.#left.unshift({ address, nth: nth + 1 });
   }
 
   /** Makes this address the next one to try again. */
-  again(place: Place): void {
+  again(place: DialTarget): void {
     this.#left.unshift(place);
   }
 
-  #round(): Place[] {
-    const places = [this.#said, ...this.known].flatMap((address) =>
+  #round(): DialTarget[] {
+    const places = [this.#advertised, ...this.known].flatMap((address) =>
       address === null ? [] : [{ address, nth: 0 }],
     );
     const all = this.#answered === null ? places : [this.#answered, ...places];
-    const isFirst = ({ address, nth }: Place, at: number): boolean =>
+    const isFirst = ({ address, nth }: DialTarget, at: number): boolean =>
       all.findIndex((other) => other.address === address && other.nth === nth) === at;
     return all.filter(isFirst);
   }

@@ -11,7 +11,7 @@ import type {
 import { IncomingLinks } from './incoming-links.ts';
 import { PLAIN, credentialName, type Credentials } from '../../keys/cluster-keys.ts';
 import type { PeerTimeouts } from './protocol.ts';
-import { OutgoingConnection, Route, type ConnectionEnd, type Place } from './outgoing-connection.ts';
+import { OutgoingConnection, DialOrder, type ConnectionEnd, type DialTarget } from './outgoing-connection.ts';
 
 /** The limit for guests. See `PeerLinks`. */
 const MAX_GUESTS = 8;
@@ -190,7 +190,7 @@ export type PeerLinkEvent =
 const STABLE_MS = 300;
 
 type LinkState =
-  | { readonly kind: 'connecting'; readonly connection: OutgoingConnection; readonly place: Place }
+  | { readonly kind: 'connecting'; readonly connection: OutgoingConnection; readonly place: DialTarget }
   | { readonly kind: 'waiting'; readonly timer: NodeJS.Timeout }
   | { readonly kind: 'closed' };
 
@@ -199,7 +199,7 @@ class OutgoingLink {
   readonly #peer: NodeId;
   readonly #options: PeerLinksOptions;
   readonly #suspicion: Suspicion;
-  readonly #route: Route;
+  readonly #route: DialOrder;
   #state: LinkState;
   #failures = 0;
   #openedAtMs = 0;
@@ -209,7 +209,7 @@ class OutgoingLink {
   #told: ReadonlySet<string> = new Set();
 
   constructor(peer: NodeId, known: readonly string[], options: PeerLinksOptions) {
-    this.#route = new Route(known);
+    this.#route = new DialOrder(known);
     this.#peer = peer;
     this.#options = options;
     this.#suspicion = new Suspicion(() => this.#unreachable());
@@ -294,7 +294,7 @@ class OutgoingLink {
     return { kind: 'connecting', connection, place };
   }
 
-  #opened(greeting: Greeting, place: Place): void {
+  #opened(greeting: Greeting, place: DialTarget): void {
     this.#openedAtMs = performance.now();
     this.#route.answeredAt(place);
     this.#failed = [];
@@ -304,7 +304,7 @@ class OutgoingLink {
     this.#options.listener.connected(this.#peer, greeting);
   }
 
-  #ended(end: ConnectionEnd, place: Place): void {
+  #ended(end: ConnectionEnd, place: DialTarget): void {
     const again = this.#dialAgain(end, place);
     this.#state = again === 'at-once' ? this.#dial() : this.#waitToDial(again);
     if (end.kind === 'lost') this.#tellLost(end.why);
@@ -320,7 +320,7 @@ class OutgoingLink {
   }
 
   /** Returns the delay in milliseconds before the next dial. A stable connection is redialled at once, to distinguish a reset from an exited process. */
-  #dialAgain({ kind, addresses }: ConnectionEnd, place: Place): number | 'at-once' {
+  #dialAgain({ kind, addresses }: ConnectionEnd, place: DialTarget): number | 'at-once' {
     if (kind === 'lost') {
       this.#suspicion.begin();
       this.#route.beginAnew();
