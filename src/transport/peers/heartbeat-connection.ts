@@ -14,7 +14,7 @@ const REDIAL_MS = 1_000;
  */
 export class HeartbeatConnection {
   readonly #main: Socket;
-  readonly #way: Credentials;
+  readonly #credential: Credentials;
   readonly #opening: HeartbeatOpening;
   #socket: Socket | null = null;
   #isOpen = false;
@@ -24,7 +24,7 @@ export class HeartbeatConnection {
   /** `main` is the open main connection, and `way` holds the credentials that it used. */
   constructor(main: Socket, credential: Credentials, opening: HeartbeatOpening) {
     this.#main = main;
-    this.#way = credential;
+    this.#credential = credential;
     this.#opening = opening;
   }
 
@@ -54,7 +54,7 @@ export class HeartbeatConnection {
     const { remoteAddress: host, remotePort: port } = this.#main;
     if (host === undefined || port === undefined || performance.now() - this.#dialledAtMs < REDIAL_MS) return;
     this.#dialledAtMs = performance.now();
-    const credential = this.#way;
+    const credential = this.#credential;
     const socket = this.#use(connect({ host, port, noDelay: true }));
     socket.once('connect', () => {
       if (credential.kind === 'plain') this.#open();

@@ -70,7 +70,7 @@ export function tcpNetwork(
 ): (listener: PeerNetworkListener) => Promise<ReplicaNetwork> {
   const known = new Map(Object.entries(readAddresses(addresses)));
   const { listenOn, observe = () => undefined } = options;
-  const credentials = readWays(options);
+  const credentials = readCredentials(options);
   const elsewhere = listenOn === undefined ? undefined : readAddress('listenOn', listenOn);
   return async (listener) => {
     // Every greeting contains this node's name, so the recipient does not matter.
@@ -109,7 +109,7 @@ export function tcpNetwork(
   };
 }
 
-function readWays({ secrets = [], plain = 'refused' }: TcpNetworkOptions): readonly Credentials[] {
+function readCredentials({ secrets = [], plain = 'refused' }: TcpNetworkOptions): readonly Credentials[] {
   if (!Array.isArray(secrets) || secrets.some((secret: unknown) => !isSecret(secret)))
     throw new ReplicaOptionsError(
       `secrets must be an array of strings of ${MIN_SECRET_CHARACTERS} characters or more, such as randomBytes(32).toString('base64url').`,

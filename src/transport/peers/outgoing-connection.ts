@@ -57,7 +57,7 @@ export class OutgoingConnection {
   readonly #events: OutgoingConnectionEvents;
   readonly #place: DialTarget;
   #socket: Socket;
-  #way: Credentials;
+  #credential: Credentials;
   /** The credentials to try next if the peer rejects the current ones. */
   #otherCredentials: readonly Credentials[];
   readonly #parser = new FrameParser({ firstFrameBytes: MAX_GREETING_BYTES, frameBytes: MAX_GREETING_BYTES });
@@ -77,7 +77,7 @@ export class OutgoingConnection {
     this.#events = events;
     this.#place = place;
     const [credential, ...others] = options.credentials?.() ?? PLAIN;
-    this.#way = credential ?? { kind: 'plain' };
+    this.#credential = credential ?? { kind: 'plain' };
     this.#otherCredentials = others;
     this.#socket = this.#dial();
   }
@@ -89,7 +89,7 @@ export class OutgoingConnection {
 
   /** The name of the credentials that it uses. See `credentialName`. */
   get way(): string {
-    return credentialName(this.#way);
+    return credentialName(this.#credential);
   }
 
   /** Sends frames in one write. Drops them if the connection is not open, or if its queue is full. */
@@ -141,7 +141,7 @@ export class OutgoingConnection {
       autoSelectFamily: false,
       lookup,
     });
-    const credential = this.#way;
+    const credential = this.#credential;
     if (credential.kind === 'plain') return this.#attachHandlers(socket.on('connect', () => this.#greet()));
     return socket
       .on('error', (error) => {
@@ -188,7 +188,7 @@ export class OutgoingConnection {
       // Without a TLS error, the peer's process may simply have exited.
       return code.startsWith('ERR_SSL') ? this.#end(why, 'refused-by') : this.#brokenOff(why);
     }
-    this.#way = next;
+    this.#credential = next;
     this.#otherCredentials = others;
     this.#socket.destroy();
     this.#socket = this.#dial();
@@ -255,7 +255,7 @@ export class OutgoingConnection {
     this.#clearDeadline();
     this.#state = 'open';
     if (token !== undefined)
-      this.#heartbeats = new HeartbeatConnection(this.#socket, this.#way, {
+      this.#heartbeats = new HeartbeatConnection(this.#socket, this.#credential, {
         kind: 'heartbeats',
         from: self,
         token,
