@@ -170,8 +170,8 @@ export class IncomingLinks {
    * abandoned, or belongs to an earlier process of the peer. Its remaining frames must not be mixed with the newer connection's.
    */
   #tooLate(peer: NodeId, place: number): string | null {
-    const standing = this.#peers.get(peer);
-    return standing === undefined || standing.place < place
+    const existing = this.#peers.get(peer);
+    return existing === undefined || existing.place < place
       ? null
       : "is older than the same node's current connection";
   }

@@ -31,12 +31,12 @@ export class PeerLinks implements PeerNetwork {
   readonly #guests = new Map<NodeId, OutgoingLink>();
   #state: 'not-open' | 'open' | 'closed' = 'not-open';
   /** The peers to dial when it opens. */
-  #first: readonly PeerAddress[];
+  #initialPeers: readonly PeerAddress[];
   #address: Address;
 
   constructor(options: PeerLinksOptions) {
     this.#options = options;
-    this.#first = options.peers;
+    this.#initialPeers = options.peers;
     this.#address = options.listenOn;
     this.#incoming = new IncomingLinks(options, {
       cameIn: (greeting) => this.#cameIn(greeting),
@@ -52,7 +52,7 @@ export class PeerLinks implements PeerNetwork {
   async open(listenHosts: readonly string[] = [this.#options.listenOn.host]): Promise<void> {
     this.#address = await this.#incoming.listen(listenHosts);
     this.#state = 'open';
-    this.setPeers(this.#first);
+    this.setPeers(this.#initialPeers);
   }
 
   /** The listening address, with the port that was actually bound. */
@@ -65,7 +65,7 @@ export class PeerLinks implements PeerNetwork {
   }
 
   setPeers(peers: readonly PeerAddress[]): void {
-    if (this.#state === 'not-open') this.#first = peers;
+    if (this.#state === 'not-open') this.#initialPeers = peers;
     if (this.#state !== 'open') return;
     const wanted = new Map(
       peers.filter(({ id }) => id !== this.#options.self).map((peer) => [peer.id, peer]),
@@ -111,12 +111,12 @@ export class PeerLinks implements PeerNetwork {
     // Skips invalid addresses. A node without a known address is dialled once it has connected and sent one.
     const known = places.filter((place) => parseAddress(place) !== undefined);
     const [first] = known;
-    const standing = links.get(peer);
-    if (standing !== undefined && first !== undefined) {
-      if (standing.known.join() === known.join()) return;
-      if (standing.standsAt(first)) return standing.know(known);
+    const existing = links.get(peer);
+    if (existing !== undefined && first !== undefined) {
+      if (existing.known.join() === known.join()) return;
+      if (existing.standsAt(first)) return existing.know(known);
     }
-    standing?.close();
+    existing?.close();
     links.delete(peer);
     if (first !== undefined) links.set(peer, new OutgoingLink(peer, known, this.#options));
   }
@@ -206,7 +206,7 @@ class OutgoingLink {
   /** The failed attempts of this round. */
   #failed: ConnectionEnd[] = [];
   /** What was reported last, so that it is not repeated. */
-  #told: ReadonlySet<string> = new Set();
+  #reported: ReadonlySet<string> = new Set();
 
   constructor(peer: NodeId, known: readonly string[], options: PeerLinksOptions) {
     this.#route = new DialOrder(known);
@@ -298,7 +298,7 @@ class OutgoingLink {
     this.#openedAtMs = performance.now();
     this.#route.answeredAt(place);
     this.#failed = [];
-    this.#told = new Set();
+    this.#reported = new Set();
     this.#suspicion.refuted();
     this.#options.observe({ kind: 'connected', peer: this.#peer });
     this.#options.listener.connected(this.#peer, greeting);
@@ -307,9 +307,9 @@ class OutgoingLink {
   #ended(end: ConnectionEnd, place: DialTarget): void {
     const again = this.#dialAgain(end, place);
     this.#state = again === 'at-once' ? this.#dial() : this.#waitToDial(again);
-    if (end.kind === 'lost') this.#tellLost(end.why);
+    if (end.kind === 'lost') this.#reportLost(end.why);
     else this.#failed.push(end);
-    if (again !== 'at-once') this.#tellFailed();
+    if (again !== 'at-once') this.#reportFailed();
   }
 
   #waitToDial(ms: number): LinkState {
@@ -346,19 +346,19 @@ class OutgoingLink {
     this.#options.listener.unreachable(this.#peer);
   }
 
-  #tellLost(why: string): void {
+  #reportLost(why: string): void {
     const peer = this.#peer;
     this.#options.observe({ kind: 'disconnected', peer, why });
     this.#options.listener.disconnected(peer, why);
   }
 
   /** No address has worked, so report it. One wrong address among others is not reported. */
-  #tellFailed(): void {
+  #reportFailed(): void {
     const peer = this.#peer;
-    const before = this.#told;
+    const before = this.#reported;
     const failed = new Map(this.#failed.map((end) => [`${end.kind} ${end.at} ${end.why}`, end]));
     this.#failed = [];
-    this.#told = new Set(failed.keys());
+    this.#reported = new Set(failed.keys());
     for (const [key, { kind, why, at }] of failed) {
       if (before.has(key)) continue;
       if (kind === 'refused' || kind === 'refused-by') this.#options.observe({ kind, peer, why });
