@@ -13,7 +13,7 @@ import {
   encodeFrames,
   encodeOpening,
   encodeReceipt,
-  judgeGreeting,
+  checkGreeting,
   type HeartbeatOpening,
 } from './protocol.ts';
 import { PLAIN, acceptPsk, keyIn, credentialName, type Credentials } from '../../keys/cluster-keys.ts';
@@ -332,7 +332,7 @@ class IncomingConnection {
     const { self, versions, listener } = this.#options;
     const tooLate = this.#events.tooLate(greeting.from);
     if (tooLate !== null) return this.close(tooLate);
-    const fits = judgeGreeting(greeting, { self, from: null, versions });
+    const fits = checkGreeting(greeting, { self, from: null, versions });
     const judgement = fits.kind === 'admitted' ? listener.admit(greeting) : fits;
     if (judgement.kind === 'refused') return this.#refuse(greeting.from, judgement.why);
     clearTimeout(this.#timer);

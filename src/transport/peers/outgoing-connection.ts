@@ -12,7 +12,7 @@ import {
   decodeOpening,
   encodeFrames,
   encodeOpening,
-  judgeGreeting,
+  checkGreeting,
   wireBytes,
   wirePieces,
 } from './protocol.ts';
@@ -249,7 +249,7 @@ export class OutgoingConnection {
 
   #judge(greeting: Greeting, clockMs: number | undefined, token: string | undefined): void {
     const { self, versions, listener, clocks } = this.#options;
-    const fits = judgeGreeting(greeting, { self, from: this.#peer, versions });
+    const fits = checkGreeting(greeting, { self, from: this.#peer, versions });
     const judgement = fits.kind === 'admitted' ? listener.admit(greeting) : fits;
     if (judgement.kind === 'refused') return this.#end(judgement.why, 'refused');
     this.#clearDeadline();

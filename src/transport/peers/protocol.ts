@@ -171,11 +171,11 @@ export const isPeerName = (name: unknown): name is string => typeof name === 'st
 
 /** Decodes an opening frame. Returns null if it is invalid, which means that the sender is not a node. */
 export function decodeOpening(frame: Uint8Array): Opening | null {
-  const said = fieldsOf(parseJson(frame));
-  switch (said['conclave']) {
+  const fields = fieldsOf(parseJson(frame));
+  switch (fields['conclave']) {
     case 'greeting': {
-      const greeting = greetingIn(said);
-      const { clockMs, heartbeatToken } = said;
+      const greeting = greetingIn(fields);
+      const { clockMs, heartbeatToken } = fields;
       // Nothing depends on the clock, so an invalid value is treated as absent.
       return greeting === null
         ? null
@@ -187,11 +187,11 @@ export function decodeOpening(frame: Uint8Array): Opening | null {
           };
     }
     case 'heartbeats': {
-      const { from, token } = said;
+      const { from, token } = fields;
       return isPeerName(from) && isHex32(token) ? { kind: 'heartbeats', from: nodeId(from), token } : null;
     }
     case 'refusal': {
-      const { why } = said;
+      const { why } = fields;
       if (typeof why !== 'string' || why.length > MAX_REFUSAL_CHARACTERS) return null;
       return { kind: 'refusal', why: printable(why) };
     }
@@ -201,10 +201,10 @@ export function decodeOpening(frame: Uint8Array): Opening | null {
 }
 
 /** Ignores unknown fields, because a later version may add some and must still get a proper refusal. */
-function greetingIn(said: Fields): Greeting | null {
-  const { from, to, folderId, clusterId, formerFolderIds, address } = said;
-  const versions = rangeIn(said['versions']);
-  const reads = rangeIn(said['reads']);
+function greetingIn(fields: Fields): Greeting | null {
+  const { from, to, folderId, clusterId, formerFolderIds, address } = fields;
+  const versions = rangeIn(fields['versions']);
+  const reads = rangeIn(fields['reads']);
   if (versions === null || reads === null || !isPeerName(from) || !isPeerName(to)) return null;
   if (!isHex32(folderId) || !(clusterId === null || isHex32(clusterId))) return null;
   if (!Array.isArray(formerFolderIds) || !formerFolderIds.every(isHex32)) return null;
@@ -216,12 +216,12 @@ function greetingIn(said: Fields): Greeting | null {
     to: nodeId(to),
     folderId,
     formerFolderIds,
-    process: isHex32(said['process']) ? said['process'] : undefined,
+    process: isHex32(fields['process']) ? fields['process'] : undefined,
     clusterId,
     address,
-    client: addressIn(said['client']),
-    http: addressIn(said['http']),
-    timings: typeof said['timings'] === 'string' ? printable(said['timings']) : undefined,
+    client: addressIn(fields['client']),
+    http: addressIn(fields['http']),
+    timings: typeof fields['timings'] === 'string' ? printable(fields['timings']) : undefined,
   };
 }
 
@@ -269,7 +269,7 @@ interface ExpectedGreeting {
 }
 
 /** Checks a greeting before the listener sees it: it must name the right two nodes, and share a version. */
-export function judgeGreeting(greeting: Greeting, { self, from, versions }: ExpectedGreeting): Judgement {
+export function checkGreeting(greeting: Greeting, { self, from, versions }: ExpectedGreeting): Judgement {
   if (greeting.to !== self) {
     return refused(
       `this is node "${self}", not "${greeting.to}"; compare the peer addresses in the configurations`,

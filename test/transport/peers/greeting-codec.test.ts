@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
-import { decodeOpening, encodeOpening, judgeGreeting } from '../../../src/transport/peers/protocol.ts';
+import { decodeOpening, encodeOpening, checkGreeting } from '../../../src/transport/peers/protocol.ts';
 import { greetingOf } from './greetings.ts';
 
 const bytes = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value));
@@ -60,12 +60,12 @@ describe('a greeting is judged', () => {
   const greeting = { ...greetingOf('n1', 'n2'), versions: { lowest: 1, highest: 2 } };
 
   it('and admitted if both mean each other and have a version in common', () => {
-    expect(judgeGreeting(greeting, expected)).toEqual({ kind: 'admitted' });
+    expect(checkGreeting(greeting, expected)).toEqual({ kind: 'admitted' });
   });
 
   it('of somebody who came in, and is in no list, by others: only they know who belongs here', () => {
     const guest = { ...greeting, from: nodeId('n9') };
-    expect(judgeGreeting(guest, { ...expected, from: null })).toEqual({ kind: 'admitted' });
+    expect(checkGreeting(guest, { ...expected, from: null })).toEqual({ kind: 'admitted' });
   });
 
   it.each([
@@ -95,6 +95,6 @@ describe('a greeting is judged', () => {
       '"n1" speaks peer protocol 4 to 6 and "n2" 2 to 3; upgrade the older node',
     ],
   ])('and refused if it is %s', (_, unfit, why) => {
-    expect(judgeGreeting(unfit, expected)).toEqual({ kind: 'refused', why });
+    expect(checkGreeting(unfit, expected)).toEqual({ kind: 'refused', why });
   });
 });
