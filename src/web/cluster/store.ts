@@ -1,5 +1,11 @@
 import { useEffect, useState } from 'preact/hooks';
-import { EMPTY_VIEW, Flights, hear, type ClusterView, type PageMessage } from './model/cluster-view.ts';
+import {
+  EMPTY_VIEW,
+  Flights,
+  applyMessage,
+  type ClusterView,
+  type PageMessage,
+} from './model/cluster-view.ts';
 import { judge, stageAfter, type GuideStage, type Verdict } from './model/verdict.ts';
 import type { Sample } from '../../transport/http/stream-message.ts';
 
@@ -29,7 +35,7 @@ export class Store {
 
   hear(message: PageMessage): void {
     const nowMs = pageNowMs();
-    this.#view = hear(this.#view, message, nowMs);
+    this.#view = applyMessage(this.#view, message, nowMs);
     this.flights.hear(message, nowMs);
     if (message.kind === 'sample') this.history.add(message, nowMs);
   }

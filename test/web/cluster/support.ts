@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import {
   EMPTY_VIEW,
-  hear,
+  applyMessage,
   type ClusterView,
   type PageMessage,
 } from '../../../src/web/cluster/model/cluster-view.ts';
@@ -20,7 +20,8 @@ export const OVER_MS = Math.max(...FAILOVER.map(({ atMs }) => atMs));
 export const viewOf = (
   messages: readonly PageMessage[],
   heardAtMs: (message: PageMessage) => number = (message) => ('atMs' in message ? message.atMs : OVER_MS),
-): ClusterView => messages.reduce((view, message) => hear(view, message, heardAtMs(message)), EMPTY_VIEW);
+): ClusterView =>
+  messages.reduce((view, message) => applyMessage(view, message, heardAtMs(message)), EMPTY_VIEW);
 
 export function sampleWith(changes: Partial<Sample> & Pick<Sample, 'node'>): Sample {
   return {

@@ -53,12 +53,12 @@ export const EMPTY_VIEW: ClusterView = { nodes: [], events: [], controls: null, 
 const MAX_EVENTS = 2_000;
 
 /** Returns the view updated with one message. Pure. */
-export function hear(view: ClusterView, message: PageMessage, nowMs: number): ClusterView {
+export function applyMessage(view: ClusterView, message: PageMessage, nowMs: number): ClusterView {
   switch (message.kind) {
     case 'about':
-      return hearAbout(view, message, nowMs);
+      return applyAbout(view, message, nowMs);
     case 'sample':
-      return change(view, message.node, (node) => ({
+      return updateNode(view, message.node, (node) => ({
         ...node,
         link: 'open',
         heardAtMs: nowMs,
@@ -70,7 +70,7 @@ export function hear(view: ClusterView, message: PageMessage, nowMs: number): Cl
     case 'controls':
       return { ...view, controls: message.nodes };
     case 'link':
-      return change(withPlaceFor(view, message.node), message.node, (node) => ({
+      return updateNode(ensureNode(view, message.node), message.node, (node) => ({
         ...node,
         link: message.state,
       }));
@@ -80,13 +80,13 @@ export function hear(view: ClusterView, message: PageMessage, nowMs: number): Cl
 }
 
 /** Updates the list of nodes from the message: adds new members and removes former ones. */
-function hearAbout(view: ClusterView, about: About, nowMs: number): ClusterView {
+function applyAbout(view: ClusterView, about: About, nowMs: number): ClusterView {
   const known = new Map(view.nodes.map((node) => [node.id, node]));
   const nodes = about.members.map(({ id, role }): NodeView => {
     const node = known.get(id) ?? newNode(id);
     return { ...node, member: role };
   });
-  return change({ ...view, nodes: sorted(nodes) }, about.node, (node) => ({
+  return updateNode({ ...view, nodes: sorted(nodes) }, about.node, (node) => ({
     ...node,
     link: 'open',
     heardAtMs: nowMs,
@@ -110,13 +110,13 @@ const sorted = (nodes: readonly NodeView[]): readonly NodeView[] =>
   [...nodes].sort((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }));
 
 /** Adds an unknown node if no stream has listed the members yet, so that its broken stream can be shown. */
-const withPlaceFor = (view: ClusterView, id: string): ClusterView =>
+const ensureNode = (view: ClusterView, id: string): ClusterView =>
   view.nodes.some((node) => node.id === id || node.about !== null)
     ? view
     : { ...view, nodes: sorted([...view.nodes, newNode(id)]) };
 
 /** Updates one node. Unknown IDs are ignored, because a removed node may continue to send. */
-const change = (view: ClusterView, id: string, changed: (node: NodeView) => NodeView): ClusterView => ({
+const updateNode = (view: ClusterView, id: string, changed: (node: NodeView) => NodeView): ClusterView => ({
   ...view,
   nodes: view.nodes.map((node) => (node.id === id ? changed(node) : node)),
 });

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { hear, type PageMessage } from '../../../../src/web/cluster/model/cluster-view.ts';
+import { applyMessage, type PageMessage } from '../../../../src/web/cluster/model/cluster-view.ts';
 import { FAILOVER, OVER_MS, sampleWith, viewOf } from '../support.ts';
 
 it('what a stream tells again after it was opened again is known already', () => {
@@ -33,9 +33,9 @@ it('forgets a node that was removed, and knows one that joined', () => {
     ...about.members.filter(({ id }) => id !== 'n3'),
     { id: 'n10', role: 'learner', http: '192.0.2.14:8001' } as const,
   ];
-  const changed = hear(view, { ...about, members }, OVER_MS);
+  const changed = applyMessage(view, { ...about, members }, OVER_MS);
   expect(changed.nodes.map(({ id }) => id)).toEqual(['n1', 'n2', 'n10']);
-  expect(hear(changed, sampleWith({ node: 'n3' }), OVER_MS)).toEqual(changed);
+  expect(applyMessage(changed, sampleWith({ node: 'n3' }), OVER_MS)).toEqual(changed);
   // Its stream is tried again and again.
-  expect(hear(changed, { kind: 'link', node: 'n3', state: 'closed' }, OVER_MS)).toEqual(changed);
+  expect(applyMessage(changed, { kind: 'link', node: 'n3', state: 'closed' }, OVER_MS)).toEqual(changed);
 });
