@@ -16,7 +16,7 @@ import {
   type Replay,
 } from './model/failovers.ts';
 import { guideText, withoutDuration, type Verdict } from './model/verdict.ts';
-import { liveScene, wordsOfMs, type PageMessage } from './model/cluster-view.ts';
+import { liveScene, formatDuration, type PageMessage } from './model/cluster-view.ts';
 import { Charts, LogEnds, Timeline } from './parts/charts.tsx';
 import { Failovers, OutageCard } from './parts/failovers.tsx';
 import { Legend, Stage } from './parts/picture.tsx';
@@ -126,7 +126,7 @@ function captionOf(replay: Replay, nowMs: number): string {
   const step = replayStep(replay, nowMs);
   return step === undefined
     ? `${replay.failover.old.leader} leads`
-    : `+${wordsOfMs(step.afterMs)}, ${step.text}`;
+    : `+${formatDuration(step.afterMs)}, ${step.text}`;
 }
 
 function useButtons(): ButtonsState {

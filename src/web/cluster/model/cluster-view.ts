@@ -177,7 +177,7 @@ export function presenceOf(view: ClusterView, node: NodeView, nowMs: number): Pr
 }
 
 /** A node as the diagram draws it. */
-export interface Actor {
+export interface DiagramNode {
   readonly id: string;
   readonly presence: Presence;
   readonly role: RaftRole | 'starting';
@@ -187,7 +187,7 @@ export interface Actor {
 }
 
 /** Returns the current state of each node for the diagram. Pure. */
-export function liveScene(view: ClusterView, nowMs: number): readonly Actor[] {
+export function liveScene(view: ClusterView, nowMs: number): readonly DiagramNode[] {
   return view.nodes.map((node) => {
     const { id, sample } = node;
     const presence = presenceOf(view, node, nowMs);
@@ -201,7 +201,7 @@ export function liveScene(view: ClusterView, nowMs: number): readonly Actor[] {
 }
 
 /** Returns a node's label: its role if it is up, otherwise its presence. */
-export function stateWord({ presence, role }: Pick<Actor, 'presence' | 'role'>): string {
+export function stateLabel({ presence, role }: Pick<DiagramNode, 'presence' | 'role'>): string {
   switch (presence) {
     case 'down':
       return 'down';
@@ -307,7 +307,7 @@ const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 
 /** `40 ms`, `2.4 s`, `3 min` */
-export function wordsOfMs(ms: number): string {
+export function formatDuration(ms: number): string {
   if (ms < SECOND_MS) return `${Math.max(0, Math.round(ms))} ms`;
   if (ms < 10 * SECOND_MS) return `${(ms / SECOND_MS).toFixed(1)} s`;
   if (ms < 2 * MINUTE_MS) return `${Math.round(ms / SECOND_MS)} s`;
@@ -315,4 +315,4 @@ export function wordsOfMs(ms: number): string {
 }
 
 /** `12,345` */
-export const wordsOfCount = (count: number): string => count.toLocaleString('en');
+export const formatCount = (count: number): string => count.toLocaleString('en');

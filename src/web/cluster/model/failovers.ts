@@ -1,4 +1,4 @@
-import { VOTE_LOOK, type Actor, type Flight, type ClusterEvent } from './cluster-view.ts';
+import { VOTE_LOOK, type DiagramNode, type Flight, type ClusterEvent } from './cluster-view.ts';
 
 /** The period in which one node was leader, starting at its election. */
 export interface LeaderTerm {
@@ -219,11 +219,11 @@ export const isOver = ({ startedAtMs }: Replay, nowMs: number): boolean =>
   nowMs > startedAtMs + BEFORE_MS + PLAYS_MS + AFTER_MS;
 
 /** Returns the state of each node at a moment of the replay. Pure. */
-export function replayScene(replay: Replay, nodes: readonly string[], nowMs: number): readonly Actor[] {
+export function replayScene(replay: Replay, nodes: readonly string[], nowMs: number): readonly DiagramNode[] {
   const { old, events, cause, term } = replay.failover;
   const happened = events.filter(({ atMs }) => seenAtMs(replay, atMs) <= nowMs);
   const isLost = nowMs >= replay.startedAtMs + BEFORE_MS && cause !== 'planned';
-  return nodes.map((id): Actor => {
+  return nodes.map((id): DiagramNode => {
     const role = happened
       .filter(({ node }) => node === id)
       .flatMap(({ what }) => (what.kind === 'role' ? [what] : []))

@@ -1,5 +1,5 @@
 import { judgeCopies, lackingText, type Copies } from '../../../transport/http/stream-message.ts';
-import { presenceOf, wordsOfMs, type ClusterView, type NodeView } from './cluster-view.ts';
+import { presenceOf, formatDuration, type ClusterView, type NodeView } from './cluster-view.ts';
 
 /** A one-sentence summary of the cluster's health. */
 export interface Verdict {
@@ -49,7 +49,7 @@ export function judge(view: ClusterView, ledAtMs: number | null, nowMs: number):
   if (up.length < quorum) {
     const unheard = whyUnheard(view, voters, { missing: quorum - up.length, nowMs });
     if (unheard !== null) return without('unheard', unheard);
-    const soFar = forMs === null ? '' : ` for ${wordsOfMs(forMs)}`;
+    const soFar = forMs === null ? '' : ` for ${formatDuration(forMs)}`;
     return without(
       'no-quorum',
       `no majority${soFar}: ${up.length} of ${voters.length} nodes up, need ${quorum}`,
@@ -57,7 +57,7 @@ export function judge(view: ClusterView, ledAtMs: number | null, nowMs: number):
   }
   if (up.some(({ sample }) => sample?.role === 'starting'))
     return without('starting', 'the cluster is starting');
-  return without('electing', forMs === null ? 'electing' : `electing, ${wordsOfMs(forMs)}`);
+  return without('electing', forMs === null ? 'electing' : `electing, ${formatDuration(forMs)}`);
 }
 
 /** The verdict for screen readers, which must not announce a running clock. */
@@ -86,7 +86,7 @@ function whyUnheard(
   if (silent.length >= missing) {
     const sinceMs = nowMs - Math.max(...silent.map(({ heardAtMs }) => heardAtMs ?? 0));
     const who = silent.length === voters.length ? 'any node' : silent.map(({ id }) => id).join(' and ');
-    return `no response from ${who} for ${wordsOfMs(sinceMs)}. Is this machine busy?`;
+    return `no response from ${who} for ${formatDuration(sinceMs)}. Is this machine busy?`;
   }
   const isKnown = view.controls?.some(({ state }) => state !== 'running') === true;
   return are('down').length === voters.length && !isKnown ? 'no node can be reached from this browser' : null;

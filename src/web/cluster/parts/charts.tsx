@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import UPlot from 'uplot';
 import { pageNowMs, type History } from '../store.ts';
-import { wordsOfMs, type ClusterView, type NodeView } from '../model/cluster-view.ts';
+import { formatDuration, type ClusterView, type NodeView } from '../model/cluster-view.ts';
 import { leaderTermsIn, type LeaderTerm } from '../model/failovers.ts';
 
 const DRAW_EVERY_MS = 500;
@@ -224,7 +224,7 @@ export function Timeline({ view, endedAtMs, nowMs }: TimelineProps): JSX.Element
         nobody
           .filter(({ fromMs, toMs }) => toMs > fromMs)
           .map((gap) => {
-            const words = wordsOfMs(gap.toMs - gap.fromMs);
+            const words = formatDuration(gap.toMs - gap.fromMs);
             return { ...gap, words, title: `no leader for ${words}` };
           }),
       )}
@@ -246,7 +246,7 @@ const barOf = ({ term, fromMs }: LeaderTerm, toMs: number): Bar => ({
   fromMs,
   toMs,
   words: `term ${term}`,
-  title: `term ${term}, for ${wordsOfMs(toMs - fromMs)}`,
+  title: `term ${term}, for ${formatDuration(toMs - fromMs)}`,
 });
 
 interface LaneProps {

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { stepsOf, type Failover } from '../model/failovers.ts';
-import { wordsOfMs } from '../model/cluster-view.ts';
+import { formatDuration } from '../model/cluster-view.ts';
 import type { Verdict } from '../model/verdict.ts';
 
 const SHOWN = 8;
@@ -54,7 +54,9 @@ export function Failovers(props: FailoversProps): JSX.Element {
               <time>{new Date(failover.lastHeardMs).toLocaleTimeString('en-GB')}</time>
               <span>{titleOf(failover)}</span>
               <strong>
-                {failover.answersMs === null ? '…' : wordsOfMs(failover.answersMs - failover.lastHeardMs)}
+                {failover.answersMs === null
+                  ? '…'
+                  : formatDuration(failover.answersMs - failover.lastHeardMs)}
               </strong>
             </li>
           ))}
@@ -78,7 +80,7 @@ function FailoverCard({ failover, playing, stepsUrl, onReplay }: FailoverCardPro
   return (
     <article class="card failover">
       <header>
-        <p class="gap">{answersMs === null ? '…' : wordsOfMs(answersMs - lastHeardMs)}</p>
+        <p class="gap">{answersMs === null ? '…' : formatDuration(answersMs - lastHeardMs)}</p>
         <p>
           <strong>{titleOf(failover)}</strong>
           <br />
@@ -90,7 +92,7 @@ function FailoverCard({ failover, playing, stepsUrl, onReplay }: FailoverCardPro
       <ol class="steps">
         {stepsOf(failover).map(({ afterMs, text, source }) => (
           <li key={text}>
-            <span class="after">+{wordsOfMs(afterMs)}</span>
+            <span class="after">+{formatDuration(afterMs)}</span>
             <span>
               {text} <span class="source">{source}</span>
             </span>
@@ -143,7 +145,7 @@ export function OutageCard({ verdict, forMs }: OutageCardProps): JSX.Element {
   return (
     <article class="card failover outage">
       <header>
-        <p class="gap">{wordsOfMs(forMs)}</p>
+        <p class="gap">{formatDuration(forMs)}</p>
         <p>
           <strong>There is no leader, and nothing can be saved</strong>
           <br />

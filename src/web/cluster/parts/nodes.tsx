@@ -1,10 +1,10 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import {
-  stateWord,
-  wordsOfCount,
-  wordsOfMs,
-  type Actor,
+  stateLabel,
+  formatCount,
+  formatDuration,
+  type DiagramNode,
   type ClusterView,
   type NodeView,
 } from '../model/cluster-view.ts';
@@ -13,7 +13,7 @@ import type { ControlAction, ControlledNode, ProcessState } from '../../../trans
 interface NodeCardProps {
   readonly view: ClusterView;
   readonly node: NodeView;
-  readonly actor: Actor;
+  readonly actor: DiagramNode;
   readonly nowMs: number;
   readonly buttons: Buttons | null;
 }
@@ -25,7 +25,7 @@ export function NodeCard({ view, node, actor, nowMs, buttons }: NodeCardProps): 
     <article class={`card node-card ${actor.presence} ${actor.role}`} aria-labelledby={`name-${node.id}`}>
       <header>
         <h3 id={`name-${node.id}`}>{node.id}</h3>
-        <p class="badge">{stateWord(actor)}</p>
+        <p class="badge">{stateLabel(actor)}</p>
       </header>
       {buttons !== null && controlled !== undefined && (
         <NodeButtons node={node} controlled={controlled} buttons={buttons} />
@@ -153,7 +153,7 @@ async function post(
 
 interface FactsTableProps {
   readonly view: ClusterView;
-  readonly actors: readonly Actor[];
+  readonly actors: readonly DiagramNode[];
   readonly nowMs: number;
 }
 
@@ -180,7 +180,7 @@ export function FactsTable({ view, actors, nowMs }: FactsTableProps): JSX.Elemen
             {view.nodes.map((node, place) => (
               <tr key={node.id}>
                 <th scope="row">{node.id}</th>
-                <td>{actors[place] === undefined ? '–' : stateWord(actors[place])}</td>
+                <td>{actors[place] === undefined ? '–' : stateLabel(actors[place])}</td>
                 {factsOf(node, nowMs).map(({ name, value }) => (
                   <td key={name}>{value}</td>
                 ))}
@@ -206,7 +206,7 @@ const AT_ONCE_MS = 200;
 function factsOf(node: NodeView, nowMs: number): readonly Fact[] {
   const { sample } = node;
   const count = (value: number | null | undefined): string =>
-    value === null || value === undefined ? '–' : wordsOfCount(value);
+    value === null || value === undefined ? '–' : formatCount(value);
   return [
     { name: 'Term', value: count(sample?.term) },
     { name: 'Voted for', value: sample?.votedFor ?? '–' },
@@ -224,13 +224,13 @@ function factsOf(node: NodeView, nowMs: number): readonly Fact[] {
 function lastContact({ sample, heardAtMs }: NodeView, nowMs: number): string {
   if (sample === null || heardAtMs === null) return '–';
   const sinceMs = nowMs - heardAtMs;
-  if (sinceMs > 1_000) return `${wordsOfMs(sinceMs)} ago`;
+  if (sinceMs > 1_000) return `${formatDuration(sinceMs)} ago`;
   const heard = sample.peers
     .filter(({ id }) => sample.role === 'leader' || id === sample.leader)
     .flatMap(({ heardMs }) => (heardMs === null ? [] : [heardMs]));
   if (heard.length === 0) return '–';
   const latestMs = Math.min(...heard);
-  return latestMs < AT_ONCE_MS ? 'now' : `${wordsOfMs(latestMs)} ago`;
+  return latestMs < AT_ONCE_MS ? 'now' : `${formatDuration(latestMs)} ago`;
 }
 
 /** The glossary of this page. */

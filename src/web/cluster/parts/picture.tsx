@@ -1,10 +1,10 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { stateWord, type Actor, type Flight, type FlightLook } from '../model/cluster-view.ts';
+import { stateLabel, type DiagramNode, type Flight, type FlightLook } from '../model/cluster-view.ts';
 import { pageNowMs } from '../store.ts';
 
 interface StageProps {
-  readonly actors: readonly Actor[];
+  readonly actors: readonly DiagramNode[];
   readonly flightsAt: (nowMs: number) => readonly Flight[];
 }
 
@@ -26,13 +26,13 @@ export function Stage({ actors, flightsAt }: StageProps): JSX.Element {
   );
 }
 
-function pairs(actors: readonly Actor[]): readonly (readonly [Actor, Actor])[] {
+function pairs(actors: readonly DiagramNode[]): readonly (readonly [DiagramNode, DiagramNode])[] {
   return actors.flatMap((one, place) => actors.slice(place + 1).map((other) => [one, other] as const));
 }
 
 interface LineProps {
-  readonly one: Actor;
-  readonly other: Actor;
+  readonly one: DiagramNode;
+  readonly other: DiagramNode;
   readonly places: ReadonlyMap<string, Point>;
 }
 
@@ -42,7 +42,7 @@ function Line({ one, other, places }: LineProps): JSX.Element {
   return <line class={isWhole ? 'whole' : 'broken'} x1={from?.x} y1={from?.y} x2={to?.x} y2={to?.y} />;
 }
 
-function NodeMark({ actor, at }: { readonly actor: Actor; readonly at: Point }): JSX.Element {
+function NodeMark({ actor, at }: { readonly actor: DiagramNode; readonly at: Point }): JSX.Element {
   const { id, presence, role, term, timer } = actor;
   return (
     <g class={`node ${role} ${presence}`}>
@@ -56,7 +56,7 @@ function NodeMark({ actor, at }: { readonly actor: Actor; readonly at: Point }):
         {id}
       </text>
       <text class="state" x={at.x} y={at.y + 13}>
-        {stateWord(actor)}
+        {stateLabel(actor)}
       </text>
       <text class="term" x={at.x} y={at.y + 29}>
         {presence === 'down' || term === 0 ? '' : `term ${term}`}
@@ -67,7 +67,7 @@ function NodeMark({ actor, at }: { readonly actor: Actor; readonly at: Point }):
 
 interface FlightLayerProps {
   readonly places: ReadonlyMap<string, Point>;
-  readonly actors: readonly Actor[];
+  readonly actors: readonly DiagramNode[];
   readonly flightsAt: (nowMs: number) => readonly Flight[];
 }
 
