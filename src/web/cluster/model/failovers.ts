@@ -51,8 +51,8 @@ function failoverTo(won: RoleChange, old: RoleChange, events: readonly ClusterEv
   const roles = between.filter(isRole);
   // The new leader's role changes since it last followed the old one.
   const followed = roles.findLastIndex(({ node, what }) => node === won.node && what.leader === old.node);
-  const road = roles.slice(followed + 1).filter(({ node }) => node === won.node);
-  const doubtMs = doubtIn(roles, old.node) ?? road[0]?.atMs ?? won.atMs;
+  const ownChanges = roles.slice(followed + 1).filter(({ node }) => node === won.node);
+  const doubtMs = leaderLostAt(roles, old.node) ?? ownChanges[0]?.atMs ?? won.atMs;
   const heard = roles.flatMap(({ node, what, atMs }) =>
     node !== old.node && what.leaderHeardAtMs !== null && atMs >= doubtMs - BEFORE_DOUBT_MS
       ? [what.leaderHeardAtMs]
@@ -71,7 +71,7 @@ function failoverTo(won: RoleChange, old: RoleChange, events: readonly ClusterEv
   const lastHeardMs = heard.length > 0 ? Math.max(...heard) : (broken?.atMs ?? doubtMs);
   const answers = events.find(({ what }) => what.kind === 'first-commit' && what.term === term);
   const endMs = (answers ?? won).atMs + AFTERMATH_MS;
-  const isPlanned = road.some(({ what }) => what.reason === 'asked-to-take-over');
+  const isPlanned = ownChanges.some(({ what }) => what.reason === 'asked-to-take-over');
   return {
     old: { leader: old.node, term: old.what.term },
     leader: won.node,
@@ -89,7 +89,7 @@ function failoverTo(won: RoleChange, old: RoleChange, events: readonly ClusterEv
  * Returns when the first node stopped following the old leader; undefined if no node had followed it. Only the nodes that followed it longest count,
  * not those that were cut off earlier or started later.
  */
-function doubtIn(roles: readonly RoleChange[], old: string): number | undefined {
+function leaderLostAt(roles: readonly RoleChange[], old: string): number | undefined {
   const nodes = new Set(roles.map(({ node }) => node).filter((node) => node !== old));
   const given = [...nodes].flatMap((node) => {
     const own = roles.filter((event) => event.node === node);
@@ -140,7 +140,7 @@ export function stepsOf(failover: Failover): readonly Step[] {
   };
   const seen = new Set<string>();
   const steps = events.flatMap((event) => {
-    const words = answersMs !== null && event.atMs > answersMs ? null : wordsFor(event, failover);
+    const words = answersMs !== null && event.atMs > answersMs ? null : describeEvent(event, failover);
     if (words === null || seen.has(words.text)) return [];
     seen.add(words.text);
     return [{ afterMs: Math.max(0, event.atMs - lastHeardMs), node: event.node, ...words }];
@@ -148,7 +148,7 @@ export function stepsOf(failover: Failover): readonly Step[] {
   return [beginning, ...steps];
 }
 
-function wordsFor(
+function describeEvent(
   { node, what }: ClusterEvent,
   { leader, term }: Failover,
 ): { readonly text: string; readonly source: string } | null {
