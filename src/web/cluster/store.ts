@@ -6,7 +6,7 @@ import {
   type ClusterView,
   type PageMessage,
 } from './model/cluster-view.ts';
-import { judge, stageAfter, type GuideStage, type Verdict } from './model/verdict.ts';
+import { summarizeHealth, stageAfter, type GuideStage, type Verdict } from './model/verdict.ts';
 import type { Sample } from '../../transport/http/stream-message.ts';
 
 /** The state for one render of the page. */
@@ -44,7 +44,7 @@ export class Store {
     const nowMs = pageNowMs();
     if (nowMs - this.#shownAtMs > BUSY_MS) this.#view = { ...this.#view, listensSinceMs: nowMs };
     this.#shownAtMs = nowMs;
-    const verdict = judge(this.#view, this.#ledAtMs, nowMs);
+    const verdict = summarizeHealth(this.#view, this.#ledAtMs, nowMs);
     if (verdict.kind === 'led') this.#ledAtMs = nowMs;
     this.#guide = stageAfter(this.#guide, this.#view, verdict);
     return { view: this.#view, verdict, ledAtMs: this.#ledAtMs, nowMs, guide: this.#guide };

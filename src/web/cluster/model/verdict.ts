@@ -19,7 +19,7 @@ const quorumOf = (voters: number): number => Math.floor(voters / 2) + 1;
  * Summarizes the cluster's health.
  * @param ledAtMs when there last was a leader; null if the page has seen none.
  */
-export function judge(view: ClusterView, ledAtMs: number | null, nowMs: number): Verdict {
+export function summarizeHealth(view: ClusterView, ledAtMs: number | null, nowMs: number): Verdict {
   const voters = view.nodes.filter(({ member }) => member === 'voter');
   const up = voters.filter((node) => presenceOf(view, node, nowMs) === 'up');
   const term = Math.max(0, ...up.map(({ sample }) => sample?.term ?? 0));
@@ -110,7 +110,7 @@ function follows({ sample }: NodeView, leader: NodeView): boolean {
 /** The steps of the tutorial. A step is complete once its outcome occurs, whatever caused it. */
 export type GuideStage = 'kill' | 'cut-off' | 'bring-back' | 'bring-all-back' | 'done';
 
-const isWhole = ({ controls }: ClusterView, { kind }: Verdict): boolean =>
+const isFullyUp = ({ controls }: ClusterView, { kind }: Verdict): boolean =>
   kind === 'led' && controls?.every(({ state }) => state === 'running') === true;
 
 /** Advances the tutorial if the current step is complete. Pure. */
@@ -122,12 +122,12 @@ export function stageAfter(stage: GuideStage, view: ClusterView, verdict: Verdic
     case 'kill':
       return isBroken && verdict.kind === 'led' ? 'cut-off' : stage;
     case 'cut-off':
-      if (isWhole(view, verdict)) return 'kill';
+      if (isFullyUp(view, verdict)) return 'kill';
       return verdict.kind === 'no-quorum' ? 'bring-back' : stage;
     case 'bring-back':
       return verdict.kind === 'led' ? 'bring-all-back' : stage;
     case 'bring-all-back':
-      return isWhole(view, verdict) ? 'done' : stage;
+      return isFullyUp(view, verdict) ? 'done' : stage;
     case 'done':
       return stage;
     default:

@@ -1,6 +1,11 @@
 import { expect, it } from 'vitest';
 import type { ProcessState } from '../../../../src/transport/http/stream-message.ts';
-import { guideText, judge, stageAfter, type GuideStage } from '../../../../src/web/cluster/model/verdict.ts';
+import {
+  guideText,
+  summarizeHealth,
+  stageAfter,
+  type GuideStage,
+} from '../../../../src/web/cluster/model/verdict.ts';
 import { FAILOVER, OVER_MS, sampleWith, viewOf } from '../support.ts';
 
 const ABOUT = FAILOVER.filter(({ kind }) => kind === 'about');
@@ -16,7 +21,7 @@ function stand(...states: readonly ProcessState[]) {
     ...ids.map((node) => sampleWith({ node, leader, role: node === leader ? 'leader' : 'follower' })),
     { kind: 'controls', nodes: ids.map((id, place) => ({ id, pid: pidOf(id), state: states[place]! })) },
   ]);
-  return { view, verdict: judge(view, null, OVER_MS) };
+  return { view, verdict: summarizeHealth(view, null, OVER_MS) };
 }
 
 it('leads a learner from the first kill to a whole cluster', () => {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { presenceOf, type PageMessage } from '../../../../src/web/cluster/model/cluster-view.ts';
-import { judge } from '../../../../src/web/cluster/model/verdict.ts';
+import { summarizeHealth } from '../../../../src/web/cluster/model/verdict.ts';
 import { FAILOVER, OVER_MS, sampleWith, viewOf } from '../support.ts';
 
 const ABOUT = FAILOVER.filter(({ kind }) => kind === 'about');
@@ -9,7 +9,7 @@ const n2 = sampleWith({ node: 'n2', role: 'leader' });
 const n3 = sampleWith({ node: 'n3' });
 const down = (node: string): PageMessage => ({ kind: 'link', node, state: 'closed' });
 const sentence = (messages: readonly PageMessage[], ledAtMs: number | null = OVER_MS - 40): string =>
-  judge(viewOf([...ABOUT, ...messages]), ledAtMs, OVER_MS).text;
+  summarizeHealth(viewOf([...ABOUT, ...messages]), ledAtMs, OVER_MS).text;
 
 it('says in one sentence how the cluster is', () => {
   expect(sentence([n1, n2, n3])).toBe('leader n2, term 5, can lose 1 more node');
@@ -55,11 +55,13 @@ it('does not count a node that recovers, is silent, or was cut off', () => {
 
 it('accuses no node that it may only not have heard', () => {
   const heard = viewOf([...ABOUT, n1, n2, n3], () => OVER_MS - 5_000);
-  expect(judge(heard, null, OVER_MS).text).toBe('no response from any node for 5.0 s. Is this machine busy?');
+  expect(summarizeHealth(heard, null, OVER_MS).text).toBe(
+    'no response from any node for 5.0 s. Is this machine busy?',
+  );
   // The browser had no time for the page until a moment ago.
-  expect(judge({ ...heard, listensSinceMs: OVER_MS - 100 }, null, OVER_MS).kind).toBe('led');
+  expect(summarizeHealth({ ...heard, listensSinceMs: OVER_MS - 100 }, null, OVER_MS).kind).toBe('led');
   const away = viewOf([...ABOUT, n1, n2, n3, down('n1'), down('n2'), down('n3')]);
-  expect(judge(away, null, OVER_MS).text).toBe('no node can be reached from this browser');
+  expect(summarizeHealth(away, null, OVER_MS).text).toBe('no node can be reached from this browser');
 });
 
 it('a node that was brought back is starting until it speaks', () => {
