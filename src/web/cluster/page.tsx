@@ -163,13 +163,13 @@ function VerdictLine({ verdict }: { readonly verdict: Verdict }): JSX.Element {
 
 const RETRY_AFTER_MS = 500;
 
-type Hear = (message: PageMessage) => void;
+type MessageHandler = (message: PageMessage) => void;
 
 /**
  * Reads the event streams of all nodes while the page is open. It starts with the node that served the page, whose stream lists the others. `conclave
  * up` merges the streams of all nodes into one.
  */
-function readFeeds(hear: Hear): void {
+function readFeeds(onMessage: MessageHandler): void {
   let others: 'unknown' | 'read' | 'passed on' = 'unknown';
   const followed = new Set<string>();
   const readOthers = (): void => {
@@ -177,21 +177,21 @@ function readFeeds(hear: Hear): void {
     for (const { id, url } of siteNodes()) {
       if (followed.has(id) || url === location.origin) continue;
       followed.add(id);
-      follow(`${url}/events`, [id], hearOther, () => undefined);
+      follow(`${url}/events`, [id], onOtherMessage, () => undefined);
     }
   };
-  const hearOther = (message: PageMessage): void => {
+  const onOtherMessage = (message: PageMessage): void => {
     const isNews = message.kind === 'about' && message.members.some(({ id }) => !followed.has(id));
     if (isNews && others === 'read') void learnNodes().then(readOthers);
-    hear(message);
+    onMessage(message);
   };
-  const hearFirst = (message: PageMessage): void => {
+  const onFirstMessage = (message: PageMessage): void => {
     if (message.kind === 'controls') others = 'passed on';
     if (message.kind === 'about' && others !== 'passed on') followed.add(message.node);
     if (message.kind === 'about' && others === 'unknown') readOthers();
-    hearOther(message);
+    onOtherMessage(message);
   };
-  follow(`${location.origin}/events`, [], hearFirst, () => {
+  follow(`${location.origin}/events`, [], onFirstMessage, () => {
     if (others === 'unknown') readOthers();
   });
 }
@@ -204,7 +204,7 @@ function readFeeds(hear: Hear): void {
 function follow(
   url: string,
   nodes: Iterable<string>,
-  hear: Hear,
+  onMessage: MessageHandler,
   broken: () => void,
   credential: 'socket' | 'events' = 'socket',
 ): void {
@@ -215,14 +215,14 @@ function follow(
     const message = JSON.parse((event as MessageEvent<string>).data) as PageMessage;
     hasHeard = true;
     if (message.kind === 'about') heard.add(message.node);
-    hear(message);
+    onMessage(message);
   });
   const end = (): void => {
     source.close();
-    for (const node of heard) hear({ kind: 'link', node, state: 'closed' });
+    for (const node of heard) onMessage({ kind: 'link', node, state: 'closed' });
     broken();
     const next = credential === 'socket' && !hasHeard ? 'events' : 'socket';
-    setTimeout(() => follow(url, heard, hear, broken, next), RETRY_AFTER_MS);
+    setTimeout(() => follow(url, heard, onMessage, broken, next), RETRY_AFTER_MS);
   };
   source.addEventListener(credential === 'socket' ? 'close' : 'error', end, { once: true });
 }
