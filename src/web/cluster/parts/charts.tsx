@@ -120,7 +120,7 @@ function Chart({ title, unit, seconds, lines }: ChartProps): JSX.Element {
 }
 
 /** Returns the indexes of values without a neighbour, which a line would not show. */
-function lonely(values: ArrayLike<number | null | undefined>): number[] {
+function isolatedIndexes(values: ArrayLike<number | null | undefined>): number[] {
   return Array.from(values).flatMap((value, at) =>
     typeof value === 'number' && typeof values[at - 1] !== 'number' && typeof values[at + 1] !== 'number'
       ? [at]
@@ -161,7 +161,7 @@ function optionsFor(element: HTMLElement, names: readonly string[]): UPlot.Optio
         // The scale's range equals one of the spans, so this finds that span's marks.
         splits: (_plot, _axis, first, last) => spanFor(last - first).marks.map((mark) => last - mark),
         values: (plot, splits) =>
-          splits.map((at) => markWords(Math.round((plot.scales['x']?.max ?? at) - at))),
+          splits.map((at) => tickLabel(Math.round((plot.scales['x']?.max ?? at) - at))),
       },
       { ...axis, size: 46, space: 32, values: (_plot, values) => values.map(round) },
     ],
@@ -172,14 +172,14 @@ function optionsFor(element: HTMLElement, names: readonly string[]): UPlot.Optio
         stroke: colour(COLOURS[place % COLOURS.length] ?? '--text'),
         dash: DASHES[place % DASHES.length] ?? [],
         width: 1.5,
-        points: { size: 4, filter: (plot: UPlot, line: number) => lonely(plot.data[line] ?? []) },
+        points: { size: 4, filter: (plot: UPlot, line: number) => isolatedIndexes(plot.data[line] ?? []) },
       })),
     ],
   };
 }
 
 /** The minimum width of a bar with a label, as a fraction of the lane. */
-const ROOM_FOR_WORDS = 0.08;
+const MIN_LABEL_WIDTH = 0.08;
 
 interface TimelineProps {
   readonly view: ClusterView;
@@ -233,7 +233,7 @@ export function Timeline({ view, endedAtMs, nowMs }: TimelineProps): JSX.Element
         <div class="marks">
           {span.marks.map((mark) => (
             <span key={mark} style={{ left: `${100 - (100 * mark) / span.seconds}%` }}>
-              {markWords(mark)}
+              {tickLabel(mark)}
             </span>
           ))}
         </div>
@@ -274,7 +274,7 @@ function Lane({ name, kind, bars, nowMs, spanMs }: LaneProps): JSX.Element {
                 style={{ left: `${from * 100}%`, width: `${width * 100}%` }}
                 title={title}
               >
-                {width > ROOM_FOR_WORDS ? words : ''}
+                {width > MIN_LABEL_WIDTH ? words : ''}
               </span>
             );
           })}
@@ -346,5 +346,5 @@ const SPANS: readonly Span[] = [
 const spanFor = (knownForS: number): Span => SPANS.find(({ seconds }) => knownForS <= seconds) ?? LONGEST;
 
 /** `−30 s`, `−2 min` */
-const markWords = (secondsAgo: number): string =>
+const tickLabel = (secondsAgo: number): string =>
   secondsAgo < 120 ? `−${secondsAgo} s` : `−${secondsAgo / 60} min`;
