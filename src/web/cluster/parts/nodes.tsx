@@ -48,7 +48,7 @@ interface Choice {
   readonly title: string;
 }
 
-const HARM: readonly Choice[] = [
+const FAULTS: readonly Choice[] = [
   { action: 'kill', word: 'Kill', title: 'Kills its process, like kill -9' },
   { action: 'pause', word: 'Pause', title: 'Freezes its process, like kill -STOP' },
   {
@@ -59,7 +59,7 @@ const HARM: readonly Choice[] = [
 ];
 
 const CHOICES: Readonly<Record<ProcessState, readonly Choice[]>> = {
-  running: HARM,
+  running: FAULTS,
   paused: [{ action: 'bring-back', word: 'Resume', title: 'Unfreezes its process, like kill -CONT' }],
   'cut-off': [{ action: 'bring-back', word: 'Reconnect', title: 'Reconnects it to the network' }],
   ended: [
