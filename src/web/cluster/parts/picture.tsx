@@ -83,7 +83,7 @@ function FlightLayer({ places, actors, flightsAt }: FlightLayerProps): JSX.Eleme
         if (from === undefined || to === undefined) return null;
         const share = (nowMs - flight.startMs) / (flight.endMs - flight.startMs);
         const isLost = cannotHear.has(flight.to) || cannotHear.has(flight.from);
-        const { x, y } = onTheWay(from, to, isLost ? share / 2 : share);
+        const { x, y } = pointBetween(from, to, isLost ? share / 2 : share);
         return (
           <g
             key={flight.key}
@@ -188,7 +188,7 @@ function positionOf(place: number, of: number): Point {
 }
 
 /** Returns the point at fraction `share` of the path between the edges of two nodes. It is offset to the right, so that opposite messages do not overlap. */
-function onTheWay(from: Point, to: Point, share: number): Point {
+function pointBetween(from: Point, to: Point, share: number): Point {
   const [dx, dy] = [to.x - from.x, to.y - from.y];
   const length = Math.hypot(dx, dy);
   const [ux, uy] = [dx / length, dy / length];
