@@ -21,7 +21,7 @@ import { Charts, LogEnds, Timeline } from './parts/charts.tsx';
 import { Failovers, OutageCard } from './parts/failovers.tsx';
 import { Legend, Stage } from './parts/picture.tsx';
 import { Store, useShown } from './store.ts';
-import { learnNodes, openEvents, openSocket, siteNodes } from '../shared/connections/open-connection.ts';
+import { refreshNodes, openEvents, openSocket, siteNodes } from '../shared/connections/open-connection.ts';
 
 type ButtonsState = Awaited<ReturnType<typeof openButtons>>;
 
@@ -182,7 +182,7 @@ function readFeeds(onMessage: MessageHandler): void {
   };
   const onOtherMessage = (message: PageMessage): void => {
     const isNews = message.kind === 'about' && message.members.some(({ id }) => !followed.has(id));
-    if (isNews && others === 'read') void learnNodes().then(readOthers);
+    if (isNews && others === 'read') void refreshNodes().then(readOthers);
     onMessage(message);
   };
   const onFirstMessage = (message: PageMessage): void => {

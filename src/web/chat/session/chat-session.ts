@@ -13,7 +13,7 @@ import { ClientShell } from '../../../client/client-shell.ts';
 import { asConversationLine, type ConversationLine } from '../../../client/server-line.ts';
 import { refusalIn } from '../../../chat/text/refusals.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';
-import { learnNodes } from '../../shared/connections/open-connection.ts';
+import { refreshNodes } from '../../shared/connections/open-connection.ts';
 import { PendingFiles, loadPieces } from '../later.tsx';
 import type { Answered } from '../files/files.tsx';
 import {
@@ -421,7 +421,7 @@ export class ChatSession {
   #nodesChanged(text: string): void {
     if (text === this.#nodes) return;
     this.#nodes = text;
-    void learnNodes().then(() => this.#shell.learn(webNodes().map(({ node }) => node)));
+    void refreshNodes().then(() => this.#shell.learn(webNodes().map(({ node }) => node)));
   }
 
   #signedOut(notice: string): void {

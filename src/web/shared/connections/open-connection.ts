@@ -1,5 +1,5 @@
 /** The values of `WebSocket.CLOSED` and `EventSource.CLOSED`. */
-const OVER = { socket: 3, events: 2 } as const;
+const CLOSED = { socket: 3, events: 2 } as const;
 
 /** Relays connections to nodes that were added after the page loaded; null while there are none. */
 let worker: Worker | null = null;
@@ -7,7 +7,7 @@ let worker: Worker | null = null;
 let reached: ReadonlySet<string> = new Set();
 
 /** Refreshes the list of nodes. New nodes are reachable from then on, even if the node that served this page goes down. */
-export async function learnNodes(): Promise<void> {
+export async function refreshNodes(): Promise<void> {
   await askForNodes();
   const urls = siteNodes().map(({ url }) => url);
   if (urls.every((url) => isAllowed(url) || reached.has(url))) return;
@@ -34,22 +34,22 @@ function isAllowed(url: string): boolean {
 }
 
 /** Opens a connection through the worker. The result imitates a WebSocket or an EventSource. */
-function relayed(opening: Opening): EventTarget {
+function relayed(opening: OpenRequest): EventTarget {
   const { port1: port, port2 } = new MessageChannel();
   const connection = Object.assign(new EventTarget(), {
     readyState: 0,
-    send: (text: string) => port.postMessage(text satisfies Wanted),
-    close: () => port.postMessage(null satisfies Wanted),
+    send: (text: string) => port.postMessage(text satisfies RelayCommand),
+    close: () => port.postMessage(null satisfies RelayCommand),
   });
-  const tell = ({ type, data, readyState }: Happened): void => {
+  const tell = ({ type, data, readyState }: RelayEvent): void => {
     connection.readyState = readyState;
     connection.dispatchEvent(type === 'message' ? new MessageEvent(type, { data }) : new Event(type));
   };
   const end = (): void => {
     for (const type of ['error', 'close'] as const)
-      tell({ type, data: null, readyState: OVER[opening.kind] });
+      tell({ type, data: null, readyState: CLOSED[opening.kind] });
   };
-  port.addEventListener('message', ({ data }: MessageEvent<Happened>) => tell(data));
+  port.addEventListener('message', ({ data }: MessageEvent<RelayEvent>) => tell(data));
   port.start();
   // The script could not be loaded.
   worker?.addEventListener('error', end);
@@ -59,13 +59,13 @@ function relayed(opening: Opening): EventTarget {
 }
 
 /** The page's request to the worker to open a connection. It is sent with a message port. */
-export interface Opening {
+export interface OpenRequest {
   readonly kind: 'socket' | 'events';
   readonly url: string;
 }
 
 /** An event of a connection, relayed by the worker. */
-export interface Happened {
+export interface RelayEvent {
   readonly type: 'open' | 'message' | 'error' | 'close';
   /** The payload of a message event; otherwise null. */
   readonly data: string | null;
@@ -73,7 +73,7 @@ export interface Happened {
 }
 
 /** A command for a relayed connection. A string is sent, and null closes the connection. */
-export type Wanted = string | null;
+export type RelayCommand = string | null;
 
 /** A node and its URL for browsers, such as `http://127.0.0.1:8001`. */
 export interface SiteNode {
