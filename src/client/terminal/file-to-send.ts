@@ -8,14 +8,14 @@ import { removePlace } from '../location-metadata/photo.ts';
 import { withoutPlace } from '../location-metadata/video.ts';
 
 const PHOTO = /\.(?:jpe?g|png|webp|avif|hei[cf]|tiff?|dng)$/i;
-const FILM = /\.(?:mp4|m4v|mov|3gp)$/i;
+const VIDEO = /\.(?:mp4|m4v|mov|3gp)$/i;
 
 /**
  * Resolves text that was typed, or dropped on the terminal, to file paths. Terminals insert a path verbatim, in single or double quotes, with
  * backslash escapes, or as a file URL. A file name can itself contain those characters, so each reading is checked on disk. If no file exists,
  * returns the likeliest path.
  */
-export async function pathsMeant(typed: string): Promise<readonly string[]> {
+export async function resolveTypedPaths(typed: string): Promise<readonly string[]> {
   const words = shellWords(typed);
   const [quoted] = /^(?:'.*'|".*")$/s.exec(typed) ?? [];
   const readings = [
@@ -72,7 +72,7 @@ function shellWords(typed: string): readonly string[] {
 /** Returns the path or content to upload. Location metadata is removed from photos and videos. */
 export async function fileToSend(path: string): Promise<string | FileContent> {
   try {
-    if (FILM.test(path)) {
+    if (VIDEO.test(path)) {
       const film = await openAsBlob(path);
       const sent = await withoutPlace(film);
       return sent === film ? path : { name: basename(path), bytes: new Uint8Array(await sent.arrayBuffer()) };

@@ -9,7 +9,7 @@ import type { Change } from '../notices.ts';
 import { factsIn, readChat, readRoom, type Chat } from '../rooms.ts';
 import { parseConversationLine } from '../server-line.ts';
 import { Coalescer } from './coalescer.ts';
-import { fileToSend, pathsMeant } from './file-to-send.ts';
+import { fileToSend, resolveTypedPaths } from './file-to-send.ts';
 import { asDevice, helpFor, isAboutConversations } from './slash-commands.ts';
 import {
   isAnswered,
@@ -179,7 +179,7 @@ export class TypedChat {
   }
 
   async #sendFiles(typed: string): Promise<LineOutcome> {
-    for (const path of await pathsMeant(typed)) {
+    for (const path of await resolveTypedPaths(typed)) {
       const outcome = await this.#sendFile(path);
       if (outcome !== 'answered') return outcome;
     }

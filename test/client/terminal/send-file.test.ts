@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { pathsMeant } from '../../../src/client/terminal/file-to-send.ts';
+import { resolveTypedPaths } from '../../../src/client/terminal/file-to-send.ts';
 import { readTypedLine } from '../../../src/client/terminal/typed-line.ts';
 
 const situation = { who: 'person', partner: '#lobby', login: 'ann123' } as const;
@@ -46,25 +46,27 @@ describe('/send finds the file that is meant', () => {
       const path = join(folder, name);
       const typed = readTypedLine(`/send ${TERMINALS[terminal]?.(path)} `, situation);
       expect(typed).toMatchObject({ kind: 'file' });
-      expect(await pathsMeant('typed' in typed ? typed.typed : '')).toEqual([path]);
+      expect(await resolveTypedPaths('typed' in typed ? typed.typed : '')).toEqual([path]);
     }
   });
 
   it('or several', async () => {
     const paths = NAMES.slice(0, 3).map((name) => join(folder, name));
     const typed = paths.map((path) => `'${path.replaceAll("'", String.raw`'\''`)}'`).join(' ');
-    expect(await pathsMeant(typed)).toEqual(paths);
+    expect(await resolveTypedPaths(typed)).toEqual(paths);
   });
 
   it('however its accents are written', async () => {
-    expect(await pathsMeant(join(folder, 'März (2).pdf'.normalize('NFD')))).toEqual([
+    expect(await resolveTypedPaths(join(folder, 'März (2).pdf'.normalize('NFD')))).toEqual([
       join(folder, 'März (2).pdf'),
     ]);
   });
 
   it('and names the likeliest one if there is none', async () => {
-    expect(await pathsMeant(String.raw`/none/My\ photo\ \(2\).jpg`)).toEqual(['/none/My photo (2).jpg']);
-    expect(await pathsMeant('/none/My photo.jpg')).toEqual(['/none/My photo.jpg']);
+    expect(await resolveTypedPaths(String.raw`/none/My\ photo\ \(2\).jpg`)).toEqual([
+      '/none/My photo (2).jpg',
+    ]);
+    expect(await resolveTypedPaths('/none/My photo.jpg')).toEqual(['/none/My photo.jpg']);
   });
 });
 
