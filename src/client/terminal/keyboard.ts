@@ -64,7 +64,7 @@ export class PastedKeys {
     while (rest !== '') {
       const mark = this.#paste === null ? BEGIN : END;
       const at = rest.indexOf(mark);
-      const cut = at === -1 ? rest.length - cutOff(rest, mark) : at;
+      const cut = at === -1 ? rest.length - partialMarkLength(rest, mark) : at;
       const part = rest.slice(0, cut);
       if (this.#paste !== null) this.#paste += part;
       else if (part !== '') inputs.push({ kind: 'keys', keys: part });
@@ -84,7 +84,7 @@ export class PastedKeys {
 }
 
 /** Returns the length of the longest suffix of `text` that could be the start of `mark`. */
-function cutOff(text: string, mark: string): number {
+function partialMarkLength(text: string, mark: string): number {
   for (let length = Math.min(text.length, mark.length - 1); length > 0; length--)
     if (mark.startsWith(text.slice(-length))) return length;
   return 0;
@@ -116,8 +116,8 @@ export class Keyboard {
   /** Pasted text that waits for Enter. */
   #pending: string | null = null;
   /** Decodes input, whose chunks may end within a multi-byte character. */
-  readonly #letters = new StringDecoder();
-  readonly #onKeys = (chunk: Buffer): void => this.#took(this.#letters.write(chunk));
+  readonly #decoder = new StringDecoder();
+  readonly #onKeys = (chunk: Buffer): void => this.#handleInput(this.#decoder.write(chunk));
 
   constructor(input: ReadStream, output: WriteStream, listener: KeyboardListener, prompt = '> ') {
     this.#prompt = prompt;
@@ -217,7 +217,7 @@ export class Keyboard {
     readline?.close();
   }
 
-  #took(chunk: string): void {
+  #handleInput(chunk: string): void {
     for (const input of this.#pastes.take(chunk)) {
       if (input.kind === 'keys') this.#keys.write(input.keys);
       // A single pasted line can be edited like a typed one.
@@ -275,7 +275,7 @@ export class Keyboard {
     return new Promise((resolve) => {
       let state: HiddenInput = emptyHiddenInput;
       const onKeys = (keys: Buffer): void => {
-        state = typeHidden(state, this.#letters.write(keys));
+        state = typeHidden(state, this.#decoder.write(keys));
         if (state.kind === 'typing') return;
         input.off('data', onKeys);
         input.setRawMode(false);
