@@ -33,7 +33,7 @@ export function presentDelivery(reply: ClientReply, partner: string): string {
 }
 
 /** Whether a text went to a mailbox, because its recipient is offline. */
-export const wasKept = (reply: ClientReply): boolean =>
+export const wentToMailbox = (reply: ClientReply): boolean =>
   reply.lines.some((line) => SEND_FACTS.exec(line)?.[2] === 'kept');
 
 /** ID of the line that a command has added to a conversation; 0: none. */
@@ -83,7 +83,7 @@ export interface Look {
 const PLAIN: Look = { dim: (text) => text, author: (name) => name };
 
 /** Context for formatting the lines of conversations. */
-export interface Known {
+export interface LineContext {
   /** Returns a message's text by its ID. */
   readonly textOf: (id: number) => string | undefined;
   /** Returns the formatted reactions to a message. */
@@ -92,10 +92,10 @@ export interface Known {
   readonly look?: Look | undefined;
 }
 
-const NOTHING_KNOWN: Known = { textOf: () => undefined, reactionsTo: () => '', numbers: 'hidden' };
+const NO_CONTEXT: LineContext = { textOf: () => undefined, reactionsTo: () => '', numbers: 'hidden' };
 
 /** Formats the machine-readable lines of a reply for a person; null for a refusal, or a command without such lines. */
-export function presentFields(reply: ClientReply, known: Known = NOTHING_KNOWN): string | null {
+export function presentFields(reply: ClientReply, known: LineContext = NO_CONTEXT): string | null {
   const [command = ''] = reply.line.split('|');
   const present = PRESENTERS[command];
   if (reply.code !== 'ok' || present === undefined) return null;
@@ -114,7 +114,7 @@ const ROLES: Readonly<Record<Room['rank'], string>> = {
   none: '',
 };
 
-const PRESENTERS: Readonly<Record<string, (fields: string, known: Known) => string>> = {
+const PRESENTERS: Readonly<Record<string, (fields: string, known: LineContext) => string>> = {
   rooms: (fields) => {
     const { name, members, entry, rank, topic } = readRoom(fields);
     const about = topic === '' ? '' : `: ${saidText(topic)}`;
@@ -122,7 +122,7 @@ const PRESENTERS: Readonly<Record<string, (fields: string, known: Known) => stri
   },
   members: (fields) => {
     const { name, displayName, rank, isOnline } = readMember(fields);
-    return `${alsoCalled(name, displayName)}${rank === 'member' ? '' : `, ${rank}`}${isOnline ? ', online' : ''}`;
+    return `${withDisplayName(name, displayName)}${rank === 'member' ? '' : `, ${rank}`}${isOnline ? ', online' : ''}`;
   },
   outsiders: (fields) => {
     const { name, is } = readOutsider(fields);
@@ -146,7 +146,7 @@ const PRESENTERS: Readonly<Record<string, (fields: string, known: Known) => stri
     const { name, displayName, status, away, isOnline, isBot } = readPerson(fields);
     const facts = [isBot ? 'bot' : '', isOnline ? 'online' : '', away === '' ? '' : `away: ${away}`, status];
     const words = facts.filter((it) => it !== '').map(saidText);
-    return [alsoCalled(name, displayName), ...words].join(', ');
+    return [withDisplayName(name, displayName), ...words].join(', ');
   },
   who: (name) => name,
   blocked: (name) => name,
@@ -161,7 +161,7 @@ const PRESENTERS: Readonly<Record<string, (fields: string, known: Known) => stri
 };
 
 /** The account's name comes first, because anyone can choose any display name. */
-export const alsoCalled = (name: string, displayName: string): string =>
+export const withDisplayName = (name: string, displayName: string): string =>
   displayName === '' || displayName === name ? name : `${name} (${saidText(displayName)})`;
 
 /** `👍 ann, bob and 3 others  🎉 ann` */
@@ -192,7 +192,7 @@ const presentNothing = ({ line }: ClientReply): string => NOTHING[line.split('|'
 function presentLine(
   fields: string,
   where: 'here' | 'anywhere',
-  { textOf, reactionsTo, numbers, look }: Known,
+  { textOf, reactionsTo, numbers, look }: LineContext,
 ): string {
   const line = parseConversationLine(fields);
   if (line === undefined) return saidText(fields);

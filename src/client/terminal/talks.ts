@@ -5,7 +5,7 @@ import { calledName } from './typed-line.ts';
 import type { ClientReply } from '../client-types.ts';
 import { readReactions, type Reaction } from '../messages.ts';
 import { clearingIn, isCleared, parseConversationLine, type ConversationLine } from '../server-line.ts';
-import { presentDelivery, presentReply, presentWhen, quoted, type Known } from './present.ts';
+import { presentDelivery, presentReply, presentWhen, quoted, type LineContext } from './present.ts';
 
 const MAX_SAID = 100;
 const MAX_SHOWN = 1_000;
@@ -241,10 +241,10 @@ export const withoutChanges = (reply: ClientReply): ClientReply => ({
 /** Fetches what is needed to show a page of lines: the messages that they reply to, and reactions. */
 export async function knownOf(
   reply: ClientReply,
-  numbers: Known['numbers'],
+  numbers: LineContext['numbers'],
   talks: Talks,
   ask: Ask,
-): Promise<Known> {
+): Promise<LineContext> {
   const lines = linesIn(reply);
   for (const line of lines) talks.shown(line);
   const answered = new Set(lines.filter(({ kind }) => kind !== 'edit').map(({ about }) => about));

@@ -10,7 +10,14 @@ import { WELCOME, completions } from './slash-commands.ts';
 import { TypedChat, type Audience, type LineOutcome } from './typed-chat.ts';
 import { Keyboard } from './keyboard.ts';
 import { DisplayNames } from './display-names.ts';
-import { alsoCalled, presentMessage, presentReply, presentSaid, presentTime, type Look } from './present.ts';
+import {
+  withDisplayName,
+  presentMessage,
+  presentReply,
+  presentSaid,
+  presentTime,
+  type Look,
+} from './present.ts';
 import type { Paint } from './styled-text.ts';
 import { Talks, isSame } from './talks.ts';
 import { passwordQuestion } from './typed-line.ts';
@@ -48,7 +55,7 @@ export async function interactiveChat(
   let password: string | null = null;
   let typedBefore = '';
   const names = new DisplayNames((line) => client.send(line));
-  const look: Look = { paint, dim, author: (name) => alsoCalled(name, names.of(name)) };
+  const look: Look = { paint, dim, author: (name) => withDisplayName(name, names.of(name)) };
   /** The style of a line that mentions the user or replies to them. */
   const calling: Look = {
     ...look,

@@ -17,8 +17,8 @@ import {
   presentReply,
   quoted,
   sentId,
-  wasKept,
-  type Known,
+  wentToMailbox,
+  type LineContext,
   type Look,
 } from './present.ts';
 import { deliveryInWords, isSame, knownOf, linesIn, replyInWords, Talks, withoutChanges } from './talks.ts';
@@ -288,7 +288,7 @@ export class TypedChat {
   }
 
   /** Fetches the context for showing lines to a person, who may need their IDs to reply. Scripts get the lines without it. */
-  async #known(reply: ClientReply | null, numbers: Known['numbers']): Promise<Known | undefined> {
+  async #known(reply: ClientReply | null, numbers: LineContext['numbers']): Promise<LineContext | undefined> {
     if (reply?.code !== 'ok' || this.#audience.who !== 'person' || this.#client.as !== 'device')
       return undefined;
     const known = await knownOf(reply, numbers, this.talks, (line) => this.#ask(line));
@@ -454,7 +454,7 @@ export class TypedChat {
     }
   }
 
-  #answered(reply: ClientReply | null, show: 'reply' | 'delivery', known?: Known): LineOutcome {
+  #answered(reply: ClientReply | null, show: 'reply' | 'delivery', known?: LineContext): LineOutcome {
     if (reply === null) return 'not-sent';
     // A delivery status counts as output too, because a script may need it.
     if (show !== 'delivery' || reply.code !== 'ok')
@@ -469,7 +469,7 @@ export class TypedChat {
     const [word, to = ''] = delivery.line.split('|', 2);
     if (this.#audience.who === 'script' || word === 'reply') return true;
     const before = this.#offline;
-    this.#offline = wasKept(delivery) ? to : null;
+    this.#offline = wentToMailbox(delivery) ? to : null;
     return this.#offline !== null && !isSame(to, before);
   }
 
