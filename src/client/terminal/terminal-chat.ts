@@ -19,7 +19,7 @@ import {
   type Look,
 } from './present.ts';
 import type { Paint } from './styled-text.ts';
-import { Talks, isSame } from './talks.ts';
+import { Conversations, isSame } from './conversations.ts';
 import { passwordQuestion } from './typed-line.ts';
 import { accountName, nameFault, visibleText } from '../../chat/text/visible-text.ts';
 import type { ClientStatus } from '../client-types.ts';
@@ -47,7 +47,7 @@ export async function interactiveChat(
   { input, output, dim, bold, paint }: Terminal,
 ): Promise<boolean> {
   const leaving = new AbortController();
-  const talks = new Talks();
+  const talks = new Conversations();
   /** The account's own lines that arrive while a command is pending. They are held until the reply shows whether they were typed here. */
   const echoes: (() => void)[] = [];
   let typedUnanswered = 0;

@@ -21,7 +21,15 @@ import {
   type LineContext,
   type Look,
 } from './present.ts';
-import { deliveryInWords, isSame, knownOf, linesIn, replyInWords, Talks, withoutChanges } from './talks.ts';
+import {
+  formatDelivery,
+  isSame,
+  fetchLineContext,
+  linesIn,
+  formatReply,
+  Conversations,
+  withoutChanges,
+} from './conversations.ts';
 import { readTypedLine, type TypedLine } from './typed-line.ts';
 
 /** Where output goes: a terminal, or the two outputs of a script. */
@@ -63,7 +71,7 @@ const SHOWS_LINES = /^(?:search|pins|reactions)\|/;
 
 /** Runs typed lines: sends them to the cluster, and prints the results. */
 export class TypedChat {
-  readonly talks: Talks;
+  readonly talks: Conversations;
   readonly #client: Speaker;
   readonly #audience: Audience;
   readonly #background = new Coalescer();
@@ -73,7 +81,7 @@ export class TypedChat {
   /** The recipient of the last text, if that went to a mailbox. */
   #offline: string | null = null;
 
-  constructor(client: Speaker, audience: Audience, talks = new Talks()) {
+  constructor(client: Speaker, audience: Audience, talks = new Conversations()) {
     this.#client = client;
     this.#audience = audience;
     this.talks = talks;
@@ -291,7 +299,7 @@ export class TypedChat {
   async #known(reply: ClientReply | null, numbers: LineContext['numbers']): Promise<LineContext | undefined> {
     if (reply?.code !== 'ok' || this.#audience.who !== 'person' || this.#client.as !== 'device')
       return undefined;
-    const known = await knownOf(reply, numbers, this.talks, (line) => this.#ask(line));
+    const known = await fetchLineContext(reply, numbers, this.talks, (line) => this.#ask(line));
     return { ...known, look: await this.#audience.lookFor?.(linesIn(reply).map(({ from }) => from)) };
   }
 
@@ -459,7 +467,7 @@ export class TypedChat {
     // A delivery status counts as output too, because a script may need it.
     if (show !== 'delivery' || reply.code !== 'ok')
       this.#audience.print(presentFields(reply, known) ?? this.#inWords(reply));
-    else if (this.#isNews(reply)) this.#tellDelivery(deliveryInWords(reply, this.talks));
+    else if (this.#isNews(reply)) this.#tellDelivery(formatDelivery(reply, this.talks));
     if (!isAnswered(reply)) return 'unanswered';
     return reply.code === 'ok' ? 'answered' : 'refused';
   }
@@ -476,7 +484,7 @@ export class TypedChat {
   #inWords(reply: ClientReply): string {
     // Only this client has the secret of a new webhook or app password, so scripts need it printed too.
     const isForAll = this.#audience.who === 'person' || /^(?:hook|app)\|/.test(reply.line);
-    return isForAll ? replyInWords(reply, this.talks) : presentReply(reply);
+    return isForAll ? formatReply(reply, this.talks) : presentReply(reply);
   }
 
   #tellDelivery(text: string): void {

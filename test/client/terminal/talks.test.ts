@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { ConversationLine } from '../../../src/client/server-line.ts';
 import { presentWhen } from '../../../src/client/terminal/present.ts';
 import { PastedKeys } from '../../../src/client/terminal/keyboard.ts';
-import { Talks } from '../../../src/client/terminal/talks.ts';
+import { Conversations } from '../../../src/client/terminal/conversations.ts';
 
 const line = (id: number, conversation: string, from = 'bert'): ConversationLine => ({
   id,
@@ -16,7 +16,7 @@ const line = (id: number, conversation: string, from = 'bert'): ConversationLine
 
 describe('the prompt', () => {
   it('says who one is, whom one talks to, and where something was not read', () => {
-    const talks = new Talks();
+    const talks = new Conversations();
     expect(talks.prompt(null, 80)).toBe('> ');
     expect(talks.prompt('anna', 80)).toBe('anna> ');
     talks.partner = '#lobby';
@@ -33,7 +33,7 @@ describe('the prompt', () => {
 });
 
 describe('a message that was shown', () => {
-  const talks = new Talks();
+  const talks = new Conversations();
   talks.partner = '#tea';
   for (const it of [line(1, '#tea', 'ann'), line(2, '#tea'), line(3, '#tea', 'me'), line(4, '#den')])
     talks.shown(it);
@@ -70,7 +70,7 @@ describe('a message that was shown', () => {
 });
 
 it('a muted conversation is not unread', () => {
-  const talks = new Talks();
+  const talks = new Conversations();
   talks.mute(['#Noise']);
   talks.came(line(1, '#noise'), 'anna');
   expect(talks.prompt('anna', 80)).toBe('anna> ');
@@ -91,7 +91,7 @@ describe('keys', () => {
 });
 
 it('what an operator removed cannot be quoted or answered any more', () => {
-  const talks = new Talks();
+  const talks = new Conversations();
   talks.partner = '#tea';
   for (const it of [line(1, '#tea', 'eve'), line(2, '#tea'), line(3, '#den', 'eve')]) talks.shown(it);
   const text = 'removed what eve wrote from 1 to 3';

@@ -16,7 +16,7 @@ type ShownLine = Pick<ConversationLine, 'id' | 'conversation' | 'from' | 'time' 
 const SAID: ReadonlySet<string> = new Set(['text', 'edited', 'notice']);
 
 /** The terminal's conversation state: the current conversation, unread messages, and the user's last message. */
-export class Talks {
+export class Conversations {
   partner: string | null = null;
   /** By conversation: how many messages are unread, and the last of them. */
   readonly #unread = new Map<string, { readonly count: number; readonly last: number }>();
@@ -195,7 +195,7 @@ function forgetOldest(map: Map<number, unknown>): void {
 }
 
 /** Formats the delivery status of a sent message. For a thread reply, quotes the message that it replies to. */
-export function deliveryInWords(reply: ClientReply, talks: Talks): string {
+export function formatDelivery(reply: ClientReply, talks: Conversations): string {
   const [word, to = ''] = reply.line.split('|');
   if (word !== 'reply') return presentDelivery(reply, to);
   const text = talks.textOf(Number(to));
@@ -204,7 +204,7 @@ export function deliveryInWords(reply: ClientReply, talks: Talks): string {
 }
 
 /** Formats a reply for a person. Message IDs are replaced by quotes of their text. */
-export function replyInWords(reply: ClientReply, talks: Talks): string {
+export function formatReply(reply: ClientReply, talks: Conversations): string {
   const text = presentReply(reply);
   const [word = '', first = '', second = '', third = ''] = reply.line.split('|');
   if (reply.code === 'invalid' && refusalIn(reply.text)?.reason === 'no-command')
@@ -239,10 +239,10 @@ export const withoutChanges = (reply: ClientReply): ClientReply => ({
 });
 
 /** Fetches what is needed to show a page of lines: the messages that they reply to, and reactions. */
-export async function knownOf(
+export async function fetchLineContext(
   reply: ClientReply,
   numbers: LineContext['numbers'],
-  talks: Talks,
+  talks: Conversations,
   ask: Ask,
 ): Promise<LineContext> {
   const lines = linesIn(reply);
