@@ -105,7 +105,7 @@ export async function interactiveChat(
       showPrompt();
     },
     onMessage: (message) =>
-      names.whenKnown(isConversationLine(message) ? [message.from] : [], () => hear(message)),
+      names.whenKnown(isConversationLine(message) ? [message.from] : [], () => showMessage(message)),
   });
   const chat = new TypedChat(client, audience, talks);
 
@@ -179,12 +179,12 @@ export async function interactiveChat(
     showPrompt();
   }
 
-  function hear(message: PushedMessage): void {
-    if (isConversationLine(message)) hearLine(message);
+  function showMessage(message: PushedMessage): void {
+    if (isConversationLine(message)) receiveLine(message);
     else keyboard.print(`${dim(presentTime(message))} ${presentMessage(message)}`);
   }
 
-  function hearLine(line: ConversationLine): void {
+  function receiveLine(line: ConversationLine): void {
     const isOwn = isSame(line.from, me());
     if (line.kind === 'removal' && !isOwn && isSame(line.text, talks.partner)) talks.partner = null;
     const where = talks.came(line, me());
@@ -326,14 +326,14 @@ async function readAll(
 }
 
 /** The delay before a lost node is reported. Most failovers end before a user notices. */
-const WONDER_AFTER_MS = 1_500;
+const REPORT_LOSS_AFTER_MS = 1_500;
 
 /** Returns handlers that print a client's status events. Messages are handled by the caller. */
 function clientNotices(
   audience: Pick<Audience, 'print' | 'whisper'>,
 ): Pick<ClientOptions, 'onStatus' | 'onNotice' | 'onExpired' | 'onLateReply'> {
-  const teller = new StatusTeller();
-  let wonder: NodeJS.Timeout | undefined;
+  const teller = new StatusReporter();
+  let lossTimer: NodeJS.Timeout | undefined;
   const say = (line: string | null): void => {
     if (line !== null) audience.whisper(line);
   };
@@ -341,8 +341,9 @@ function clientNotices(
     onStatus(status) {
       say(teller.tell(status));
       if (status.kind === 'connecting') return;
-      clearTimeout(wonder);
-      if (status.kind === 'lost') wonder = setTimeout(() => say(teller.stillLooking()), WONDER_AFTER_MS);
+      clearTimeout(lossTimer);
+      if (status.kind === 'lost')
+        lossTimer = setTimeout(() => say(teller.stillLooking()), REPORT_LOSS_AFTER_MS);
     },
     onNotice(name, why) {
       if (name === 'logged-out') audience.whisper(`you have been logged out: ${whyLoggedOut(why)}`);
@@ -362,7 +363,7 @@ function clientNotices(
 }
 
 /** Turns changes of the connection status into short lines. Most changes produce none. */
-export class StatusTeller {
+export class StatusReporter {
   /** The node that went away, until another one is found. */
   #gone: string | null = null;
   /** How the node was lost, as a phrase for the message. */

@@ -8,7 +8,7 @@ import {
   presentReply,
   presentTime,
 } from '../../../src/client/terminal/present.ts';
-import { StatusTeller } from '../../../src/client/terminal/terminal-chat.ts';
+import { StatusReporter } from '../../../src/client/terminal/terminal-chat.ts';
 
 const reply = (part: Partial<ClientReply>): ClientReply => ({
   ticket: 1,
@@ -78,7 +78,7 @@ describe('the state of the connection', () => {
   const lost = (id: string): ClientStatus => ({ kind: 'lost', node: node(id), why: 'it broke' });
   const waiting: ClientStatus = { kind: 'waiting', delayMs: 5, why: 'connection refused' };
   const told = (...statuses: readonly ClientStatus[]): readonly string[] => {
-    const teller = new StatusTeller();
+    const teller = new StatusReporter();
     return statuses.map((status) => teller.tell(status)).filter((line) => line !== null);
   };
 
@@ -112,7 +112,7 @@ describe('the state of the connection', () => {
   });
 
   it('tells whoever wonders that another node is being looked for, unless it was told already', () => {
-    const teller = new StatusTeller();
+    const teller = new StatusReporter();
     teller.tell(connected('n1'));
     expect(teller.stillLooking()).toBeNull();
     teller.tell(lost('n1'));
