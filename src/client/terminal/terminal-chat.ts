@@ -7,7 +7,7 @@ import { createCommandClient, type ClientOptions } from '../create-client.ts';
 import { readChange, whyLoggedOut } from '../notices.ts';
 import { isConversationLine, type ConversationLine, type PushedMessage } from '../server-line.ts';
 import { WELCOME, completions } from './slash-commands.ts';
-import { TypedChat, type Audience, type LineOutcome } from './typed-chat.ts';
+import { TypedChat, type ChatOutput, type LineOutcome } from './typed-chat.ts';
 import { Keyboard } from './keyboard.ts';
 import { DisplayNames } from './display-names.ts';
 import {
@@ -73,7 +73,7 @@ export async function interactiveChat(
     },
     NAME_PROMPT,
   );
-  const audience: Audience = {
+  const audience: ChatOutput = {
     who: 'person',
     print: (text) => keyboard.print(text),
     whisper: (text) => keyboard.print(dim(text)),
@@ -259,7 +259,7 @@ export async function pipedChat(
   { input, output, errors }: Streams,
   timeouts: Timeouts = TIMEOUTS,
 ): Promise<boolean> {
-  const audience: Audience = {
+  const audience: ChatOutput = {
     who: 'script',
     print: (text) => void output.write(`${text}\n`),
     whisper: (text) => void errors.write(`${text}\n`),
@@ -330,7 +330,7 @@ const REPORT_LOSS_AFTER_MS = 1_500;
 
 /** Returns handlers that print a client's status events. Messages are handled by the caller. */
 function clientNotices(
-  audience: Pick<Audience, 'print' | 'whisper'>,
+  audience: Pick<ChatOutput, 'print' | 'whisper'>,
 ): Pick<ClientOptions, 'onStatus' | 'onNotice' | 'onExpired' | 'onLateReply'> {
   const teller = new StatusReporter();
   let lossTimer: NodeJS.Timeout | undefined;

@@ -33,7 +33,7 @@ import {
 import { readTypedLine, type TypedLine } from './typed-line.ts';
 
 /** Where output goes: a terminal, or the two outputs of a script. */
-export interface Audience {
+export interface ChatOutput {
   /** A person may have mistyped, and must confirm what cannot be undone. For a script, each line is a command. */
   readonly who: 'person' | 'script';
   /** Replies and messages. */
@@ -59,7 +59,7 @@ export type LineOutcome =
   | 'quit';
 
 /** The part of a client that `TypedChat` needs. `as` is missing in clients that are never devices. */
-export type Speaker = Pick<CommandClient, 'send' | 'login'> & { readonly as?: CommandClient['as'] };
+export type LineSender = Pick<CommandClient, 'send' | 'login'> & { readonly as?: CommandClient['as'] };
 
 /** How many recent lines to show when the user opens a conversation. */
 const CONTEXT_LINES = 10;
@@ -72,8 +72,8 @@ const SHOWS_LINES = /^(?:search|pins|reactions)\|/;
 /** Runs typed lines: sends them to the cluster, and prints the results. */
 export class TypedChat {
   readonly talks: Conversations;
-  readonly #client: Speaker;
-  readonly #audience: Audience;
+  readonly #client: LineSender;
+  readonly #audience: ChatOutput;
   readonly #background = new Coalescer();
   /** The account whose deletion the next line can confirm. */
   #toDelete: string | null = null;
@@ -81,7 +81,7 @@ export class TypedChat {
   /** The recipient of the last text, if that went to a mailbox. */
   #offline: string | null = null;
 
-  constructor(client: Speaker, audience: Audience, talks = new Conversations()) {
+  constructor(client: LineSender, audience: ChatOutput, talks = new Conversations()) {
     this.#client = client;
     this.#audience = audience;
     this.talks = talks;
@@ -135,7 +135,7 @@ export class TypedChat {
         this.#audience.explain(wanted.text);
         return 'not-sent';
       case 'partner':
-        return this.#turnTo(wanted);
+        return this.#openConversation(wanted);
       case 'create':
         return this.#create(wanted.name);
       case 'login':
@@ -157,7 +157,11 @@ export class TypedChat {
     }
   }
 
-  async #turnTo({ name, text, first }: Extract<TypedLine, { kind: 'partner' }>): Promise<LineOutcome> {
+  async #openConversation({
+    name,
+    text,
+    first,
+  }: Extract<TypedLine, { kind: 'partner' }>): Promise<LineOutcome> {
     if (first !== null) {
       const outcome = await this.#send(first, 'reply');
       if (outcome === 'refused' && first.startsWith('join|') && this.#client.as === 'device')
@@ -201,7 +205,7 @@ export class TypedChat {
       const file = await fileToSend(path);
       const { id } = await fileMethods({ done, written: escapeText }).sendFile(to, file);
       this.talks.said(id);
-      this.#tellDelivery(`${basename(path)} was sent to ${to}`);
+      this.#printDelivery(`${basename(path)} was sent to ${to}`);
       return 'answered';
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
@@ -390,12 +394,12 @@ export class TypedChat {
     const outcome = this.#answered(reply, 'reply');
     if (outcome !== 'answered') return outcome;
     this.talks.name = nameInLogin(reply?.text ?? '') ?? name;
-    if (isPerson && this.#client.as === 'device') await this.#tellUnread();
+    if (isPerson && this.#client.as === 'device') await this.#printUnread();
     return outcome;
   }
 
   /** Prints the unread counts. They include messages that another device has received but the account has not read. */
-  async #tellUnread(): Promise<void> {
+  async #printUnread(): Promise<void> {
     const unread = (await this.#chats())
       .filter((it) => it.unread > 0 && it.notify !== 'none')
       .map(({ name, unread }) => `${name} ${unread}`);
@@ -434,7 +438,8 @@ export class TypedChat {
       SHOWS_LINES.test(line) ? await this.#known(reply, 'shown') : undefined,
     );
     const talk = line.startsWith('talk|') ? factsIn(reply?.lines[0] ?? '').get('room') : undefined;
-    if (talk !== undefined) return this.#turnTo({ kind: 'partner', name: talk, text: '', first: null });
+    if (talk !== undefined)
+      return this.#openConversation({ kind: 'partner', name: talk, text: '', first: null });
     if (outcome === 'answered' && line.startsWith('leave|') && isSame(line.slice(6), this.partner))
       this.talks.partner = null;
     if (
@@ -467,13 +472,13 @@ export class TypedChat {
     // A delivery status counts as output too, because a script may need it.
     if (show !== 'delivery' || reply.code !== 'ok')
       this.#audience.print(presentFields(reply, known) ?? this.#inWords(reply));
-    else if (this.#isNews(reply)) this.#tellDelivery(formatDelivery(reply, this.talks));
+    else if (this.#shouldShowDelivery(reply)) this.#printDelivery(formatDelivery(reply, this.talks));
     if (!isAnswered(reply)) return 'unanswered';
     return reply.code === 'ok' ? 'answered' : 'refused';
   }
 
   /** Whether to print a delivery status. A person sees it only for thread replies, and once when the recipient is offline. */
-  #isNews(delivery: ClientReply): boolean {
+  #shouldShowDelivery(delivery: ClientReply): boolean {
     const [word, to = ''] = delivery.line.split('|', 2);
     if (this.#audience.who === 'script' || word === 'reply') return true;
     const before = this.#offline;
@@ -487,7 +492,7 @@ export class TypedChat {
     return isForAll ? formatReply(reply, this.talks) : presentReply(reply);
   }
 
-  #tellDelivery(text: string): void {
+  #printDelivery(text: string): void {
     if (this.#audience.who === 'script') this.#audience.print(text);
     else this.#audience.whisper(text);
   }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ClientError } from '../../../src/client/requests.ts';
 import type { ClientReply } from '../../../src/client/client-types.ts';
-import { TypedChat, type Audience, type LineOutcome } from '../../../src/client/terminal/typed-chat.ts';
+import { TypedChat, type ChatOutput, type LineOutcome } from '../../../src/client/terminal/typed-chat.ts';
 
 interface Talk {
   readonly conversation: TypedChat;
@@ -13,7 +13,7 @@ interface Talk {
 function talk(
   answers: Record<string, Partial<ClientReply>> = {},
   password: string | null = null,
-  who: Audience['who'] = 'person',
+  who: ChatOutput['who'] = 'person',
   as: 'program' | 'device' = 'program',
   text = 'done',
 ): Talk {
