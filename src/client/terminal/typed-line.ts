@@ -32,7 +32,7 @@ export type TypedLine =
   | { readonly kind: 'explain'; readonly text: string };
 
 /** The context for parsing a line. Without `find`, messages can only be referred to by ID. */
-export interface Situation extends Omit<Place, 'find'>, Partial<Pick<Place, 'find'>> {
+export interface ParseContext extends Omit<ArgumentContext, 'find'>, Partial<Pick<ArgumentContext, 'find'>> {
   /** Whether the line repeats the previous one. */
   readonly isRepeated?: boolean;
 }
@@ -40,7 +40,7 @@ export interface Situation extends Omit<Place, 'find'>, Partial<Pick<Place, 'fin
 /** Returns the password prompt that must immediately follow this line, or null if the line needs no password. */
 export function passwordQuestion(
   typed: string,
-  situation: Pick<Situation, 'login' | 'isRepeated'>,
+  situation: Pick<ParseContext, 'login' | 'isRepeated'>,
 ): string | null {
   const wanted = readTypedLine(typed, { ...situation, who: 'person', partner: null });
   if (wanted.kind === 'create') return `Password for ${wanted.name} (Enter: none): `;
@@ -48,7 +48,7 @@ export function passwordQuestion(
 }
 
 /** A person who has an account already probably wants a room, and has left out the `#`. */
-const mayMeanRoom = ({ login, isRepeated = false }: Pick<Situation, 'login' | 'isRepeated'>): boolean =>
+const mayMeanRoom = ({ login, isRepeated = false }: Pick<ParseContext, 'login' | 'isRepeated'>): boolean =>
   login !== null && !isRepeated;
 
 const PROTOCOL = /^[0-5]\|/;
@@ -57,7 +57,7 @@ const PROTOCOL = /^[0-5]\|/;
  * Parses a typed line as a slash command or a message. In an open conversation, any other line from a person is a message, even if it looks like a
  * protocol line. A script may also send protocol lines.
  */
-export function readTypedLine(typed: string, situation: Situation): TypedLine {
+export function readTypedLine(typed: string, situation: ParseContext): TypedLine {
   const { who, partner } = situation;
   if (typed.trim() === '') return { kind: 'nothing' };
   // `//` escapes a leading slash.
@@ -75,7 +75,7 @@ export function readTypedLine(typed: string, situation: Situation): TypedLine {
   return readText(typed, null);
 }
 
-function readSlash(typed: string, situation: Situation): TypedLine {
+function readSlash(typed: string, situation: ParseContext): TypedLine {
   const [, verb = '', rest = ''] = /^(\/\S*)\s*(.*)$/s.exec(typed.trimEnd()) ?? [];
   const form = formOf(verb.toLowerCase(), rest);
   if (form === undefined)
@@ -85,7 +85,7 @@ function readSlash(typed: string, situation: Situation): TypedLine {
 }
 
 /** Maps a slash command's action and arguments to a `TypedLine`. */
-function readAction(action: KnownForm['does'], parts: readonly string[], situation: Situation): TypedLine {
+function readAction(action: KnownForm['does'], parts: readonly string[], situation: ParseContext): TypedLine {
   const [, first = '', second = ''] = parts;
   const line = parts.join('|');
   switch (action) {
@@ -123,7 +123,8 @@ function readAction(action: KnownForm['does'], parts: readonly string[], situati
   }
 }
 
-const byNumber: Place['find'] = (word) => (/^[1-9][0-9]{0,15}$/.test(word ?? '') ? Number(word) : undefined);
+const byNumber: ArgumentContext['find'] = (word) =>
+  /^[1-9][0-9]{0,15}$/.test(word ?? '') ? Number(word) : undefined;
 
 function readText(text: string, partner: string | null): TypedLine {
   if (partner === null) return explains('No conversation is open. Type /to NAME first, or /help.');
@@ -139,7 +140,7 @@ function explains(text: string): TypedLine {
 }
 
 /** The context that a command's arguments may refer to. */
-interface Place {
+interface ArgumentContext {
   /** A person enters a password later, at a hidden prompt. A script includes it in the line. */
   readonly who: 'person' | 'script';
   /** The current conversation's room or user. */
@@ -168,7 +169,7 @@ type Missing = { readonly missing: string } | { readonly explain: string };
 /** Reads the value for one placeholder of a command's template; undefined if nothing was typed for it. */
 type ReadSign = (
   left: Words,
-  place: Place,
+  context: ArgumentContext,
   /** The placeholders that follow this one. */
   later: readonly string[],
 ) => string | Missing | undefined;
@@ -243,8 +244,8 @@ const SIGNS: Readonly<Record<string, ReadSign>> = {
     const found = left.count === 0 ? undefined : find(left.take() ?? null, 'anybody');
     return found === undefined ? { missing: 'Which message? /pins shows their numbers:' } : `${found}`;
   },
-  MESSAGE: (left, place, later) => readMessage(left, place, later, 'others'),
-  LATEST: (left, place, later) => readMessage(left, place, later, 'anybody'),
+  MESSAGE: (left, context, later) => readMessage(left, context, later, 'others'),
+  LATEST: (left, context, later) => readMessage(left, context, later, 'anybody'),
 };
 
 /** The default number of lines for `/history`. */
@@ -255,7 +256,7 @@ const isCount = (word: string): boolean => /^[1-9][0-9]{0,2}$/.test(word);
 function readForm(
   { typed, line }: Pick<TerminalForm, 'typed' | 'line'>,
   rest: string,
-  place: Place,
+  context: ArgumentContext,
 ): Meaning {
   const [word = '', ...signs] = line.split('|');
   const asked = signs.filter((sign) => sign === sign.toUpperCase() && sign !== 'ROOM' && !(sign in HERE));
@@ -265,12 +266,13 @@ function readForm(
   if (signs.includes('ROOM')) {
     const isNamed = !asked.some((sign) => TEXTS.has(sign)) && left.count > asked.length;
     const named = isNamed && (asked.length === 0 || left.last.startsWith('#')) ? left.takeLast() : null;
-    room = named === null ? place.partner : roomName(named);
+    room = named === null ? context.partner : roomName(named);
     if (room?.startsWith('#') !== true)
       return { explain: `No room is open. Type /to #ROOM first, then ${typed}` };
   }
   for (const [at, sign] of signs.entries()) {
-    const value = room !== null && sign === 'ROOM' ? room : readSign(sign, left, place, signs.slice(at + 1));
+    const value =
+      room !== null && sign === 'ROOM' ? room : readSign(sign, left, context, signs.slice(at + 1));
     if (typeof value === 'object')
       return 'explain' in value ? value : { explain: `${value.missing} ${typed}` };
     // An omitted optional argument ends the line.
@@ -287,9 +289,14 @@ function readForm(
   return left.count > 0 ? { explain: `Too many arguments: ${typed}` } : { parts };
 }
 
-function readSign(sign: string, left: Words, place: Place, later: readonly string[]): ReturnType<ReadSign> {
+function readSign(
+  sign: string,
+  left: Words,
+  context: ArgumentContext,
+  later: readonly string[],
+): ReturnType<ReadSign> {
   const read = SIGNS[sign];
-  if (read !== undefined) return read(left, place, later);
+  if (read !== undefined) return read(left, context, later);
   if (sign.includes('/')) return readOptions(sign.split('/'), left);
   // Anything else is a literal, such as `name` in `profile|name|WORDS`.
   return sign in WORDS ? left.take() : sign;
@@ -306,7 +313,7 @@ function readOptions(known: readonly string[], left: Words): string | Missing | 
 
 function readMessage(
   left: Words,
-  { find }: Place,
+  { find }: ArgumentContext,
   later: readonly string[],
   by: 'anybody' | 'others',
 ): string | Missing {

@@ -1,8 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { passwordQuestion, readTypedLine, type Situation } from '../../../src/client/terminal/typed-line.ts';
+import {
+  passwordQuestion,
+  readTypedLine,
+  type ParseContext,
+} from '../../../src/client/terminal/typed-line.ts';
 
-const alone: Situation = { who: 'script', partner: null, login: null };
-const inTalk: Situation = { who: 'script', partner: 'wayne', login: 'mason123' };
+const alone: ParseContext = { who: 'script', partner: null, login: null };
+const inTalk: ParseContext = { who: 'script', partner: 'wayne', login: 'mason123' };
 
 const line = (typed: string, situation = inTalk): unknown => {
   const wanted = readTypedLine(typed, situation);
