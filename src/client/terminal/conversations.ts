@@ -1,7 +1,7 @@
 import { mentions } from '../../chat/text/links.ts';
 import { refusalIn } from '../../chat/text/refusals.ts';
 import { saidText } from '../../chat/text/visible-text.ts';
-import { calledName } from './typed-line.ts';
+import { bareName } from './typed-line.ts';
 import type { ClientReply } from '../client-types.ts';
 import { readReactions, type Reaction } from '../messages.ts';
 import { clearingIn, isCleared, parseConversationLine, type ConversationLine } from '../server-line.ts';
@@ -97,7 +97,7 @@ export class Conversations {
   /** Finds the ID of a displayed message. `word` is an ID, or a time or author in the current conversation. null selects that conversation's last message. */
   find(word: string | null, by: 'anybody' | 'others', me: string | null): number | undefined {
     if (word !== null && this.#shown.has(Number(word))) return Number(word);
-    const author = word === null ? null : (calledName(word) ?? '');
+    const author = word === null ? null : (bareName(word) ?? '');
     const said = [...this.#shown.values()].filter(
       ({ kind, conversation }) => SAID.has(kind) && isSame(conversation, this.partner),
     );

@@ -167,7 +167,7 @@ export type Meaning = { readonly parts: readonly string[] } | { readonly explain
 type Missing = { readonly missing: string } | { readonly explain: string };
 
 /** Reads the value for one placeholder of a command's template; undefined if nothing was typed for it. */
-type ReadSign = (
+type ReadPlaceholder = (
   left: Words,
   context: ArgumentContext,
   /** The placeholders that follow this one. */
@@ -195,7 +195,7 @@ const WORDS: Readonly<Record<string, string>> = {
 const TEXTS = new Set(['TEXT', 'WORDS']);
 
 /** The placeholders that need no typed argument. */
-const HERE: Readonly<Record<string, ReadSign>> = {
+const IMPLICIT: Readonly<Record<string, ReadPlaceholder>> = {
   WITH: (_, { partner }) => partner ?? { missing: 'No conversation is open. Type /to NAME first, then' },
   /** The default notification level is `mentions` in rooms, and otherwise `all`. Only group conversations have a `~` in their names. */
   USUAL: (_, { partner }) => (/^#[^~]*$/.test(partner ?? '') ? 'mentions' : 'all'),
@@ -224,8 +224,8 @@ const HERE: Readonly<Record<string, ReadSign>> = {
 };
 
 /** The placeholders that need their own parsing. */
-const SIGNS: Readonly<Record<string, ReadSign>> = {
-  ...HERE,
+const PLACEHOLDERS: Readonly<Record<string, ReadPlaceholder>> = {
+  ...IMPLICIT,
   TEXT: (left) => left.takeAll(),
   WORDS: (left) => left.takeSetting(),
   LINE: (left) => left.takeAll() || { missing: 'Which line of the protocol?' },
@@ -235,8 +235,8 @@ const SIGNS: Readonly<Record<string, ReadSign>> = {
       missing: 'Which file? Type its path, or drop the file on the terminal:',
     },
   EMOJI: (left) => typedEmoji(left.take()),
-  NAME: (left) => calledName(left.take()),
-  TO: (left) => calledName(left.take()),
+  NAME: (left) => bareName(left.take()),
+  TO: (left) => bareName(left.take()),
   ACCOUNT: (left) => accountId(left.take()),
   '#ROOM': (left) =>
     left.count === 0 ? { missing: 'Which room? /rooms shows them:' } : roomName(left.take()),
@@ -258,21 +258,26 @@ function readForm(
   rest: string,
   context: ArgumentContext,
 ): Meaning {
-  const [word = '', ...signs] = line.split('|');
-  const asked = signs.filter((sign) => sign === sign.toUpperCase() && sign !== 'ROOM' && !(sign in HERE));
+  const [word = '', ...placeholders] = line.split('|');
+  const asked = placeholders.filter(
+    (placeholder) =>
+      placeholder === placeholder.toUpperCase() && placeholder !== 'ROOM' && !(placeholder in IMPLICIT),
+  );
   const left = new Words(rest);
   const parts: string[] = [word];
   let room: string | null = null;
-  if (signs.includes('ROOM')) {
-    const isNamed = !asked.some((sign) => TEXTS.has(sign)) && left.count > asked.length;
+  if (placeholders.includes('ROOM')) {
+    const isNamed = !asked.some((placeholder) => TEXTS.has(placeholder)) && left.count > asked.length;
     const named = isNamed && (asked.length === 0 || left.last.startsWith('#')) ? left.takeLast() : null;
     room = named === null ? context.partner : roomName(named);
     if (room?.startsWith('#') !== true)
       return { explain: `No room is open. Type /to #ROOM first, then ${typed}` };
   }
-  for (const [at, sign] of signs.entries()) {
+  for (const [at, sign] of placeholders.entries()) {
     const value =
-      room !== null && sign === 'ROOM' ? room : readSign(sign, left, context, signs.slice(at + 1));
+      room !== null && sign === 'ROOM'
+        ? room
+        : readPlaceholder(sign, left, context, placeholders.slice(at + 1));
     if (typeof value === 'object')
       return 'explain' in value ? value : { explain: `${value.missing} ${typed}` };
     // An omitted optional argument ends the line.
@@ -289,17 +294,17 @@ function readForm(
   return left.count > 0 ? { explain: `Too many arguments: ${typed}` } : { parts };
 }
 
-function readSign(
-  sign: string,
+function readPlaceholder(
+  placeholder: string,
   left: Words,
   context: ArgumentContext,
   later: readonly string[],
-): ReturnType<ReadSign> {
-  const read = SIGNS[sign];
+): ReturnType<ReadPlaceholder> {
+  const read = PLACEHOLDERS[placeholder];
   if (read !== undefined) return read(left, context, later);
-  if (sign.includes('/')) return readOptions(sign.split('/'), left);
+  if (placeholder.includes('/')) return readOptions(placeholder.split('/'), left);
   // Anything else is a literal, such as `name` in `profile|name|WORDS`.
-  return sign in WORDS ? left.take() : sign;
+  return placeholder in WORDS ? left.take() : placeholder;
 }
 
 /** Reads any of the known options, in any order. */
@@ -329,7 +334,7 @@ function readMessage(
 }
 
 /** Strips the punctuation from a name written as `@bob` or `bob:`. */
-export function calledName(word = ''): string | undefined {
+export function bareName(word = ''): string | undefined {
   let end = word.length;
   while (/[,:;]/.test(word.charAt(end - 1))) end -= 1;
   return word.slice(word.startsWith('@') ? 1 : 0, end) || undefined;
