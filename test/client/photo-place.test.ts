@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { describe, expect, it, vi } from 'vitest';
-import { removePlace } from '../../src/client/location-metadata/photo.ts';
+import { removePhotoLocation } from '../../src/client/location-metadata/photo.ts';
 
 const TIFF_BYTES = 120;
 
@@ -39,19 +39,19 @@ describe('where a photo was taken', () => {
   it.each([true, false])('is removed from Exif, and nothing else is (little-endian: %s)', (isLittle) => {
     const photo = around(exif(isLittle));
     const length = photo.length;
-    expect(removePlace(photo)).toBe(true);
+    expect(removePhotoLocation(photo)).toBe(true);
     const start = 'MM, II and other bytes'.length;
     expect(Buffer.from(photo.subarray(start + 40, start + 84)).every((byte) => byte === 0)).toBe(true);
     expect(Buffer.from(photo).toString('latin1')).toMatch(/Nokia.*pixels$/s);
     expect(photo).toHaveLength(length);
-    expect(removePlace(photo)).toBe(false);
+    expect(removePhotoLocation(photo)).toBe(false);
   });
 
   it('is removed from XMP', () => {
     const xmp =
       '<x:xmpmeta exif:GPSLatitude="59,54.5N" tiff:Make="Nokia"><exif:GPSLongitude>10,44E</exif:GPSLongitude></x:xmpmeta>';
     const photo = around(Buffer.from(xmp));
-    expect(removePlace(photo)).toBe(true);
+    expect(removePhotoLocation(photo)).toBe(true);
     const left = Buffer.from(photo).toString('latin1');
     expect(left).toContain('exif:GPSLatitude="        " tiff:Make="Nokia"');
     expect(left).not.toContain('10,44E');
@@ -67,7 +67,7 @@ describe('where a photo was taken', () => {
     const photo = around(
       Buffer.from(`<x:xmpmeta><rdf:Description tiff:Make="Nokia" ${attributes}/></x:xmpmeta>`),
     );
-    expect(removePlace(photo)).toBe(true);
+    expect(removePhotoLocation(photo)).toBe(true);
     const left = textOf(photo);
     expect(left).toContain('<rdf:Description tiff:Make="Nokia" ');
     expect(left).not.toMatch(/59|10|20|Oslo|Norway|Majorstuen/);
@@ -79,7 +79,7 @@ describe('where a photo was taken', () => {
     const title = '<dc:title>My holiday</dc:title>';
     const first = `<x:xmpmeta>${title}</x:xmpmeta>`;
     const photo = around(Buffer.from(`${first}<x:xmpmeta>${place}${title}</x:xmpmeta>`));
-    expect(removePlace(photo)).toBe(true);
+    expect(removePhotoLocation(photo)).toBe(true);
     const left = textOf(photo);
     expect(left).not.toMatch(/Oslo|Frogner/);
     expect(left.match(/My holiday/g)).toHaveLength(2);
@@ -99,10 +99,10 @@ describe('where a photo was taken', () => {
       const named = Buffer.from([name.length, ...Buffer.from(name), ...(name.length % 2 === 0 ? [0] : [])]);
       const length = Buffer.from([0, 0, 0, fields.length]);
       const photo = around(Buffer.from('8BIM\u0004\u0004'), named, length, fields);
-      expect(removePlace(photo)).toBe(true);
+      expect(removePhotoLocation(photo)).toBe(true);
       expect(textOf(photo)).toMatch(/Title.*Ann/s);
       expect(textOf(photo)).not.toMatch(/Oslo|Norway/);
-      expect(removePlace(photo)).toBe(false);
+      expect(removePhotoLocation(photo)).toBe(false);
     }
   });
 
@@ -123,10 +123,10 @@ describe('where a photo was taken', () => {
         chunk('iTXt', 'XML:com.adobe.xmp\0\u0001\0\0\0packed'),
       ]),
     );
-    expect(removePlace(png)).toBe(true);
+    expect(removePhotoLocation(png)).toBe(true);
     expect(textOf(png)).toContain('My holiday');
     expect(textOf(png)).not.toMatch(/packed|zTXt|iTXt/);
-    expect(removePlace(png)).toBe(false);
+    expect(removePhotoLocation(png)).toBe(false);
     const view = new DataView(png.buffer);
     for (let at = 8; at < png.length;) {
       const end = at + 8 + view.getUint32(at);
@@ -138,7 +138,7 @@ describe('where a photo was taken', () => {
   it('is looked for in a bounded number of tables, however many a file has', () => {
     const read = vi.spyOn(DataView.prototype, 'getUint16');
     const head = Buffer.from('49492a0008000000ffff', 'hex');
-    removePlace(new Uint8Array(Buffer.alloc(2 ** 21, head)));
+    removePhotoLocation(new Uint8Array(Buffer.alloc(2 ** 21, head)));
     expect(read.mock.calls.length).toBeLessThan(1_000_000);
     read.mockRestore();
   });
@@ -146,6 +146,6 @@ describe('where a photo was taken', () => {
   it('is not looked for beyond the end of a broken photo', () => {
     const whole = around(exif(true));
     for (let length = 0; length < whole.length; length++)
-      expect(() => removePlace(whole.slice(0, length))).not.toThrow();
+      expect(() => removePhotoLocation(whole.slice(0, length))).not.toThrow();
   });
 });

@@ -13,37 +13,37 @@ const BYTES_OF_TYPE = [0, 1, 1, 2, 4, 8, 1, 1, 2, 4, 8, 4, 8];
 /** Tables have a few dozen entries. */
 const MAX_ENTRIES = 500;
 /** The limit on entries examined across all tables. A real photo has only a few tables. */
-const MAX_LOOKS = 100_000;
+const MAX_TOTAL_ENTRIES = 100_000;
 const LITTLE = [0x49, 0x49, 0x2a, 0];
 const BIG = [0x4d, 0x4d, 0, 0x2a];
 /** The signature of the Photoshop resource that holds IPTC data. */
 const IPTC = [0x38, 0x42, 0x49, 0x4d, 4, 4];
 /** The IPTC fields for city, sublocation, state, country code and name, and content location code and name. */
-const IPTC_PLACES = new Set([90, 92, 95, 100, 101, 26, 27]);
+const IPTC_LOCATION_FIELDS = new Set([90, 92, 95, 100, 101, 26, 27]);
 const PNG = [0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0x1a, 0x0a];
 /** Keywords of PNG text chunks in which programs encode Exif, IPTC and XMP. The XMP keyword is followed by a compression flag. */
 const PACKED = 'Raw profile type ';
 const XMP = 'XML:com.adobe.xmp\0';
 const COMMENT = 'Comment\0';
 
-const startsWith = (bytes: Uint8Array, at: number, signs: readonly number[]): boolean =>
-  signs.every((sign, place) => bytes[at + place] === sign);
+const startsWith = (bytes: Uint8Array, at: number, signature: readonly number[]): boolean =>
+  signature.every((sign, place) => bytes[at + place] === sign);
 
 /** Yields each offset at which the byte sequence occurs. */
-function* placesOf(bytes: Uint8Array, signs: readonly number[]): Generator<number, void> {
-  const [first = 0] = signs;
+function* offsetsOf(bytes: Uint8Array, signature: readonly number[]): Generator<number, void> {
+  const [first = 0] = signature;
   for (let at = bytes.indexOf(first); at !== -1; at = bytes.indexOf(first, at + 1))
-    if (startsWith(bytes, at, signs)) yield at;
+    if (startsWith(bytes, at, signature)) yield at;
 }
 
 /** Overwrites the photo's location metadata in place. @returns whether there was any. */
-export function removePlace(bytes: Uint8Array): boolean {
+export function removePhotoLocation(bytes: Uint8Array): boolean {
   const isPng = startsWith(bytes, 0, PNG);
-  let found = isPng && unpackTexts(bytes);
-  const looks = { left: MAX_LOOKS };
-  for (const at of placesOf(bytes, LITTLE)) found = cleanTables(bytes.subarray(at), true, looks) || found;
-  for (const at of placesOf(bytes, BIG)) found = cleanTables(bytes.subarray(at), false, looks) || found;
-  for (const at of placesOf(bytes, IPTC)) found = cleanIptc(bytes, at + IPTC.length) || found;
+  let found = isPng && blankEncodedTexts(bytes);
+  const budget = { left: MAX_TOTAL_ENTRIES };
+  for (const at of offsetsOf(bytes, LITTLE)) found = cleanTables(bytes.subarray(at), true, budget) || found;
+  for (const at of offsetsOf(bytes, BIG)) found = cleanTables(bytes.subarray(at), false, budget) || found;
+  for (const at of offsetsOf(bytes, IPTC)) found = cleanIptc(bytes, at + IPTC.length) || found;
   found = cleanXmp(bytes) || found;
   if (found && isPng) renewChecksums(bytes);
   return found;
@@ -53,14 +53,14 @@ export function removePlace(bytes: Uint8Array): boolean {
  * Erases the Exif GPS table.
  * @param tiff starts at the TIFF header, which all offsets are relative to.
  */
-function cleanTables(tiff: Uint8Array, isLittle: boolean, looks: { left: number }): boolean {
+function cleanTables(tiff: Uint8Array, isLittle: boolean, budget: { left: number }): boolean {
   const view = new DataView(tiff.buffer, tiff.byteOffset, tiff.byteLength);
   const short = (at: number): number => (at + 2 <= tiff.length ? view.getUint16(at, isLittle) : 0);
   const long = (at: number): number => (at + 4 <= tiff.length ? view.getUint32(at, isLittle) : 0);
   const first = long(4);
-  const entries = Math.min(short(first), MAX_ENTRIES, looks.left);
+  const entries = Math.min(short(first), MAX_ENTRIES, budget.left);
   for (let entry = 0; entry < entries; entry++) {
-    looks.left -= 1;
+    budget.left -= 1;
     const at = first + 2 + entry * ENTRY_BYTES;
     if (short(at) !== GPS_TABLE) continue;
     const table = long(at + 8);
@@ -88,7 +88,7 @@ function cleanIptc(bytes: Uint8Array, name: number): boolean {
   for (let at = start + 4; at + 5 <= end && bytes[at] === 0x1c;) {
     const value = at + 5;
     const next = value + view.getUint16(at + 3);
-    if (bytes[at + 1] === 2 && IPTC_PLACES.has(bytes[at + 2] ?? 0) && next <= end) {
+    if (bytes[at + 1] === 2 && IPTC_LOCATION_FIELDS.has(bytes[at + 2] ?? 0) && next <= end) {
       found = bytes.subarray(value, next).some((byte) => byte !== 0x20) || found;
       bytes.fill(0x20, value, next);
     }
@@ -116,7 +116,7 @@ function* chunksOf(png: Uint8Array): Generator<Chunk, void> {
 }
 
 /** Replaces encoded or compressed metadata chunks with empty comments, because they cannot be searched. */
-function unpackTexts(png: Uint8Array): boolean {
+function blankEncodedTexts(png: Uint8Array): boolean {
   let found = false;
   for (const { type, start, end } of chunksOf(png)) {
     if (!['zTXt', 'tEXt', 'iTXt'].includes(type)) continue;

@@ -4,7 +4,7 @@ import { homedir } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { FileContent } from '../messages.ts';
-import { removePlace } from '../location-metadata/photo.ts';
+import { removePhotoLocation } from '../location-metadata/photo.ts';
 import { withoutPlace } from '../location-metadata/video.ts';
 
 const PHOTO = /\.(?:jpe?g|png|webp|avif|hei[cf]|tiff?|dng)$/i;
@@ -79,7 +79,7 @@ export async function fileToSend(path: string): Promise<string | FileContent> {
     }
     if (!PHOTO.test(path)) return path;
     const bytes = await readFile(path);
-    removePlace(bytes);
+    removePhotoLocation(bytes);
     return { name: basename(path), bytes };
   } catch {
     // The error is reported when the file is sent.

@@ -4,7 +4,7 @@ import { keyOf } from '../model/conversation.ts';
 import type { Drafts, Held } from '../session/device-storage.ts';
 import type { Store } from '../session/store.ts';
 import { contentOf, isAttached, type Answered, type Attachment } from './files.tsx';
-import { removePlace } from '../../../client/location-metadata/photo.ts';
+import { removePhotoLocation } from '../../../client/location-metadata/photo.ts';
 import { withoutPlace } from '../../../client/location-metadata/video.ts';
 import { webNodes } from '../session/connection.ts';
 import { say } from '../words/all.ts';
@@ -297,7 +297,7 @@ export async function prepare(file: File): Promise<Prepared> {
   if (FILMS.test(type)) return { original: await withoutPlace(file), smaller: null };
   if (!PICTURES.test(type) || type === 'image/svg+xml') return { original: file, smaller: null };
   const bytes = new Uint8Array(await file.arrayBuffer());
-  const original = removePlace(bytes) || file.type !== type ? new Blob([bytes], { type }) : file;
+  const original = removePhotoLocation(bytes) || file.type !== type ? new Blob([bytes], { type }) : file;
   return { original, smaller: PHOTOS.has(type) && !isAnimated(bytes) ? await smallerOne(original) : null };
 }
 
