@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { withoutPlace } from '../../src/client/location-metadata/video.ts';
+import { withoutVideoLocation } from '../../src/client/location-metadata/video.ts';
 
 const box = (name: string, content: string): string => {
   const header = Buffer.alloc(8);
@@ -20,13 +20,13 @@ describe('where a film was made', () => {
     '-3351-07040/',
     '+40.20361-075.00417CRSWGS_84/',
   ])('is removed, and nothing else is: %s', async (place) => {
-    const sent = await textOf(await withoutPlace(film(PICTURES, box('moov', `Phone ${place} 2026`))));
+    const sent = await textOf(await withoutVideoLocation(film(PICTURES, box('moov', `Phone ${place} 2026`))));
     expect(sent).toBe(PICTURES + box('moov', `Phone ${' '.repeat(place.length)} 2026`));
   });
 
   it('is removed where it stands in numbers', async () => {
     const place = box('loci', '\0\0\0\0\x15\xc7Berlin\0\0\0\x0d\x67\xae\0\x34\x85\x1e\0\0\0\0earth\0\0');
-    const sent = await textOf(await withoutPlace(film(PICTURES, box('moov', `Phone ${place} 2026`))));
+    const sent = await textOf(await withoutVideoLocation(film(PICTURES, box('moov', `Phone ${place} 2026`))));
     const nothing = box('free', '\0'.repeat(place.length - 8));
     expect(sent).toBe(PICTURES + box('moov', `Phone ${nothing} 2026`));
   });
@@ -64,7 +64,9 @@ describe('where a film was made', () => {
       for (const handler of ['meta', 'camm', 'text']) {
         const says = handler === 'text' ? recorded.replaceAll('59.9N', 'GPS59') : recorded;
         const sent = await textOf(
-          await withoutPlace(film(says, box('moov', pictures + track(handler, [5, 5, 5], [15, 32], isLong)))),
+          await withoutVideoLocation(
+            film(says, box('moov', pictures + track(handler, [5, 5, 5], [15, 32], isLong))),
+          ),
         );
         expect(sent.slice(0, recorded.length)).toBe(
           recorded.replace('59.9N10.7E', '\0'.repeat(10)).replace('60.0N', '\0'.repeat(5)),
@@ -80,10 +82,10 @@ describe('where a film was made', () => {
     it('also where the notes come first, and subtitles of people stay', async () => {
       const notes = (shift: number): string =>
         box('moov', pictures + track('meta', [5, 5, 5], [15 + shift, 32 + shift]));
-      const sent = await textOf(await withoutPlace(film(notes(notes(0).length), recorded)));
+      const sent = await textOf(await withoutVideoLocation(film(notes(notes(0).length), recorded)));
       expect(sent.slice(notes(0).length)).not.toMatch(/59|10|60/);
       const subtitled = film(recorded, box('moov', pictures + track('text', [5, 5, 5], [15, 32])));
-      expect(await withoutPlace(subtitled)).toBe(subtitled);
+      expect(await withoutVideoLocation(subtitled)).toBe(subtitled);
     });
 
     it('and tables that point anywhere end nothing', async () => {
@@ -92,17 +94,17 @@ describe('where a film was made', () => {
         long(1, 0xffffffff, 1),
       );
       const whole = film(recorded, box('moov', huge));
-      expect((await withoutPlace(whole)).size).toBe(whole.size);
+      expect((await withoutVideoLocation(whole)).size).toBe(whole.size);
     });
   });
 
   it('is not looked for in what is no film, or a broken one', async () => {
     const whole = film(PICTURES, box('moov', '+52.5200+013.4050/'));
     for (const other of [new Blob(['+52.5200+013.4050/']), new Blob([]), film(box('moov', 'Phone'))])
-      expect(await withoutPlace(other)).toBe(other);
+      expect(await withoutVideoLocation(other)).toBe(other);
     for (let length = 0; length < whole.size; length++) {
       const broken = whole.slice(0, length);
-      expect(await withoutPlace(broken)).toBe(broken);
+      expect(await withoutVideoLocation(broken)).toBe(broken);
     }
   });
 });

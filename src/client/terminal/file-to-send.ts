@@ -5,7 +5,7 @@ import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { FileContent } from '../messages.ts';
 import { removePhotoLocation } from '../location-metadata/photo.ts';
-import { withoutPlace } from '../location-metadata/video.ts';
+import { withoutVideoLocation } from '../location-metadata/video.ts';
 
 const PHOTO = /\.(?:jpe?g|png|webp|avif|hei[cf]|tiff?|dng)$/i;
 const VIDEO = /\.(?:mp4|m4v|mov|3gp)$/i;
@@ -74,7 +74,7 @@ export async function fileToSend(path: string): Promise<string | FileContent> {
   try {
     if (VIDEO.test(path)) {
       const film = await openAsBlob(path);
-      const sent = await withoutPlace(film);
+      const sent = await withoutVideoLocation(film);
       return sent === film ? path : { name: basename(path), bytes: new Uint8Array(await sent.arrayBuffer()) };
     }
     if (!PHOTO.test(path)) return path;

@@ -5,7 +5,7 @@ import type { Drafts, Held } from '../session/device-storage.ts';
 import type { Store } from '../session/store.ts';
 import { contentOf, isAttached, type Answered, type Attachment } from './files.tsx';
 import { removePhotoLocation } from '../../../client/location-metadata/photo.ts';
-import { withoutPlace } from '../../../client/location-metadata/video.ts';
+import { withoutVideoLocation } from '../../../client/location-metadata/video.ts';
 import { webNodes } from '../session/connection.ts';
 import { say } from '../words/all.ts';
 
@@ -294,7 +294,7 @@ export interface Prepared {
 export async function prepare(file: File): Promise<Prepared> {
   // Some systems report no MIME type for HEIC.
   const type = file.type === '' && /\.hei[cf]$/i.test(file.name) ? 'image/heic' : file.type;
-  if (FILMS.test(type)) return { original: await withoutPlace(file), smaller: null };
+  if (FILMS.test(type)) return { original: await withoutVideoLocation(file), smaller: null };
   if (!PICTURES.test(type) || type === 'image/svg+xml') return { original: file, smaller: null };
   const bytes = new Uint8Array(await file.arrayBuffer());
   const original = removePhotoLocation(bytes) || file.type !== type ? new Blob([bytes], { type }) : file;
