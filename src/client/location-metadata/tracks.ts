@@ -16,8 +16,8 @@ interface Box extends Range {
 
 const BOX_HEADER_BYTES = 8;
 /** The track types that are always kept: video, audio and timecode. Types that are neither these nor subtitles hold metadata. */
-const SHOWN = new Set(['vide', 'soun', 'tmcd']);
-const WRITTEN = new Set(['text', 'sbtl', 'subt', 'clcp']);
+const KEPT_TRACKS = new Set(['vide', 'soun', 'tmcd']);
+const SUBTITLE_TRACKS = new Set(['text', 'sbtl', 'subt', 'clcp']);
 /** Matches the locations that drones write into subtitles. */
 const GPS = /GPS|latitude/i;
 /** How much of a subtitle track is checked for locations. */
@@ -33,16 +33,16 @@ export async function dropTracks(
   moov: Uint8Array,
   read: (range: Range) => Promise<string>,
 ): Promise<readonly Range[]> {
-  const film = new Boxes(moov);
+  const boxes = new Boxes(moov);
   const dropped: Range[] = [];
-  for (const track of film.within({ start: 0, content: BOX_HEADER_BYTES, end: moov.length }, 'trak')) {
-    const [media] = film.within(track, 'mdia');
-    const [handler] = media === undefined ? [] : film.within(media, 'hdlr');
-    const kind = handler === undefined ? 'vide' : film.text(handler.content + 8);
-    if (media === undefined || SHOWN.has(kind)) continue;
-    const ranges = film.chunks(media);
+  for (const track of boxes.within({ start: 0, content: BOX_HEADER_BYTES, end: moov.length }, 'trak')) {
+    const [media] = boxes.within(track, 'mdia');
+    const [handler] = media === undefined ? [] : boxes.within(media, 'hdlr');
+    const kind = handler === undefined ? 'vide' : boxes.text(handler.content + 8);
+    if (media === undefined || KEPT_TRACKS.has(kind)) continue;
+    const ranges = boxes.chunks(media);
     const [first] = ranges;
-    if (WRITTEN.has(kind)) {
+    if (SUBTITLE_TRACKS.has(kind)) {
       if (first === undefined) continue;
       const end = Math.min(first.end, first.start + LOOK_BYTES);
       if (!GPS.test(await read({ start: first.start, end }))) continue;
