@@ -9,10 +9,11 @@ const END = '</x:xmpmeta>';
 const TAG = /<([^<>]*)>([^<]*)/g;
 const ATTRIBUTE = /(?:^|\s)([^\s=]+)=(?:"([^"]*)"|'([^']*)')/g;
 /** The names of location fields, without their namespace prefixes (Exif, IPTC, Photoshop, drone makers). */
-const PLACES =
+const LOCATION_FIELDS =
   /^(?:gps.*|lat|long|latitude|longitude|(?:absolute|relative)altitude|city|state|country(?:name|code)?|provincestate|worldregion|(?:sub|shot)?location|location(?:created|shown|name|id)|coverage)$/i;
 
-const isPlace = (name: string): boolean => PLACES.test(name.slice(name.lastIndexOf(':') + 1));
+const isLocationField = (name: string): boolean =>
+  LOCATION_FIELDS.test(name.slice(name.lastIndexOf(':') + 1));
 
 /** Overwrites all locations with spaces. @returns whether there were any. */
 export function cleanXmp(bytes: Uint8Array): boolean {
@@ -39,12 +40,15 @@ function cleanText(xmp: Uint8Array): boolean {
   for (const { index, 0: all, 1: tag = '', 2: content = '' } of text.matchAll(TAG)) {
     const [name = ''] = tag.split(/[\s/]/, 1);
     if (tag.startsWith('/')) depth = Math.max(0, depth - 1);
-    else if (!tag.endsWith('/') && (depth > 0 || isPlace(name))) depth += 1;
+    else if (!tag.endsWith('/') && (depth > 0 || isLocationField(name))) depth += 1;
     for (const { index: at, 0: whole, 1: attribute = '', 2: double, 3: single } of tag.matchAll(ATTRIBUTE)) {
       const value = double ?? single ?? '';
       const end = index + 1 + at + whole.length - 1;
       // The `xml` and `rdf` attributes are kept, because they define the structure.
-      if (!/^(?:xml|rdf)/.test(attribute) && (depth > 0 || isPlace(name) || isPlace(attribute)))
+      if (
+        !/^(?:xml|rdf)/.test(attribute) &&
+        (depth > 0 || isLocationField(name) || isLocationField(attribute))
+      )
         clean(end - value.length, value);
     }
     if (depth > 0) clean(index + all.length - content.length, content);
