@@ -21,7 +21,10 @@ const MAX_HOPS = 4;
 const TIMEOUT_MS = 10_000;
 
 /** Returns the `host:port` of the leader, or else of any node that responded; null if none did. */
-export function whomToAsk(answers: readonly NodeAnswer[], members: readonly MemberStatus[]): string | null {
+export function pickNodeAddress(
+  answers: readonly NodeAnswer[],
+  members: readonly MemberStatus[],
+): string | null {
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
   const node = up.find(({ role }) => role === 'leader') ?? up[0];
   return members.find(({ id }) => id === node?.node)?.http ?? null;
@@ -109,8 +112,8 @@ export async function runRequest(
 ): Promise<number> {
   const credentials = operatorCredentials(options);
   const { answers, members } = await askCluster(options, credentials);
-  const http = whomToAsk(answers, members);
-  if (http === null) throw new CliError(`nothing was done: ${whyNone(answers)}.`);
+  const http = pickNodeAddress(answers, members);
+  if (http === null) throw new CliError(`nothing was done: ${whyNoNode(answers)}.`);
   const { code, message } = await administer(http, request, credentials);
   if (code === 'done') {
     say(message);
@@ -121,7 +124,7 @@ export async function runRequest(
 }
 
 /** Returns a clause that explains why no node can take a request. */
-export function whyNone(answers: readonly NodeAnswer[]): string {
+export function whyNoNode(answers: readonly NodeAnswer[]): string {
   const why = answers.flatMap((answer) => (answer.kind === 'down' ? [`${answer.node}: ${answer.why}`] : []));
   return why.length === answers.length
     ? `no node responds (${why.join('; ')})`

@@ -23,7 +23,7 @@ import {
 } from './output.ts';
 import { askCluster, type ClusterOptions } from './ask-cluster.ts';
 import { operatorCredentials } from './credentials.ts';
-import { administer, runRequest, whomToAsk, whyNone } from './admin-request.ts';
+import { administer, runRequest, pickNodeAddress, whyNoNode } from './admin-request.ts';
 import { historyReport, keepChanges } from './history.ts';
 import { checkedNodeId, howToStop, stillRunning } from './preflight.ts';
 import type { MemberStatus } from '../transport/http/node-status.ts';
@@ -205,7 +205,7 @@ export function beforeUpgrade(answers: readonly NodeAnswer[]): readonly string[]
 export async function snapshotCommand(ids: readonly string[], options: ClusterOptions): Promise<number> {
   const credentials = operatorCredentials(options);
   const { answers, members } = await askCluster(options, credentials);
-  if (members.length === 0) throw new CliError(`nothing was done: ${whyNone(answers)}.`);
+  if (members.length === 0) throw new CliError(`nothing was done: ${whyNoNode(answers)}.`);
   const unknown = ids.find((id) => members.every((member) => member.id !== id));
   if (unknown !== undefined)
     throw new CliError(`unknown node ${unknown} (nodes: ${members.map(({ id }) => id).join(', ')}).`);
@@ -246,7 +246,7 @@ async function showLimits(options: ClusterOptions): Promise<number> {
 
 async function limitsInForce(options: ClusterOptions): Promise<Readonly<Record<string, unknown>>> {
   const { answers, members, credentials } = await askCluster(options);
-  const http = whomToAsk(answers, members);
+  const http = pickNodeAddress(answers, members);
   if (http === null)
     throw new CliError('no member of a cluster responds. Check the nodes: npx --no conclave status');
   const reply = await askHttp(http, '/limits', { method: 'GET', timeoutMs: TIMEOUT_MS, credentials });

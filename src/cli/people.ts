@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { CliError, EXIT, alignTable, complain, jsonLine, say } from './output.ts';
 import { askCluster, type ClusterOptions } from './ask-cluster.ts';
 import { operatorCredentials } from './credentials.ts';
-import { administer, whomToAsk, type AdminRequest } from './admin-request.ts';
+import { administer, pickNodeAddress, type AdminRequest } from './admin-request.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 import type { WebhookSummary } from '../chat/views/people-views.ts';
 import type { AuditEntry } from '../chat/state/people.ts';
@@ -263,7 +263,7 @@ export async function nodesToAsk(
   credentials: readonly Credentials[],
 ): Promise<readonly string[]> {
   const { answers, members } = await askCluster(options, credentials);
-  const first = whomToAsk(answers, members);
+  const first = pickNodeAddress(answers, members);
   const others = answers.flatMap(({ kind, node }) => {
     const http = members.find(({ id }) => id === node)?.http;
     return kind === 'up' && http !== undefined && http !== '' ? [http] : [];

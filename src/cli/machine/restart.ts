@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DO_NOT_RESTART } from '../../node/start-check.ts';
-import { administer, whomToAsk, type AdminRequest } from '../admin-request.ts';
+import { administer, pickNodeAddress, type AdminRequest } from '../admin-request.ts';
 import { askCluster } from '../ask-cluster.ts';
 import { membersOf, type NodeAnswer } from '../ask-node.ts';
 import { operatorCredentials } from '../credentials.ts';
@@ -68,7 +68,7 @@ function clusterOf(options: RestartOptions): RestartCluster {
     // A node reports an error in its configuration as an alarm.
     ask: async () => (await askCluster({ ...options, onFault: () => undefined }, credentials)).answers,
     tell: async (answers, request) => {
-      const http = whomToAsk(answers, membersOf(answers));
+      const http = pickNodeAddress(answers, membersOf(answers));
       if (http === null) return { code: 'no-leader', message: 'No node responds.' };
       return administer(http, request, credentials).catch(({ message }: Error) => ({
         code: 'unknown',

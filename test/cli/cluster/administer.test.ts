@@ -1,7 +1,7 @@
 import { createServer, type Server } from 'node:http';
 import { createServer as createTcpServer } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { administer, whomToAsk } from '../../../src/cli/admin-request.ts';
+import { administer, pickNodeAddress } from '../../../src/cli/admin-request.ts';
 import { IS_DEEP } from '../../support/random-runs.ts';
 import { memberOf } from '../members/some-members.ts';
 import { down, up } from '../status/answers.ts';
@@ -109,8 +109,8 @@ describe('a command that a node carries out', () => {
 
   it('is brought to the leader at once if it is known', () => {
     const members = [memberOf(1), memberOf(2)];
-    expect(whomToAsk([up('n1'), up('n2', { role: 'leader' })], members)).toBe('127.0.0.1:8002');
-    expect(whomToAsk([down('n2'), up('n1')], members)).toBe('127.0.0.1:8001');
-    expect(whomToAsk([down('n1')], members)).toBeNull();
+    expect(pickNodeAddress([up('n1'), up('n2', { role: 'leader' })], members)).toBe('127.0.0.1:8002');
+    expect(pickNodeAddress([down('n2'), up('n1')], members)).toBe('127.0.0.1:8001');
+    expect(pickNodeAddress([down('n1')], members)).toBeNull();
   });
 });
