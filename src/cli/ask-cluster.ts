@@ -29,7 +29,7 @@ export interface ClusterAnswers {
 }
 
 /** A node and its HTTP address. */
-export interface Place {
+export interface NodeAddress {
   readonly id: NodeId;
   readonly http: Address;
 }
@@ -43,8 +43,8 @@ export async function askCluster(
   options: ClusterOptions,
   credentials: readonly Credentials[] = readerCredentials(options),
 ): Promise<ClusterAnswers> {
-  if (options.ask === undefined) return askFrom(await known(options, credentials), credentials);
-  const found = await placeAt(options.ask, credentials);
+  if (options.ask === undefined) return askFrom(await seedNodes(options, credentials), credentials);
+  const found = await resolveAskOption(options.ask, credentials);
   const { answers, members } = await askFrom([found.place], found.credentials);
   // Use the order of the members in the log, because the order of discovery is arbitrary.
   return {
@@ -59,7 +59,7 @@ export async function askCluster(
  * at the address that the cluster has for it. Never fails.
  */
 export async function askFrom(
-  begin: readonly Place[],
+  begin: readonly NodeAddress[],
   credentials: readonly Credentials[] = PLAIN,
 ): Promise<ClusterAnswers> {
   let answers: readonly NodeAnswer[] = await Promise.all(
@@ -113,14 +113,14 @@ function belongs(answer: NodeAnswer, members: readonly MemberStatus[]): boolean 
 }
 
 /** Returns the nodes to start from. An operator key lists node addresses, so no configuration is needed with one. */
-async function known(
+async function seedNodes(
   { config, onFault = warnOf }: ClusterOptions,
   credentials: readonly Credentials[],
-): Promise<readonly Place[]> {
+): Promise<readonly NodeAddress[]> {
   const { file = '', nodes = [] } = config === undefined ? (namedKey() ?? {}) : {};
   if (nodes.length === 0) return loadToAsk(configFilePath(config, process.cwd()), onFault).nodes;
   const answers = await Promise.all(
-    nodes.map(async (text) => ({ text, place: await placeOrWhy(text, credentials) })),
+    nodes.map(async (text) => ({ text, place: await identifyNode(text, credentials) })),
   );
   const places = answers.flatMap(({ place }) => ('http' in place ? [place] : []));
   if (places.length > 0) return places;
@@ -133,20 +133,23 @@ async function known(
 }
 
 /** Resolves `--ask`. A node that rejects the key may belong to another cluster, so it is queried without the key, with a warning. */
-async function placeAt(
+async function resolveAskOption(
   text: string,
   credentials: readonly Credentials[],
-): Promise<{ readonly place: Place; readonly credentials: readonly Credentials[] }> {
-  const found = await placeOrWhy(text, credentials);
+): Promise<{ readonly place: NodeAddress; readonly credentials: readonly Credentials[] }> {
+  const found = await identifyNode(text, credentials);
   if ('http' in found) return { place: found, credentials };
-  const place = found.isUnproved === true ? await placeOrWhy(text, PLAIN) : found;
+  const place = found.isUnproved === true ? await identifyNode(text, PLAIN) : found;
   if (!('http' in place)) throw new CliError(`--ask ${text}: ${found.why}.`);
   complain(`warning: the responses are not authenticated: ${found.why}`);
   return { place, credentials: PLAIN };
 }
 
 /** Identifies the node at this address, or returns why that failed. */
-async function placeOrWhy(text: string, credentials: readonly Credentials[]): Promise<Place | NoAnswer> {
+async function identifyNode(
+  text: string,
+  credentials: readonly Credentials[],
+): Promise<NodeAddress | NoAnswer> {
   const http = parseAddress(text);
   if (http === undefined) return { why: addressRule(text, 'such as 127.0.0.1:8001') };
   const answer = await askAddress(http, credentials);

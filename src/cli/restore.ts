@@ -23,7 +23,7 @@ import {
   shellPath,
   timeWords,
 } from './output.ts';
-import { askFrom, type Place } from './ask-cluster.ts';
+import { askFrom, type NodeAddress } from './ask-cluster.ts';
 import { readerCredentials } from './credentials.ts';
 import { isThisMachine, configToStart, type StartOptions } from './preflight.ts';
 import { backupFilesFolder, filesInWords } from './backup.ts';
@@ -219,7 +219,10 @@ function whyToAgree(rivals: readonly Rival[]): readonly string[] {
 }
 
 /** Returns the addresses of members that were not queried yet, because they joined later and are not in the local configuration. */
-const placesBeside = (asked: readonly NodeAnswer[], members: readonly ClusterMember[]): readonly Place[] =>
+const placesBeside = (
+  asked: readonly NodeAnswer[],
+  members: readonly ClusterMember[],
+): readonly NodeAddress[] =>
   members
     .filter(({ id }) => asked.every(({ node }) => node !== id))
     .flatMap(({ id, http }) => {
@@ -228,7 +231,10 @@ const placesBeside = (asked: readonly NodeAnswer[], members: readonly ClusterMem
     });
 
 /** Fetches the nodes' status, and throws if there is a leader. Such a cluster needs no recovery, because it readmits emptied nodes by itself. */
-async function askOthers(places: readonly Place[], file: string | undefined): Promise<readonly NodeAnswer[]> {
+async function askOthers(
+  places: readonly NodeAddress[],
+  file: string | undefined,
+): Promise<readonly NodeAnswer[]> {
   const { answers } = await askFrom(places, readerCredentials(file === undefined ? {} : { config: file }));
   const leader = answers.find((answer) => answer.kind === 'up' && answer.status.role === 'leader');
   if (leader === undefined) return answers;
