@@ -32,7 +32,7 @@ const SILENT = 'does not answer';
 const OK = 200;
 
 /** Defaults for the status fields that version 0.1.0 lacks. Such nodes are still queried during a rolling upgrade. */
-const SAID_LATER: Partial<NodeStatus> = { time: '', wrongClocks: [], unreached: [], folderGone: false };
+const STATUS_DEFAULTS: Partial<NodeStatus> = { time: '', wrongClocks: [], unreached: [], folderGone: false };
 
 /**
  * Fetches one node's status. Never fails, and reports a node that does not respond as down.
@@ -71,7 +71,7 @@ export async function askAddress(
     const status = reply.json() as Partial<NodeStatus> | null;
     return {
       kind: 'answered',
-      status: typeof status?.node === 'string' ? ({ ...SAID_LATER, ...status } as NodeStatus) : null,
+      status: typeof status?.node === 'string' ? ({ ...STATUS_DEFAULTS, ...status } as NodeStatus) : null,
     };
   } catch (error) {
     const why = `${at} ${reasonOf(error)}`;
@@ -129,11 +129,11 @@ interface HttpRequest {
   /** The credentials to try, in order; none by default. The next is tried only if the node fails to authenticate with the current one. */
   readonly credentials?: readonly Credentials[];
   /** A pool for reusing connections. By default, each request opens its own. */
-  readonly keep?: KeptConnections;
+  readonly keep?: ConnectionPool;
 }
 
 /** A pool of keep-alive connections. It saves the authentication handshake, which costs both ends some milliseconds. */
-export class KeptConnections {
+export class ConnectionPool {
   /** One agent per credential. */
   readonly #agents = new Map<string, Agent>();
 
@@ -142,7 +142,7 @@ export class KeptConnections {
     if (known !== undefined) return known;
     const agent = new Agent({ keepAlive: true });
     if (credential.kind === 'proved')
-      Object.assign(agent, { createConnection: provingBy(credential.key, timeoutMs) });
+      Object.assign(agent, { createConnection: connectWithKey(credential.key, timeoutMs) });
     this.#agents.set(credentialName(credential), agent);
     return agent;
   }
@@ -167,7 +167,7 @@ const proved = new Map<string, string>();
 const MAX_BYTES = 64 * 2 ** 20;
 
 /** The number of timer ticks that make up a request's timeout. */
-const LOOKS = 10;
+const TIMEOUT_TICKS = 10;
 
 /** A failed HTTP request to a node. */
 export class RequestError extends Error {
@@ -213,13 +213,13 @@ function ask(at: string, path: string, asked: HttpRequest, credential: Credentia
   const { method = 'GET', body, timeoutMs, mostBytes = MAX_BYTES } = asked;
   return new Promise((resolve, reject) => {
     let wasSent = false;
-    let looks = 0;
+    let ticks = 0;
     const connecting =
       asked.keep !== undefined
         ? { agent: asked.keep.agentFor(credential, timeoutMs) }
         : credential.kind === 'plain'
           ? { agent: false }
-          : { createConnection: provingBy(credential.key, timeoutMs) };
+          : { createConnection: connectWithKey(credential.key, timeoutMs) };
     // The path is passed separately, because a URL would resolve `..`, which can be an account's name here.
     const sent = request(`http://${at}`, { path, method, ...connecting }, (reply) => {
       if (asked.into !== undefined && reply.statusCode === 200) {
@@ -244,11 +244,11 @@ function ask(at: string, path: string, asked: HttpRequest, credential: Credentia
     });
     // Count ticks instead of using one timer, so that a pause of this process does not count against the node.
     const timer = setInterval(() => {
-      looks += 1;
-      if (looks === LOOKS) sent.destroy(new Error('timed out'));
-    }, timeoutMs / LOOKS);
+      ticks += 1;
+      if (ticks === TIMEOUT_TICKS) sent.destroy(new Error('timed out'));
+    }, timeoutMs / TIMEOUT_TICKS);
     // A 1xx response means that the node is still working.
-    sent.on('information', () => (looks = 0));
+    sent.on('information', () => (ticks = 0));
     sent.on('error', fail).on('socket', (socket) => {
       // An authenticated socket is already connected.
       if (socket.connecting) socket.once('connect', () => (wasSent = true));
@@ -262,14 +262,14 @@ function ask(at: string, path: string, asked: HttpRequest, credential: Credentia
     function fail(error: Error): void {
       clearInterval(timer);
       if (error instanceof RequestError) return reject(error);
-      const why = looks === LOOKS ? SILENT : errorText(error);
+      const why = ticks === TIMEOUT_TICKS ? SILENT : errorText(error);
       reject(new RequestError(why, wasSent, { cause: error }));
     }
   });
 }
 
 /** Returns a connection factory that makes the node prove that it holds the key before any request is sent. */
-function provingBy(key: SharedKey, timeoutMs: number): NonNullable<RequestOptions['createConnection']> {
+function connectWithKey(key: SharedKey, timeoutMs: number): NonNullable<RequestOptions['createConnection']> {
   return ({ host, port }, done) => {
     const socket = connect({ host: host ?? '', port: Number(port) });
     const fail = (error: Error): void => {
@@ -313,7 +313,7 @@ function replyOf(status: number, text: string): HttpReply {
   const json = (): unknown => {
     const value = exactJson();
     try {
-      return harmless(value);
+      return sanitized(value);
     } catch (error) {
       // Only malicious JSON is nested deeply enough to overflow the stack.
       throw new RequestError('sent JSON that is not a Conclave response', true, { cause: error });
@@ -323,11 +323,13 @@ function replyOf(status: number, text: string): HttpReply {
 }
 
 /** Makes control characters in all strings visible, because the server may not be a node at all. Newlines are kept for multi-line messages. */
-function harmless(value: unknown): unknown {
+function sanitized(value: unknown): unknown {
   if (typeof value === 'string') return value.split('\n').map(visibleText).join('\n');
-  if (Array.isArray(value)) return value.map(harmless);
+  if (Array.isArray(value)) return value.map(sanitized);
   if (typeof value !== 'object' || value === null) return value;
-  return Object.fromEntries(Object.entries(value).map(([key, inner]) => [visibleText(key), harmless(inner)]));
+  return Object.fromEntries(
+    Object.entries(value).map(([key, inner]) => [visibleText(key), sanitized(inner)]),
+  );
 }
 
 function errorText(error: NodeJS.ErrnoException): string {

@@ -17,7 +17,7 @@ import { hashed } from '../../transport/pipe/password-hasher.ts';
 import type { ClusterOptions } from '../ask-cluster.ts';
 import { operatorCredentials } from '../credentials.ts';
 import { administer } from '../admin-request.ts';
-import { KeptConnections, RequestError, askHttp, type HttpReply } from '../ask-node.ts';
+import { ConnectionPool, RequestError, askHttp, type HttpReply } from '../ask-node.ts';
 import { CliError } from '../output.ts';
 import { nodesToAsk } from '../people.ts';
 import { LinkedFiles } from './linked-files.ts';
@@ -47,7 +47,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   readonly #links: LinkedFiles | null;
   readonly #nodes: readonly string[];
   readonly #credentials: readonly Credentials[];
-  readonly #connections = new KeptConnections();
+  readonly #connections = new ConnectionPool();
   #next = 0;
   #page: string | null = null;
   #mostBytes = Infinity;
