@@ -33,7 +33,7 @@ export async function backupCommand(file: string, options: BackupOptions): Promi
   await refuseOtherFile(file);
   const credentials = operatorCredentials(options);
   const failures: string[] = [];
-  for (const at of await whereToAsk(options, credentials)) {
+  for (const at of await backupSources(options, credentials)) {
     const saved = await saveFrom(at, resolve(file), credentials);
     if (typeof saved !== 'string') {
       for (const failure of failures) complain(`warning: ${failure}`);
@@ -48,7 +48,7 @@ export async function backupCommand(file: string, options: BackupOptions): Promi
         say(
           `Saved ${files.brought} files to ${backupFilesFolder(shown)} (${sizeWords(files.bytes)}). Keep that folder next to the backup.`,
         );
-      for (const sentence of filesInWords({ ...files, brought: 0 })) complain(`warning: ${sentence}`);
+      for (const sentence of describeFiles({ ...files, brought: 0 })) complain(`warning: ${sentence}`);
       return EXIT.ok;
     }
     failures.push(saved);
@@ -117,7 +117,7 @@ async function refuseOtherFile(file: string): Promise<void> {
 }
 
 /** Returns the addresses of the nodes that can provide a backup, best first. */
-async function whereToAsk(
+async function backupSources(
   options: ClusterOptions,
   credentials: readonly Credentials[],
 ): Promise<readonly string[]> {
@@ -125,7 +125,7 @@ async function whereToAsk(
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
   const places = up
     .filter(({ standing }) => standing === 'voting')
-    .toSorted((a, b) => hindranceOf(a) - hindranceOf(b))
+    .toSorted((a, b) => sourcePenalty(a) - sourcePenalty(b))
     .map(({ node }) => members.find(({ id }) => id === node)?.http ?? '')
     .filter((http) => http !== '');
   const named = options.ask === undefined ? [] : [options.ask];
@@ -137,7 +137,7 @@ async function whereToAsk(
 }
 
 /** Ranks a node as a backup source; lower is better. It needs disk space for the snapshot, and the leader is already busy. */
-function hindranceOf({ diskFull, folderGone, role }: NodeStatus): number {
+function sourcePenalty({ diskFull, folderGone, role }: NodeStatus): number {
   return (diskFull || folderGone ? 2 : 0) + (role === 'leader' ? 1 : 0);
 }
 
@@ -246,7 +246,7 @@ async function checksumOf(file: string): Promise<string> {
 }
 
 /** Returns lines that report the included and missing files; none if there are no files. */
-export function filesInWords({ brought, missing, problem }: BroughtFiles): readonly string[] {
+export function describeFiles({ brought, missing, problem }: BroughtFiles): readonly string[] {
   const found = brought === 0 ? [] : [`It includes ${brought} ${brought === 1 ? 'file' : 'files'}.`];
   if (missing.length === 0) return found;
   // File names are user input.

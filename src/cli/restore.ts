@@ -26,7 +26,7 @@ import {
 import { askFrom, type NodeAddress } from './ask-cluster.ts';
 import { readerCredentials } from './credentials.ts';
 import { isThisMachine, configToStart, type StartOptions } from './preflight.ts';
-import { backupFilesFolder, filesInWords } from './backup.ts';
+import { backupFilesFolder, describeFiles } from './backup.ts';
 import { adoptTree, syncFolder } from '../files/durable-files.ts';
 import { filesFolder } from '../node/node-files.ts';
 import { parseAddress, type Address } from '../config/address.ts';
@@ -69,7 +69,7 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
   const files = await bringFiles(chat, saved, nodeDataDir(config, founder), 'copied');
   say(
     `A new cluster is ready to start. It has ${words}.`,
-    ...filesInWords(files),
+    ...describeFiles(files),
     ...(undecided === null ? [] : [`It ${undecided}.`]),
     ...RIGHTS_OF_THE_BACKUP,
     nextSteps(config, founder),
@@ -151,7 +151,7 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   say(
     '',
     `A new cluster is ready to start with the data of ${node}. The old data is in ${aside.map(({ now }) => shellPath(now, folder)).join(', ')}.`,
-    ...filesInWords(files),
+    ...describeFiles(files),
     nextSteps(config, node),
   );
   return EXIT.ok;
