@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Latencies } from '../../src/cli/bench.ts';
-import { Talker } from '../../src/cli/chat-load.ts';
+import { LoadSender } from '../../src/cli/chat-load.ts';
 import { askNode } from '../../src/cli/ask-node.ts';
 import { levelName } from '../levels.ts';
 import { median } from '../load/summary.ts';
@@ -94,14 +94,14 @@ export function shareOf(samples: readonly FilesSample[], level: Level): number {
 
 /** Messages that are outstanding all the time, measured now and then. */
 class Load {
-  readonly #talkers: Talker[] = [];
+  readonly #talkers: LoadSender[] = [];
   #seen = new Latencies();
 
   static async begin(source: LoadSource, { inFlight, connections }: Level): Promise<Load> {
     const load = new Load();
     const each = Math.ceil(inFlight / connections);
     for (let place = 0; place < connections; place += 1) {
-      const talker = new Talker(await source.open(place), each, {
+      const talker = new LoadSender(await source.open(place), each, {
         answered: (meaning, sentAtMs, atMs) => {
           if (meaning === 'acknowledged') load.#seen.add(atMs - sentAtMs);
         },

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { judgeByBeginning, type Talk } from '../../src/cli/chat-load.ts';
+import { judgeByBeginning, type SenderConnection } from '../../src/cli/chat-load.ts';
 import { findFreePorts } from '../../src/cli/preflight.ts';
 import { NODE_FLAGS, NODE_VARIABLES } from '../../src/cli/node-flags.ts';
 import type { LoadSource, System } from './system.ts';
@@ -80,7 +80,7 @@ export class RelaySystem implements System {
     rmSync(this.#folder, { recursive: true, force: true, maxRetries: 5 });
   }
 
-  async #open(place: number): Promise<Talk> {
+  async #open(place: number): Promise<SenderConnection> {
     const socket = await untilOpen(this.#port, 'keep');
     let serial = 0;
     const nextLine = (): string => {

@@ -1,4 +1,4 @@
-import type { Talk } from '../../src/cli/chat-load.ts';
+import type { SenderConnection } from '../../src/cli/chat-load.ts';
 
 /** Three processes under load. */
 export interface System {
@@ -13,7 +13,7 @@ export interface System {
 }
 
 export interface LoadSource {
-  open(place: number): Promise<Talk>;
+  open(place: number): Promise<SenderConnection>;
 }
 
 /** Where the clients are, and whether those they write to are there. */

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ChatLoad, Talker, type Talk } from './chat-load.ts';
+import { ChatLoad, LoadSender, type SenderConnection } from './chat-load.ts';
 import { configFilePath, loadConfig } from '../config/load-config.ts';
 import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
 import { dialAddress } from '../config/address.ts';
@@ -88,7 +88,7 @@ interface LoadPlan {
   /** How long to wait at the end for outstanding messages; 10 s by default. */
   readonly settleMs?: number;
   /** Opens the connection with this index, counted from 0. */
-  readonly open: (place: number) => Promise<Talk>;
+  readonly open: (place: number) => Promise<SenderConnection>;
   /** Called when the measurement begins. `onEnd` is called when it ends. */
   readonly onBegin?: () => void;
   readonly onEnd?: () => void;
@@ -129,21 +129,21 @@ export async function runClosedLoop(plan: LoadPlan): Promise<LoadResult> {
   const loop = new ClosedLoop();
   const connections = Math.min(plan.connections, plan.inFlight);
   const wait = plan.wait ?? sleep;
-  const talkers: Talker[] = [];
+  const senders: LoadSender[] = [];
   try {
     for (let place = 0; place < connections; place += 1)
-      talkers.push(new Talker(await plan.open(place), Math.ceil(plan.inFlight / connections), loop));
-    const shares = talkers.map((_, place) => Math.floor((plan.inFlight + place) / connections));
-    talkers.forEach((talker, place) => talker.say(shares[place] ?? 0));
+      senders.push(new LoadSender(await plan.open(place), Math.ceil(plan.inFlight / connections), loop));
+    const shares = senders.map((_, place) => Math.floor((plan.inFlight + place) / connections));
+    senders.forEach((sender, place) => sender.say(shares[place] ?? 0));
     await wait(plan.warmMs);
     loop.begin();
     plan.onBegin?.();
     await wait(plan.runMs);
     plan.onEnd?.();
     const seconds = loop.end();
-    for (const talker of talkers) talker.stop();
-    await settled(talkers, plan.settleMs ?? SETTLE_MS);
-    const unanswered = talkers.reduce((sum, talker) => sum + talker.open, 0);
+    for (const talker of senders) talker.stop();
+    await settled(senders, plan.settleMs ?? SETTLE_MS);
+    const unanswered = senders.reduce((sum, sender) => sum + sender.open, 0);
     const withListeners = loop.pushed.count > 0;
     return {
       inFlight: plan.inFlight,
@@ -157,7 +157,7 @@ export async function runClosedLoop(plan: LoadPlan): Promise<LoadResult> {
       unanswered,
     };
   } finally {
-    for (const talker of talkers) talker.close();
+    for (const talker of senders) talker.close();
   }
 }
 
@@ -193,10 +193,10 @@ class ClosedLoop {
   }
 }
 
-async function settled(talkers: readonly Talker[], withinMs: number): Promise<void> {
+async function settled(senders: readonly LoadSender[], withinMs: number): Promise<void> {
   const untilMs = performance.now() + withinMs;
-  const isOpen = (talker: Talker): boolean => !talker.isOver && talker.open > 0;
-  while (talkers.some(isOpen) && performance.now() < untilMs) await sleep(POLL_EVERY_MS);
+  const isOpen = (sender: LoadSender): boolean => !sender.isOver && sender.open > 0;
+  while (senders.some(isOpen) && performance.now() < untilMs) await sleep(POLL_EVERY_MS);
 }
 
 function quantilesOf(latencies: Latencies): Quantiles {

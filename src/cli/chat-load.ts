@@ -35,7 +35,7 @@ export class ChatLoad {
   /** The prefix of all its account names. */
   readonly prefix = `b${randomBytes(4).toString('hex')}`;
   readonly #judgePush = judgeByBeginning([[this.prefix, 'acknowledged']]);
-  #lastTalker = 0;
+  #lastSender = 0;
 
   constructor(options: ChatLoadOptions) {
     this.#options = options;
@@ -56,27 +56,27 @@ export class ChatLoad {
   }
 
   /** Opens a sender's connection, logged in to a new account. */
-  async open(): Promise<Talk> {
-    this.#lastTalker += 1;
-    const talker = this.#lastTalker;
-    const name = this.#nameOf(talker, 't');
-    const listener = this.#options.recipients === 'online' ? await this.#listener(talker) : null;
-    const chat = await LineConnection.open(this.#addressOf(talker - 1));
+  async open(): Promise<SenderConnection> {
+    this.#lastSender += 1;
+    const sender = this.#lastSender;
+    const name = this.#nameOf(sender, 't');
+    const listener = this.#options.recipients === 'online' ? await this.#listener(sender) : null;
+    const chat = await LineConnection.open(this.#addressOf(sender - 1));
     await chat.create(name);
     const { mailboxes, textLength } = this.#options;
     let serial = 0;
     const nextLine = (): string => {
       serial += 1;
-      const to = listener === null ? this.#mailbox((talker + serial) % mailboxes) : listener.name;
+      const to = listener === null ? this.#mailbox((sender + serial) % mailboxes) : listener.name;
       const head = `${name} ${serial} `;
       return `3|${to}|${head}${paddingOf(textLength - head.length)}\n`;
     };
     return { socket: chat.release(), judge: judgeReply, nextLine, listener };
   }
 
-  async #listener(talker: number) {
-    const name = this.#nameOf(talker, 'l');
-    const chat = await LineConnection.open(this.#addressOf(talker));
+  async #listener(sender: number) {
+    const name = this.#nameOf(sender, 'l');
+    const chat = await LineConnection.open(this.#addressOf(sender));
     await chat.create(name);
     return { name, socket: chat.release(), judge: this.#judgePush };
   }
@@ -112,7 +112,7 @@ function paddingOf(length: number): string {
 }
 
 /** A sender's connection. Each message is one line, and gets one reply line, in order. */
-export interface Talk {
+export interface SenderConnection {
   readonly socket: Socket;
   readonly judge: JudgeLine;
   /** The next message, with its newline. No two are equal. */
@@ -122,7 +122,7 @@ export interface Talk {
 }
 
 /** Callbacks for each reply and each delivery. Times are from `performance.now`. */
-interface TalkerEvents {
+interface SenderEvents {
   answered(meaning: 'acknowledged' | 'refused', sentAtMs: number, atMs: number): void;
   heard(sentAtMs: number, atMs: number): void;
 }
@@ -131,9 +131,9 @@ interface TalkerEvents {
 const AFTER_REFUSAL_MS = 5;
 
 /** One sender of a closed-loop benchmark. It keeps a fixed number of messages in flight, and replaces those answered in one chunk with one write. */
-export class Talker {
-  readonly #talk: Talk;
-  readonly #events: TalkerEvents;
+export class LoadSender {
+  readonly #connection: SenderConnection;
+  readonly #events: SenderEvents;
   /** A ring buffer of send times. Replies and deliveries each read it with their own counter. */
   readonly #sentAtMs: Float64Array;
   #sent = 0;
@@ -143,22 +143,22 @@ export class Talker {
   #isOver = false;
 
   /** `outstanding` is the maximum number of messages in flight. */
-  constructor(talk: Talk, outstanding: number, events: TalkerEvents) {
-    this.#talk = talk;
+  constructor(connection: SenderConnection, outstanding: number, events: SenderEvents) {
+    this.#connection = connection;
     this.#events = events;
     // Oversized, so that the recipient can lag without the buffer having to grow.
     this.#sentAtMs = new Float64Array(2 ** Math.ceil(Math.log2(Math.max(4_096, outstanding * 64))));
-    const replies = new ReplyLines(talk.judge);
-    talk.socket.on('data', (chunk: Buffer) => this.#read(replies, chunk));
-    talk.socket.on('error', () => undefined).on('close', () => (this.#isOver = true));
-    const pushes = talk.listener === null ? null : new ReplyLines(talk.listener.judge);
-    talk.listener?.socket.on('error', () => undefined);
-    if (pushes !== null) talk.listener?.socket.on('data', (chunk: Buffer) => this.#hear(pushes, chunk));
+    const replies = new ReplyLines(connection.judge);
+    connection.socket.on('data', (chunk: Buffer) => this.#read(replies, chunk));
+    connection.socket.on('error', () => undefined).on('close', () => (this.#isOver = true));
+    const pushes = connection.listener === null ? null : new ReplyLines(connection.listener.judge);
+    connection.listener?.socket.on('error', () => undefined);
+    if (pushes !== null) connection.listener?.socket.on('data', (chunk: Buffer) => this.#hear(pushes, chunk));
   }
 
   /** The number of messages that still await a reply, or delivery to an online recipient. */
   get open(): number {
-    const isListenedTo = this.#talk.listener !== null;
+    const isListenedTo = this.#connection.listener !== null;
     return this.#sent - (isListenedTo ? Math.min(this.#answered, this.#pushed) : this.#answered);
   }
 
@@ -172,11 +172,11 @@ export class Talker {
     const nowMs = performance.now();
     let text = '';
     for (let place = 0; place < count; place += 1) {
-      text += this.#talk.nextLine();
+      text += this.#connection.nextLine();
       this.#sentAtMs[this.#sent & (this.#sentAtMs.length - 1)] = nowMs;
       this.#sent += 1;
     }
-    this.#talk.socket.write(text, 'latin1');
+    this.#connection.socket.write(text, 'latin1');
   }
 
   /** Stops sending. Outstanding replies are still read. */
@@ -185,8 +185,8 @@ export class Talker {
   }
 
   close(): void {
-    this.#talk.socket.destroy();
-    this.#talk.listener?.socket.destroy();
+    this.#connection.socket.destroy();
+    this.#connection.listener?.socket.destroy();
   }
 
   #read(replies: ReplyLines, chunk: Buffer): void {

@@ -1,11 +1,11 @@
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { once } from 'node:events';
-import { judgeByBeginning, type Talk } from '../../../src/cli/chat-load.ts';
+import { judgeByBeginning, type SenderConnection } from '../../../src/cli/chat-load.ts';
 
 /** A server of lines that is no chat, and counts what it is sent. */
 export interface FakeDoor {
   readonly lines: readonly string[];
-  readonly open: () => Promise<Talk>;
+  readonly open: () => Promise<SenderConnection>;
   close(): Promise<void>;
 }
 
