@@ -1,4 +1,4 @@
-import { LineConnection, ReplyLines, judgeByBeginning } from '../src/cli/chat-load.ts';
+import { LineConnection, ReplyLines, classifyByPrefix } from '../src/cli/chat-load.ts';
 import { randomBytes } from 'node:crypto';
 import { ClusterSystem } from './system/cluster-system.ts';
 
@@ -12,7 +12,7 @@ interface AdaptedClient {
   close(): void;
 }
 
-const judge = judgeByBeginning([
+const judge = classifyByPrefix([
   ['message from ', 'acknowledged'],
   ['', 'refused'],
 ]);

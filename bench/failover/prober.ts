@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { LineConnection, ReplyLines, judgeByBeginning } from '../../src/cli/chat-load.ts';
+import { LineConnection, ReplyLines, classifyByPrefix } from '../../src/cli/chat-load.ts';
 import type { Address } from '../../src/config/address.ts';
 import { SilenceMeter } from './silence-meter.ts';
 
@@ -7,7 +7,7 @@ import { SilenceMeter } from './silence-meter.ts';
 export const PROBE_EVERY_MS = 5;
 
 /** What a node answers to `3`; that nobody knows is not the same as that nothing was done. */
-const judge = judgeByBeginning([
+const judge = classifyByPrefix([
   ['message from ', 'acknowledged'],
   ['', 'refused'],
 ]);

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { judgeByBeginning, type SenderConnection } from '../../src/cli/chat-load.ts';
+import { classifyByPrefix, type SenderConnection } from '../../src/cli/chat-load.ts';
 import { findFreePorts } from '../../src/cli/preflight.ts';
 import { NODE_FLAGS, NODE_VARIABLES } from '../../src/cli/node-flags.ts';
 import type { LoadSource, System } from './system.ts';
@@ -14,7 +14,7 @@ import type { LoadSource, System } from './system.ts';
 const PROGRAM = fileURLToPath(new URL('../relay/relay-node.js', import.meta.url));
 const START_WITHIN_MS = 30_000;
 const LINE_LENGTH = 112;
-const judge = judgeByBeginning([['OK ', 'acknowledged']]);
+const judge = classifyByPrefix([['OK ', 'acknowledged']]);
 
 /** What the relay does with lines: pass them on, or the least of a chat besides. */
 type RelayContent = 'lines' | 'chat';

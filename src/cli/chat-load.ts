@@ -17,7 +17,7 @@ interface ChatLoadOptions {
 }
 
 /** Classifies the replies to command `3`. Anything but an acknowledgement is a refusal. */
-const judgeReply = judgeByBeginning([
+const judgeReply = classifyByPrefix([
   ['message from ', 'acknowledged'],
   ['Sender ', 'acknowledged'],
   ['', 'refused'],
@@ -34,7 +34,7 @@ export class ChatLoad {
   readonly #options: ChatLoadOptions;
   /** The prefix of all its account names. */
   readonly prefix = `b${randomBytes(4).toString('hex')}`;
-  readonly #judgePush = judgeByBeginning([[this.prefix, 'acknowledged']]);
+  readonly #judgePush = classifyByPrefix([[this.prefix, 'acknowledged']]);
   #lastSender = 0;
 
   constructor(options: ChatLoadOptions) {
@@ -114,11 +114,11 @@ function paddingOf(length: number): string {
 /** A sender's connection. Each message is one line, and gets one reply line, in order. */
 export interface SenderConnection {
   readonly socket: Socket;
-  readonly judge: JudgeLine;
+  readonly judge: LineClassifier;
   /** The next message, with its newline. No two are equal. */
   readonly nextLine: () => string;
   /** The recipient's connection, which receives the messages in order; null if the recipients are offline. */
-  readonly listener: { readonly socket: Socket; readonly judge: JudgeLine } | null;
+  readonly listener: { readonly socket: Socket; readonly judge: LineClassifier } | null;
 }
 
 /** Callbacks for each reply and each delivery. Times are from `performance.now`. */
@@ -153,7 +153,8 @@ export class LoadSender {
     connection.socket.on('error', () => undefined).on('close', () => (this.#isOver = true));
     const pushes = connection.listener === null ? null : new ReplyLines(connection.listener.judge);
     connection.listener?.socket.on('error', () => undefined);
-    if (pushes !== null) connection.listener?.socket.on('data', (chunk: Buffer) => this.#hear(pushes, chunk));
+    if (pushes !== null)
+      connection.listener?.socket.on('data', (chunk: Buffer) => this.#readPushes(pushes, chunk));
   }
 
   /** The number of messages that still await a reply, or delivery to an online recipient. */
@@ -203,7 +204,7 @@ export class LoadSender {
     if (refused > 0) setTimeout(() => this.say(refused), AFTER_REFUSAL_MS);
   }
 
-  #hear(pushes: ReplyLines, chunk: Buffer): void {
+  #readPushes(pushes: ReplyLines, chunk: Buffer): void {
     const nowMs = performance.now();
     pushes.push(chunk, (meaning) => {
       if (meaning !== 'acknowledged') return;
@@ -221,17 +222,17 @@ export class LoadSender {
 export type LineMeaning = 'acknowledged' | 'refused' | 'other';
 
 /** Classifies the line from `start` to `end`, without its newline. */
-type JudgeLine = (bytes: Uint8Array, start: number, end: number) => LineMeaning;
+type LineClassifier = (bytes: Uint8Array, start: number, end: number) => LineMeaning;
 
 /** A node sends no longer line, so a longer one comes from another program. */
 const MAX_LINE_BYTES = 16 * 2 ** 20;
 
 /** Classifies the lines of a socket without decoding them, because the load generator must cost little. */
 export class ReplyLines {
-  readonly #judge: JudgeLine;
+  readonly #judge: LineClassifier;
   readonly #splitter = new LineSplitter(MAX_LINE_BYTES);
 
-  constructor(judge: JudgeLine) {
+  constructor(judge: LineClassifier) {
     this.#judge = judge;
   }
 
@@ -243,7 +244,7 @@ export class ReplyLines {
 }
 
 /** Returns a classifier that uses the first matching prefix. A line that matches none is `other`. */
-export function judgeByBeginning(meanings: readonly (readonly [string, LineMeaning])[]): JudgeLine {
+export function classifyByPrefix(meanings: readonly (readonly [string, LineMeaning])[]): LineClassifier {
   const known = meanings.map(([text, meaning]) => ({ text: Buffer.from(text, 'latin1'), meaning }));
   return (bytes, start, end) => {
     for (const { text, meaning } of known) if (beginsWith(bytes, start, end, text)) return meaning;

@@ -1,6 +1,6 @@
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { once } from 'node:events';
-import { judgeByBeginning, type SenderConnection } from '../../../src/cli/chat-load.ts';
+import { classifyByPrefix, type SenderConnection } from '../../../src/cli/chat-load.ts';
 
 /** A server of lines that is no chat, and counts what it is sent. */
 export interface FakeDoor {
@@ -43,7 +43,7 @@ export async function openFakeDoor(
       let serial = 0;
       return {
         socket,
-        judge: judgeByBeginning([
+        judge: classifyByPrefix([
           ['OK', 'acknowledged'],
           ['NO', 'refused'],
         ]),

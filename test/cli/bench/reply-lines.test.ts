@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { ReplyLines, judgeByBeginning, type LineMeaning } from '../../../src/cli/chat-load.ts';
+import { ReplyLines, classifyByPrefix, type LineMeaning } from '../../../src/cli/chat-load.ts';
 
-const judge = judgeByBeginning([
+const judge = classifyByPrefix([
   ['message from ', 'acknowledged'],
   ['Sender ', 'acknowledged'],
   ['b7', 'other'],
