@@ -21,7 +21,7 @@ import type { RecoverOptions } from './restore.ts';
 import type { StatusOptions } from './status.ts';
 
 /** Awaits the command that was run, and records its exit code. */
-type Ends = (command: Promise<number>) => Promise<void>;
+type Finish = (command: Promise<number>) => Promise<void>;
 
 const CONFIG_OPTION = [
   '--config <file>',
@@ -40,7 +40,7 @@ const ASK_OPTION = [
   'HTTP address of any node, to use instead of a configuration',
 ] as const;
 /** Declares all commands and their options. Each command loads its code only when it is run. */
-export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?: Release): Command {
+export function buildProgram(finish: Finish, orders: readonly OrderKind[], release?: Release): Command {
   const program = new Command('conclave')
     .description(
       'A chat server that keeps running when a machine dies. No database or other service to install.',
@@ -56,7 +56,7 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
     .description('start all configured nodes on this machine; Ctrl-C stops them')
     .option(...CONFIG_OPTION)
     .option(...DATA_OPTION)
-    .action(async (options: StartOptions) => ends((await import('./up.ts')).upCommand(options)));
+    .action(async (options: StartOptions) => finish((await import('./up.ts')).upCommand(options)));
   program
     .command('node')
     .description('run a single node')
@@ -70,7 +70,7 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
     .option('--http <address>', 'with --join: host:port for HTTP')
     .option(...DATA_OPTION)
     .action(async (id: string, options: NodeOptions) =>
-      ends((await import('./node.ts')).nodeCommand(id, options, release)),
+      finish((await import('./node.ts')).nodeCommand(id, options, release)),
     );
   program
     .command('chat')
@@ -79,7 +79,7 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
     .option('--nodes <addresses...>', 'client addresses (host:port) to use instead of a configuration')
     .option('--state <file>', 'save unanswered commands in this file, so that the next run resumes them')
     .action(async (options: { config?: string; nodes?: string[]; state?: string }) =>
-      ends((await import('./chat.ts')).chatCommand(options)),
+      finish((await import('./chat.ts')).chatCommand(options)),
     );
   program
     .command('status')
@@ -87,7 +87,7 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
     .option(...CONFIG_OPTION)
     .option(...ASK_OPTION)
     .option('--json', 'print the full status of every node as JSON')
-    .action(async (options: StatusOptions) => ends((await import('./status.ts')).statusCommand(options)));
+    .action(async (options: StatusOptions) => finish((await import('./status.ts')).statusCommand(options)));
   program
     .command('doctor')
     .description('check the configuration and all nodes, and suggest fixes; exits with 0 if none are needed')
@@ -104,8 +104,8 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
     )
     .action(async ({ bundle, ...options }: DoctorOptions & { bundle?: string }) =>
       bundle === undefined
-        ? ends((await import('./doctor.ts')).doctorCommand(options))
-        : ends((await import('./bundle.ts')).bundleCommand(bundle, options)),
+        ? finish((await import('./doctor.ts')).doctorCommand(options))
+        : finish((await import('./bundle.ts')).bundleCommand(bundle, options)),
     );
   program
     .command('replay')
@@ -120,10 +120,10 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
     .option(...CONFIG_OPTION)
     .option(...ASK_OPTION)
     .action(async (file: string, options: ReplayOptions) =>
-      ends((await import('./replay.ts')).replayCommand(file, options)),
+      finish((await import('./replay.ts')).replayCommand(file, options)),
     );
-  addMembers(program, ends);
-  addMachineCommands((name) => program.command(name).option(...CONFIG_OPTION), ends, wholeNumber);
+  addMembers(program, finish);
+  addMachineCommands((name) => program.command(name).option(...CONFIG_OPTION), finish, wholeNumber);
   program
     .command('transfer')
     .description('transfer leadership to another node')
@@ -131,7 +131,7 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
     .option(...CONFIG_OPTION)
     .option(...ASK_OPTION)
     .action(async (id: string | undefined, options: ClusterOptions) =>
-      ends((await import('./change-cluster.ts')).transferCommand(id, options)),
+      finish((await import('./change-cluster.ts')).transferCommand(id, options)),
     );
   program
     .command('upgrade')
@@ -139,7 +139,7 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
     .option(...CONFIG_OPTION)
     .option(...ASK_OPTION)
     .action(async (options: ClusterOptions) =>
-      ends((await import('./change-cluster.ts')).upgradeCommand(options)),
+      finish((await import('./change-cluster.ts')).upgradeCommand(options)),
     );
   program
     .command('snapshot')
@@ -148,7 +148,7 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
     .option(...CONFIG_OPTION)
     .option(...ASK_OPTION)
     .action(async (ids: string[], options: ClusterOptions) =>
-      ends((await import('./change-cluster.ts')).snapshotCommand(ids, options)),
+      finish((await import('./change-cluster.ts')).snapshotCommand(ids, options)),
     );
   program
     .command('limits')
@@ -160,11 +160,11 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
     .option(...CONFIG_OPTION)
     .option(...ASK_OPTION)
     .action(async (changes: string[], options: ClusterOptions) =>
-      ends((await import('./change-cluster.ts')).limitsCommand(changes, options)),
+      finish((await import('./change-cluster.ts')).limitsCommand(changes, options)),
     );
-  addBackupCommands(program, ends);
-  addMoving(program, ends);
-  addKeysCommands(program, ends);
+  addBackupCommands(program, finish);
+  addImportExport(program, finish);
+  addKeysCommands(program, finish);
   const withCluster = (command: Command): Command =>
     command
       .option(...CONFIG_OPTION)
@@ -175,15 +175,15 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
       .description('show or change the settings of all nodes: public URL, proxies, limits for clients')
       .argument('[changes...]', 'NAME=VALUE pairs; NAME= resets a setting; omit them to show all settings')
       .action(async (changes: string[], options: ClusterOptions) =>
-        ends((await import('./settings.ts')).settingsCommand(changes, options)),
+        finish((await import('./settings.ts')).settingsCommand(changes, options)),
       );
-  addPeople(program, ends, withCluster, orders);
+  addPeople(program, finish, withCluster, orders);
   program
     .command('demo')
     .description(
       'start a temporary cluster, kill its leader under load, and check that every message arrived',
     )
-    .action(async () => ends((await import('./demo.ts')).demoCommand()));
+    .action(async () => finish((await import('./demo.ts')).demoCommand()));
   program
     .command('bench')
     .description(
@@ -196,22 +196,22 @@ export function buildProgram(ends: Ends, orders: readonly OrderKind[], release?:
     .option('--spread', 'connect to all nodes, not only to the leader')
     .option('--online', 'keep recipients online, and also measure delivery latency')
     .option('--json', 'print the results as JSON')
-    .action(async (options: BenchOptions) => ends((await import('./bench.ts')).benchCommand(options)));
+    .action(async (options: BenchOptions) => finish((await import('./bench.ts')).benchCommand(options)));
   program
     .command('stop', { hidden: true })
     .description('show how to stop the nodes on this machine')
     .option(...CONFIG_OPTION)
     .action(async (options: { config?: string }) =>
-      ends((await import('./change-cluster.ts')).stopCommand(options)),
+      finish((await import('./change-cluster.ts')).stopCommand(options)),
     );
   program
     .command('schema', { hidden: true })
     .description('print the JSON Schema of the configuration')
-    .action(async () => ends(Promise.resolve((await import('./init.ts')).schemaCommand())));
+    .action(async () => finish(Promise.resolve((await import('./init.ts')).schemaCommand())));
   return program;
 }
 
-function addMembers(program: Command, ends: Ends): void {
+function addMembers(program: Command, finish: Finish): void {
   const members = program
     .command('members')
     .description('list, add, remove or replace the nodes of the cluster')
@@ -231,7 +231,7 @@ function addMembers(program: Command, ends: Ends): void {
         command.error(
           `error: unknown command 'members ${unknown}' (commands: ${members.commands.map((one) => one.name()).join(', ')})`,
         );
-      return ends((await import('./change-cluster.ts')).listMembers(command.optsWithGlobals()));
+      return finish((await import('./change-cluster.ts')).listMembers(command.optsWithGlobals()));
     });
   const withAddresses = (command: Command): Command =>
     withCluster(command)
@@ -244,13 +244,13 @@ function addMembers(program: Command, ends: Ends): void {
       .description('add a node; it becomes a voter once it has caught up')
       .argument('<id>', 'the id of the new node'),
   ).action(async (id: string, _options: unknown, command: Command) =>
-    ends((await import('./change-cluster.ts')).addMember(id, command.optsWithGlobals())),
+    finish((await import('./change-cluster.ts')).addMember(id, command.optsWithGlobals())),
   );
   withCluster(members.command('remove'))
     .description('remove a node permanently')
     .argument('<id>', 'the id of the node')
     .action(async (id: string, _options: unknown, command: Command) =>
-      ends((await import('./change-cluster.ts')).removeMember(id, command.optsWithGlobals())),
+      finish((await import('./change-cluster.ts')).removeMember(id, command.optsWithGlobals())),
     );
   withAddresses(
     members
@@ -259,12 +259,12 @@ function addMembers(program: Command, ends: Ends): void {
       .argument('<old>', 'the node to remove')
       .argument('<new>', 'the node to add'),
   ).action(async (old: string, id: string, _options: unknown, command: Command) =>
-    ends((await import('./change-cluster.ts')).replaceMember(old, id, command.optsWithGlobals())),
+    finish((await import('./change-cluster.ts')).replaceMember(old, id, command.optsWithGlobals())),
   );
 }
 
 /** Adds `backup`, `restore` and `recover`. */
-function addBackupCommands(program: Command, ends: Ends): void {
+function addBackupCommands(program: Command, finish: Finish): void {
   program
     .command('backup')
     .description('back up the chat of a running cluster to a file')
@@ -274,7 +274,7 @@ function addBackupCommands(program: Command, ends: Ends): void {
     .option(...NODES_DATA_OPTION)
     .option(...ASK_OPTION)
     .action(async (file: string, given: BackupOptions) =>
-      ends((await import('./backup.ts')).backupCommand(file, given)),
+      finish((await import('./backup.ts')).backupCommand(file, given)),
     );
   program
     .command('restore')
@@ -284,7 +284,7 @@ function addBackupCommands(program: Command, ends: Ends): void {
     .option(...CONFIG_OPTION)
     .option(...DATA_OPTION)
     .action(async (file: string, given: StartOptions & { node?: string }) =>
-      ends((await import('./restore.ts')).restoreCommand(file, given)),
+      finish((await import('./restore.ts')).restoreCommand(file, given)),
     );
   program
     .command('recover')
@@ -300,12 +300,12 @@ function addBackupCommands(program: Command, ends: Ends): void {
     .option(...CONFIG_OPTION)
     .option(...DATA_OPTION)
     .action(async (id: string | undefined, given: RecoverOptions) =>
-      ends((await import('./restore.ts')).recoverCommand(id, given)),
+      finish((await import('./restore.ts')).recoverCommand(id, given)),
     );
 }
 
 /** Adds `import` and `export`. */
-function addMoving(program: Command, ends: Ends): void {
+function addImportExport(program: Command, finish: Finish): void {
   const importing = program
     .command('import')
     .description('import a Slack or Mattermost export (a dry run without --yes)')
@@ -328,7 +328,7 @@ function addMoving(program: Command, ends: Ends): void {
     .option(...NODES_DATA_OPTION)
     .option(...ASK_OPTION)
     .action(async (file: string, options: ImportOptions) =>
-      ends((await import('./moving/import-command.ts')).importCommand(file, options)),
+      finish((await import('./moving/import-command.ts')).importCommand(file, options)),
     );
   if (VERSION_WITH_IMPORT_UPDATES <= NEWEST)
     importing.option(
@@ -341,12 +341,12 @@ function addMoving(program: Command, ends: Ends): void {
     .argument('<backup>', 'the backup file; its files folder must be next to it')
     .argument('<file>', 'the zip file to write')
     .action(async (backup: string, file: string) =>
-      ends((await import('./moving/export-command.ts')).exportCommand(backup, file)),
+      finish((await import('./moving/export-command.ts')).exportCommand(backup, file)),
     );
 }
 
 /** Adds the commands about the cluster's secret and its operators' keys: `init`, `secret` and `keys`. */
-function addKeysCommands(program: Command, ends: Ends): void {
+function addKeysCommands(program: Command, finish: Finish): void {
   program
     .command('init')
     .description('create the configuration and secret for a new cluster on several machines')
@@ -356,7 +356,7 @@ function addKeysCommands(program: Command, ends: Ends): void {
     .option('--data <folder>', 'data folder on every machine (default: ./data)')
     .option('--start', 'copy both files to the other machines with ssh, and start all nodes')
     .action(async (hosts: string[], options: InitOptions) =>
-      ends((await import('./init.ts')).initCommand(hosts, options)),
+      finish((await import('./init.ts')).initCommand(hosts, options)),
     );
   const secret = program.command('secret').description('show or change the cluster secret');
   const secrets = () => import('./keys.ts');
@@ -364,19 +364,23 @@ function addKeysCommands(program: Command, ends: Ends): void {
     .command('show', { isDefault: true })
     .description('show the ID of the current secret, but not the secret itself (default)')
     .option(...CONFIG_OPTION)
-    .action(async (options: SecretOptions) => ends(secrets().then(({ showSecret }) => showSecret(options))));
+    .action(async (options: SecretOptions) =>
+      finish(secrets().then(({ showSecret }) => showSecret(options))),
+    );
   secret
     .command('new')
     .description('create or rotate the secret without downtime')
     .option(...CONFIG_OPTION)
-    .action(async (options: SecretOptions) => ends(secrets().then(({ makeSecret }) => makeSecret(options))));
+    .action(async (options: SecretOptions) =>
+      finish(secrets().then(({ makeSecret }) => makeSecret(options))),
+    );
   secret
     .command('finish')
     .description('stop accepting the old secret, once all nodes have the new one')
     .option('--without <ids>', 'do not wait for these nodes, which do not respond (comma-separated)')
     .option(...CONFIG_OPTION)
     .action(async (options: SecretOptions) =>
-      ends(secrets().then(({ finishSecret }) => finishSecret(options))),
+      finish(secrets().then(({ finishSecret }) => finishSecret(options))),
     );
   const keys = program
     .command('keys')
@@ -386,14 +390,14 @@ function addKeysCommands(program: Command, ends: Ends): void {
     .command('list', { isDefault: true })
     .description('list the operators who have a key (default)')
     .option(...CONFIG_OPTION)
-    .action(async (options: SecretOptions) => ends(operators().then(({ listKeys }) => listKeys(options))));
+    .action(async (options: SecretOptions) => finish(operators().then(({ listKeys }) => listKeys(options))));
   keys
     .command('add')
     .description('create a key for an operator')
     .argument('<name>', "the operator's name, as it appears in logs")
     .option(...CONFIG_OPTION)
     .action(async (name: string, options: SecretOptions) =>
-      ends(operators().then(({ addKey }) => addKey(name, options))),
+      finish(operators().then(({ addKey }) => addKey(name, options))),
     );
   keys
     .command('revoke')
@@ -401,7 +405,7 @@ function addKeysCommands(program: Command, ends: Ends): void {
     .argument('<name>', "the operator's name")
     .option(...CONFIG_OPTION)
     .action(async (name: string, options: SecretOptions) =>
-      ends(operators().then(({ revokeKey }) => revokeKey(name, options))),
+      finish(operators().then(({ revokeKey }) => revokeKey(name, options))),
     );
 }
 
@@ -413,7 +417,7 @@ const show = () => import('./people.ts');
  */
 function addPeople(
   program: Command,
-  ends: Ends,
+  finish: Finish,
   withCluster: (command: Command) => Command,
   orders: readonly OrderKind[],
 ): void {
@@ -426,13 +430,13 @@ function addPeople(
   add('list', 'list accounts')
     .argument('[text]', 'list only names that contain this text', '')
     .option('--json', 'print one JSON object per line')
-    .action(async (text: string, options) => ends((await show()).listPeople(text, options)));
+    .action(async (text: string, options) => finish((await show()).listPeople(text, options)));
   add('show', 'show the details of an account')
     .argument('<name>')
-    .action(async (name: string, options) => ends((await show()).showPerson(name, options)));
-  for (const order of orders) if (order.since <= NEWEST && order.words !== '') addOrder(order, add, ends);
+    .action(async (name: string, options) => finish((await show()).showPerson(name, options)));
+  for (const order of orders) if (order.since <= NEWEST && order.words !== '') addOrder(order, add, finish);
   add('invitations', 'list valid invitations').action(async (options) =>
-    ends((await show()).showInvitations(options)),
+    finish((await show()).showInvitations(options)),
   );
   add('hooks', 'list webhooks, or turn them all on or off')
     .addArgument(
@@ -440,7 +444,7 @@ function addPeople(
     )
     .option('--json', 'print one JSON object per line')
     .action(async (state: 'on' | 'off' | undefined, options) =>
-      ends(
+      finish(
         state === undefined
           ? (await show()).showHooks(options)
           : (await import('./people.ts')).turnHooks(state, options),
@@ -448,11 +452,15 @@ function addPeople(
     );
   add('journal', 'show the audit log of operator actions')
     .option('--json', 'print one JSON object per line')
-    .action(async (options) => ends((await show()).showJournal(options)));
+    .action(async (options) => finish((await show()).showJournal(options)));
 }
 
 /** Adds the subcommand for an order. Placeholders such as `<name>` or `[reason]` become arguments, and its other fields become options. */
-function addOrder(order: OrderKind, add: (name: string, description: string) => Command, ends: Ends): void {
+function addOrder(
+  order: OrderKind,
+  add: (name: string, description: string) => Command,
+  finish: Finish,
+): void {
   const [name = '', ...places] = order.words.split(' ');
   const { given = {} } = order;
   const command = add(name, order.help);
@@ -478,7 +486,7 @@ function addOrder(order: OrderKind, add: (name: string, description: string) => 
           [names.at(-1) ?? '']: command.args.slice(names.length - 1).join(' '),
         }),
     };
-    await ends((await import('./people.ts')).giveOrder(order, typed, options));
+    await finish((await import('./people.ts')).giveOrder(order, typed, options));
   });
 }
 
