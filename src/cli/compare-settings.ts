@@ -15,7 +15,7 @@ export interface SettingsOf {
 }
 
 /** Keys that are not compared. Logging may differ between nodes, and the other two describe the settings stored in the log. */
-const OWN = new Set(['log', 'shared', 'ignored']);
+const NOT_COMPARED = new Set(['log', 'shared', 'ignored']);
 /** Limits that are not compared. Their defaults differ between versions, and they have no effect once the cluster exists. */
 const CHANGED_DEFAULTS = new Set(Object.keys(KEEP_HISTORY).map((name) => `limits.${name}`));
 const NOT_SET = 'not set';
@@ -34,7 +34,7 @@ export function differentSettings(
   return [...new Set(reports.flatMap(({ values }) => [...values.keys()]))].flatMap((path) => {
     const byValue = new Map<string, string[]>();
     for (const { of, values } of reports) {
-      const value = values.get(path) ?? (knows(values, path) ? NOT_SET : null);
+      const value = values.get(path) ?? (wouldReport(values, path) ? NOT_SET : null);
       if (value !== null) byValue.set(value, [...(byValue.get(value) ?? []), of]);
     }
     const [group = '', node] = path.split('.');
@@ -113,7 +113,7 @@ export async function askPath(
 const isAdvertised = (group: string): boolean => (ADVERTISED as readonly string[]).includes(group);
 
 /** Whether a node's version would report the setting if it were set. `httpProxies` has been reported for as long as `publicUrl`. */
-function knows(values: ReadonlyMap<string, string>, path: string): boolean {
+function wouldReport(values: ReadonlyMap<string, string>, path: string): boolean {
   const [group = ''] = path === 'strangers.httpProxies' ? ['publicUrl'] : path.split('.');
   return isAdvertised(group) && [...values.keys()].some((it) => it.startsWith(`${group}.`));
 }
@@ -125,6 +125,6 @@ function leavesOf(value: unknown, key: string): readonly (readonly [string, stri
     return [[key, value.length === 0 ? NOT_SET : JSON.stringify(value.map(String).toSorted())]];
   if (typeof value !== 'object') return [[key, JSON.stringify(value)]];
   return Object.entries(value)
-    .filter(([name]) => !OWN.has(name))
+    .filter(([name]) => !NOT_COMPARED.has(name))
     .flatMap(([name, inner]) => leavesOf(inner, key === '' ? name : `${key}.${name}`));
 }
