@@ -52,7 +52,7 @@ export function namedKey(): NamedKey | null {
     throw new CliError(
       `CONCLAVE_KEY: ${file} is not an operator key. Set it to a file created by "npx --no conclave keys add".`,
     );
-  warnOfRights(file);
+  warnOfPermissions(file);
   return { ...checked.data, file };
 }
 
@@ -109,7 +109,7 @@ function secretFileOf(config: string | undefined): string | null {
 function credentialsForSecret(secretFile: string | null, options: StartOptions): readonly Credentials[] {
   if (secretFile === null) return credentialsFor(folderKeys(options), 'taken');
   const { secrets, plainPeers } = readSecretFile(secretFile);
-  warnOfRights(secretFile);
+  warnOfPermissions(secretFile);
   const keys = secrets.map((secret) => holderKey(secret, userName(), hostname()));
   // Nodes that have not loaded the secret yet still need their folder keys.
   return credentialsFor(plainPeers === 'taken' ? [...keys, ...folderKeys(options)] : keys, plainPeers);
@@ -129,7 +129,7 @@ function folderKeys(options: StartOptions): readonly SharedKey[] {
   }
 }
 
-function warnOfRights(file: string): void {
+function warnOfPermissions(file: string): void {
   const sentence = permissionWarning(file);
   if (sentence !== null) complain(`warning: ${sentence}`);
 }
