@@ -111,7 +111,7 @@ async function runDemo({ config, cluster, say, signal }: DemoStage): Promise<boo
   const pids = cluster.processes.map((process) => `${process.node} is process ${process.pid}`).join(', ');
   say(`Three nodes are up: ${pids}. ${leader.node} is the leader.`);
 
-  const speakers = await gather(config);
+  const speakers = await createUsers(config);
   say(
     `${SPEAKERS.join(', ')} each connect to a different node and send messages to ${READER}, who is offline.`,
   );
@@ -139,13 +139,13 @@ async function runDemo({ config, cluster, say, signal }: DemoStage): Promise<boo
   say(
     `${leader.node} has restarted and caught up. ${READER} connects to ${leader.node} and reads all messages.`,
   );
-  const account = await reckon(speakers, addressesFrom(config, leader.node));
+  const report = await verifyDelivery(speakers, addressesFrom(config, leader.node));
   for (const speaker of speakers) await speaker.close();
-  return tell(account, speakers, say);
+  return printReport(report, speakers, say);
 }
 
 /** Creates the recipient, who then goes offline, and one sender for each node. */
-async function gather(config: ClusterConfig): Promise<readonly Speaker[]> {
+async function createUsers(config: ClusterConfig): Promise<readonly Speaker[]> {
   const reader = new Reader(READER, addressesFrom(config));
   await reader.join();
   await reader.close();
@@ -156,7 +156,10 @@ async function gather(config: ClusterConfig): Promise<readonly Speaker[]> {
   return speakers;
 }
 
-async function reckon(speakers: readonly Speaker[], nodes: readonly ClientNode[]): Promise<Account> {
+async function verifyDelivery(
+  speakers: readonly Speaker[],
+  nodes: readonly ClientNode[],
+): Promise<DeliveryReport> {
   const closing = new Speaker('the-end', READER, nodes);
   await closing.join();
   const last = await closing.sayOnce('that was all');
@@ -166,24 +169,28 @@ async function reckon(speakers: readonly Speaker[], nodes: readonly ClientNode[]
   await reader.close();
   const all = (pick: (speaker: Speaker) => ReadonlySet<string>): ReadonlySet<string> =>
     new Set([last, ...speakers.flatMap((speaker) => [...pick(speaker)])]);
-  return settle(
+  return compareMessages(
     all((speaker) => speaker.sent),
     all((speaker) => speaker.acknowledged),
     reader.received,
   );
 }
 
-function tell(account: Account, speakers: readonly Speaker[], say: (sentence: string) => void): boolean {
+function printReport(
+  report: DeliveryReport,
+  speakers: readonly Speaker[],
+  say: (sentence: string) => void,
+): boolean {
   const acknowledged = acknowledgements(speakers);
   const surprises = speakers.flatMap((speaker) => speaker.surprises);
   say(
-    `${acknowledged} messages were acknowledged: ${account.lost.length} lost, ${account.doubled.length} duplicated.`,
+    `${acknowledged} messages were acknowledged: ${report.lost.length} lost, ${report.doubled.length} duplicated.`,
   );
-  for (const text of account.lost.slice(0, 5)) say(`lost: ${text}`);
-  for (const text of account.doubled.slice(0, 5)) say(`doubled: ${text}`);
-  for (const text of account.invented.slice(0, 5)) say(`received, but never sent: ${text}`);
+  for (const text of report.lost.slice(0, 5)) say(`lost: ${text}`);
+  for (const text of report.doubled.slice(0, 5)) say(`doubled: ${text}`);
+  for (const text of report.invented.slice(0, 5)) say(`received, but never sent: ${text}`);
   for (const answer of surprises.slice(0, 5)) say(`unexpected reply: ${answer}`);
-  return isClean(account) && surprises.length === 0;
+  return isClean(report) && surprises.length === 0;
 }
 
 function acknowledgements(speakers: readonly Speaker[]): number {
@@ -263,7 +270,7 @@ interface ReceivedMessage {
 }
 
 /** The result of verifying the demo's messages. Each message has a unique text. */
-export interface Account {
+export interface DeliveryReport {
   /** Acknowledged, and never received: must be empty. */
   readonly lost: readonly string[];
   /** Received as more than one message: must be empty. */
@@ -275,11 +282,11 @@ export interface Account {
 }
 
 /** Compares the acknowledged messages with the received ones. `sent` holds the acknowledged texts and those in doubt. Pure. */
-export function settle(
+export function compareMessages(
   sent: ReadonlySet<string>,
   acknowledged: ReadonlySet<string>,
   received: readonly ReceivedMessage[],
-): Account {
+): DeliveryReport {
   const idsOf = new Map<string, Set<number>>();
   for (const { id, text } of received) idsOf.set(text, (idsOf.get(text) ?? new Set()).add(id));
   return {
@@ -291,8 +298,8 @@ export function settle(
 }
 
 /** Whether no message was lost, duplicated, or received without being sent. */
-export function isClean(account: Account): boolean {
-  return account.lost.length + account.doubled.length + account.invented.length === 0;
+export function isClean(report: DeliveryReport): boolean {
+  return report.lost.length + report.doubled.length + report.invented.length === 0;
 }
 
 /** Returns the longest time without an acknowledgement since `from`, including the wait for the first one. Infinity if there was none. */

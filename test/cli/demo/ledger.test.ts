@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { isClean, longestGap, settle } from '../../../src/cli/demo.ts';
+import { isClean, longestGap, compareMessages } from '../../../src/cli/demo.ts';
 
 const texts = (...all: string[]): ReadonlySet<string> => new Set(all);
 
 describe('the reckoning', () => {
   it('is clean if everything acknowledged is there once', () => {
-    const account = settle(texts('a', 'b'), texts('a', 'b'), [
+    const account = compareMessages(texts('a', 'b'), texts('a', 'b'), [
       { id: 1, text: 'a' },
       { id: 2, text: 'b' },
     ]);
@@ -14,13 +14,13 @@ describe('the reckoning', () => {
   });
 
   it('finds what was acknowledged and is not there', () => {
-    const account = settle(texts('a', 'b'), texts('a', 'b'), [{ id: 1, text: 'a' }]);
+    const account = compareMessages(texts('a', 'b'), texts('a', 'b'), [{ id: 1, text: 'a' }]);
     expect(account.lost).toEqual(['b']);
     expect(isClean(account)).toBe(false);
   });
 
   it('finds what is there as two messages, but not what was pushed twice as one', () => {
-    const account = settle(texts('a', 'b'), texts('a', 'b'), [
+    const account = compareMessages(texts('a', 'b'), texts('a', 'b'), [
       { id: 1, text: 'a' },
       { id: 2, text: 'a' },
       { id: 3, text: 'b' },
@@ -31,12 +31,12 @@ describe('the reckoning', () => {
   });
 
   it('takes what was sent and never acknowledged as it comes: there or not there', () => {
-    expect(isClean(settle(texts('a'), texts(), []))).toBe(true);
-    expect(isClean(settle(texts('a'), texts(), [{ id: 1, text: 'a' }]))).toBe(true);
+    expect(isClean(compareMessages(texts('a'), texts(), []))).toBe(true);
+    expect(isClean(compareMessages(texts('a'), texts(), [{ id: 1, text: 'a' }]))).toBe(true);
   });
 
   it('finds what nobody sent', () => {
-    expect(settle(texts(), texts(), [{ id: 1, text: 'x' }]).invented).toEqual(['x']);
+    expect(compareMessages(texts(), texts(), [{ id: 1, text: 'x' }]).invented).toEqual(['x']);
   });
 });
 
