@@ -28,7 +28,7 @@ import { filesText, lackingText } from '../transport/http/stream-message.ts';
 import { inWords } from '../node/in-words.ts';
 
 /** Long, because the node itself waits for external services. */
-const OUTSIDE_TIMEOUT_MS = 30_000;
+const EXTERNAL_TIMEOUT_MS = 30_000;
 
 /**
  * `conclave doctor`: checks the local configuration and all nodes, and prints each problem with its fix.
@@ -58,7 +58,7 @@ export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-onl
   const settings = [...here, ...(await settingsOfNodes(cluster, config))];
   const webhooks = scope === 'all' ? await webhooksOf(quietly) : [];
   const { wrong: outside, notes } =
-    scope === 'all' ? await outsideOf(cluster, options.mailTo ?? '') : { wrong: [], notes: [] };
+    scope === 'all' ? await checkExternalServices(cluster, options.mailTo ?? '') : { wrong: [], notes: [] };
   const found = examine({
     ...cluster,
     config: faults.length > 0 ? null : config,
@@ -70,13 +70,13 @@ export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-onl
   const findings = {
     ...found,
     toDo: [...unreported(faults, cluster.answers), ...found.toDo],
-    known: [...(found.known ?? []), ...notes, ...(outside.length === 0 ? lettersTo(options.mailTo) : [])],
+    known: [...(found.known ?? []), ...notes, ...(outside.length === 0 ? testEmailNote(options.mailTo) : [])],
   };
   return { config, cluster, settings, findings };
 }
 
 /** Returns a note about the test emails. Only their recipient can confirm that they arrived. */
-const lettersTo = (address = ''): readonly string[] =>
+const testEmailNote = (address = ''): readonly string[] =>
   address === '' ? [] : [`Asked each node to send a test email to ${address}. The subject names the node`];
 
 export interface DoctorOptions extends ClusterOptions {
@@ -85,13 +85,16 @@ export interface DoctorOptions extends ClusterOptions {
 }
 
 /** Has each node check its single sign-on provider and its email setup. Older versions support neither. */
-async function outsideOf({ answers, members, credentials }: ClusterAnswers, mailTo: string): Promise<Checks> {
+async function checkExternalServices(
+  { answers, members, credentials }: ClusterAnswers,
+  mailTo: string,
+): Promise<Checks> {
   const asked = answers.map(async ({ kind, node }) => {
     const http = members.find(({ id }) => id === node)?.http ?? '';
     if (kind === 'down' || http === '') return [];
     try {
       const path = `/checks?mailTo=${encodeURIComponent(mailTo)}`;
-      const reply = await askHttp(http, path, { timeoutMs: OUTSIDE_TIMEOUT_MS, credentials });
+      const reply = await askHttp(http, path, { timeoutMs: EXTERNAL_TIMEOUT_MS, credentials });
       const { wrong = [], notes = [] } = reply.json() as Partial<Checks>;
       const ofNode = (what: string): string => `${node}: ${what}`;
       return [{ wrong: wrong.map(ofNode), notes: notes.map(ofNode) }];
@@ -202,7 +205,7 @@ export function examine(examination: Examination): Findings {
         certificateEndsAt === null ? [] : certificate(Date.parse(certificateEndsAt) - examination.nowMs),
       ),
       ...saidBy(up, ({ slowSyncMs = null }) => (slowSyncMs === null ? [] : slowSyncs(slowSyncMs))),
-      ...saidBy(up, ({ openFiles }) => (openFiles === undefined ? [] : fewFiles(openFiles))),
+      ...saidBy(up, ({ openFiles }) => (openFiles === undefined ? [] : lowOpenFileLimit(openFiles))),
       ...parts.flatMap(({ toDo }) => toDo),
       ...historyFull(up),
       ...abandonedWebhooks(examination.webhooks ?? []),
@@ -278,7 +281,7 @@ function slowSyncs(slowSyncMs: number): readonly string[] {
       ];
 }
 
-function fewFiles({
+function lowOpenFileLimit({
   limit,
   clients,
 }: {
@@ -296,22 +299,22 @@ function fewFiles({
 
 const HOUR_MS = 3_600_000;
 /** The minimum period for a disk usage trend. Shorter ones are distorted by snapshots and log compaction. */
-const ENOUGH_MS = HOUR_MS;
+const MIN_TREND_MS = HOUR_MS;
 const SOON_MS = 28 * 24 * HOUR_MS;
 /** The free space needed for the log and whatever else is on that disk. */
 const LEAST_BYTES = 1e9;
 
 /** Checks each node's free disk space, and estimates when it will run out. Pure. */
 function disks(up: readonly NodeStatus[]): Findings {
-  const young = up.filter(({ disk }) => disk && disk.shrunk.inMs < ENOUGH_MS).map(({ node }) => node);
+  const young = up.filter(({ disk }) => disk && disk.shrunk.inMs < MIN_TREND_MS).map(({ node }) => node);
   return {
-    toDo: saidBy(up, (status) => (status.disk ? littleRoom(status.disk, status) : [])),
+    toDo: saidBy(up, (status) => (status.disk ? lowDiskSpace(status.disk, status) : [])),
     unknown:
       young.length === 0 ? [] : [`when the disks of ${inWords(young)} will be full (needs an hour of data)`],
   };
 }
 
-function littleRoom(
+function lowDiskSpace(
   { freeBytes, shrunk }: DiskStatus,
   { snapshot, diskFull, history }: NodeStatus,
 ): readonly string[] {
@@ -330,11 +333,11 @@ function littleRoom(
 
 /** Estimates the time until the disk is full; null if it is not filling, or if there is too little data. */
 function fullInMs(freeBytes: number, { bytes, inMs }: DiskStatus['shrunk']): number | null {
-  return bytes <= 0 || inMs < ENOUGH_MS ? null : (freeBytes / bytes) * inMs;
+  return bytes <= 0 || inMs < MIN_TREND_MS ? null : (freeBytes / bytes) * inMs;
 }
 
 /** The fraction by which uploaded files may exceed their limit until older ones are deleted. */
-const ABOVE = 1 / 8;
+const OVERSHOOT = 1 / 8;
 const MEGABYTE = 2 ** 20;
 
 /** Checks that all nodes have all uploaded files, and reports their size and the remaining allowance. Pure. */
@@ -356,7 +359,7 @@ function files(up: readonly NodeStatus[], { copies, spare, healthy }: Verdict): 
             `${spare === 0 ? 'Do not stop another node' : 'Do not replace another disk or machine'} yet: ${lackingText(copies)}. Missing files are copied from the other nodes. If the number does not fall, check the log and start any nodes that are down`,
           ]),
       // The fix is to change a limit, which only a healthy cluster can do.
-      ...(healthy ? saidBy(up, tooSmall) : []),
+      ...(healthy ? saidBy(up, diskTooSmall) : []),
     ],
     unknown: [],
     known: [`Each node stores ${filesText(most.count)} (${sizeWords(most.bytes)}). ${room}`],
@@ -364,11 +367,12 @@ function files(up: readonly NodeStatus[], { copies, spare, healthy }: Verdict): 
 }
 
 /** Warns if the disk will be full before the limit for files is reached. */
-function tooSmall({ files: held, disk }: NodeStatus): readonly string[] {
+function diskTooSmall({ files: held, disk }: NodeStatus): readonly string[] {
   if (held?.mostBytes === undefined || !disk) return [];
-  const toCome = held.mostBytes * (1 + ABOVE) - held.bytes;
+  const toCome = held.mostBytes * (1 + OVERSHOOT) - held.bytes;
   if (disk.freeBytes >= toCome) return [];
-  const fitsMB = 100 * Math.floor((held.bytes + disk.freeBytes - LEAST_BYTES) / (1 + ABOVE) / MEGABYTE / 100);
+  const fitsMB =
+    100 * Math.floor((held.bytes + disk.freeBytes - LEAST_BYTES) / (1 + OVERSHOOT) / MEGABYTE / 100);
   const cure =
     fitsMB * MEGABYTE > held.bytes
       ? `, or lower the limit: npx --no conclave limits filesMB=${fitsMB}`
@@ -380,18 +384,20 @@ function tooSmall({ files: held, disk }: NodeStatus): readonly string[] {
 
 /** The maximum age of a backup. It matches the alert `ConclaveNoBackup`, which assumes nightly backups. */
 const RECENT_MS = 2 * 24 * 3_600_000;
-const CURE = 'Create one, and store it on another machine: npx --no conclave backup FILE';
+const BACKUP_FIX = 'Create one, and store it on another machine: npx --no conclave backup FILE';
 
 /** Checks for a recent backup. Each node records when it last served one. Pure. */
 function backups(up: readonly NodeStatus[], nowMs: number): Findings {
   // Older versions do not report backups.
-  const telling = up.filter(({ backupAt }) => backupAt !== undefined);
-  if (telling.length === 0) return { toDo: [], unknown: [] };
-  const times = telling.flatMap(({ backupAt }) => (backupAt ? [Date.parse(backupAt)] : []));
+  const reporting = up.filter(({ backupAt }) => backupAt !== undefined);
+  if (reporting.length === 0) return { toDo: [], unknown: [] };
+  const times = reporting.flatMap(({ backupAt }) => (backupAt ? [Date.parse(backupAt)] : []));
   const ageMs = nowMs - Math.max(...times);
   if (ageMs < RECENT_MS) return { toDo: [], unknown: [] };
   // A node that is new or has lost its data has no record of the backups that its predecessor served.
-  const since = telling.map(({ backupsKnownSince, startedAt }) => Date.parse(backupsKnownSince ?? startedAt));
+  const since = reporting.map(({ backupsKnownSince, startedAt }) =>
+    Date.parse(backupsKnownSince ?? startedAt),
+  );
   const rememberedMs = nowMs - Math.max(...since);
   if (rememberedMs < RECENT_MS)
     return {
@@ -401,7 +407,10 @@ function backups(up: readonly NodeStatus[], nowMs: number): Findings {
       ],
     };
   const sinceMs = Math.min(ageMs, rememberedMs);
-  return { toDo: [`There has been no backup for at least ${durationText(sinceMs)}. ${CURE}`], unknown: [] };
+  return {
+    toDo: [`There has been no backup for at least ${durationText(sinceMs)}. ${BACKUP_FIX}`],
+    unknown: [],
+  };
 }
 
 const CLIENTS = { irc: 'local clients', ircTls: 'TLS clients' } as const;
