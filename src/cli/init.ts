@@ -85,7 +85,7 @@ export async function initCommand(hosts: readonly string[], options: InitOptions
       [PUSH_STEP, [there(PUSH_ON)]],
     ]),
     '',
-    ...adviceOn(nodes.length),
+    ...evenCountAdvice(nodes.length),
     `To chat, open ${nodes.slice(0, 1).map(pageOf).join('')}, or run: npx --no conclave chat --nodes ${clients.join(' ')}`,
   );
   return EXIT.ok;
@@ -149,7 +149,7 @@ async function startAll(nodes: readonly NodeConfig[], files: readonly [string, s
       say(
         '',
         `The cluster is running: ${line}`,
-        ...adviceOn(nodes.length),
+        ...evenCountAdvice(nodes.length),
         `${PUSH_STEP} ${PUSH_ON}`,
         `To chat, open ${page}`,
       );
@@ -166,7 +166,7 @@ async function startAll(nodes: readonly NodeConfig[], files: readonly [string, s
 }
 
 /** Warns about an even number of nodes, which needs a larger majority but tolerates no more failures. */
-function adviceOn(nodes: number): readonly string[] {
+function evenCountAdvice(nodes: number): readonly string[] {
   if (nodes % 2 === 1) return [];
   const survives =
     nodes === 2
