@@ -70,17 +70,17 @@ export async function joinCluster(self: NodeId, options: JoinOptions, local: Loc
   const settings = await askSettings(at, credentials);
   const tooSmall = tooSmallFor(self, status, settings, local.heapBytes ?? Infinity);
   if (tooSmall !== null) throw new CliError(tooSmall);
-  const { earlier, spoiled } = whatWasKept(local.dataDir, self);
+  const { earlier, spoiled } = earlierJoin(local.dataDir, self);
   const member = members.find(({ id }) => id === self);
-  const known = earlier ?? awaitedAt(member) ?? local.configured;
+  const known = earlier ?? pendingAddresses(member) ?? local.configured;
   // The node's public addresses are not in the log, so they can only come from a configuration.
   const mine = { ...local.configured, ...(await ownAddresses(self, options, known, at)) };
   // Check before joining. A member that cannot start still counts, and would have to be removed.
   await local.mayStart(mine);
   const sentences =
     member === undefined
-      ? await takeIn(at, status, mine, options.replace, credentials)
-      : [knownAlready(member, mine, earlier)];
+      ? await requestMembership(at, status, mine, options.replace, credentials)
+      : [alreadyMemberText(member, mine, earlier)];
   const others = members.filter(({ id }) => id !== self).flatMap(nodeOf);
   const nodes = [...others, mine];
   return {
@@ -111,7 +111,7 @@ function tooSmallFor(
 }
 
 /** Returns the node's addresses as saved by an earlier `--join`. An unreadable file is only reported, because it will be rewritten. */
-function whatWasKept(
+function earlierJoin(
   dataDir: string,
   self: NodeId,
 ): { readonly earlier: NodeConfig | undefined; readonly spoiled: readonly string[] } {
@@ -159,7 +159,7 @@ async function askSettings(at: Address, credentials: readonly Credentials[]): Pr
 }
 
 /** Asks the cluster to add the node. If that is not allowed from here, returns a command for the leader's machine that works in any folder. */
-async function takeIn(
+async function requestMembership(
   at: Address,
   status: NodeStatus,
   mine: NodeConfig,
@@ -202,11 +202,11 @@ async function takeIn(
 }
 
 /** Returns the addresses of a member that was added but has never connected. */
-function awaitedAt(member: MemberStatus | undefined): NodeConfig | undefined {
+function pendingAddresses(member: MemberStatus | undefined): NodeConfig | undefined {
   return member?.folderId === '' ? nodeOf(member)[0] : undefined;
 }
 
-function knownAlready(member: MemberStatus, mine: NodeConfig, earlier: NodeConfig | undefined): string {
+function alreadyMemberText(member: MemberStatus, mine: NodeConfig, earlier: NodeConfig | undefined): string {
   const peer = formatAddress(mine.peer);
   if (member.peer === peer) return `${member.id} is already a member.`;
   // The node joined earlier with this data folder.
