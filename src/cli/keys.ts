@@ -52,11 +52,11 @@ export async function addKey(name: string, options: SecretOptions): Promise<numb
   const { identity, key } = operatorKey(keys.secrets[0] ?? '', operator);
   const file = resolve(`${name}.key.json`);
   if (existsSync(file)) throw new CliError(`${file} already exists. Move it away and try again.`);
-  const places = await placesOfMembers(config);
+  const places = await memberAddresses(config);
   const nodes = places.filter(({ http }) => http.port !== 0).map(({ http }) => formatAddress(http));
   const contents = { about: ABOUT, identity, key: key.toString('base64url'), nodes };
   replaceFile(file, `${JSON.stringify(contents, null, 2)}\n`);
-  change(own, places, [...keys.operators, operator], `Created ${name}'s key in ${file}.`, [
+  saveOperators(own, places, [...keys.operators, operator], `Created ${name}'s key in ${file}.`, [
     `Send the key to ${name} over a secure channel. To use it:`,
     [`CONCLAVE_KEY=${shellPath(file, process.cwd())} npx --no conclave members`],
   ]);
@@ -69,14 +69,14 @@ export async function revokeKey(name: string, options: SecretOptions): Promise<n
   const others = own.keys.operators.filter((operator) => operator.name !== name);
   if (others.length === own.keys.operators.length)
     throw new CliError(`${name} has no key. To list the keys: npx --no conclave keys`);
-  const places = await placesOfMembers(own.config);
-  change(own, places, others, `Revoked ${name}'s key on this machine.`);
+  const places = await memberAddresses(own.config);
+  saveOperators(own, places, others, `Revoked ${name}'s key on this machine.`);
   return EXIT.ok;
 }
 
-function change(
+function saveOperators(
   { file, keys }: OwnKeys,
-  nodes: readonly NodePlace[],
+  nodes: readonly MemberAddresses[],
   operators: readonly Operator[],
   what: string,
   ...next: readonly Parameters<typeof steps>[0][number][]
@@ -116,9 +116,9 @@ export function showSecret({ config }: SecretOptions): number {
 export async function makeSecret(options: SecretOptions): Promise<number> {
   const config = ownConfig(options.config);
   await refuseIfLost(config);
-  const nodes = await placesOfMembers(config);
+  const nodes = await memberAddresses(config);
   return config.secretFile === null || config.secretFile === undefined
-    ? takeUpFirst(config, nodes)
+    ? createFirstSecret(config, nodes)
     : changeSecret(config, config.secretFile, nodes);
 }
 
@@ -133,7 +133,7 @@ async function refuseIfLost({ secretFile, nodes }: ClusterConfig): Promise<void>
     );
 }
 
-function takeUpFirst(config: ClusterConfig, nodes: readonly NodePlace[]): number {
+function createFirstSecret(config: ClusterConfig, nodes: readonly MemberAddresses[]): number {
   const file = join(dirname(config.file), SECRET_FILE_NAME);
   // An existing file was copied from another machine, or left by an earlier attempt.
   if (existsSync(file)) readSecretFile(file);
@@ -171,7 +171,7 @@ function nameInConfig(file: string): void {
 }
 
 /** Creates the secret file that the configuration already refers to. */
-function makeNamed(config: ClusterConfig, file: string, nodes: readonly NodePlace[]): number {
+function createMissingSecret(config: ClusterConfig, file: string, nodes: readonly MemberAddresses[]): number {
   writeSecretFile(file, { secrets: [newSecret()], plainPeers: 'refused', operators: [] });
   if (existsSync(config.dataDir)) adoptPath(file, statSync(config.dataDir));
   return answer(
@@ -183,8 +183,8 @@ function makeNamed(config: ClusterConfig, file: string, nodes: readonly NodePlac
   );
 }
 
-function changeSecret(config: ClusterConfig, file: string, nodes: readonly NodePlace[]): number {
-  if (!existsSync(file)) return makeNamed(config, file, nodes);
+function changeSecret(config: ClusterConfig, file: string, nodes: readonly MemberAddresses[]): number {
+  if (!existsSync(file)) return createMissingSecret(config, file, nodes);
   const keys = readSecretFile(file);
   if (keys.secrets.length > 1 || keys.plainPeers === 'taken')
     throw new CliError(
@@ -217,8 +217,8 @@ export async function finishSecret(options: SecretOptions): Promise<number> {
   const [newest = '', ...older] = keys.secrets;
   if (older.length === 0 && keys.plainPeers === 'refused')
     return answer(`Nothing to do: ${file} contains one secret, and nodes without it cannot connect.`);
-  const nodes = await placesOfMembers(config);
-  const answers = await askPatiently(config, options.without?.split(',') ?? []);
+  const nodes = await memberAddresses(config);
+  const answers = await askWithRetries(config, options.without?.split(',') ?? []);
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
   const behind = up.filter((status) => status.keys?.file !== keysStatusOf(keys).file).map(({ node }) => node);
   if (up.length === 0) throw new CliError('no node responds. Start the nodes first.');
@@ -247,7 +247,7 @@ export async function finishSecret(options: SecretOptions): Promise<number> {
 const TRIES = 10;
 
 /** Fetches the nodes' status, and retries while a node times out, because it may be running with the old secret. */
-async function askPatiently(
+async function askWithRetries(
   { file }: ClusterConfig,
   without: readonly string[],
 ): Promise<readonly NodeAnswer[]> {
@@ -310,10 +310,10 @@ function ownKeys(option: string | undefined): OwnKeys {
 }
 
 /** The addresses of a node. */
-type NodePlace = Pick<NodeConfig, 'peer' | 'http'>;
+type MemberAddresses = Pick<NodeConfig, 'peer' | 'http'>;
 
 /** Returns the members' addresses, from the cluster if it runs, because the file may list a replaced machine. Call it before the keys change. */
-async function placesOfMembers(config: ClusterConfig): Promise<readonly NodePlace[]> {
+async function memberAddresses(config: ClusterConfig): Promise<readonly MemberAddresses[]> {
   const { members } = await askCluster({ config: config.file });
   if (members.length === 0) return config.nodes;
   return members.flatMap(({ id, ...member }) => {
@@ -325,7 +325,7 @@ async function placesOfMembers(config: ClusterConfig): Promise<readonly NodePlac
 }
 
 /** Returns shell commands that copy these files to the same folder on the other machines. */
-export function copyCommands(nodes: readonly NodePlace[], files: readonly string[]): readonly string[] {
+export function copyCommands(nodes: readonly MemberAddresses[], files: readonly string[]): readonly string[] {
   const hosts = new Set(nodes.map(({ peer }) => peer.host).filter((host) => !isThisMachine(host)));
   const paths = files.map((file) => shellPath(file, process.cwd())).join(' ');
   const folder = dirname(files[0] ?? '.');
