@@ -86,10 +86,10 @@ export class LocalCluster {
    */
   async untilReady(signal: AbortSignal): Promise<Verdict> {
     for (;;) {
-      const haveBegun = this.#living.every(({ node }) => this.#addresses.has(node));
+      const haveBegun = this.#running.every(({ node }) => this.#addresses.has(node));
       const asked = await this.#ask();
       const verdict = judgeCluster(asked.answers);
-      const awaited = this.#living.filter(({ node }) => belongs(node, asked));
+      const awaited = this.#running.filter(({ node }) => belongs(node, asked));
       const follow = awaited.every(({ node }) => follows(asked, node, verdict));
       if (haveBegun && verdict.healthy && follow && (await this.#areReady(awaited))) return verdict;
       await sleep(POLL_EVERY_MS, undefined, { signal });
@@ -104,7 +104,7 @@ export class LocalCluster {
     killAll(this.processes);
   }
 
-  get #living(): readonly NodeProcess[] {
+  get #running(): readonly NodeProcess[] {
     return this.processes.filter((process) => !process.isOver);
   }
 
@@ -278,10 +278,10 @@ function unlistedAmong(nodes: readonly NodeId[], asked: ClusterAnswers): readonl
 export function unlistedAdvice({ id, past }: UnlistedNode, config: ClusterConfig, folder: string): string {
   const file = shellPath(config.file, folder);
   if (past === 'removed') return `is no longer in the cluster: remove it from ${file}`;
-  return `is not a member of the cluster: remove it from ${file}, or add it: ${takeInLine(id, config, folder)}`;
+  return `is not a member of the cluster: remove it from ${file}, or add it: ${addMemberCommand(id, config, folder)}`;
 }
 
-function takeInLine(id: NodeId, config: ClusterConfig, folder: string): string {
+function addMemberCommand(id: NodeId, config: ClusterConfig, folder: string): string {
   const node = config.nodes.find((candidate) => candidate.id === id);
   const addresses =
     node === undefined
