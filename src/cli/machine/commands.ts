@@ -5,7 +5,7 @@ import type { RestartOptions } from './restart.ts';
 /** Adds the commands that control this machine's node through systemd. `add` creates a command that takes `--config`. */
 export function addMachineCommands(
   add: (name: string) => Command,
-  ends: (command: Promise<number>) => Promise<void>,
+  finish: (command: Promise<number>) => Promise<void>,
   wholeNumber: (text: string) => number,
 ): void {
   add('join')
@@ -16,13 +16,13 @@ export function addMachineCommands(
     .option('--tls-name <name>', "this machine's name for TLS clients (default: from its certificate)")
     .option('--id <id>', 'the id of the new node (default: the next number)')
     .action(async (host: string, options: JoinOptions) =>
-      ends((await import('./join.ts')).joinCommand(host, options)),
+      finish((await import('./join.ts')).joinCommand(host, options)),
     );
   add('restart')
     .description("restart this machine's node as soon as the cluster can spare it")
     .argument('[id]', 'the node (default: the one on this machine)')
     .option('--wait <seconds>', 'give up after this time', wholeNumber, 120)
     .action(async (id: string | undefined, options: RestartOptions) =>
-      ends((await import('./restart.ts')).restartCommand(id, options)),
+      finish((await import('./restart.ts')).restartCommand(id, options)),
     );
 }
