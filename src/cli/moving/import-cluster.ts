@@ -33,12 +33,12 @@ const TIMEOUT_MS = 15_000;
 const RETRY_FOR_MS = 120_000;
 const RESUME =
   'Nothing imported so far is lost. Once "npx --no conclave status" shows a leader, run the same command to resume.';
-const REST_MS = 250;
+const RETRY_DELAY_MS = 250;
 const MAX_MAIL = 254;
 /** How often reading a file may fail before it is skipped. */
 const MAX_BREAKS = 3;
 /** The number of accounts imported per request. */
-const AT_ONCE = 100;
+const BATCH_SIZE = 100;
 
 /** The client through which an import writes to the running cluster. Any node will do, and a failed request is retried on the next one. */
 export class ImportCluster implements ImportTarget, RightsTarget {
@@ -100,10 +100,10 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   ): Promise<void> {
     const facts = await this.facts();
     const accounts = new Map(facts.people.map(({ name, account }) => [name, account]));
-    for (let at = 0; at < people.length; at += AT_ONCE) {
+    for (let at = 0; at < people.length; at += BATCH_SIZE) {
       const coming: object[] = [];
       const rows: string[] = [];
-      for (const { what, name, is, hasSharedMail } of people.slice(at, at + AT_ONCE)) {
+      for (const { what, name, is, hasSharedMail } of people.slice(at, at + BATCH_SIZE)) {
         const secret = oneTimeSecret();
         coming.push({
           origin: originOf(this.#archive ?? { origin: this.#from }, what),
@@ -116,7 +116,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
           forMs: WELCOME_DAYS * DAY_MS,
         });
         if (is === 'same') continue;
-        rows.push([what.mail, what.displayName, name, secret, this.#page ?? ''].map(cell).join(','));
+        rows.push([what.mail, what.displayName, name, secret, this.#page ?? ''].map(csvField).join(','));
         this.welcomed += 1;
         tell(this.welcomed);
       }
@@ -209,7 +209,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
       else if (performance.now() > untilMs)
         throw new CliError(`the cluster has accepted no file for two minutes. ${RESUME}`);
       this.#next += 1;
-      await sleep(REST_MS);
+      await sleep(RETRY_DELAY_MS);
     }
     return null;
   }
@@ -239,7 +239,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
           `the cluster has accepted nothing for two minutes${typeof why === 'string' ? ` (${why})` : ''}. ${RESUME}`,
         );
       this.#next += 1;
-      await sleep(REST_MS);
+      await sleep(RETRY_DELAY_MS);
     }
   }
 
@@ -323,7 +323,7 @@ export function welcomeText(before: string, rows: readonly string[]): string {
 }
 
 /** Formats a CSV field without control characters. Formulas are escaped, whether the spreadsheet splits at commas or at semicolons. */
-export function cell(text: string): string {
+export function csvField(text: string): string {
   const plain = visibleText(text).replaceAll(/(^|;)(?=[ "]*[=+@-])/g, "$1'");
   return /[",;]/.test(plain) ? `"${plain.replaceAll('"', '""')}"` : plain;
 }

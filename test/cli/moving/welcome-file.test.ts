@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { cell, welcomeText } from '../../../src/cli/moving/import-cluster.ts';
+import { csvField, welcomeText } from '../../../src/cli/moving/import-cluster.ts';
 
 const HEADINGS = 'mail,name,account,one-time password,page';
 const ANN = 'ann@example.org,"Lee, Ann",ann,aaaa-2222-bbbb,http://127.0.0.1:8001';
@@ -19,5 +19,5 @@ it.each([
   [' =1+1', "' =1+1"],
   ['ann;=1+1', `"ann;'=1+1"`],
 ])('writes %j without control characters or formulas', (text, written) => {
-  expect(cell(text)).toBe(written);
+  expect(csvField(text)).toBe(written);
 });
