@@ -171,7 +171,7 @@ async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFac
       say(...dryRun(job, found, facts, differences), '', `Nothing was changed. ${next}`);
       return;
     }
-    say(...summaryOf(await bringIn(job, found, cluster), gaps, cluster.welcomed));
+    say(...summaryOf(await runImport(job, found, cluster), gaps, cluster.welcomed));
     const notes = [...lossesIn(archive, found, plan), ...accessReport(archive, plan, differences, commands)];
     if (notes.length > 0) say('', ...notes, '');
     say('The export may include private messages. Delete it when you no longer need it.');
@@ -188,7 +188,7 @@ async function whoJoined(
   return joined;
 }
 
-async function bringIn(
+async function runImport(
   { archive, plan, commands }: Job,
   found: Survey,
   cluster: ImportCluster,
