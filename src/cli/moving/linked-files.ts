@@ -3,15 +3,15 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { CliError } from '../output.ts';
 
 /** The hosts that serve Slack's files. Links to any other host are not followed. */
-const OF_SLACK = /^(?:[\w-]+\.)*slack(?:-edge|-files)?\.com$/;
+const SLACK_HOSTS = /^(?:[\w-]+\.)*slack(?:-edge|-files)?\.com$/;
 
 export function isAtSlack({ protocol, hostname, port }: URL): boolean {
-  return protocol === 'https:' && port === '' && OF_SLACK.test(hostname);
+  return protocol === 'https:' && port === '' && SLACK_HOSTS.test(hostname);
 }
 
 const MAX_REDIRECTS = 5;
 const MAX_TRIES = 5;
-const MAX_REST_MS = 60_000;
+const MAX_RETRY_DELAY_MS = 60_000;
 
 export interface LinkedFilesOptions {
   /** Whether this URL may be fetched. */
@@ -46,7 +46,7 @@ export class LinkedFiles {
       if (answer === null) return null;
       const isBusy =
         answer instanceof Error || answer.response.status === 429 || answer.response.status >= 500;
-      if (!isBusy) return wholeOf(answer, mostBytes);
+      if (!isBusy) return bodyStream(answer, mostBytes);
       if (!(answer instanceof Error)) answer.end();
       if (tries === MAX_TRIES) {
         const why =
@@ -57,7 +57,7 @@ export class LinkedFiles {
       }
       const wantedMs =
         answer instanceof Error ? 0 : 1_000 * Number(answer.response.headers.get('retry-after'));
-      await sleep(Math.min(MAX_REST_MS, wantedMs || this.#options.restMs * 2 ** (tries - 1)));
+      await sleep(Math.min(MAX_RETRY_DELAY_MS, wantedMs || this.#options.restMs * 2 ** (tries - 1)));
     }
   }
 
@@ -111,20 +111,29 @@ async function ask(url: URL, silenceMs: number): Promise<Answer> {
   }
 }
 
-function wholeOf(answer: Answer, mostBytes: number): Readable | null {
+function bodyStream(answer: Answer, mostBytes: number): Readable | null {
   const { response } = answer;
-  const said = response.headers.get('content-length');
-  if (response.status !== 200 || response.body === null || isPage(response) || Number(said) > mostBytes) {
+  const contentLength = response.headers.get('content-length');
+  if (
+    response.status !== 200 ||
+    response.body === null ||
+    isPage(response) ||
+    Number(contentLength) > mostBytes
+  ) {
     answer.end();
     return null;
   }
-  return Readable.from(bytesOf(answer, said === null ? null : Number(said), mostBytes), {
+  return Readable.from(bytesOf(answer, contentLength === null ? null : Number(contentLength), mostBytes), {
     objectMode: false,
   });
 }
 
 /** Yields the body. Fails if its size differs from Content-Length or exceeds the limit. */
-async function* bytesOf(answer: Answer, said: number | null, mostBytes: number): AsyncGenerator<Uint8Array> {
+async function* bytesOf(
+  answer: Answer,
+  contentLength: number | null,
+  mostBytes: number,
+): AsyncGenerator<Uint8Array> {
   let bytes = 0;
   try {
     for await (const part of answer.response.body ?? []) {
@@ -133,8 +142,8 @@ async function* bytesOf(answer: Answer, said: number | null, mostBytes: number):
       if (bytes > mostBytes) throw new Error(`the file has more than ${mostBytes} bytes`);
       yield part;
     }
-    if (said !== null && bytes !== said)
-      throw new Error(`the file broke off after ${bytes} of ${said} bytes`);
+    if (contentLength !== null && bytes !== contentLength)
+      throw new Error(`the file broke off after ${bytes} of ${contentLength} bytes`);
   } finally {
     answer.end();
   }
