@@ -8,7 +8,7 @@ import { CliError, EXIT, say } from '../output.ts';
 import { ImportCluster } from './import-cluster.ts';
 
 /** Conversations that one request removes. */
-const AT_ONCE = 100;
+const BATCH_SIZE = 100;
 
 /**
  * `conclave import FILE --undo`: lists the rooms of an import, and with `--yes` removes them. Rooms in which somebody has posted since are kept.
@@ -27,7 +27,7 @@ export async function undoImport(
   try {
     const facts = await cluster.facts();
     const from = archive === null ? file : withEarlierOrigin(archive, facts).origin;
-    const { ending, staying } = broughtFrom(from, facts);
+    const { ending, staying } = importedFrom(from, facts);
     if (ending.length + staying.length === 0) throw nothingFrom(file, facts);
     const lines = ending.reduce((sum, room) => sum + room.lines, 0);
     const kept =
@@ -35,7 +35,7 @@ export async function undoImport(
         ? []
         : [`${inWords(staying)}, because somebody has posted there since the import.`];
     if (options.yes === true) {
-      const count = await endAll(cluster, from, ending);
+      const count = await removeAll(cluster, from, ending);
       say(`Removed ${counted(count, 'imported conversation')}.`, ...kept.map((it) => `Kept ${it}`));
       return EXIT.ok;
     }
@@ -59,16 +59,20 @@ export async function undoImport(
 }
 
 /** Removes the conversations, repeating because long ones are removed in parts. One that gets a new message meanwhile is kept. */
-async function endAll(cluster: ImportCluster, from: string, ending: readonly KnownRoom[]): Promise<number> {
+async function removeAll(
+  cluster: ImportCluster,
+  from: string,
+  ending: readonly KnownRoom[],
+): Promise<number> {
   let count = 0;
   let left = ending;
   for (let lines = Infinity; left.length > 0;) {
-    for (let at = 0; at < left.length; at += AT_ONCE)
+    for (let at = 0; at < left.length; at += BATCH_SIZE)
       count += await cluster.undo(
         from,
-        left.slice(at, at + AT_ONCE).map(({ origin }) => origin),
+        left.slice(at, at + BATCH_SIZE).map(({ origin }) => origin),
       );
-    left = broughtFrom(from, await cluster.facts()).ending;
+    left = importedFrom(from, await cluster.facts()).ending;
     const now = left.reduce((sum, room) => sum + room.lines, 0);
     if (now >= lines) break;
     lines = now;
@@ -76,12 +80,12 @@ async function endAll(cluster: ImportCluster, from: string, ending: readonly Kno
   return count;
 }
 
-interface Brought {
+interface ImportedRooms {
   readonly ending: readonly KnownRoom[];
   readonly staying: readonly KnownRoom[];
 }
 
-function broughtFrom(from: string, { rooms }: ImportFacts): Brought {
+function importedFrom(from: string, { rooms }: ImportFacts): ImportedRooms {
   const brought = rooms.filter(({ origin }) => origin.startsWith(`${from} `));
   const isQuiet = ({ lastMs, broughtMs }: KnownRoom): boolean => lastMs === broughtMs;
   return { ending: brought.filter(isQuiet), staying: brought.filter((room) => !isQuiet(room)) };
