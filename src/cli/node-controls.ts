@@ -25,7 +25,7 @@ const refused = (why: string): ControlAnswer => ({ kind: 'refused', why });
 export class NodeControls {
   readonly #options: NodeControlsOptions;
   /** The processes that are paused or cut off. */
-  readonly #hindered = new Map<NodeProcess, 'paused' | 'cut-off'>();
+  readonly #faults = new Map<NodeProcess, 'paused' | 'cut-off'>();
   readonly #killed = new WeakSet<NodeProcess>();
   readonly #listeners = new Set<() => void>();
   /** The nodes that are being restarted, so that two clicks start only one process. */
@@ -55,10 +55,10 @@ export class NodeControls {
 
   /** Resumes and reconnects all nodes, so that they can shut down cleanly. */
   letGo(): void {
-    for (const [process, how] of this.#hindered)
+    for (const [process, how] of this.#faults)
       if (how === 'paused') process.signal('SIGCONT');
       else process.tell({ kind: 'network', state: 'on' });
-    this.#hindered.clear();
+    this.#faults.clear();
   }
 
   /** Notifies the listeners. The owner must also call it when a process starts or exits. */
@@ -88,13 +88,13 @@ export class NodeControls {
         return DONE;
       case 'pause':
         if (state !== 'running') return refused(`${node.id} is already ${state}.`);
-        this.#hindered.set(process, 'paused');
+        this.#faults.set(process, 'paused');
         this.#options.tell(node.id, `paused from the cluster page: kill -STOP ${process.pid}`);
         process.signal('SIGSTOP');
         return DONE;
       case 'cut-off':
         if (state !== 'running') return refused(`${node.id} is already ${state}.`);
-        this.#hindered.set(process, 'cut-off');
+        this.#faults.set(process, 'cut-off');
         this.#options.tell(node.id, 'cut off from the network by the cluster page');
         process.tell({ kind: 'network', state: 'off' });
         return DONE;
@@ -108,12 +108,12 @@ export class NodeControls {
       case 'running':
         return refused(`${node.id} is already running.`);
       case 'paused':
-        this.#hindered.delete(process);
+        this.#faults.delete(process);
         this.#options.tell(node.id, `resumed: kill -CONT ${process.pid}`);
         process.signal('SIGCONT');
         return DONE;
       case 'cut-off':
-        this.#hindered.delete(process);
+        this.#faults.delete(process);
         this.#options.tell(node.id, 'reconnected to the network');
         process.tell({ kind: 'network', state: 'on' });
         return DONE;
@@ -139,7 +139,7 @@ export class NodeControls {
   }
 
   #stateOf(process: NodeProcess): ProcessState {
-    return process.isOver ? 'ended' : (this.#hindered.get(process) ?? 'running');
+    return process.isOver ? 'ended' : (this.#faults.get(process) ?? 'running');
   }
 }
 
