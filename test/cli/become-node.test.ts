@@ -3,9 +3,9 @@ import { describe, expect, it, vi } from 'vitest';
 import {
   NODE_FLAGS,
   NODE_VARIABLES,
-  becomeNode,
-  flagsForLater,
-  type Becoming,
+  applyNodeFlags,
+  runtimeFlags,
+  type ExecProcess,
 } from '../../src/cli/node-flags.ts';
 
 /** `node --inspect bin/conclave.js node n1`, typed by hand. */
@@ -14,12 +14,12 @@ const typed = {
   execArgv: ['--inspect'],
   argv: ['/usr/bin/node', '/x/conclave.js', 'node', 'n1'],
   env: { HOME: '/home/ann', MALLOC_TRIM_THRESHOLD_: '1' },
-} satisfies Becoming;
+} satisfies ExecProcess;
 
 describe('a node that is started by hand', () => {
   it('begins anew, in the same process, with the flags and variables of one that `conclave up` starts', () => {
-    const execve = vi.fn<NonNullable<Becoming['execve']>>();
-    becomeNode({ ...typed, execve }, () => undefined);
+    const execve = vi.fn<NonNullable<ExecProcess['execve']>>();
+    applyNodeFlags({ ...typed, execve }, () => undefined);
     expect(execve).toHaveBeenCalledExactlyOnceWith(
       '/usr/bin/node',
       ['/usr/bin/node', ...NODE_FLAGS, '--inspect', '/x/conclave.js', 'node', 'n1'],
@@ -28,22 +28,22 @@ describe('a node that is started by hand', () => {
   });
 
   it('does so once, and not if a parent started it that waits for its messages', () => {
-    const execve = vi.fn<NonNullable<Becoming['execve']>>();
+    const execve = vi.fn<NonNullable<ExecProcess['execve']>>();
     const tellV8 = vi.fn<(flag: string) => void>();
-    becomeNode({ ...typed, execve, execArgv: [...NODE_FLAGS] }, tellV8);
-    becomeNode({ ...typed, execve, send: () => true }, tellV8);
+    applyNodeFlags({ ...typed, execve, execArgv: [...NODE_FLAGS] }, tellV8);
+    applyNodeFlags({ ...typed, execve, send: () => true }, tellV8);
     expect(execve).not.toHaveBeenCalled();
     expect(tellV8).not.toHaveBeenCalled();
   });
 
   it('goes on with the flags that V8 still takes where Node cannot begin anew', () => {
     const told: string[] = [];
-    becomeNode(typed, (flag) => void told.push(flag));
+    applyNodeFlags(typed, (flag) => void told.push(flag));
     const execve = (): never => {
       throw new Error('not on this platform');
     };
-    becomeNode({ ...typed, execve }, (flag) => void told.push(flag));
-    expect(told).toEqual([...flagsForLater(), ...flagsForLater()]);
+    applyNodeFlags({ ...typed, execve }, (flag) => void told.push(flag));
+    expect(told).toEqual([...runtimeFlags(), ...runtimeFlags()]);
   });
 });
 
