@@ -49,13 +49,13 @@ const HIDDEN = new Set(['level', 'time', 'pid', 'hostname', 'msg', 'node', 'name
 /** Formats a JSON log line for reading. Fields whose values already appear in the message are omitted. Any other line is only sanitized. */
 export function formatLogLine(line: string, paint: Colours): string {
   const record = parseRecord(line);
-  if (record === null) return harmless(line);
+  if (record === null) return sanitized(line);
   const { word, style } = levelOf(record['level']);
-  const message = typeof record['msg'] === 'string' ? harmless(record['msg']) : '';
+  const message = typeof record['msg'] === 'string' ? sanitized(record['msg']) : '';
   const said = new Set(message.split(/[\s,.:;()]+/));
   const fields = Object.entries(record)
     .filter(([key, value]) => !HIDDEN.has(key) && !said.has(String(value)))
-    .map(([key, value]) => paint('gray', `${harmless(key)}=`) + fieldText(value))
+    .map(([key, value]) => paint('gray', `${sanitized(key)}=`) + fieldText(value))
     .join(' ');
   const head = `${paint('dim', clock(record['time']))} ${paint(style, word.padEnd(5))}`;
   return [head, message, fields].filter((part) => part !== '').join(' ');
@@ -91,9 +91,9 @@ function clock(time: unknown): string {
 }
 
 function fieldText(value: unknown): string {
-  if (typeof value === 'string') return harmless(/^[^\s"=]+$/.test(value) ? value : JSON.stringify(value));
-  if (isLoggedError(value)) return harmless(JSON.stringify(value.message));
-  return harmless(JSON.stringify(value) ?? 'undefined');
+  if (typeof value === 'string') return sanitized(/^[^\s"=]+$/.test(value) ? value : JSON.stringify(value));
+  if (isLoggedError(value)) return sanitized(JSON.stringify(value.message));
+  return sanitized(JSON.stringify(value) ?? 'undefined');
 }
 
 function isLoggedError(value: unknown): value is { readonly message: string } {
@@ -107,6 +107,6 @@ function isLoggedError(value: unknown): value is { readonly message: string } {
 }
 
 /** Replaces control characters, which could command the terminal or start a second line. */
-function harmless(text: string): string {
+function sanitized(text: string): string {
   return text.replace(/\p{C}/gu, '?');
 }
