@@ -73,7 +73,7 @@ function refuseMisspelledDataDir(config: ClusterConfig, node: NodeId): void {
   );
 }
 
-interface Found {
+interface NodeSetup {
   readonly config: ClusterConfig;
   readonly node: NodeConfig;
   /** Messages for the operator, which are logged at startup. */
@@ -81,7 +81,7 @@ interface Found {
 }
 
 /** Finds the node's configuration: the file that lists it, or the settings that it saved when it joined. */
-async function configFor(id: string, options: NodeOptions, release: Release): Promise<Found> {
+async function configFor(id: string, options: NodeOptions, release: Release): Promise<NodeSetup> {
   // A join writes new settings, so it needs a valid file.
   const config =
     options.join === undefined
@@ -106,12 +106,12 @@ async function configFor(id: string, options: NodeOptions, release: Release): Pr
       mayStart,
     };
     const joined = await joinCluster(nodeId(checkedNodeId(id)), joining, local);
-    return foundIn({ ...joined.config, dataDirBy }, id, [...notices, ...joined.sentences]);
+    return setupFrom({ ...joined.config, dataDirBy }, id, [...notices, ...joined.sentences]);
   }
   if (configured !== undefined && config.origin === 'file')
-    return foundIn(withUsableKeyFiles(config, id), id, notices);
+    return setupFrom(withUsableKeyFiles(config, id), id, notices);
   const own = NODE_ID_PATTERN.test(id) ? ownSettings(config, nodeId(id)) : null;
-  return foundIn(own === null ? config : { ...own, dataDirBy }, id, notices);
+  return setupFrom(own === null ? config : { ...own, dataDirBy }, id, notices);
 }
 
 /** The last valid settings, if the file has changed the path of the secret or the certificate to one that cannot be used. */
@@ -134,7 +134,7 @@ function ownSettings({ file, dataDir }: ClusterConfig, node: NodeId): ClusterCon
   }
 }
 
-function foundIn(config: ClusterConfig, id: string, sentences: readonly string[]): Found {
+function setupFrom(config: ClusterConfig, id: string, sentences: readonly string[]): NodeSetup {
   const node = nodeIn(config, id);
   if (node !== undefined) return { config, node, sentences };
   const known = config.nodes.map((candidate) => candidate.id).join(', ');
@@ -180,7 +180,7 @@ async function runNode(run: Run, parent: ParentChannel | null): Promise<number> 
     void tellSystemd(running, logger);
     const failure = await running.failed;
     logger.fatal({ err: failure }, 'the node stopped because of an error');
-    await tellFailure(failure.message, EXIT.failed, parent);
+    await reportFailure(failure.message, EXIT.failed, parent);
     return EXIT.failed;
   };
   const asked = new Promise<number>((resolve, reject) => {
@@ -205,13 +205,17 @@ async function startWithKey({ config, node, logger, recent, release }: Run): Pro
 async function report(error: unknown, parent: ParentChannel | null): Promise<number> {
   const { sentence, exitCode } = explain(error);
   // Under `conclave up`, a person reads the error, so it needs no exit code that triggers a restart.
-  const code = parent === null && mayPass(error) ? EXIT.failed : exitCode;
-  await tellFailure(sentence, code, parent);
+  const code = parent === null && isTransient(error) ? EXIT.failed : exitCode;
+  await reportFailure(sentence, code, parent);
   return code;
 }
 
 /** Sends a failure to the parent process, which prints it. Without a parent, prints it directly. */
-async function tellFailure(sentence: string, exitCode: number, parent: ParentChannel | null): Promise<void> {
+async function reportFailure(
+  sentence: string,
+  exitCode: number,
+  parent: ParentChannel | null,
+): Promise<void> {
   if (parent === null) complain(`${journalPrefix(50, 2)}conclave: ${sentence}`);
   else await parent.tell({ kind: 'failed', sentence, exitCode });
 }
@@ -220,12 +224,12 @@ async function tellFailure(sentence: string, exitCode: number, parent: ParentCha
  * Whether a startup error may be transient, so that the supervisor should restart the node. After a power cut, a machine may boot before its network,
  * DNS or volumes are ready, and another process may still be exiting.
  */
-export function mayPass(error: unknown): boolean {
+export function isTransient(error: unknown): boolean {
   if (error instanceof NotYetError) return true;
   // Permission errors do not resolve by themselves.
   if (error instanceof ListenError) return codeOf(error.cause) !== 'EACCES';
   if (error instanceof DiskError) return error.code !== 'not-allowed';
-  return error instanceof Error && error.cause !== undefined && mayPass(error.cause);
+  return error instanceof Error && error.cause !== undefined && isTransient(error.cause);
 }
 
 const codeOf = (error: unknown): string | undefined => (error as NodeJS.ErrnoException | undefined)?.code;

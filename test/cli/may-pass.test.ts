@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { CliError, NotYetError } from '../../src/cli/output.ts';
-import { mayPass } from '../../src/cli/node.ts';
+import { isTransient } from '../../src/cli/node.ts';
 import { ConfigError } from '../../src/config/config-error.ts';
 import { DiskError, type DiskErrorCode } from '../../src/files/disk.ts';
 import { ListenError } from '../../src/transport/listen-error.ts';
@@ -19,12 +19,12 @@ describe('a node that cannot start', () => {
     ['its data folder is still in use', disk('locked')],
     ['its disk is full', disk('no-space')],
     ['its cluster does not answer yet', new NotYetError('x')],
-  ])('is worth another start if %s', (_, error) => expect(mayPass(error)).toBe(true));
+  ])('is worth another start if %s', (_, error) => expect(isTransient(error)).toBe(true));
 
   it.each([
     ['its configuration is wrong', new ConfigError({ file: 'c', key: null, what: 'x' })],
     ['it may not use its port', listening('EACCES')],
     ['it may not read its data', disk('not-allowed')],
     ['nobody knows its name', new CliError('x')],
-  ])('waits for a person if %s', (_, error) => expect(mayPass(error)).toBe(false));
+  ])('waits for a person if %s', (_, error) => expect(isTransient(error)).toBe(false));
 });
