@@ -9,7 +9,7 @@ import type { Credentials } from '../keys/cluster-keys.ts';
 import { diskErrorCode, systemCode } from '../files/disk.ts';
 import type { StoredSnapshot } from '../raft/storage/stores.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
-import { CliError, EXIT, complain, describeChat, say, shellPath, sizeWords } from './output.ts';
+import { CliError, EXIT, complain, describeChat, say, shellPath, formatSize } from './output.ts';
 import { askCluster, type ClusterOptions } from './ask-cluster.ts';
 import { operatorCredentials } from './credentials.ts';
 import { RequestError, askHttp } from './ask-node.ts';
@@ -40,13 +40,13 @@ export async function backupCommand(file: string, options: BackupOptions): Promi
       const shown = shellPath(resolve(file), process.cwd());
       const files = await backupFiles(at, resolve(file), credentials);
       say(
-        `Saved the whole chat to ${shown} (${sizeWords(saved.bytes)}).`,
+        `Saved the whole chat to ${shown} (${formatSize(saved.bytes)}).`,
         `To verify it:   npx --no conclave backup --verify ${shown}`,
         `To restore it:  npx --no conclave restore ${shown}`,
       );
       if (files.brought > 0)
         say(
-          `Saved ${files.brought} files to ${backupFilesFolder(shown)} (${sizeWords(files.bytes)}). Keep that folder next to the backup.`,
+          `Saved ${files.brought} files to ${backupFilesFolder(shown)} (${formatSize(files.bytes)}). Keep that folder next to the backup.`,
         );
       for (const sentence of describeFiles({ ...files, brought: 0 })) complain(`warning: ${sentence}`);
       return EXIT.ok;

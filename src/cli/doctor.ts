@@ -3,7 +3,7 @@ import type { ClusterConfig } from '../config/cluster-config.ts';
 import type { ConfigError } from '../config/config-error.ts';
 import { loadToAsk } from '../config/last-valid.ts';
 import { comparedSettings, configFilePath } from '../config/load-config.ts';
-import { EXIT, coloursFor, commandToStart, say, sizeWords, type Colours } from './output.ts';
+import { EXIT, coloursFor, commandToStart, say, formatSize, type Colours } from './output.ts';
 import { askCluster, type ClusterAnswers, type ClusterOptions } from './ask-cluster.ts';
 import { nodeJsAdvice } from './node-js-support.ts';
 import { differentSettings, ignoredSettings, settingsOfNodes, type SettingsOf } from './compare-settings.ts';
@@ -321,14 +321,14 @@ function lowDiskSpace(
   // The node already warns about this.
   if (diskFull) return [];
   const leftMs = fullInMs(freeBytes, shrunk);
-  const free = `the disk has ${sizeWords(freeBytes)} free`;
+  const free = `the disk has ${formatSize(freeBytes)} free`;
   if (leftMs !== null && leftMs < SOON_MS)
     return [
-      `${free}, ${sizeWords(shrunk.bytes)} less than ${durationText(shrunk.inMs)} ago. It will be full in about ${durationText(leftMs)}. Free up space, or use a larger disk`,
+      `${free}, ${formatSize(shrunk.bytes)} less than ${durationText(shrunk.inMs)} ago. It will be full in about ${durationText(leftMs)}. Free up space, or use a larger disk`,
     ];
   // The previous snapshot is kept while a new one is written, and the old history while a snapshot is loaded.
   const needed = LEAST_BYTES + 2 * (snapshot?.bytes ?? 0) + (history?.fileBytes ?? 0);
-  return freeBytes < needed ? [`${free}, but needs ${sizeWords(needed)}. Free up space`] : [];
+  return freeBytes < needed ? [`${free}, but needs ${formatSize(needed)}. Free up space`] : [];
 }
 
 /** Estimates the time until the disk is full; null if it is not filling, or if there is too little data. */
@@ -350,7 +350,7 @@ function files(up: readonly NodeStatus[], { copies, spare, healthy }: Verdict): 
   const room =
     left <= 0
       ? 'The limit is reached, so new files replace the oldest'
-      : `The limit allows ${sizeWords(left)} more`;
+      : `The limit allows ${formatSize(left)} more`;
   return {
     toDo: [
       ...(copies.lacking.length === 0
@@ -362,7 +362,7 @@ function files(up: readonly NodeStatus[], { copies, spare, healthy }: Verdict): 
       ...(healthy ? saidBy(up, diskTooSmall) : []),
     ],
     unknown: [],
-    known: [`Each node stores ${filesText(most.count)} (${sizeWords(most.bytes)}). ${room}`],
+    known: [`Each node stores ${filesText(most.count)} (${formatSize(most.bytes)}). ${room}`],
   };
 }
 
@@ -378,7 +378,7 @@ function diskTooSmall({ files: held, disk }: NodeStatus): readonly string[] {
       ? `, or lower the limit: npx --no conclave limits filesMB=${fitsMB}`
       : ' or free up space. A limit that fits this disk would delete the oldest files';
   return [
-    `the disk has ${sizeWords(disk.freeBytes)} free, but the file limit allows ${sizeWords(toCome)} more. Use a larger disk${cure}`,
+    `the disk has ${formatSize(disk.freeBytes)} free, but the file limit allows ${formatSize(toCome)} more. Use a larger disk${cure}`,
   ];
 }
 

@@ -3,7 +3,7 @@
 import { KEEP_HISTORY } from '../config/limits-schema.ts';
 import type { HistoryStatus, NodeStatus } from '../transport/http/node-status.ts';
 import type { NodeAnswer } from './ask-node.ts';
-import { sizeWords } from './output.ts';
+import { formatSize } from './output.ts';
 
 /** `doctor` warns this many days before the oldest lines are deleted for lack of space. */
 const WARN_DAYS = 56;
@@ -29,7 +29,7 @@ export function historySize(up: readonly NodeStatus[]): readonly string[] {
     [
       `History: ${count(history.lines)} ${history.lines === 1 ? 'line' : 'lines'}, space for ${history.linesLeft === 0 ? 'no' : `about ${about(history.linesLeft)}`} more`,
       `memory limit ${Math.floor((100 * room.usedBytes) / room.limitBytes)} % used`,
-      ...(fileBytes === 0 ? [] : [`history file ${sizeWords(fileBytes)} (not shown by du)`]),
+      ...(fileBytes === 0 ? [] : [`history file ${formatSize(fileBytes)} (not shown by du)`]),
     ].join('; '),
   ];
 }

@@ -84,7 +84,7 @@ export function configArgument(config: ClusterConfig, folder: string): string {
 }
 
 /** The command as messages write it. Without `--no`, npx downloads an unrelated package wherever Conclave is not installed. */
-const USUAL = 'npx --no conclave';
+const NPX_COMMAND = 'npx --no conclave';
 /** Nodes of earlier releases write it without `--no`. */
 const IN_TEXTS = /npx (?:--no )?conclave\b/g;
 /** Safe inside a JSON string, such as a log line. */
@@ -112,9 +112,9 @@ export function ownCommand(
   const projects = [program, ...(isLink ? [script] : [])].map(
     (it) => it.split(`${sep}node_modules${sep}`)[0] ?? it,
   );
-  if (projects.some((project) => isWithin(folder, project))) return USUAL;
+  if (projects.some((project) => isWithin(folder, project))) return NPX_COMMAND;
   const full = shellQuote(isLink && !isByNpx ? script : join(program, 'bin', 'conclave.js'));
-  return PLAIN_TEXT.test(full) ? full : USUAL;
+  return PLAIN_TEXT.test(full) ? full : NPX_COMMAND;
 }
 
 /**
@@ -237,13 +237,13 @@ const UNITS = [
 ] as const;
 
 /** `12.3 MB` */
-export function sizeWords(bytes: number): string {
+export function formatSize(bytes: number): string {
   const [unit, size] = UNITS.find(([, least]) => bytes >= least) ?? ['bytes', 1];
   return `${(bytes / size).toLocaleString('en', { maximumFractionDigits: 1 })} ${unit}`;
 }
 
 /** `2026-12-20 13:20:05 UTC` */
-export function timeWords(ms: number): string {
+export function formatTime(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
 }
 
@@ -251,7 +251,7 @@ export function timeWords(ms: number): string {
 export function describeChat({ machine, atMs }: SavedChat): string {
   const { accounts, messages } = machine.counts();
   const counts = `${countWords(accounts, 'account')} and ${countWords(messages, 'message')}`;
-  return atMs === null ? counts : `${counts}, as of ${timeWords(atMs)}`;
+  return atMs === null ? counts : `${counts}, as of ${formatTime(atMs)}`;
 }
 
 const countWords = (count: number, what: string): string =>

@@ -21,7 +21,7 @@ import {
   describeChat,
   say,
   shellPath,
-  timeWords,
+  formatTime,
 } from './output.ts';
 import { askFrom, type NodeAddress } from './ask-cluster.ts';
 import { readerCredentials } from './credentials.ts';
@@ -188,7 +188,7 @@ const isBefore = (a: FolderEnd, b: FolderEnd): boolean =>
 function whatMayMiss({ atMs, problem }: FolderChat, { timings }: ClusterConfig): readonly string[] {
   const lost = problem === null ? [] : [`Anything later is lost from its disk: ${problem}`];
   if (atMs === null) return lost;
-  const sure = timeWords(atMs - 2 * timings.electionTimeoutMs);
+  const sure = formatTime(atMs - 2 * timings.electionTimeoutMs);
   return [`All messages sent before ${sure} are there. Later ones may be missing.`, ...lost];
 }
 

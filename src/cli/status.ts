@@ -1,4 +1,4 @@
-import { EXIT, alignTable, coloursFor, complain, say, sizeWords, type Colours } from './output.ts';
+import { EXIT, alignTable, coloursFor, complain, say, formatSize, type Colours } from './output.ts';
 import { askCluster, type ClusterOptions } from './ask-cluster.ts';
 import { filesText, judgeCopies, lackingText, type Copies } from '../transport/http/stream-message.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
@@ -335,7 +335,7 @@ const refusesFiles = ({ disk, diskFull }: NodeStatus): readonly string[] =>
   !disk || diskFull || disk.freeBytes >= ROOM_FOR_THE_LOG
     ? []
     : [
-        `pictures and files are refused, because the disk has only ${sizeWords(disk.freeBytes)} free and ${sizeWords(ROOM_FOR_THE_LOG)} are reserved for messages. Free up space`,
+        `pictures and files are refused, because the disk has only ${formatSize(disk.freeBytes)} free and ${formatSize(ROOM_FOR_THE_LOG)} are reserved for messages. Free up space`,
       ];
 
 /**
