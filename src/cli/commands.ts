@@ -486,7 +486,7 @@ function addOrder(
           [names.at(-1) ?? '']: command.args.slice(names.length - 1).join(' '),
         }),
     };
-    await finish((await import('./people.ts')).giveOrder(order, typed, options));
+    await finish((await import('./people.ts')).runOrder(order, typed, options));
   });
 }
 

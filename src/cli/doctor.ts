@@ -8,7 +8,7 @@ import { askCluster, type ClusterAnswers, type ClusterOptions } from './ask-clus
 import { nodeJsAdvice } from './node-js-support.ts';
 import { differentSettings, ignoredSettings, settingsOfNodes, type SettingsOf } from './compare-settings.ts';
 import { historyFull, historyRetention, historySize } from './history.ts';
-import { read } from './people.ts';
+import { readAsOperator } from './people.ts';
 import { askHttp, type NodeAnswer } from './ask-node.ts';
 import type { DiskStatus, MemberStatus, NodeStatus } from '../transport/http/node-status.ts';
 import { durationText } from '../node/clocks.ts';
@@ -121,7 +121,8 @@ function configHere(
 /** Fetches all webhooks. Empty if the cluster's version has none, or if it rejects this command's credentials. */
 async function webhooksOf(options: ClusterOptions): Promise<readonly WebhookSummary[]> {
   try {
-    return (await read<{ readonly webhooks: readonly WebhookSummary[] }>(options, '/webhooks')).webhooks;
+    return (await readAsOperator<{ readonly webhooks: readonly WebhookSummary[] }>(options, '/webhooks'))
+      .webhooks;
   } catch {
     return [];
   }

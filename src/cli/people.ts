@@ -35,11 +35,8 @@ export async function listPeople(name: string, options: ListOptions): Promise<nu
   let isFirst = true;
   while (after !== null) {
     const query = new URLSearchParams({ after: `${after}`, max: `${PAGE}`, name });
-    const page: { readonly people: readonly ShownPerson[]; readonly next: number | null } = await read(
-      options,
-      `/people?${query.toString()}`,
-      textsFor(options),
-    );
+    const page: { readonly people: readonly ShownPerson[]; readonly next: number | null } =
+      await readAsOperator(options, `/people?${query.toString()}`, textsFor(options));
     after = page.next;
     if (options.json === true) print(page.people.map((person) => jsonLine(person)));
     else if (page.people.length > 0 || isFirst) print(tableOf(page.people).slice(isFirst ? 0 : 1));
@@ -50,7 +47,7 @@ export async function listPeople(name: string, options: ListOptions): Promise<nu
 
 /** `conclave people show`: prints the details of one account. */
 export async function showPerson(name: string, options: ClusterOptions): Promise<number> {
-  const person: ShownPerson = await read(options, pathOf(name));
+  const person: ShownPerson = await readAsOperator(options, pathOf(name));
   print(
     Object.entries(person).map(
       ([key, value]) => `${key}=${value === null ? '-' : visibleText(String(value))}`,
@@ -61,13 +58,13 @@ export async function showPerson(name: string, options: ClusterOptions): Promise
 
 /** `conclave people journal`: prints the audit log of operator actions, newest last. */
 export async function showJournal(options: ListOptions): Promise<number> {
-  const { journal } = await read<{ readonly journal: readonly AuditEntry[] }>(
+  const { journal } = await readAsOperator<{ readonly journal: readonly AuditEntry[] }>(
     options,
     '/journal',
     textsFor(options),
   );
   if (options.json === true) {
-    print(journal.map((deed) => jsonLine(deed)));
+    print(journal.map((entry) => jsonLine(entry)));
     return EXIT.ok;
   }
   const rows = journal.map(({ atMs, by, what, subject, note }) => [
@@ -81,7 +78,7 @@ export async function showJournal(options: ListOptions): Promise<number> {
   return EXIT.ok;
 }
 
-const AFTER: Readonly<Record<WebhookSummary['madeBy'], string>> = {
+const CREATOR_NOTES: Readonly<Record<WebhookSummary['madeBy'], string>> = {
   operator: '',
   member: '',
   'nobody-there': 'no owner',
@@ -89,7 +86,7 @@ const AFTER: Readonly<Record<WebhookSummary['madeBy'], string>> = {
 
 /** `conclave people hooks`: all webhooks, and when each was last used. */
 export async function showHooks(options: ListOptions): Promise<number> {
-  const { webhooks } = await read<{ readonly webhooks: readonly WebhookSummary[] }>(
+  const { webhooks } = await readAsOperator<{ readonly webhooks: readonly WebhookSummary[] }>(
     options,
     '/webhooks',
     textsFor(options),
@@ -105,7 +102,7 @@ export async function showHooks(options: ListOptions): Promise<number> {
     visibleText(by),
     day(createdMs),
     day(usedMs),
-    [...(ban === undefined ? [] : [`disabled: ${visibleText(ban)}`]), AFTER[madeBy]]
+    [...(ban === undefined ? [] : [`disabled: ${visibleText(ban)}`]), CREATOR_NOTES[madeBy]]
       .filter((note) => note !== '')
       .join('; '),
   ]);
@@ -115,7 +112,7 @@ export async function showHooks(options: ListOptions): Promise<number> {
 
 /** `conclave people invitations`: lists the valid invitations. */
 export async function showInvitations(options: ClusterOptions): Promise<number> {
-  const { invitations } = await read<{
+  const { invitations } = await readAsOperator<{
     readonly invitations: readonly {
       readonly number: number;
       readonly uses: number;
@@ -150,25 +147,28 @@ function print(lines: readonly string[]): void {
 }
 
 /** Whether a webhook is off because all were turned off, by an operator or a restore, and not by an individual ban. */
-const isForAll = ({ ban }: WebhookSummary): boolean => ban === RESTORED || ban === WEBHOOKS_OFF;
+const isTurnedOffWithAll = ({ ban }: WebhookSummary): boolean => ban === RESTORED || ban === WEBHOOKS_OFF;
 
 /** `conclave people hooks on` and `off`. A webhook is turned off by banning its bot. @returns the exit code. */
 export async function turnHooks(state: 'on' | 'off', options: ClusterOptions): Promise<number> {
-  const { webhooks } = await read<{ readonly webhooks: readonly WebhookSummary[] }>(options, '/webhooks');
+  const { webhooks } = await readAsOperator<{ readonly webhooks: readonly WebhookSummary[] }>(
+    options,
+    '/webhooks',
+  );
   const change =
     state === 'on'
-      ? webhooks.filter(isForAll)
+      ? webhooks.filter(isTurnedOffWithAll)
       : webhooks.filter(({ ban }) => ban === undefined || ban === RESTORED);
   for (const { name } of change) {
     const path = `${pathOf(botOf(name))}/${state === 'on' ? 'unban' : 'ban'}`;
-    const answer = await ask(options, {
+    const answer = await sendOrder(options, {
       method: 'POST',
       path,
       ...(state === 'off' && { body: { reason: WEBHOOKS_OFF } }),
     });
-    if (answer.code !== 'done') return tell(answer);
+    if (answer.code !== 'done') return printReply(answer);
   }
-  const banned = webhooks.filter((webhook) => webhook.ban !== undefined && !isForAll(webhook));
+  const banned = webhooks.filter((webhook) => webhook.ban !== undefined && !isTurnedOffWithAll(webhook));
   const taking = webhooks.length - banned.length;
   if (state === 'off')
     say('All webhooks are off. They keep their URLs. To turn them on: npx --no conclave people hooks on');
@@ -187,11 +187,13 @@ export async function turnHooks(state: 'on' | 'off', options: ClusterOptions): P
 export type Typed = Readonly<Record<string, string | undefined>>;
 
 /** Sends an order to the cluster, and prints the result. @returns the exit code. */
-export async function giveOrder(order: OrderKind, typed: Typed, options: ClusterOptions): Promise<number> {
+export async function runOrder(order: OrderKind, typed: Typed, options: ClusterOptions): Promise<number> {
   if (order.kind === 'export') return saveExport(typed['name'] ?? '', options);
   if (order.kind === 'registration' && typed['registration'] === undefined) return showRegistration(options);
   const request = requestOf(order, typed);
-  return order.kind === 'clear' ? clearMail(request, typed, options) : tell(await ask(options, request));
+  return order.kind === 'clear'
+    ? clearMail(request, typed, options)
+    : printReply(await sendOrder(options, request));
 }
 
 /** Reads an external service's secret from a file. */
@@ -225,8 +227,8 @@ async function clearMail(
 ): Promise<number> {
   let removed = 0;
   for (;;) {
-    const answer = await ask(options, request);
-    if (answer.code !== 'done') return tell(answer);
+    const answer = await sendOrder(options, request);
+    if (answer.code !== 'done') return printReply(answer);
     const { count = 0 } = answer;
     removed += count;
     if (count === 0) break;
@@ -236,7 +238,7 @@ async function clearMail(
 }
 
 async function showRegistration(options: ClusterOptions): Promise<number> {
-  const answer = await read<{ readonly registration: string }>(options, '/registration');
+  const answer = await readAsOperator<{ readonly registration: string }>(options, '/registration');
   process.stdout.write(`registration=${answer.registration}\n`);
   return EXIT.ok;
 }
@@ -245,8 +247,12 @@ async function showRegistration(options: ClusterOptions): Promise<number> {
 async function saveExport(name: string, options: ClusterOptions): Promise<number> {
   let after: number | null = 0;
   while (after !== null) {
-    const page = await ask(options, { method: 'POST', path: `${pathOf(name)}/export`, body: { after } });
-    if (page.records === undefined) return tell(page);
+    const page = await sendOrder(options, {
+      method: 'POST',
+      path: `${pathOf(name)}/export`,
+      body: { after },
+    });
+    if (page.records === undefined) return printReply(page);
     for (const record of page.records)
       if (!process.stdout.write(`${jsonLine(record)}\n`))
         await new Promise<void>((resolve) => process.stdout.once('drain', resolve));
@@ -278,7 +284,7 @@ export async function nodesToAsk(
 type PeopleAnswer = AdminReply & { readonly count?: number } & Partial<ExportPage>;
 
 /** Sends an order, which any node can run. Tries the nodes in turn, because a node may not trust this machine, or may run an older version. */
-export async function ask(options: ClusterOptions, request: AdminRequest): Promise<PeopleAnswer> {
+export async function sendOrder(options: ClusterOptions, request: AdminRequest): Promise<PeopleAnswer> {
   const credentials = operatorCredentials(options);
   const [first = '', ...others] = await nodesToAsk(options, credentials);
   let answer = await administer(first, request, credentials);
@@ -296,14 +302,14 @@ const EARLIER_PROGRAM =
 const isUnknown = ({ code }: { readonly code: string }): boolean => code === 'not-found';
 
 /** Prints a reply's message. @returns the exit code: 0 on success, else 1. */
-export function tell({ code, message }: PeopleAnswer): number {
+export function printReply({ code, message }: PeopleAnswer): number {
   if (code === 'done') say(message);
   else complain(`conclave: ${message}`);
   return code === 'done' ? EXIT.ok : EXIT.failed;
 }
 
 /** Sends a GET request with operator credentials, trying the nodes in turn. Throws a `CliError` with the last refusal if none serves it. */
-export async function read<Answer>(
+export async function readAsOperator<Answer>(
   options: ClusterOptions,
   path: string,
   texts: 'for a terminal' | 'exact' = 'for a terminal',

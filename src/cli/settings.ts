@@ -1,13 +1,15 @@
 import { valueOfText, valueText, withDefaults, type SharedValues } from '../config/shared-settings.ts';
 import type { ClusterOptions } from './ask-cluster.ts';
 import { CliError, EXIT, say } from './output.ts';
-import { ask, read, tell } from './people.ts';
+import { sendOrder, readAsOperator, printReply } from './people.ts';
 
 /** `conclave settings`: prints the settings that all nodes share, or changes them. */
 export async function settingsCommand(changes: readonly string[], options: ClusterOptions): Promise<number> {
   if (changes.length > 0)
-    return tell(await ask(options, { method: 'POST', path: '/settings', body: parseChanges(changes) }));
-  const { shared } = await read<{ readonly shared?: SharedValues }>(options, '/settings');
+    return printReply(
+      await sendOrder(options, { method: 'POST', path: '/settings', body: parseChanges(changes) }),
+    );
+  const { shared } = await readAsOperator<{ readonly shared?: SharedValues }>(options, '/settings');
   if (shared === undefined)
     throw new CliError(
       'the nodes still take these settings from their files. Once all nodes run this version, run npx --no conclave upgrade.',

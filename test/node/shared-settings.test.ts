@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { askCluster } from '../../src/cli/ask-cluster.ts';
 import { differentSettings, ignoredSettings, settingsOfNodes } from '../../src/cli/compare-settings.ts';
-import { ask } from '../../src/cli/people.ts';
+import { sendOrder } from '../../src/cli/people.ts';
 import { findFreePorts } from '../../src/cli/preflight.ts';
 import { parseChanges } from '../../src/cli/settings.ts';
 import { loadConfig } from '../../src/config/load-config.ts';
@@ -67,7 +67,7 @@ const allAnswerTo = (host: string): Promise<true> =>
 async function change(...changes: readonly string[]) {
   let answer = { code: '', message: '' };
   await until('the cluster answers', async () => {
-    answer = await ask({ config }, { method: 'POST', path: '/settings', body: parseChanges(changes) });
+    answer = await sendOrder({ config }, { method: 'POST', path: '/settings', body: parseChanges(changes) });
     return answer.code === 'done' || answer.code === 'bad-request';
   });
   return answer;

@@ -12,7 +12,7 @@ import { ConfigError } from '../../config/config-error.ts';
 import type { ClusterOptions } from '../ask-cluster.ts';
 import { RequestError } from '../ask-node.ts';
 import { CliError, EXIT, complain, say, shellQuote } from '../output.ts';
-import { read } from '../people.ts';
+import { readAsOperator } from '../people.ts';
 import { ImportCluster, WELCOME_DAYS, WELCOME_FILE } from './import-cluster.ts';
 import { deleteTemporaryAccounts, restrictRooms } from './restrict-rooms.ts';
 import { undoImport } from './undo-import.ts';
@@ -298,7 +298,7 @@ async function restrict({ archive, plan, options, commands }: Job, cluster: Impo
 /** Fetches the cluster's import facts, or returns why that failed, as the end of a sentence. */
 export async function askFacts(options: ClusterOptions): Promise<ImportFacts | string> {
   try {
-    return await read<ImportFacts>(options, '/import', 'exact');
+    return await readAsOperator<ImportFacts>(options, '/import', 'exact');
   } catch (error) {
     if (error instanceof CliError || error instanceof ConfigError) return error.message;
     if (error instanceof RequestError) return `${error.at} ${error.message}.`;
