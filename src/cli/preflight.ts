@@ -49,7 +49,7 @@ export function configToStart(
   // Keep the configured folder when running inside a clone, or if the clone's file was edited to point elsewhere.
   if (!isOwn || isWithin(folder, PROGRAM_FOLDER) || !isWithin(config.dataDir, PROGRAM_FOLDER)) return config;
   const here = resolve(folder, relative(PROGRAM_FOLDER, config.dataDir));
-  return besideProgram(config, here, folder, nodes ?? config.nodes.map(({ id }) => id));
+  return withLegacyDataFolder(config, here, folder, nodes ?? config.nodes.map(({ id }) => id));
 }
 
 /** Like `configToStart`, but if the file has an error, returns the last valid settings of `node`, or of any node of this machine. */
@@ -76,7 +76,7 @@ function dataIn(written: string, folder: string): Pick<ClusterConfig, 'dataDir' 
 }
 
 /** Chooses between `here` and the data folder next to the program. Version 0.1.0 always stored data there, and such data must not be ignored. */
-function besideProgram(
+function withLegacyDataFolder(
   config: ClusterConfig,
   here: string,
   folder: string,
@@ -114,14 +114,14 @@ export async function preflight(config: ClusterConfig, nodes: readonly NodeConfi
       try {
         await tryToListen(address);
       } catch (error) {
-        throw (await ownNodes(error, nodes)) ?? withConfigKey(error, config, node);
+        throw (await alreadyRunningError(error, nodes)) ?? withConfigKey(error, config, node);
       }
     }
   }
 }
 
 /** Returns a better error if an address is in use because these nodes are already running; else null. */
-async function ownNodes(error: unknown, nodes: readonly NodeConfig[]): Promise<CliError | null> {
+async function alreadyRunningError(error: unknown, nodes: readonly NodeConfig[]): Promise<CliError | null> {
   if (!(error instanceof ListenError) || error.code !== 'ADDRESS_IN_USE') return null;
   const running = await stillRunning(nodes);
   if (running.length === 0) return null;
