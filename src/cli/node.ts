@@ -13,7 +13,7 @@ import { movedKeyFileError } from '../node/start-check.ts';
 import { loadJoined } from '../config/load-config.ts';
 import { nodeId, type NodeId } from '../base/ordered-log.ts';
 import { CliError, EXIT, NotYetError, complain, explain } from './output.ts';
-import { STOP_WITHIN_MS, onStopSignals, stopInTime, writeWithoutWaiting } from './process-end.ts';
+import { STOP_WITHIN_MS, onStopSignals, stopInTime, makeTerminalNonBlocking } from './process-end.ts';
 import { operatorCredentials } from './credentials.ts';
 import { joinCluster, type AddressOptions } from './join-cluster.ts';
 import { checkedNodeId, configToRun, configToStart, preflight, withConfigKey } from './preflight.ts';
@@ -46,7 +46,7 @@ export async function nodeCommand(
   release: Release = THIS_RELEASE,
 ): Promise<number> {
   const parent = openParentChannel();
-  writeWithoutWaiting();
+  makeTerminalNonBlocking();
   try {
     const { config, node, sentences } = await configFor(id, options, release);
     if (options.join === undefined) refuseMisspelledDataDir(config, node.id);

@@ -21,7 +21,7 @@ const THREADED: ReadonlySet<string> = new Set([
  */
 export async function endProcess(exitCode: number): Promise<never> {
   await Promise.all([process.stdout, process.stderr].map((stream) => untilWritten(stream, TIMEOUT_MS)));
-  if (await threadsComeBack()) process.exit(exitCode);
+  if (await threadPoolDrains()) process.exit(exitCode);
   process.kill(process.pid, 'SIGKILL');
   return new Promise(() => undefined);
 }
@@ -36,7 +36,7 @@ async function untilWritten(stream: Writable, withinMs: number): Promise<void> {
   await Promise.race([written, sleep(withinMs)]);
 }
 
-async function threadsComeBack(): Promise<boolean> {
+async function threadPoolDrains(): Promise<boolean> {
   const givesUpAt = performance.now() + TIMEOUT_MS;
   while (process.getActiveResourcesInfo().some((resource) => THREADED.has(resource))) {
     if (performance.now() > givesUpAt) return false;
@@ -55,7 +55,7 @@ interface TerminalStream extends Writable {
  * Makes writes to a terminal non-blocking, so that they are buffered as for a pipe. By default they block the whole process, and Ctrl-S or a hung SSH
  * session would stop a node at its next log line.
  */
-export function writeWithoutWaiting(
+export function makeTerminalNonBlocking(
   streams: readonly TerminalStream[] = [process.stdout, process.stderr],
 ): void {
   for (const stream of streams) if (stream.isTTY === true) stream._handle?.setBlocking?.(false);
@@ -66,7 +66,7 @@ const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
  * Signals within this time of the first count as one request. A single Ctrl-C reaches a process from the terminal, again from npm, and as a SIGTERM
  * from its parent.
  */
-const ONE_WISH_MS = 1_000;
+const SIGNAL_DEBOUNCE_MS = 1_000;
 
 type StopSignal = (typeof STOP_SIGNALS)[number];
 
@@ -94,17 +94,17 @@ export function onStopSignals(
     else if (firstAt === null) {
       firstAt = now();
       handlers.stop(signal);
-    } else if (now() - firstAt >= ONE_WISH_MS) handlers.stopNow(signal);
+    } else if (now() - firstAt >= SIGNAL_DEBOUNCE_MS) handlers.stopNow(signal);
   };
   for (const signal of STOP_SIGNALS) process.on(signal, listener);
-  const stopLooking = onNpmGone(() => {
+  const stopWatching = onNpmGone(() => {
     // A hangup kills npm even under nohup, and must not stop this process.
     if (firstAt !== null || hungUp) return;
     firstAt = now();
     handlers.stop('the parent npm process exited');
   });
   return () => {
-    stopLooking();
+    stopWatching();
     for (const signal of STOP_SIGNALS) process.removeListener(signal, listener);
   };
 }

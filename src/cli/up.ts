@@ -10,7 +10,7 @@ import {
   type Colours,
   type Style,
 } from './output.ts';
-import { onStopSignals, writeWithoutWaiting } from './process-end.ts';
+import { onStopSignals, makeTerminalNonBlocking } from './process-end.ts';
 import { formatLogLine, isRoutine, writeIfRoom } from './node-log.ts';
 import { configToRun, howToStop, preflight, stillRunning, type StartOptions } from './preflight.ts';
 import { quorumOf, type ClusterConfig, type NodeConfig } from '../config/cluster-config.ts';
@@ -35,7 +35,7 @@ import { NodeControls, LinkTokens } from './node-controls.ts';
  * @throws {CliError} if so many nodes cannot start that no majority is left.
  */
 export async function upCommand(options: StartOptions): Promise<number> {
-  writeWithoutWaiting();
+  makeTerminalNonBlocking();
   const config = configToRun(options, process.cwd());
   await preflight(config, config.nodes);
   // In a terminal, the routine lines of a start would push the summary off the screen.

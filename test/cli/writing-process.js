@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { registerTypeScript } from '../../bin/typescript.js';
 
 registerTypeScript();
-const { writeWithoutWaiting } = await import('../../src/cli/process-end.ts');
+const { makeTerminalNonBlocking: writeWithoutWaiting } = await import('../../src/cli/process-end.ts');
 
 writeWithoutWaiting();
 for (let n = 0; n < 5_000; n += 1) process.stdout.write(`${'x'.repeat(100)}\n`);
