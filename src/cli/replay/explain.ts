@@ -218,7 +218,7 @@ export function describe(node: string, input: Input, effects: readonly Effect[])
 const withoutBytes = (_name: string, value: unknown): unknown => (value instanceof Uint8Array ? '…' : value);
 
 /** Returns the label of a message's arrow. */
-export function inShort(message: Message): string {
+export function arrowLabel(message: Message): string {
   switch (message.kind) {
     case 'pre-vote':
       return 'would you?';

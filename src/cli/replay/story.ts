@@ -2,7 +2,7 @@ import type { NodeId } from '../../base/ordered-log.ts';
 import type { RoleName } from '../../raft/core/effect.ts';
 import type { Message } from '../../raft/core/messages.ts';
 import { nodeOf } from '../../raft/driver/node-core.ts';
-import { describe, explain, inShort, nameOf, roleChangeOf, type Explained } from './explain.ts';
+import { describe, explain, arrowLabel, nameOf, roleChangeOf, type Explained } from './explain.ts';
 import type { Judgement } from './judge.ts';
 import type { Replayed, Step, Stretch } from './run-again.ts';
 import { timeLineOf, type TimeLine } from './time-line.ts';
@@ -298,7 +298,7 @@ function arrowOf(
     sent,
     arrived,
     kind: message.kind,
-    text: inShort(message),
+    text: arrowLabel(message),
   };
 }
 
