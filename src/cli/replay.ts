@@ -8,7 +8,7 @@ import { CliError, EXIT, complain, say } from './output.ts';
 import { judge } from './replay/judge.ts';
 import { pageOf } from './replay/page.ts';
 import { fetchRecordings, recordingsIn, type Recordings } from './replay/recordings.ts';
-import { runAgain } from './replay/run-again.ts';
+import { replayRecording } from './replay/run-again.ts';
 import { storyOf } from './replay/story.ts';
 
 const TIMEOUT_MS = 5_000;
@@ -84,7 +84,7 @@ export const replayPage = async (options: ClusterOptions): Promise<string> =>
 
 /** Replays the recordings, and builds the page. Throws `CliError` if they hold neither an election nor a failure. */
 export function replay({ recordings, missing }: Recordings): Replay {
-  const replays = recordings.map(runAgain);
+  const replays = recordings.map(replayRecording);
   const judgement = judge(replays);
   const warnings = [
     ...missing,

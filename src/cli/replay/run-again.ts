@@ -43,7 +43,7 @@ export interface Replayed {
 }
 
 /** Runs the real core on the recorded inputs. */
-export function runAgain(recording: Recording): Replayed {
+export function replayRecording(recording: Recording): Replayed {
   const { server, segments, error } = recording;
   const node = nodeOf(server);
   const stretches: Stretch[] = [];

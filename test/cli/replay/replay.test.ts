@@ -2,7 +2,7 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { replay } from '../../../src/cli/replay.ts';
 import { recordingsIn } from '../../../src/cli/replay/recordings.ts';
-import { runAgain } from '../../../src/cli/replay/run-again.ts';
+import { replayRecording } from '../../../src/cli/replay/run-again.ts';
 import { logIndex } from '../../../src/raft/core/ids.ts';
 import { RaftInvariantError } from '../../../src/raft/core/errors.ts';
 import type { Recording } from '../../../src/raft/driver/flight-recorder.ts';
@@ -82,7 +82,7 @@ describe('a replay', () => {
       submit(lab, 9_000, (at) => 'x'.repeat(at % 97));
       lab.start(old);
       expect(lab.pass(50, () => lab.isSettled)).toBe(true);
-      expect(runAgain(recordingOf(next)).stretches).toHaveLength(2);
+      expect(replayRecording(recordingOf(next)).stretches).toHaveLength(2);
       expect(replayOf(lab.nodes)).toMatchObject({
         ...CLEAN,
         title: expect.stringContaining(`${old.id} fell silent`),

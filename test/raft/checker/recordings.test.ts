@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { judge } from '../../../src/cli/replay/judge.ts';
-import { runAgain } from '../../../src/cli/replay/run-again.ts';
+import { replayRecording } from '../../../src/cli/replay/run-again.ts';
 import { storyOf } from '../../../src/cli/replay/story.ts';
 import type { Recording } from '../../../src/raft/driver/flight-recorder.ts';
 import { randomRuns } from '../../support/random-runs.ts';
@@ -27,7 +27,7 @@ it('replays and judges the recordings of random schedules, with snapshots and me
       one.segments.map((segment) => ({ ...one, segments: [segment] })),
     );
     for (const some of [recordings, alone]) {
-      const replays = some.map(runAgain);
+      const replays = some.map(replayRecording);
       const judgement = judge(replays);
       expect(replays.flatMap(({ disagreements }) => disagreements)).toEqual([]);
       expect(judgement.illegal.map(({ why }) => why)).toEqual([]);
