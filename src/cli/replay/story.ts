@@ -42,7 +42,7 @@ interface Arrow {
   readonly text: string;
 }
 
-interface Told {
+interface ExplainedStep {
   readonly step: Step;
   readonly explained: Explained;
 }
@@ -89,7 +89,10 @@ function lastSteps(
   const shown = steps
     .filter(({ input, effects }) => input.kind !== 'tick' || effects.length > 0)
     .slice(-STEPS_BEFORE_FAILURE);
-  const told = shown.map((step) => ({ step, explained: describe(step.node, step.input, step.effects) }));
+  const explainedSteps = shown.map((step) => ({
+    step,
+    explained: describe(step.node, step.input, step.effects),
+  }));
   const ids = nodesIn(stretches, shown);
   const lanes = ids.map((id): Lane => ({
     id,
@@ -102,7 +105,13 @@ function lastSteps(
       sent.kind === 'send' ? arrowOf(ids, node, nodeOf(sent.to), sent.message, row, null) : [],
     ),
   ]);
-  return { title, lanes, rows: rowsOf(told, ids, ({ atMs }) => atMs - endMs, judgement), arrows, notes: [] };
+  return {
+    title,
+    lanes,
+    rows: rowsOf(explainedSteps, ids, ({ atMs }) => atMs - endMs, judgement),
+    arrows,
+    notes: [],
+  };
 }
 
 /** Finds the latest election that had a winner, and in which a recorded node took part. */
@@ -153,28 +162,28 @@ function lastElection(recorded: readonly Stretch[], judgement: Judgement): Story
   const oldServer = ledLast?.after.leader ?? null;
   const old = oldServer === null ? null : nodeOf(oldServer);
   // The steps in which a node received a message from the old leader.
-  const signs = earlier.filter((step) => !isHandOver && old !== null && leaderHeardIn(step) === old);
-  const lastSigns = [...new Map(signs.map((step) => [step.node, step])).values()].toSorted(
+  const contacts = earlier.filter((step) => !isHandOver && old !== null && leaderHeardIn(step) === old);
+  const lastContacts = [...new Map(contacts.map((step) => [step.node, step])).values()].toSorted(
     (a, b) => msOf(a) - msOf(b),
   );
-  const lastSign = lastSigns.at(-1);
-  const first = isHandOver ? all[campaign] : (lastSign ?? ledLast ?? all[0]);
+  const lastContact = lastContacts.at(-1);
+  const first = isHandOver ? all[campaign] : (lastContact ?? ledLast ?? all[0]);
   if (first === undefined) return null;
   // The winner may have lost the leader before the others did.
-  const begin = all.indexOf(lastSigns.find(({ node }) => node === winner) ?? first);
+  const begin = all.indexOf(lastContacts.find(({ node }) => node === winner) ?? first);
 
-  let told = all.slice(begin).flatMap((step, at): Told[] => {
+  let explainedSteps = all.slice(begin).flatMap((step, at): ExplainedStep[] => {
     const explained = step.after.term > term ? null : explain(step, noop);
     // Skip pre-votes after the campaign has begun, which have no effect, and all steps after the first commit.
     const isIdle = (explained?.phase === 'pre-vote' && begin + at > campaign) || step.before.commit >= noop;
     if (explained === null || isIdle) return [];
     return [{ step, explained: begin + at < elected ? explained : { ...explained, phase: 'leading' } }];
   });
-  if (first === lastSign) told.unshift({ step: first, explained: silence(first, old) });
+  if (first === lastContact) explainedSteps.unshift({ step: first, explained: silence(first, old) });
   const notes = [clockNote(timeLine, msOf(first))];
-  const omitted = told.length - FIRST_ROWS - LAST_ROWS;
+  const omitted = explainedSteps.length - FIRST_ROWS - LAST_ROWS;
   if (omitted > 0) {
-    told = [...told.slice(0, FIRST_ROWS), ...told.slice(-LAST_ROWS)];
+    explainedSteps = [...explainedSteps.slice(0, FIRST_ROWS), ...explainedSteps.slice(-LAST_ROWS)];
     notes.push(`${omitted} steps after the first ${FIRST_ROWS} are not shown.`);
   }
 
@@ -188,8 +197,8 @@ function lastElection(recorded: readonly Stretch[], judgement: Judgement): Story
     };
   });
   const rowOf = new Map([
-    ...lastSigns.map((step) => [step, 0] as const),
-    ...told.map(({ step }, row) => [step, row] as const),
+    ...lastContacts.map((step) => [step, 0] as const),
+    ...explainedSteps.map(({ step }, row) => [step, row] as const),
   ]);
   const end = all.find(({ after }) => after.term === term && after.commit >= noop);
   const took = end === undefined ? '' : ` in ${Math.round(msOf(end) - msOf(first))} ms`;
@@ -199,7 +208,7 @@ function lastElection(recorded: readonly Stretch[], judgement: Judgement): Story
       : isHandOver
         ? `${old} handed over to ${winner}${took}.`
         : `${old} fell silent. ${winner} took over${took}.`;
-  const rows = rowsOf(told, ids, (step) => msOf(step) - msOf(first), judgement);
+  const rows = rowsOf(explainedSteps, ids, (step) => msOf(step) - msOf(first), judgement);
   return { title, lanes, rows, arrows: arrowsOf(timeLine, rowOf, lanes), notes };
 }
 
@@ -258,12 +267,12 @@ function nodesIn(
 }
 
 const rowsOf = (
-  told: readonly Told[],
+  explainedSteps: readonly ExplainedStep[],
   ids: readonly NodeId[],
   msOf: (step: Step) => number,
   { legal, illegal }: Judgement,
 ): readonly Row[] =>
-  told.map(({ step, explained }) => {
+  explainedSteps.map(({ step, explained }) => {
     const { before, after } = step;
     return {
       ...explained,
