@@ -120,7 +120,7 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   const chat = await readNodeFolder(path);
   if (chat === null) throw new CliError(`${shellPath(path, folder)} contains no messages.`);
   const words = describeChat(chat);
-  say(`${node} has ${words}.`, ...whatMayMiss(chat, config));
+  say(`${node} has ${words}.`, ...describeLoss(chat, config));
   for (const other of found) {
     if (other.node !== node)
       say(
@@ -129,7 +129,7 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   }
   const rivals = rivalsOf(
     chat.members,
-    [...configured, ...(await askOthers(placesBeside(configured, chat.members), options.config))],
+    [...configured, ...(await askOthers(unqueriedMembers(configured, chat.members), options.config))],
     here.map((other) => other.node),
   );
   for (const rival of rivals) say(`${rival.node} ${rival.what}.`);
@@ -138,7 +138,7 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
       '',
       `Nothing was changed. If a majority of the nodes has permanently lost its data, create a new cluster from the data of ${node}:`,
       `  ${commandFor(node, rivals, config, options)}`,
-      ...whyToAgree(rivals),
+      ...withoutFlagWarning(rivals),
       'The old data folders are renamed, not deleted. On other machines, move the old data folders away before you start the nodes.',
     );
     return EXIT.failed;
@@ -185,7 +185,7 @@ const isBefore = (a: FolderEnd, b: FolderEnd): boolean =>
  * Reports up to when the data is complete. Everything acknowledged before the last entry was written precedes it in the log. The time is moved back,
  * because a leader that was cut off may have kept writing for an election timeout while others took over.
  */
-function whatMayMiss({ atMs, problem }: FolderChat, { timings }: ClusterConfig): readonly string[] {
+function describeLoss({ atMs, problem }: FolderChat, { timings }: ClusterConfig): readonly string[] {
   const lost = problem === null ? [] : [`Anything later is lost from its disk: ${problem}`];
   if (atMs === null) return lost;
   const sure = formatTime(atMs - 2 * timings.electionTimeoutMs);
@@ -209,7 +209,7 @@ function commandFor(
   return `npx --no conclave recover ${node} --yes${without}${configArgument(config, folder)}${place}`;
 }
 
-function whyToAgree(rivals: readonly Rival[]): readonly string[] {
+function withoutFlagWarning(rivals: readonly Rival[]): readonly string[] {
   if (rivals.length === 0) return [];
   const names = inWords(rivals.map(({ node }) => node));
   return [
@@ -219,7 +219,7 @@ function whyToAgree(rivals: readonly Rival[]): readonly string[] {
 }
 
 /** Returns the addresses of members that were not queried yet, because they joined later and are not in the local configuration. */
-const placesBeside = (
+const unqueriedMembers = (
   asked: readonly NodeAnswer[],
   members: readonly ClusterMember[],
 ): readonly NodeAddress[] =>
