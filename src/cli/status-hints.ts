@@ -22,7 +22,7 @@ const NO_SECRET =
  * Whether a node without a secret has remote peers, but does not warn about it. That is the case in 0.3.0. Earlier versions have no secrets, and warn
  * once they are upgraded.
  */
-const isElsewhere = ({ keys, members, alarms }: NodeStatus): boolean =>
+const lacksSecretWarning = ({ keys, members, alarms }: NodeStatus): boolean =>
   keys === null &&
   !alarms.some((alarm) => alarm.includes('conclave secret new')) &&
   members.some(({ peer }) => {
@@ -36,10 +36,10 @@ export function judgeKeys(up: readonly NodeStatus[]): KeysVerdict {
     const file = keys?.file ?? '';
     files.set(file, [...(files.get(file) ?? []), node]);
   }
-  if (files.size > 1) return { hints: [], warnings: [theyDiffer(files)] };
+  if (files.size > 1) return { hints: [], warnings: [secretMismatchText(files)] };
   const [keys] = up.map((status) => status.keys ?? null);
   if (keys === null || keys === undefined)
-    return up.some(isElsewhere) ? { hints: [NO_SECRET], warnings: [] } : NOTHING;
+    return up.some(lacksSecretWarning) ? { hints: [NO_SECRET], warnings: [] } : NOTHING;
   if (!isChanging(keys)) return NOTHING;
   return {
     hints: [
@@ -52,7 +52,7 @@ export function judgeKeys(up: readonly NodeStatus[]): KeysVerdict {
 /** Whether the cluster is introducing or rotating its secret. */
 const isChanging = ({ secrets, plainPeers }: KeysStatus): boolean => secrets > 1 || plainPeers === 'taken';
 
-function theyDiffer(files: ReadonlyMap<string, readonly string[]>): string {
+function secretMismatchText(files: ReadonlyMap<string, readonly string[]>): string {
   const without = files.get('') ?? [];
   const others = [...files].filter(([file]) => file !== '').map(([, nodes]) => inWords(nodes));
   if (without.length > 0 && others.length === 1)
