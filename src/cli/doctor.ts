@@ -17,7 +17,7 @@ import {
   judgeCluster,
   judgeKeys,
   restartHints,
-  saidBy,
+  groupByMessage,
   splitBetween,
   unreported,
   upgradeHints,
@@ -180,7 +180,7 @@ export function examine(examination: Examination): Findings {
     // A node that lags behind may not have the decision yet.
     ...(up.length > 0 && up.every(({ pushUndecided }) => pushUndecided) ? [PUSH_UNDECIDED] : []),
     // This is only information, because the exit code must not change with the date.
-    ...saidBy(up, ({ nodeJs = '' }) => nodeJsAdvice(nodeJs, examination.nowMs)),
+    ...groupByMessage(up, ({ nodeJs = '' }) => nodeJsAdvice(nodeJs, examination.nowMs)),
   ];
   return {
     toDo: [
@@ -202,11 +202,11 @@ export function examine(examination: Examination): Findings {
       ...differentSettings(settings, up),
       ...evenVoters(examination),
       ...missingIrcPorts(examination.config),
-      ...saidBy(up, ({ certificateEndsAt = null }) =>
+      ...groupByMessage(up, ({ certificateEndsAt = null }) =>
         certificateEndsAt === null ? [] : certificate(Date.parse(certificateEndsAt) - examination.nowMs),
       ),
-      ...saidBy(up, ({ slowSyncMs = null }) => (slowSyncMs === null ? [] : slowSyncs(slowSyncMs))),
-      ...saidBy(up, ({ openFiles }) => (openFiles === undefined ? [] : lowOpenFileLimit(openFiles))),
+      ...groupByMessage(up, ({ slowSyncMs = null }) => (slowSyncMs === null ? [] : slowSyncs(slowSyncMs))),
+      ...groupByMessage(up, ({ openFiles }) => (openFiles === undefined ? [] : lowOpenFileLimit(openFiles))),
       ...parts.flatMap(({ toDo }) => toDo),
       ...historyFull(up),
       ...abandonedWebhooks(examination.webhooks ?? []),
@@ -214,7 +214,7 @@ export function examine(examination: Examination): Findings {
     ],
     unknown: [
       ...parts.flatMap(({ unknown }) => unknown),
-      ...saidBy(up, ({ certificateDoubt = null }) =>
+      ...groupByMessage(up, ({ certificateDoubt = null }) =>
         certificateDoubt === null ? [] : [certificateDoubt],
       ).map((doubt) => `whether all clients accept the certificate. ${doubt}`),
     ],
@@ -238,7 +238,7 @@ function silentNodes(examination: Examination): readonly string[] {
 }
 
 function differentVersions(examination: Examination): readonly string[] {
-  const versions = saidBy(upIn(examination), ({ version }) => [version]);
+  const versions = groupByMessage(upIn(examination), ({ version }) => [version]);
   return versions.length < 2
     ? []
     : [`The nodes run different versions (${versions.join('; ')}). Install the newest one on all machines`];
@@ -309,7 +309,7 @@ const LEAST_BYTES = 1e9;
 function disks(up: readonly NodeStatus[]): Findings {
   const young = up.filter(({ disk }) => disk && disk.shrunk.inMs < MIN_TREND_MS).map(({ node }) => node);
   return {
-    toDo: saidBy(up, (status) => (status.disk ? lowDiskSpace(status.disk, status) : [])),
+    toDo: groupByMessage(up, (status) => (status.disk ? lowDiskSpace(status.disk, status) : [])),
     unknown:
       young.length === 0 ? [] : [`when the disks of ${inWords(young)} will be full (needs an hour of data)`],
   };
@@ -360,7 +360,7 @@ function files(up: readonly NodeStatus[], { copies, spare, healthy }: Verdict): 
             `${spare === 0 ? 'Do not stop another node' : 'Do not replace another disk or machine'} yet: ${lackingText(copies)}. Missing files are copied from the other nodes. If the number does not fall, check the log and start any nodes that are down`,
           ]),
       // The fix is to change a limit, which only a healthy cluster can do.
-      ...(healthy ? saidBy(up, diskTooSmall) : []),
+      ...(healthy ? groupByMessage(up, diskTooSmall) : []),
     ],
     unknown: [],
     known: [`Each node stores ${filesText(most.count)} (${formatSize(most.bytes)}). ${room}`],

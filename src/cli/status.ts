@@ -89,7 +89,7 @@ function stateOf(
   answers: readonly NodeAnswer[],
   { healthy, spare, followers }: Verdict,
 ): keyof typeof STYLES {
-  if (!healthy) return lineOfUnproved(answers) === null ? 'down' : 'unknown';
+  if (!healthy) return rejectedKeyLine(answers) === null ? 'down' : 'unknown';
   const voters = votersAmong(answers).size;
   return followers < voters || spare < voters - quorumOf(voters) ? 'degraded' : 'ok';
 }
@@ -168,10 +168,10 @@ export function judgeCluster(answers: readonly NodeAnswer[]): Verdict {
     leader === null
       ? lineWithoutLeader(voters, up)
       : (whyNotWritten(voters.size, leader, followers) ??
-        `leader ${leader.node}, term ${leader.term}, ${whatMayBeLost(spareVotes, copies)}`);
+        `leader ${leader.node}, term ${leader.term}, ${toleranceText(spareVotes, copies)}`);
   return {
     healthy,
-    line: healthy ? line : (split ?? lineOfUnproved(answers) ?? line),
+    line: healthy ? line : (split ?? rejectedKeyLine(answers) ?? line),
     spare: healthy ? Math.min(spareVotes, copies.spare ?? spareVotes) : 0,
     copies,
     leader: leader?.node ?? null,
@@ -183,14 +183,14 @@ export function judgeCluster(answers: readonly NodeAnswer[]): Verdict {
       ...judgeKeys(up).hints,
       ...restartHints(up),
       ...commonTime(up),
-      ...(copies.lacking.length === 0 || isToldInLine(spareVotes, copies) ? [] : [partialCopies(copies)]),
+      ...(copies.lacking.length === 0 || filesLimitSpare(spareVotes, copies) ? [] : [partialCopies(copies)]),
     ],
     warnings: [...warningsAbout(up), ...lostFiles(copies)],
   };
 }
 
 /** Returns a summary of the nodes that failed authentication, or null if none did. They were not queried, and may be healthy. */
-function lineOfUnproved(answers: readonly NodeAnswer[]): string | null {
+function rejectedKeyLine(answers: readonly NodeAnswer[]): string | null {
   const nodes = answers.flatMap((answer) =>
     answer.kind === 'down' && answer.isUnproved === true ? [answer.node] : [],
   );
@@ -257,15 +257,15 @@ function copiesAmong(answers: readonly NodeAnswer[]): Copies {
 }
 
 /** Formats how many more nodes can be lost. File copies count as well as votes, so that an operator does not remove a file's last copy. */
-function whatMayBeLost(spareVotes: number, copies: Copies): string {
+function toleranceText(spareVotes: number, copies: Copies): string {
   const spare = Math.min(spareVotes, copies.spare ?? spareVotes);
   const loss =
     spare === 0 ? 'cannot lose another node' : `can lose ${spare} more ${spare === 1 ? 'node' : 'nodes'}`;
-  return isToldInLine(spareVotes, copies) ? `${loss}: ${lackingText(copies)}` : loss;
+  return filesLimitSpare(spareVotes, copies) ? `${loss}: ${lackingText(copies)}` : loss;
 }
 
 /** Whether missing file copies limit how many nodes can be lost, in which case the summary line mentions them. */
-const isToldInLine = (spareVotes: number, { spare, lacking }: Copies): boolean =>
+const filesLimitSpare = (spareVotes: number, { spare, lacking }: Copies): boolean =>
   lacking.length > 0 && spare !== null && (spare < spareVotes || (spare === 0 && spareVotes === 0));
 
 const partialCopies = (copies: Copies): string =>
@@ -320,11 +320,11 @@ function warningsAbout(up: readonly NodeStatus[]): readonly string[] {
     ...differentClusters(up),
     ...differentStates(up),
     ...judgeKeys(up).warnings,
-    ...saidBy(up, doubtOf),
-    ...saidBy(up, ({ disagreement }) => (disagreement === null ? [] : [disagreement])),
-    ...saidBy(up, (status) => unreachedThoughUp(status, up)),
-    ...saidBy(up, ({ alarms }) => (splitBetween(up) === null ? alarms : alarms.filter(isNotOfSplit))),
-    ...saidBy(up, refusesFiles),
+    ...groupByMessage(up, doubtOf),
+    ...groupByMessage(up, ({ disagreement }) => (disagreement === null ? [] : [disagreement])),
+    ...groupByMessage(up, (status) => unreachedThoughUp(status, up)),
+    ...groupByMessage(up, ({ alarms }) => (splitBetween(up) === null ? alarms : alarms.filter(isNotOfSplit))),
+    ...groupByMessage(up, refusesFiles),
   ];
 }
 
@@ -342,7 +342,7 @@ const refusesFiles = ({ disk, diskFull }: NodeStatus): readonly string[] =>
  * Collects the nodes' messages, and prefixes each distinct one with the nodes that report it. Nodes with the same configuration file report the same
  * errors.
  */
-export function saidBy(
+export function groupByMessage(
   up: readonly NodeStatus[],
   sentencesOf: (status: NodeStatus) => readonly string[],
 ): readonly string[] {
