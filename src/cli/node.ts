@@ -18,7 +18,7 @@ import { operatorCredentials } from './credentials.ts';
 import { joinCluster, type AddressOptions } from './join-cluster.ts';
 import { checkedNodeId, configToRun, configToStart, preflight, withConfigKey } from './preflight.ts';
 import { openNodeLog } from './node-log.ts';
-import { feedWatchdog, journalPrefix, tellSystemd } from './systemd.ts';
+import { feedWatchdog, journalPrefix, notifyReady } from './systemd.ts';
 import { DiskError } from '../files/disk.ts';
 import { ListenError } from '../transport/listen-error.ts';
 import type { Address } from '../config/address.ts';
@@ -177,7 +177,7 @@ async function runNode(run: Run, parent: ParentChannel | null): Promise<number> 
     const { http } = running.addresses;
     parent?.onParentMessage(({ state }) => (state === 'off' ? cable?.pullOut(http.port) : cable?.putBack()));
     await parent?.tell({ kind: 'started', addresses: running.addresses });
-    void tellSystemd(running, logger);
+    void notifyReady(running, logger);
     const failure = await running.failed;
     logger.fatal({ err: failure }, 'the node stopped because of an error');
     await reportFailure(failure.message, EXIT.failed, parent);

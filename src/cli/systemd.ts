@@ -14,7 +14,7 @@ const READY_WITHIN_MS = 30_000;
  * Makes `systemctl start` and `restart` return once this node votes, so that a rolling restart never has two nodes down. systemd listens on a datagram socket, which
  * Node.js cannot open, so `systemd-notify` sends the message. Does nothing unless systemd is waiting. Never rejects.
  */
-export async function tellSystemd(
+export async function notifyReady(
   node: Pick<RunningNode, 'status'>,
   logger: Pick<Logger, 'error'>,
   withinMs = READY_WITHIN_MS,

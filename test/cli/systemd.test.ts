@@ -11,7 +11,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { feedWatchdog, journalPrefix, tellSystemd } from '../../src/cli/systemd.ts';
+import { feedWatchdog, journalPrefix, notifyReady } from '../../src/cli/systemd.ts';
 import type { NodeStatus } from '../../src/transport/http/node-status.ts';
 import { until } from '../support/until.ts';
 import { statusWith } from '../transport/http/statuses.ts';
@@ -50,32 +50,32 @@ describe('a node tells systemd that it is ready', () => {
       {},
     ];
     const status = (): NodeStatus => statusWith({ ...VOTING, ...stages.shift() });
-    await tellSystemd({ status }, logger, NO_TIMEOUT);
+    await notifyReady({ status }, logger, NO_TIMEOUT);
     expect([stages, readFileSync(notified, 'utf8')]).toEqual([[], '--ready\n']);
   });
 
   it('immediately while a new cluster waits for its other nodes', async () => {
-    await tellSystemd(nodeWith({ standing: 'starting', leader: null }), logger, NO_TIMEOUT);
+    await notifyReady(nodeWith({ standing: 'starting', leader: null }), logger, NO_TIMEOUT);
     expect(existsSync(notified)).toBe(true);
   });
 
   it('after a timeout if it finds no majority', async () => {
-    await tellSystemd(nodeWith({ ...VOTING, leader: null }), logger, 0);
+    await notifyReady(nodeWith({ ...VOTING, leader: null }), logger, 0);
     expect(existsSync(notified)).toBe(true);
   });
 
   it.each([undefined, ''])('not at all if NOTIFY_SOCKET is %j', async (socket) => {
     vi.stubEnv('NOTIFY_SOCKET', socket);
-    await tellSystemd(nodeWith(VOTING), logger);
+    await notifyReady(nodeWith(VOTING), logger);
     expect(existsSync(notified)).toBe(false);
   });
 });
 
 it('a node logs an error if systemd-notify fails or is missing', async () => {
   install('exit 1');
-  await tellSystemd(nodeWith(VOTING), logger);
+  await notifyReady(nodeWith(VOTING), logger);
   rmSync(join(folder, 'systemd-notify'));
-  await tellSystemd(nodeWith(VOTING), logger);
+  await notifyReady(nodeWith(VOTING), logger);
   expect(logger.error).toHaveBeenCalledTimes(2);
 });
 
