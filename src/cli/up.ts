@@ -43,15 +43,15 @@ export async function upCommand(options: StartOptions): Promise<number> {
   // Nodes log the notices about a configured data folder themselves, unless those lines are hidden.
   if (config.dataDirBy !== 'file' || startupLog === 'warnings')
     for (const notice of config.notices ?? []) process.stdout.write(`${notice}\n`);
-  const raised = raiseCluster({
+  const launched = launchCluster({
     config,
     folder: process.cwd(),
     paint: coloursFor(process.stdout),
     write: (text) => writeIfRoom(process.stdout, asTypedHere(text)),
     startupLog,
   });
-  onStopSignals({ stop: () => raised.stop(), stopNow: () => raised.kill() });
-  const outcome = await raised.outcome;
+  onStopSignals({ stop: () => launched.stop(), stopNow: () => launched.kill() });
+  const outcome = await launched.outcome;
   switch (outcome.kind) {
     case 'stopped':
       return EXIT.ok;
@@ -67,7 +67,7 @@ export async function upCommand(options: StartOptions): Promise<number> {
 const STILL_WAITING_AFTER_MS = 10_000;
 const NUMBERS = ['one', 'two', 'three', 'four', 'five', 'six', 'seven'];
 
-interface RaiseOptions {
+interface LaunchOptions {
   readonly config: ClusterConfig;
   /** The folder in which the user would run further commands. */
   readonly folder: string;
@@ -86,7 +86,7 @@ export type Outcome =
   /** A node could not start, which left no majority, so the others were stopped. */
   | { readonly kind: 'cannot-start'; readonly sentence: string };
 
-export interface RaisedCluster {
+export interface LaunchedCluster {
   /** Settles when every node has ended. */
   readonly outcome: Promise<Outcome>;
   stop(): void;
@@ -94,16 +94,16 @@ export interface RaisedCluster {
 }
 
 /** Starts all nodes, and prints their logs and exits. Nodes are not restarted automatically. */
-export function raiseCluster(options: RaiseOptions): RaisedCluster {
+export function launchCluster(options: LaunchOptions): LaunchedCluster {
   const cluster = new TerminalCluster(options);
   cluster.begin();
   return cluster;
 }
 
 /** Runs the nodes as child processes, and reports on them in the terminal. */
-class TerminalCluster implements RaisedCluster {
+class TerminalCluster implements LaunchedCluster {
   readonly outcome: Promise<Outcome>;
-  readonly #options: RaiseOptions;
+  readonly #options: LaunchOptions;
   readonly #output: NodeOutput;
   readonly #cluster: LocalCluster;
   readonly #buttons: Buttons;
@@ -112,7 +112,7 @@ class TerminalCluster implements RaisedCluster {
   #ending: Outcome | null = null;
   #resolve: (outcome: Outcome) => void = () => undefined;
 
-  constructor(options: RaiseOptions) {
+  constructor(options: LaunchOptions) {
     this.#options = options;
     const nodes = options.config.nodes.map((node) => node.id);
     this.#output = new NodeOutput(nodes, options.paint, options.write);
@@ -138,7 +138,7 @@ class TerminalCluster implements RaisedCluster {
     const count = this.#options.config.nodes.length;
     this.#options.write(`Starting ${NUMBERS[count - 1] ?? count} ${count === 1 ? 'node' : 'nodes'}…\n`);
     this.#cluster.startAll();
-    void this.#tellWhenReady();
+    void this.#printWhenReady();
   }
 
   stop(): void {
@@ -172,8 +172,8 @@ class TerminalCluster implements RaisedCluster {
     );
   }
 
-  async #tellWhenReady(): Promise<void> {
-    const timer = setTimeout(() => void this.#tellWhatIsMissing(), STILL_WAITING_AFTER_MS);
+  async #printWhenReady(): Promise<void> {
+    const timer = setTimeout(() => void this.#printNotReady(), STILL_WAITING_AFTER_MS);
     try {
       const verdict = await this.#cluster.untilReady(this.#over.signal);
       const [outsiders, page] = await Promise.all([this.#cluster.outsiders(), this.#buttons.open()]);
@@ -186,7 +186,7 @@ class TerminalCluster implements RaisedCluster {
     }
   }
 
-  async #tellWhatIsMissing(): Promise<void> {
+  async #printNotReady(): Promise<void> {
     this.#output.passWarnings();
     const verdict = await this.#cluster.verdict();
     this.#output.block(this.#options.paint('yellow', `Not ready yet: ${verdict.line}.`));
@@ -226,7 +226,7 @@ class TerminalCluster implements RaisedCluster {
       node,
       outsiders.some(({ id }) => id === node)
         ? 'not a member of the cluster, so there is no need to restart it'
-        : `to restart it: ${paint('cyan', bringBackLine(config, node, folder))}`,
+        : `to restart it: ${paint('cyan', restartCommandLine(config, node, folder))}`,
     );
   }
 
@@ -293,7 +293,7 @@ export function renderBanner(facts: BannerFacts, paint: Colours): string {
 }
 
 /** Returns the command that restarts a dead node in another terminal. */
-export function bringBackLine(config: ClusterConfig, node: string, folder: string): string {
+export function restartCommandLine(config: ClusterConfig, node: string, folder: string): string {
   const data = config.dataDirBy === 'option' ? ` --data ${shellPath(config.dataDir, folder)}` : '';
   return inFolder(folder, `npx --no conclave node ${node}${configArgument(config, folder)}${data}`);
 }
@@ -350,7 +350,7 @@ class NodeOutput {
   }
 
   /** Prints the lines that were held back, and holds no more. */
-  release(which: RaiseOptions['startupLog'] = 'all'): void {
+  release(which: LaunchOptions['startupLog'] = 'all'): void {
     const held = this.#held ?? [];
     this.#held = null;
     for (const [node, line] of held) if (which === 'all' || !isRoutine(line)) this.nodeLine(node, line);

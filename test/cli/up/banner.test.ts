@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { withoutColours } from '../../../src/cli/output.ts';
-import { bringBackLine, renderBanner } from '../../../src/cli/up.ts';
+import { restartCommandLine, renderBanner } from '../../../src/cli/up.ts';
 import { resolveConfig } from '../../../src/config/load-config.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { soundFile } from '../../config/config-files.ts';
@@ -54,7 +54,7 @@ it('a node that does not belong to the cluster is named with what to do, and not
 });
 
 it('the line that brings a node back names the configuration if it must', () => {
-  expect(bringBackLine(config, 'n2', '/home/ann')).toBe(
+  expect(restartCommandLine(config, 'n2', '/home/ann')).toBe(
     'cd /home/ann && npx --no conclave node n2 --config ./five.json',
   );
 });

@@ -5,14 +5,14 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { findFreePorts } from '../../../src/cli/preflight.ts';
 import { withoutColours } from '../../../src/cli/output.ts';
-import { raiseCluster, type RaisedCluster } from '../../../src/cli/up.ts';
+import { launchCluster, type LaunchedCluster } from '../../../src/cli/up.ts';
 import { loadConfig } from '../../../src/config/load-config.ts';
 import { within } from '../../support/until.ts';
 
 const program = fileURLToPath(new URL('../fake-node.js', import.meta.url));
 
 let folder: string;
-let raised: RaisedCluster | undefined;
+let raised: LaunchedCluster | undefined;
 let printed = '';
 let lookers: (() => void)[] = [];
 
@@ -34,7 +34,7 @@ afterEach(async () => {
 async function raise(
   behaviour: Readonly<Record<string, string>> = {},
   startupLog: 'all' | 'warnings' = 'all',
-): Promise<RaisedCluster> {
+): Promise<LaunchedCluster> {
   const ports = await findFreePorts(9);
   const at = (place: number): string => `127.0.0.1:${ports[place]}`;
   const nodes = ['n1', 'n2', 'n3'].map((id, n) => ({
@@ -46,7 +46,7 @@ async function raise(
   const file = join(folder, 'three.json');
   writeFileSync(file, JSON.stringify({ nodes }));
   writeFileSync(join(folder, 'behaviour.json'), JSON.stringify(behaviour));
-  raised = raiseCluster({
+  raised = launchCluster({
     config: loadConfig(file),
     folder,
     paint: withoutColours,
