@@ -8,7 +8,7 @@ import { DIFFERENCES } from './provider-differences.ts';
 export type Claims = Readonly<Record<string, unknown>>;
 
 /** A user who has signed in at the provider. */
-export interface SeenPerson {
+export interface SsoUser {
   /** A digest of the issuer and the subject. */
   readonly company: string;
   /** Empty unless the address is verified or trusted. */
@@ -62,7 +62,7 @@ const usernameIn = (claims: Claims): string =>
 export const userLabel = (claims: Claims): string =>
   firstText([textIn(claims, 'email'), usernameIn(claims), textIn(claims, 'sub')]).slice(0, 100);
 
-export function personFrom(provider: Provider, claims: Claims): SeenPerson {
+export function personFrom(provider: Provider, claims: Claims): SsoUser {
   const email = asciiAddress(textIn(claims, 'email'));
   const fullName = firstText(
     DIFFERENCES.fullName.variants.map((parts) =>
@@ -91,7 +91,7 @@ function nameFor(candidates: readonly string[]): string {
 }
 
 /** Whether the claims satisfy `only`, such as `groups=chat`. The claim may be one value or a list. */
-export function isLetIn(only: string, claims: Claims): boolean {
+export function isAdmitted(only: string, claims: Claims): boolean {
   if (only === '') return true;
   const [name = '', ...rest] = only.split('=');
   const prefixes = name === 'groups' ? DIFFERENCES.groupPrefix.variants : [''];

@@ -17,7 +17,7 @@ import {
   type Prompt,
   type ProviderClient,
   type Scopes,
-  type SeenPerson,
+  type SsoUser,
 } from './provider.ts';
 
 export interface LoginParts {
@@ -72,7 +72,7 @@ interface Kept extends AuthorizationRequest {
   readonly untilMs: number;
 }
 
-interface Ticket extends SeenPerson {
+interface Ticket extends SsoUser {
   readonly for: string;
   readonly untilMs: number;
 }
@@ -199,7 +199,7 @@ export class CompanyLogins {
   }
 
   /** Returns the user in a ticket; null if the ticket is invalid, expired, or for a page with another code. */
-  vouched(ticket: string, code: string): SeenPerson | null {
+  vouched(ticket: string, code: string): SsoUser | null {
     const key = this.#parts.key();
     const found = key === null ? null : (verified(key, TICKET, ticket, this.#parts.nowMs()) as Ticket | null);
     if (found === null || found.for !== hashOf(code)) return null;

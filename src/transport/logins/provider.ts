@@ -4,7 +4,7 @@ import type { Provider } from '../../chat/state/login-and-mail.ts';
 import {
   addressWarning,
   describeClaim,
-  isLetIn,
+  isAdmitted,
   isSufficient,
   mergeClaims,
   personFrom,
@@ -12,11 +12,11 @@ import {
   userLabel,
   verifiedClaim,
   type Claims,
-  type SeenPerson,
+  type SsoUser,
 } from './claims.ts';
 import { DIFFERENCES } from './provider-differences.ts';
 
-export type { SeenPerson };
+export type { SsoUser };
 
 /** `unreachable`: the provider does not respond. `refused`: it responds, but the sign-in cannot succeed. */
 export class ProviderError extends Error {
@@ -112,11 +112,11 @@ export class ProviderClient {
     came: URL,
     authorization: AuthorizationRequest,
     warn: (text: string) => void = () => undefined,
-  ): Promise<SeenPerson> {
+  ): Promise<SsoUser> {
     const claims = await this.#claimsFor(provider, came, authorization).catch((error: unknown) => {
       throw asProviderError(error);
     });
-    if (!isLetIn(provider.only, claims))
+    if (!isAdmitted(provider.only, claims))
       throw new ProviderError(
         'refused',
         `this chat only admits users with ${provider.only}, and for ${userLabel(claims)} the provider sent ${describeClaim(requiredClaim(provider), claims)}`,

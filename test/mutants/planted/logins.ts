@@ -122,8 +122,8 @@ export const loginBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'All who have an account at a large provider can log in, and not only the company.',
     file: 'src/transport/logins/provider.ts',
-    find: '  if (!isLetIn(provider.only, claims))\n',
-    replace: "  if (!isLetIn('', claims))\n",
+    find: '  if (!isAdmitted(provider.only, claims))\n',
+    replace: "  if (!isAdmitted('', claims))\n",
     heldBy: TICKETS,
   },
   {
