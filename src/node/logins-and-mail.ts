@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Logger } from 'pino';
 import type { ChatViews } from '../chat/views/chat-views.ts';
-import { CompanyLogins } from '../transport/logins/company-logins.ts';
+import { SingleSignOn } from '../transport/logins/single-sign-on.ts';
 import { ProviderClient } from '../transport/logins/provider.ts';
 import { AccountMail, linkless } from '../transport/logins/mail.ts';
 import { CHECK_MS, Mailer, type Letter } from '../transport/logins/mailer.ts';
@@ -32,7 +32,7 @@ type Warning = keyof typeof WARN_AGAIN_MS;
 
 /** Sets up single sign-on and email for a node, and runs their periodic work. */
 export class LoginsAndMail {
-  readonly logins: CompanyLogins;
+  readonly logins: SingleSignOn;
   readonly accountMail: AccountMail;
   readonly #mailer: Mailer;
   readonly #missed: MissedMail;
@@ -47,7 +47,7 @@ export class LoginsAndMail {
     const key = (): string | null => views.files()?.uploadKey ?? null;
     const nowMs = wallTimeMs;
     this.#mailer = new Mailer(undefined, site);
-    this.logins = new CompanyLogins({
+    this.logins = new SingleSignOn({
       provider: () => views.people()?.provider ?? null,
       key,
       site,

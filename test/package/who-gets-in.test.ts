@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { Order } from '../../src/chat/orders/index.ts';
-import { CompanyLogins, hashOf } from '../../src/transport/logins/company-logins.ts';
+import { SingleSignOn, hashOf } from '../../src/transport/logins/single-sign-on.ts';
 import { ProviderClient } from '../../src/transport/logins/provider.ts';
 import { AccountMail } from '../../src/transport/logins/mail.ts';
 import { CLIENT, LoginBrowser, OddProvider } from '../support/company-provider.ts';
@@ -15,7 +15,7 @@ const TAB = 'the-code-of-a-tab';
 
 let company: OddProvider;
 let chat: PipeHarness;
-let logins: CompanyLogins;
+let logins: SingleSignOn;
 let desk: AccountMail;
 let nowMs: number;
 const letters: string[] = [];
@@ -34,7 +34,7 @@ beforeEach(async () => {
   });
   const { machine } = chat.cluster;
   const shared = { key: () => 'a key of all nodes', site: () => SITE, nowMs: () => nowMs };
-  logins = new CompanyLogins({
+  logins = new SingleSignOn({
     ...shared,
     provider: () => machine.people()?.provider ?? null,
     client: new ProviderClient(company.ca),

@@ -24,7 +24,7 @@ import { FairPlaces, boundBodies, takeTurns } from './http-limits.ts';
 import { EventSockets, addEventsRoute, type EventStream } from './event-routes.ts';
 import { BUSY, FREE, addFileRoutes, type FileRouteSource } from './file-routes.ts';
 import { addHookRoute, isHookRequest, type HookSource } from './webhooks.ts';
-import type { CompanyLogins } from '../logins/company-logins.ts';
+import type { SingleSignOn } from '../logins/single-sign-on.ts';
 import { addLoginRoutes, addMailRoutes, type MailSource } from './login-routes.ts';
 import { ClientAddresses, HttpGate, type ProxyRules, type SiteNode } from './http-gate.ts';
 import type { StatusSource } from './node-status.ts';
@@ -65,7 +65,7 @@ export interface HttpServerOptions {
   /** Incoming webhooks. */
   readonly hooks?: HookSource;
   /** Single sign-on. */
-  readonly logins?: CompanyLogins;
+  readonly logins?: SingleSignOn;
   /** The confirmation and unsubscribe links in emails. */
   readonly mail?: MailSource;
   /** Uploads and downloads. */

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import type { Begun, CompanyLogins } from '../logins/company-logins.ts';
+import type { Begun, SingleSignOn } from '../logins/single-sign-on.ts';
 import { MAIL_WORDS, languageFor, type MailLanguage, type MailWords } from '../logins/mail-words.ts';
 import { ProviderError } from '../logins/provider.ts';
 import { rateLimitKey } from '../pipe/rate-limits.ts';
@@ -24,11 +24,7 @@ const OTHER_WAYS = 'People who are signed in stay signed in. To sign in now, ask
  * Adds the single sign-on routes. `GET /login?for=HASH` redirects to the provider, and with `ask=who` the provider asks who signs in.
  * `GET /login/done` is the callback, which redirects to the page with a ticket. Any node can handle the callback.
  */
-export function addLoginRoutes(
-  app: FastifyInstance,
-  logins: CompanyLogins,
-  addresses: ClientAddresses,
-): void {
+export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addresses: ClientAddresses): void {
   const tries = new Paces(AT_ONCE, A_SECOND);
 
   const attempt = async (

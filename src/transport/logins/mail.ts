@@ -4,7 +4,7 @@ import type { AccountIndex } from '../../chat/ids.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { PersonSummary } from '../../chat/views/people-views.ts';
 import { Paces } from '../http/http-limits.ts';
-import { sign, verified } from './company-logins.ts';
+import { sign, verified } from './single-sign-on.ts';
 import { filled, wordsFor } from './mail-words.ts';
 import { failureOf, type Letter, type Mailer, type SendOptions } from './mailer.ts';
 import { PendingResets, type ResetPeers, type ResetRequest } from './pending-resets.ts';

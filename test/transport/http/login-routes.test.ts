@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { Provider } from '../../../src/chat/state/login-and-mail.ts';
 import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
 import type { TaskOutcome } from '../../../src/transport/pipe/submissions.ts';
-import { CompanyLogins, hashOf } from '../../../src/transport/logins/company-logins.ts';
+import { SingleSignOn, hashOf } from '../../../src/transport/logins/single-sign-on.ts';
 import { ProviderClient } from '../../../src/transport/logins/provider.ts';
 import { CLIENT, CompanyProvider, LoginBrowser } from '../../support/company-provider.ts';
 import { adminSourceWith } from './admin-source.ts';
@@ -21,7 +21,7 @@ afterEach(() => company.close());
 function node(provider: Partial<Provider> = {}, ended: TaskOutcome = 'done') {
   const { issuer } = company;
   const told: string[] = [];
-  const logins = new CompanyLogins({
+  const logins = new SingleSignOn({
     provider: () => ({
       issuer,
       ...CLIENT,

@@ -14,7 +14,7 @@ import {
   type HttpServer,
   type HttpServerOptions,
 } from '../../../src/transport/http/http-server.ts';
-import { CompanyLogins } from '../../../src/transport/logins/company-logins.ts';
+import { SingleSignOn } from '../../../src/transport/logins/single-sign-on.ts';
 import { ProviderClient } from '../../../src/transport/logins/provider.ts';
 import { statusWith } from './statuses.ts';
 import { adminSourceWith } from './admin-source.ts';
@@ -102,7 +102,7 @@ const options: HttpServerOptions = {
     nodeCommands: { submit: (_body, done) => done('refused') },
   },
   files: { store: {} as FileStore, views: () => null },
-  logins: new CompanyLogins({
+  logins: new SingleSignOn({
     provider: () => ({
       issuer: '',
       client: '',

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Provider } from '../../../src/chat/state/login-and-mail.ts';
-import { CompanyLogins, hashOf } from '../../../src/transport/logins/company-logins.ts';
+import { SingleSignOn, hashOf } from '../../../src/transport/logins/single-sign-on.ts';
 import { ProviderClient } from '../../../src/transport/logins/provider.ts';
 import { CLIENT, CompanyProvider, LoginBrowser, OddProvider } from '../../support/company-provider.ts';
 
@@ -36,8 +36,8 @@ const providerAt = (issuer: string, more: Partial<Provider> = {}): Provider => (
 });
 
 /** A node. It shares nothing with others but the key. */
-const node = (provider: Provider | null, key = 'a key of all nodes', site = SITE): CompanyLogins =>
-  new CompanyLogins({
+const node = (provider: Provider | null, key = 'a key of all nodes', site = SITE): SingleSignOn =>
+  new SingleSignOn({
     provider: () => provider,
     key: () => key,
     site: () => site,
@@ -51,7 +51,7 @@ interface Way {
   readonly cookie: string;
 }
 
-async function go(at: CompanyLogins, code = TAB): Promise<Way> {
+async function go(at: SingleSignOn, code = TAB): Promise<Way> {
   const { url, cookie } = await at.begin(hashOf(code));
   const back = await new LoginBrowser(company.ca).visit(url, BACK);
   return { query: new URL(back).search.slice(1), cookie };
@@ -159,7 +159,7 @@ describe('a provider', () => {
   it('may know the time better than this node, if the others agree with it', async () => {
     odd.skewS = 600;
     const provider = providerAt(odd.issuer);
-    const at = new CompanyLogins({
+    const at = new SingleSignOn({
       provider: () => provider,
       key: () => 'a key of all nodes',
       site: () => SITE,

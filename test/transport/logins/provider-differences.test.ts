@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Provider } from '../../../src/chat/state/login-and-mail.ts';
-import { CompanyLogins, hashOf, type Begun } from '../../../src/transport/logins/company-logins.ts';
+import { SingleSignOn, hashOf, type Begun } from '../../../src/transport/logins/single-sign-on.ts';
 import { ProviderClient } from '../../../src/transport/logins/provider.ts';
 import { CLIENT, LoginBrowser, OddProvider } from '../../support/company-provider.ts';
 
@@ -18,9 +18,9 @@ beforeEach(async () => {
 });
 afterEach(() => odd.close());
 
-function node(more: Partial<Provider> = {}): CompanyLogins {
+function node(more: Partial<Provider> = {}): SingleSignOn {
   const settings = { name: 'Example', only: '', mail: 'verified', days: '30' } as const;
-  return new CompanyLogins({
+  return new SingleSignOn({
     provider: () => ({ issuer: odd.issuer, ...CLIENT, ...settings, ...more }),
     key: () => 'a key of all nodes',
     site: () => SITE,
@@ -34,7 +34,7 @@ const answerTo = async ({ url }: Begun): Promise<string> =>
   new URL(await new LoginBrowser(odd.ca).visit(url, SITE)).search.slice(1);
 
 /** Does what the routes do. */
-async function signIn(at: CompanyLogins = node()) {
+async function signIn(at: SingleSignOn = node()) {
   for (let begun = await at.begin(hashOf(TAB)); ;) {
     const query = await answerTo(begun);
     const again = await at.retry(query, begun.cookie);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { seal, sign, unseal, verified } from '../../../src/transport/logins/company-logins.ts';
+import { seal, sign, unseal, verified } from '../../../src/transport/logins/single-sign-on.ts';
 
 const KEY = 'a key that all nodes share';
 const value = { who: 'ann', untilMs: 1_000 };

@@ -81,7 +81,7 @@ interface Ticket extends SsoUser {
  * Runs single sign-on without state on the nodes. A sign-in in progress is stored in a cookie, so any node can finish it.
  * The resulting ticket is valid only with the code of the page that started the sign-in, so a link cannot log its reader in as another user.
  */
-export class CompanyLogins {
+export class SingleSignOn {
   readonly #parts: LoginParts;
   #problems: readonly { readonly atMs: number; readonly text: string }[] = [];
 
