@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import type { Begun, SingleSignOn } from '../logins/single-sign-on.ts';
+import type { SignInRedirect, SingleSignOn } from '../logins/single-sign-on.ts';
 import { MAIL_WORDS, languageFor, type MailLanguage, type MailWords } from '../logins/mail-words.ts';
 import { ProviderError } from '../logins/provider.ts';
 import { rateLimitKey } from '../pipe/rate-limits.ts';
@@ -81,7 +81,7 @@ export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addre
 }
 
 /** Sets the sign-in cookie, and returns the provider's URL. */
-function toProvider(reply: FastifyReply, begun: Begun): string {
+function toProvider(reply: FastifyReply, begun: SignInRedirect): string {
   setCookie(reply, begun);
   return begun.url;
 }
@@ -90,7 +90,7 @@ const cookieIn = ({ headers }: FastifyRequest): string =>
   new RegExp(`(?:^|; )${COOKIE}=([^;]+)`).exec(headers.cookie ?? '')?.[1] ?? '';
 
 /** `SameSite=Lax` lets the browser send it when the provider redirects back. */
-function setCookie(reply: FastifyReply, { cookie, ageMs, by }: Omit<Begun, 'url'>): void {
+function setCookie(reply: FastifyReply, { cookie, ageMs, by }: Omit<SignInRedirect, 'url'>): void {
   const attributes = `Path=/login; Max-Age=${ageMs / 1_000}; HttpOnly; SameSite=Lax`;
   reply.header('set-cookie', `${COOKIE}=${cookie}; ${attributes}${by === 'https' ? '; Secure' : ''}`);
 }

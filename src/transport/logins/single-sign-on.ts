@@ -35,7 +35,7 @@ export interface LoginParts {
 }
 
 /** How long a sign-in may take at the provider, including a password and a second factor. */
-const AT_THE_PROVIDER_MS = 600_000;
+const SIGN_IN_TIMEOUT_MS = 600_000;
 /** A ticket's lifetime. The page redeems it immediately. */
 const TICKET_MS = 60_000;
 
@@ -48,13 +48,13 @@ const PROBLEM_MS = 86_400_000;
 const MAX_PROBLEM_CHARACTERS = 700;
 
 /** The path to which the provider sends the browser back. */
-const DONE = '/login/done';
+const CALLBACK_PATH = '/login/done';
 
 const COOKIE = 'login cookie';
 const TICKET = 'login ticket';
 
 /** A started sign-in: the provider's URL and the cookie to set. `by` is the scheme of this node's `publicUrl`. */
-export interface Begun {
+export interface SignInRedirect {
   readonly url: string;
   readonly cookie: string;
   readonly ageMs: number;
@@ -62,7 +62,7 @@ export interface Begun {
 }
 
 /** A sign-in in progress, stored encrypted in the browser's cookie. */
-interface Kept extends AuthorizationRequest {
+interface PendingSignIn extends AuthorizationRequest {
   /** The hash of the page's code. */
   readonly for: string;
   readonly back: string;
@@ -103,25 +103,25 @@ export class SingleSignOn {
     prompt: Prompt | null = null,
     cookie = '',
     scopes: Scopes = 'all',
-  ): Promise<Begun> {
+  ): Promise<SignInRedirect> {
     const { provider, key, site } = this.#ready();
-    const back = `${site}${DONE}`;
+    const back = `${site}${CALLBACK_PATH}`;
     const { url, errand: authorization } = await this.#parts.client.begin(provider, back, prompt, scopes);
-    const kept: Kept = {
+    const kept: PendingSignIn = {
       ...authorization,
       for: hash,
       back,
       issuer: provider.issuer,
       prompt,
       scopes,
-      untilMs: this.#parts.nowMs() + AT_THE_PROVIDER_MS,
+      untilMs: this.#parts.nowMs() + SIGN_IN_TIMEOUT_MS,
     };
     const others = this.#pending(cookie).map((it) => it.sealed);
     return { url, ...this.#cookieWith([seal(key, COOKIE, kept), ...others]) };
   }
 
   /** Starts again without the optional scope, or with the prompt `login`, if the provider rejected the request. Null if neither can help. */
-  async retry(query: string, cookie: string): Promise<Begun | null> {
+  async retry(query: string, cookie: string): Promise<SignInRedirect | null> {
     const answer = new URLSearchParams(query);
     const error = answer.get('error');
     const kept = this.#pending(cookie).find((it) => it.kept.state === answer.get('state'))?.kept;
@@ -155,7 +155,7 @@ export class SingleSignOn {
   }
 
   /** The cookie without the sign-in that `query` answers. */
-  without(query: string, cookie: string): Omit<Begun, 'url'> {
+  without(query: string, cookie: string): Omit<SignInRedirect, 'url'> {
     const state = new URLSearchParams(query).get('state');
     return this.#cookieWith(
       this.#pending(cookie).flatMap((it) => (it.kept.state === state ? [] : [it.sealed])),
@@ -178,15 +178,15 @@ export class SingleSignOn {
   }
 
   /** The unexpired sign-ins in a cookie, newest first. */
-  #pending(cookie: string): readonly { readonly sealed: string; readonly kept: Kept }[] {
+  #pending(cookie: string): readonly { readonly sealed: string; readonly kept: PendingSignIn }[] {
     const { key } = this.#ready();
     return cookie.split('.', MAX_TABS).flatMap((sealed) => {
-      const kept = unseal(key, COOKIE, sealed, this.#parts.nowMs()) as Kept | null;
+      const kept = unseal(key, COOKIE, sealed, this.#parts.nowMs()) as PendingSignIn | null;
       return kept === null ? [] : [{ sealed, kept }];
     });
   }
 
-  #cookieWith(sealed: readonly string[]): Omit<Begun, 'url'> {
+  #cookieWith(sealed: readonly string[]): Omit<SignInRedirect, 'url'> {
     const cookie = sealed
       .slice(0, MAX_TABS)
       .reduce(
@@ -195,7 +195,7 @@ export class SingleSignOn {
         '',
       );
     const by = this.#ready().site.startsWith('https:') ? 'https' : 'http';
-    return { cookie, ageMs: cookie === '' ? 0 : AT_THE_PROVIDER_MS, by };
+    return { cookie, ageMs: cookie === '' ? 0 : SIGN_IN_TIMEOUT_MS, by };
   }
 
   /** Returns the user in a ticket; null if the ticket is invalid, expired, or for a page with another code. */
@@ -210,7 +210,7 @@ export class SingleSignOn {
   /** Tests the provider and the redirect URI. Throws a `ProviderError` that describes the problem. */
   async check(): Promise<void> {
     const { provider, site } = this.#ready();
-    await this.#parts.client.check(provider, `${site}${DONE}`);
+    await this.#parts.client.check(provider, `${site}${CALLBACK_PATH}`);
   }
 
   #ready(): { readonly provider: Provider; readonly key: string; readonly site: string } {

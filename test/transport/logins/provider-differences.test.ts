@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Provider } from '../../../src/chat/state/login-and-mail.ts';
-import { SingleSignOn, hashOf, type Begun } from '../../../src/transport/logins/single-sign-on.ts';
+import { SingleSignOn, hashOf, type SignInRedirect } from '../../../src/transport/logins/single-sign-on.ts';
 import { ProviderClient } from '../../../src/transport/logins/provider.ts';
 import { CLIENT, LoginBrowser, OddProvider } from '../../support/company-provider.ts';
 
@@ -30,7 +30,7 @@ function node(more: Partial<Provider> = {}): SingleSignOn {
   });
 }
 
-const answerTo = async ({ url }: Begun): Promise<string> =>
+const answerTo = async ({ url }: SignInRedirect): Promise<string> =>
   new URL(await new LoginBrowser(odd.ca).visit(url, SITE)).search.slice(1);
 
 /** Does what the routes do. */
