@@ -233,13 +233,13 @@ const MAX_CHARACTERS = 4_000;
 const keyFor = (key: string, use: string): Buffer => Buffer.from(hkdfSync('sha256', key, '', use, KEY_BYTES));
 
 /** A token's expiry time. */
-interface Until {
+interface Expiring {
   /** Milliseconds since 1970. */
   readonly untilMs: number;
 }
 
 /** Encrypts a value so that only nodes can read it. */
-export function seal(key: string, use: string, value: Until): string {
+export function seal(key: string, use: string, value: Expiring): string {
   const iv = randomBytes(IV_BYTES);
   const cipher = createCipheriv('aes-256-gcm', keyFor(key, use), iv);
   const text = Buffer.concat([cipher.update(JSON.stringify(value), 'utf8'), cipher.final()]);
@@ -254,31 +254,32 @@ export function unseal(key: string, use: string, text: string, nowMs: number): u
   decipher.setAuthTag(bytes.subarray(-TAG_BYTES));
   try {
     const json = Buffer.concat([decipher.update(bytes.subarray(IV_BYTES, -TAG_BYTES)), decipher.final()]);
-    return inTime(JSON.parse(json.toString()), nowMs);
+    return unlessExpired(JSON.parse(json.toString()), nowMs);
   } catch {
     return null;
   }
 }
 
 /** Creates a ticket of the form `payload.signature`. Anybody can read it, but only nodes can create it. */
-export function sign(key: string, use: string, value: Until): string {
-  const said = Buffer.from(JSON.stringify(value)).toString('base64url');
-  return `${said}.${proofOf(key, use, said)}`;
+export function sign(key: string, use: string, value: Expiring): string {
+  const payload = Buffer.from(JSON.stringify(value)).toString('base64url');
+  return `${payload}.${signatureOf(key, use, payload)}`;
 }
 
 /** Verifies the result of `sign`, and returns its payload. Returns null if it is forged, for another use, or expired. */
 export function verified(key: string, use: string, ticket: string, nowMs: number): unknown {
-  const [said = '', proof = '', ...others] = ticket.slice(0, MAX_CHARACTERS).split('.');
-  const expected = Buffer.from(proofOf(key, use, said));
-  const given = Buffer.from(proof);
+  const [payload = '', signature = '', ...others] = ticket.slice(0, MAX_CHARACTERS).split('.');
+  const expected = Buffer.from(signatureOf(key, use, payload));
+  const given = Buffer.from(signature);
   if (others.length > 0 || given.length !== expected.length || !timingSafeEqual(given, expected)) return null;
-  return inTime(JSON.parse(Buffer.from(said, 'base64url').toString()), nowMs);
+  return unlessExpired(JSON.parse(Buffer.from(payload, 'base64url').toString()), nowMs);
 }
 
-const proofOf = (key: string, use: string, said: string): string =>
-  createHmac('sha256', keyFor(key, use)).update(said).digest('base64url');
+const signatureOf = (key: string, use: string, payload: string): string =>
+  createHmac('sha256', keyFor(key, use)).update(payload).digest('base64url');
 
-const inTime = (value: unknown, nowMs: number): unknown => (nowMs < (value as Until).untilMs ? value : null);
+const unlessExpired = (value: unknown, nowMs: number): unknown =>
+  nowMs < (value as Expiring).untilMs ? value : null;
 
 /** The hash that replaces a code wherever others could read it. */
 export const hashOf = (code: string): string => createHash('sha256').update(code).digest('base64url');

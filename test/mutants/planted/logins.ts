@@ -113,7 +113,7 @@ export const loginBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A ticket in the history of a browser logs in whoever comes next, if the tab is still open.',
     file: 'src/transport/logins/single-sign-on.ts',
-    find: 'nowMs < (value as Until).untilMs ? value : null',
+    find: 'nowMs < (value as Expiring).untilMs ? value : null',
     replace: 'nowMs < Infinity ? value : null',
     heldBy: TICKETS,
   },
