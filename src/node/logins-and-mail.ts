@@ -4,7 +4,7 @@ import type { ChatViews } from '../chat/views/chat-views.ts';
 import { SingleSignOn } from '../transport/logins/single-sign-on.ts';
 import { ProviderClient } from '../transport/logins/provider.ts';
 import { AccountMail, linkless } from '../transport/logins/mail.ts';
-import { CHECK_MS, Mailer, type Letter } from '../transport/logins/mailer.ts';
+import { CHECK_MS, Mailer, type Email } from '../transport/logins/mailer.ts';
 import { filled, type MailWords } from '../transport/logins/mail-words.ts';
 import { MissedMail } from '../transport/logins/missed-mail.ts';
 import type { ResetPeers } from '../transport/logins/pending-resets.ts';
@@ -190,14 +190,14 @@ const ofAuthority = (why: string): string =>
     ? ". If your company's own certificate authority issued it, set NODE_EXTRA_CA_CERTS for the node"
     : '';
 
-const movedLetter = (to: string, name: string): Letter => ({
+const movedLetter = (to: string, name: string): Email => ({
   to,
   subject: 'Your email address in the chat was changed',
   text: `Email for ${linkless(name)} now goes to a different address. If you did not make this change, change your password in the chat and enter your address again.`,
 });
 
 /** The subject names the node, because nodes may share a URL, and mail programs group emails with the same subject. */
-const testLetter = (to: string, node: string, site: string): Letter => ({
+const testLetter = (to: string, node: string, site: string): Email => ({
   to,
   subject: `Test email from ${node}`,
   text: `An operator asked each node of ${site} to send a test email. This one is from ${node}.`,

@@ -1,7 +1,7 @@
 import { pino } from 'pino';
 import { expect, test, vi } from 'vitest';
 import { LoginsAndMail } from '../../src/node/logins-and-mail.ts';
-import type { Letter } from '../../src/transport/logins/mail.ts';
+import type { Email } from '../../src/transport/logins/mail.ts';
 import { TestMailServer } from '../support/mail-server.ts';
 import { NEXT_RULES } from '../support/next-rules.ts';
 import { PipeHarness } from '../transport/pipe/pipe-harness.ts';
@@ -17,7 +17,7 @@ test('who gets mail at an address hears there that it goes to another one', () =
     site: () => 'https://chat.example.com',
     submit: (body, done) => nodeCommands.submit(body, done),
   });
-  const letters: Letter[] = [];
+  const letters: Email[] = [];
   node.accountMail.send = (letter) => {
     letters.push(letter);
     return 'sent';

@@ -6,10 +6,10 @@ import type { PersonSummary } from '../../chat/views/people-views.ts';
 import { Paces } from '../http/http-limits.ts';
 import { sign, verified } from './single-sign-on.ts';
 import { filled, wordsFor } from './mail-words.ts';
-import { failureOf, type Letter, type Mailer, type SendOptions } from './mailer.ts';
+import { failureOf, type Email, type Mailer, type SendOptions } from './mailer.ts';
 import { PendingResets, type ResetPeers, type ResetRequest } from './pending-resets.ts';
 
-export { Mailer, type Letter } from './mailer.ts';
+export { Mailer, type Email } from './mailer.ts';
 
 export interface MailParts {
   readonly views: Pick<ChatViews, 'people' | 'credentialById'>;
@@ -77,7 +77,7 @@ export type Outcome = 'taken' | 'refused' | 'not-now';
 
 /** An email that is sent at least once: it is retried even if the server may already have it. */
 interface Waiting {
-  readonly letter: Letter;
+  readonly letter: Email;
   /** The pauses before the remaining retries. */
   readonly retryAfterMs: readonly number[];
   /** For a password link: the ID of its request. */
@@ -196,7 +196,7 @@ export class AccountMail {
   }
 
   /** Queues an email, and retries it after temporary failures. */
-  send(letter: Letter, retryAfterMs: readonly number[] = RETRY_AFTER_MS): 'sent' | 'off' {
+  send(letter: Email, retryAfterMs: readonly number[] = RETRY_AFTER_MS): 'sent' | 'off' {
     if (this.#parts.server() === null) return 'off';
     this.#queue({ letter, retryAfterMs });
     return 'sent';
@@ -214,7 +214,7 @@ export class AccountMail {
   }
 
   /** Makes one attempt to send a reminder. It bypasses the queue, so that a slow server never delays a link behind it. */
-  async sendOnce(letter: Letter, claim?: SendOptions['claim']): Promise<Outcome> {
+  async sendOnce(letter: Email, claim?: SendOptions['claim']): Promise<Outcome> {
     const server = this.#parts.server();
     if (server === null) return 'not-now';
     try {

@@ -6,7 +6,7 @@ import type { MailServer } from '../../chat/state/login-and-mail.ts';
 import { isLoopback } from '../http/admin-guard.ts';
 
 /** A plain-text email. */
-export interface Letter {
+export interface Email {
   readonly to: string;
   readonly subject: string;
   readonly text: string;
@@ -47,7 +47,7 @@ export class Mailer {
   }
 
   /** Resolves when the server has accepted the email. `failureOf` classifies the error. */
-  async send(server: MailServer, letter: Letter, { claim, withinMs }: SendOptions = {}): Promise<void> {
+  async send(server: MailServer, letter: Email, { claim, withinMs }: SendOptions = {}): Promise<void> {
     const message = await compose(server.from, letter);
     let isTransmitted = false;
     await this.#session(server, withinMs ?? ENVELOPE_MS, (smtp, done, deadline) => {
@@ -149,7 +149,7 @@ function greetingName(site: string | null, from: string): string {
   return host.includes('.') && isIP(host) === 0 ? host : domainOf(from);
 }
 
-async function compose(from: string, { to, subject, text, id, ends }: Letter): Promise<Buffer> {
+async function compose(from: string, { to, subject, text, id, ends }: Email): Promise<Buffer> {
   const { default: Composer } = await import('nodemailer/lib/mail-composer');
   const headers = {
     // Suppresses out-of-office replies.

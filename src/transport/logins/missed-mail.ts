@@ -6,14 +6,14 @@ import type { ConversationViews } from '../../chat/views/conversation-views.ts';
 import { newestFirst, type ChatSummary } from '../../chat/views/conversation-types.ts';
 import type { PeopleViews, PersonSummary } from '../../chat/views/people-views.ts';
 import type { TaskDone } from '../pipe/submissions.ts';
-import { linkless, type Letter, type Outcome } from './mail.ts';
+import { linkless, type Email, type Outcome } from './mail.ts';
 
 export interface MissedParts {
   readonly views: Pick<ChatViews, 'people' | 'conversations'>;
   /** Records in the log that the account was emailed, so that no node does it again. */
   readonly note: (account: AccountIndex, upTo: MessageId, done: TaskDone) => void;
   /** Calls `claim` just before the text leaves this node, and cancels the email if it returns false. */
-  readonly send: (letter: Letter, claim: () => Promise<boolean>) => Promise<Outcome>;
+  readonly send: (letter: Email, claim: () => Promise<boolean>) => Promise<Outcome>;
   /** Returns the account's unsubscribe URL; null if no link can be created now. */
   readonly endOf: (account: AccountIndex) => string | null;
   readonly site: () => string | null;
@@ -152,11 +152,11 @@ export class MissedMail {
     const isFull = lane.length * MAX_UNDER_WAY >= MAX_QUEUED;
     if (nowMs() < absent.mailAtMs || isFull || page === null || ends === null) return;
     absent.mailAtMs = Number.POSITIVE_INFINITY;
-    const letter = { ...letterTo(person, missed, page, ends), id: absent.id };
+    const letter = { ...reminderFor(person, missed, page, ends), id: absent.id };
     if (lane.push(() => this.#mail(absent, account, missed.upTo, letter)) === 1) void drain(lane);
   }
 
-  async #mail(absent: Absent, account: AccountIndex, upTo: MessageId, letter: Letter): Promise<void> {
+  async #mail(absent: Absent, account: AccountIndex, upTo: MessageId, letter: Email): Promise<void> {
     const { send, nowMs } = this.#parts;
     if (this.#absent.get(account) !== absent) return;
     const outcome = await send(letter, () => this.#claim(absent, account, upTo));
@@ -251,7 +251,7 @@ function times(count: number): string {
   return `${count >= 100 ? '100 or more' : count} times`;
 }
 
-const letterTo = (person: PersonSummary, { lines, count }: Missed, page: string, ends: string): Letter => ({
+const reminderFor = (person: PersonSummary, { lines, count }: Missed, page: string, ends: string): Email => ({
   to: person.mail,
   subject: count === 1 ? 'You have an unread message in the chat' : 'You have unread messages in the chat',
   text: `${calledIn(person, person.name)}, while you were away:\n\n${lines.map((line) => `- ${line}`).join('\n')}\n\nRead them: ${page}\n\nYou won’t get another reminder until your next visit. Unsubscribe: ${ends}`,

@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { beforeEach, expect, test, vi } from 'vitest';
 import type { AccountIndex } from '../../../src/chat/ids.ts';
-import { AccountMail, type Letter, type Outcome } from '../../../src/transport/logins/mail.ts';
+import { AccountMail, type Email, type Outcome } from '../../../src/transport/logins/mail.ts';
 import { MissedMail } from '../../../src/transport/logins/missed-mail.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
@@ -11,7 +11,7 @@ const SERVER = { server: 'smtp://mail.example.com:587', from: 'chat@example.com'
 const HOUR_MS = 3_600_000;
 
 let chat: PipeHarness;
-let letters: Letter[];
+let letters: Email[];
 let accountMail: AccountMail;
 let nowMs: number;
 let isOff: boolean;
@@ -42,7 +42,7 @@ beforeEach(() => {
   });
 });
 
-const linkIn = (letter: Letter | undefined, name: string): string =>
+const linkIn = (letter: Email | undefined, name: string): string =>
   new RegExp(`${SITE}/#${name}=(\\S+)`).exec(letter?.text ?? '')?.[1] ?? '';
 
 /** Opens the last link, and says yes. */
@@ -126,7 +126,7 @@ test('who signs in with the company is told so, and gets no link to a password',
     credentialById: (id: string) => machine.credentialById(id),
   };
   const parts = { server: () => SERVER, key: () => 'a key of all nodes', site: () => SITE };
-  const send = async (_server: unknown, letter: Letter): Promise<void> => void letters.push(letter);
+  const send = async (_server: unknown, letter: Email): Promise<void> => void letters.push(letter);
   const other = new AccountMail({
     ...parts,
     views: views as never,

@@ -1,14 +1,14 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import { RULES } from '../../../src/chat/rules.ts';
-import { AccountMail, type Letter } from '../../../src/transport/logins/mail.ts';
+import { AccountMail, type Email } from '../../../src/transport/logins/mail.ts';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
 
 const SERVER = { server: 'smtp://mail.example.com:587', from: 'chat@example.com', user: '', password: '' };
 const HOUR_MS = 3_600_000;
 
 let chat: PipeHarness;
-let letters: Letter[];
+let letters: Email[];
 const IDS = ['n1', 'n2', 'n3'];
 let cannotSend: Set<string>;
 let dead: Set<string>;
