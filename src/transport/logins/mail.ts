@@ -38,11 +38,11 @@ const PASSWORD_MS = 3_600_000;
 const END_MS = 365 * DAY_MS;
 
 /** The burst and rate of emails per recipient and per requesting account, so that the chat cannot be used to flood a mailbox. */
-const AT_ONCE = 3;
-const A_SECOND = 1 / 1_200;
+const BURST = 3;
+const PER_SECOND = 1 / 1_200;
 /** The burst and rate of password reset requests per network address. Many users in an office may share one address. */
-const FROM_PLACE_AT_ONCE = 20;
-const FROM_PLACE_A_SECOND = 1 / 60;
+const RESET_BURST = 20;
+const RESETS_PER_SECOND = 1 / 60;
 
 /** Valid until the account's password changes, because an attacker with the old password may have requested it. */
 interface AddressTicket {
@@ -65,7 +65,7 @@ interface EndTicket {
 }
 
 /** Concurrent deliveries. Many servers accept only a few connections at once. */
-const AT_A_TIME = 3;
+const MAX_CONCURRENT = 3;
 const MAX_WAITING = 1_000;
 /** The pauses before each retry. */
 const RETRY_AFTER_MS = [60_000, 600_000];
@@ -91,8 +91,8 @@ export type Sent = 'sent' | 'off' | 'too-many';
 export class AccountMail {
   readonly resets: PendingResets;
   readonly #parts: MailParts;
-  readonly #paces = new Paces(AT_ONCE, A_SECOND);
-  readonly #places = new Paces(FROM_PLACE_AT_ONCE, FROM_PLACE_A_SECOND);
+  readonly #paces = new Paces(BURST, PER_SECOND);
+  readonly #places = new Paces(RESET_BURST, RESETS_PER_SECOND);
   readonly #waiting: Waiting[] = [];
   #underWay = 0;
   /** The number of emails that are queued, being sent, or waiting for a retry. */
@@ -236,7 +236,7 @@ export class AccountMail {
   }
 
   #sendNext(): void {
-    const next = this.#underWay < AT_A_TIME ? this.#waiting.shift() : undefined;
+    const next = this.#underWay < MAX_CONCURRENT ? this.#waiting.shift() : undefined;
     if (next === undefined) return;
     this.#underWay += 1;
     void this.#try(next).then((againAfterMs) => {
