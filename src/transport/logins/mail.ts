@@ -30,12 +30,12 @@ export interface MailParts {
 
 const ADDRESS = 'mail address';
 const PASSWORD = 'mailed password';
-const END = 'end of mail';
+const UNSUBSCRIBE = 'end of mail';
 const DAY_MS = 86_400_000;
 /** The lifetimes of links. */
 const ADDRESS_MS = DAY_MS;
 const PASSWORD_MS = 3_600_000;
-const END_MS = 365 * DAY_MS;
+const UNSUBSCRIBE_MS = 365 * DAY_MS;
 
 /** The burst and rate of emails per recipient and per requesting account, so that the chat cannot be used to flood a mailbox. */
 const BURST = 3;
@@ -59,7 +59,7 @@ interface PasswordTicket {
   readonly untilMs: number;
 }
 
-interface EndTicket {
+interface UnsubscribeTicket {
   readonly account: AccountIndex;
   readonly untilMs: number;
 }
@@ -76,7 +76,7 @@ const PASSWORD_RETRY_AFTER_MS = [60_000, 120_000, 300_000, 600_000, 600_000, 600
 export type Outcome = 'taken' | 'refused' | 'not-now';
 
 /** An email that is sent at least once: it is retried even if the server may already have it. */
-interface Waiting {
+interface QueuedEmail {
   readonly letter: Email;
   /** The pauses before the remaining retries. */
   readonly retryAfterMs: readonly number[];
@@ -93,7 +93,7 @@ export class AccountMail {
   readonly #parts: MailParts;
   readonly #paces = new Paces(BURST, PER_SECOND);
   readonly #places = new Paces(RESET_BURST, RESETS_PER_SECOND);
-  readonly #waiting: Waiting[] = [];
+  readonly #waiting: QueuedEmail[] = [];
   #underWay = 0;
   /** The number of emails that are queued, being sent, or waiting for a retry. */
   #open = 0;
@@ -115,8 +115,8 @@ export class AccountMail {
     const owner = this.#parts.views.people()?.withMail(mail) ?? null;
     const untilMs = this.#parts.nowMs() + ADDRESS_MS;
     const credentialVersion = this.#credentialVersionOf(account.index);
-    const said: AddressTicket = { account: account.index, mail, credentialVersion, untilMs };
-    const ticket = sign(key, ADDRESS, said);
+    const payload: AddressTicket = { account: account.index, mail, credentialVersion, untilMs };
+    const ticket = sign(key, ADDRESS, payload);
     const words = wordsFor(languages);
     const isFree = owner === null || owner.account === account.index;
     const text = filled(isFree ? words.addressText : words.addressTaken, {
@@ -162,8 +162,8 @@ export class AccountMail {
     const words = wordsFor(languages);
     const { account, credentialVersion } = credential;
     const untilMs = this.#parts.nowMs() + PASSWORD_MS;
-    const said: PasswordTicket = { account, credentialVersion, untilMs };
-    const ticket = sign(key, PASSWORD, said);
+    const payload: PasswordTicket = { account, credentialVersion, untilMs };
+    const ticket = sign(key, PASSWORD, payload);
     // Mail programs on Android end a link at an unescaped bar.
     const link = `${site}/#password=${owner.name}%7C${ticket}`;
     const text = filled(words.passwordText, { name: linkless(owner.name), link });
@@ -186,13 +186,13 @@ export class AccountMail {
   endOf(account: AccountIndex): string | null {
     const [key, site] = [this.#parts.key(), this.#parts.site()];
     if (key === null || site === null) return null;
-    const said: EndTicket = { account, untilMs: this.#parts.nowMs() + END_MS };
-    return `${site}/mail/end?ticket=${sign(key, END, said)}`;
+    const payload: UnsubscribeTicket = { account, untilMs: this.#parts.nowMs() + UNSUBSCRIBE_MS };
+    return `${site}/mail/end?ticket=${sign(key, UNSUBSCRIBE, payload)}`;
   }
 
   /** Returns the account of an unsubscribe link; null if the link is invalid or expired. */
   ended(ticket: string): AccountIndex | null {
-    return (this.#read(END, ticket) as EndTicket | null)?.account ?? null;
+    return (this.#read(UNSUBSCRIBE, ticket) as UnsubscribeTicket | null)?.account ?? null;
   }
 
   /** Queues an email, and retries it after temporary failures. */
@@ -203,7 +203,7 @@ export class AccountMail {
   }
 
   /** False if the queue is full. */
-  #queue(it: Waiting): boolean {
+  #queue(it: QueuedEmail): boolean {
     if (this.#open >= MAX_WAITING) {
       this.#parts.warn(`an email was dropped: ${MAX_WAITING} others are waiting for the mail server`, 'lost');
       return false;
@@ -230,7 +230,7 @@ export class AccountMail {
     }
   }
 
-  #take(it: Waiting): void {
+  #take(it: QueuedEmail): void {
     this.#waiting.push(it);
     this.#sendNext();
   }
@@ -254,7 +254,7 @@ export class AccountMail {
   }
 
   /** Makes one delivery attempt. @returns the delay before a retry; null if there will be none. */
-  async #try({ letter, retryAfterMs, reset }: Waiting): Promise<number | null> {
+  async #try({ letter, retryAfterMs, reset }: QueuedEmail): Promise<number | null> {
     const server = this.#parts.server();
     const isSentElsewhere = reset !== undefined && !this.resets.has(reset);
     if (server === null || isSentElsewhere) return null;
