@@ -91,10 +91,10 @@ export type Sent = 'sent' | 'off' | 'too-many';
 export class AccountMail {
   readonly resets: PendingResets;
   readonly #parts: MailParts;
-  readonly #paces = new Paces(BURST, PER_SECOND);
-  readonly #places = new Paces(RESET_BURST, RESETS_PER_SECOND);
+  readonly #emailLimits = new Paces(BURST, PER_SECOND);
+  readonly #resetLimits = new Paces(RESET_BURST, RESETS_PER_SECOND);
   readonly #waiting: QueuedEmail[] = [];
-  #underWay = 0;
+  #inFlight = 0;
   /** The number of emails that are queued, being sent, or waiting for a retry. */
   #open = 0;
 
@@ -109,7 +109,7 @@ export class AccountMail {
     mail: string,
     languages?: string,
   ): Sent {
-    const ready = this.#ready(mail, this.#paces, `account ${account.index}`);
+    const ready = this.#ready(mail, this.#emailLimits, `account ${account.index}`);
     if (typeof ready === 'string') return ready;
     const { key, site } = ready;
     const owner = this.#parts.views.people()?.withMail(mail) ?? null;
@@ -131,7 +131,7 @@ export class AccountMail {
 
   /** Handles a forgotten password. @param place the rate-limit key of the client's address. @param languages the browser's `accept-language`. */
   wayBack(mail: string, place: string, languages?: string): Sent {
-    const ready = this.#ready(mail, this.#places, place);
+    const ready = this.#ready(mail, this.#resetLimits, place);
     if (typeof ready === 'string') return ready;
     const { site } = ready;
     const owner = this.#parts.views.people()?.withMail(mail) ?? null;
@@ -236,11 +236,11 @@ export class AccountMail {
   }
 
   #sendNext(): void {
-    const next = this.#underWay < MAX_CONCURRENT ? this.#waiting.shift() : undefined;
+    const next = this.#inFlight < MAX_CONCURRENT ? this.#waiting.shift() : undefined;
     if (next === undefined) return;
-    this.#underWay += 1;
+    this.#inFlight += 1;
     void this.#try(next).then((againAfterMs) => {
-      this.#underWay -= 1;
+      this.#inFlight -= 1;
       if (againAfterMs === null) {
         this.#open -= 1;
         if (next.reset !== undefined) this.resets.forget(next.reset);
@@ -285,8 +285,8 @@ export class AccountMail {
     if (this.#parts.server() === null || key === null || site === null) return 'off';
     const nowMs = performance.now();
     const to = mail.toLowerCase();
-    if (this.#paces.isTooFast(to, nowMs) || paces.isTooFast(asker, nowMs)) return 'too-many';
-    this.#paces.note(to, nowMs);
+    if (this.#emailLimits.isTooFast(to, nowMs) || paces.isTooFast(asker, nowMs)) return 'too-many';
+    this.#emailLimits.note(to, nowMs);
     paces.note(asker, nowMs);
     return { key, site };
   }
