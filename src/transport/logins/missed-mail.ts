@@ -23,17 +23,17 @@ export interface MissedParts {
 }
 
 /** A user who returns within this time gets no email. */
-const WAITS_MS = 3_600_000;
+const DELAY_MS = 3_600_000;
 /** The pause after a temporary failure. It grows to an hour after `QUICK_RETRIES` failures. */
 const RETRY_AFTER_MS = 600_000;
 const QUICK_RETRIES = 12;
 /** Many servers allow only a few connections from one client, and links need some, too. */
-const MAX_UNDER_WAY = 2;
+const MAX_CONCURRENT = 2;
 /** Reminders that are being sent or wait for a connection. */
 const MAX_QUEUED = 10;
 /** Steps per turn. Most accounts take one step. */
-const A_TURN = 50;
-const CONVERSATIONS_A_STEP = 10;
+const STEPS_PER_TURN = 50;
+const CONVERSATIONS_PER_STEP = 10;
 /** The interval between scans of the absent users. */
 const ROUND_MS = 60_000;
 /** The most conversations that one email lists. */
@@ -62,7 +62,7 @@ export class MissedMail {
   readonly #parts: MissedParts;
   #absent = new Map<AccountIndex, Absent>();
   /** Each connection sends its reminders one after another. */
-  readonly #lanes = Array.from({ length: MAX_UNDER_WAY }, (): (() => Promise<void>)[] => []);
+  readonly #lanes = Array.from({ length: MAX_CONCURRENT }, (): (() => Promise<void>)[] => []);
   #round: readonly AccountIndex[] = [];
   /** The check of the current account, if it takes more than one step. */
   #steps: Generator<Pause, void> | null = null;
@@ -84,7 +84,7 @@ export class MissedMail {
   look(): void {
     const { views, nowMs, wallTimeMs } = this.#parts;
     // After a long freeze, this node may still act as leader although its successor has sent the emails.
-    if (nowMs() - this.#lookedAtMs >= WAITS_MS) this.rest();
+    if (nowMs() - this.#lookedAtMs >= DELAY_MS) this.rest();
     this.#lookedAtMs = nowMs();
     const [people, conversations] = [views.people(), views.conversations()];
     if (people === null || conversations === null) return;
@@ -96,7 +96,7 @@ export class MissedMail {
       for (const account of this.#absent.keys()) if (!away.has(account)) this.#absent.delete(account);
     }
     let taken = 0;
-    for (let step = 0; step < A_TURN; step += 1) {
+    for (let step = 0; step < STEPS_PER_TURN; step += 1) {
       if (this.#steps === null) {
         const account = this.#round[taken];
         if (account === undefined) break;
@@ -125,7 +125,7 @@ export class MissedMail {
     for (const [at, conversation] of conversations.conversationsOf(account).entries()) {
       const chat = yield* conversations.fullChat(account, conversation, 'unseen');
       if (chat !== null && chat.unread > 0) chats.push(chat);
-      if ((at + 1) % CONVERSATIONS_A_STEP === 0) yield;
+      if ((at + 1) % CONVERSATIONS_PER_STEP === 0) yield;
     }
     // The user may have returned meanwhile.
     const person = people.at(account);
@@ -136,7 +136,7 @@ export class MissedMail {
       return;
     }
     const absent = this.#absent.get(account) ?? {
-      mailAtMs: nowMs() + WAITS_MS,
+      mailAtMs: nowMs() + DELAY_MS,
       id: randomUUID(),
       mailedUpTo: null,
       claimedUpTo: null,
@@ -149,7 +149,7 @@ export class MissedMail {
     }
     const [page, ends] = [site(), endOf(account)];
     const lane = this.#lanes.reduce((a, b) => (b.length < a.length ? b : a));
-    const isFull = lane.length * MAX_UNDER_WAY >= MAX_QUEUED;
+    const isFull = lane.length * MAX_CONCURRENT >= MAX_QUEUED;
     if (nowMs() < absent.mailAtMs || isFull || page === null || ends === null) return;
     absent.mailAtMs = Number.POSITIVE_INFINITY;
     const letter = { ...reminderFor(person, missed, page, ends), id: absent.id };
@@ -162,7 +162,7 @@ export class MissedMail {
     const outcome = await send(letter, () => this.#claim(absent, account, upTo));
     if (outcome === 'not-now') {
       absent.failures += 1;
-      absent.mailAtMs = nowMs() + (absent.failures > QUICK_RETRIES ? WAITS_MS : RETRY_AFTER_MS);
+      absent.mailAtMs = nowMs() + (absent.failures > QUICK_RETRIES ? DELAY_MS : RETRY_AFTER_MS);
     } else if (absent.claimedUpTo === null) {
       absent.mailedUpTo = upTo;
       this.#note(absent, account, upTo);
@@ -201,7 +201,7 @@ interface Missed {
 }
 
 /** The name that other users see. Left-to-right marks (U+200E) keep an Arabic or Hebrew name from reordering the line. */
-const calledIn = (person: PersonSummary | null, name: string): string => {
+const shownName = (person: PersonSummary | null, name: string): string => {
   const shown = linkless(person?.displayName || name);
   return /[\u0590-\u08ff\ufb1d-\ufefc]/.test(shown) ? `\u200e${shown}\u200e` : shown;
 };
@@ -213,7 +213,7 @@ function missedBy(
   conversations: ConversationViews,
   people: PeopleViews,
 ): Missed | null {
-  const shown = (name: string): string => calledIn(people.called(name), name);
+  const shown = (name: string): string => shownName(people.called(name), name);
   const lines: string[] = [];
   let [count, elsewhere, upTo] = [0, 0, 0 as MessageId | 0];
   for (const { name, unread, notifications, last, talk } of chats) {
@@ -254,6 +254,6 @@ function times(count: number): string {
 const reminderFor = (person: PersonSummary, { lines, count }: Missed, page: string, ends: string): Email => ({
   to: person.mail,
   subject: count === 1 ? 'You have an unread message in the chat' : 'You have unread messages in the chat',
-  text: `${calledIn(person, person.name)}, while you were away:\n\n${lines.map((line) => `- ${line}`).join('\n')}\n\nRead them: ${page}\n\nYou won’t get another reminder until your next visit. Unsubscribe: ${ends}`,
+  text: `${shownName(person, person.name)}, while you were away:\n\n${lines.map((line) => `- ${line}`).join('\n')}\n\nRead them: ${page}\n\nYou won’t get another reminder until your next visit. Unsubscribe: ${ends}`,
   ends,
 });
