@@ -51,7 +51,7 @@ export class PendingResets {
     const request = { id: randomUUID(), mail, languages };
     this.#pending.set(request.id, undefined);
     const notes = (this.#peers?.others() ?? []).map((to, rank) =>
-      this.#tell(to, { kind: 'requested', request, afterMs: (rank + 1) * TAKE_OVER_AFTER_MS }),
+      this.#notify(to, { kind: 'requested', request, afterMs: (rank + 1) * TAKE_OVER_AFTER_MS }),
     );
     this.#announced.set(request.id, notes);
     return request;
@@ -62,7 +62,7 @@ export class PendingResets {
     const before = this.#announced.get(id) ?? [];
     this.forget(id);
     for (const [rank, to] of (this.#peers?.others() ?? []).entries())
-      void Promise.resolve(before[rank]).then(() => this.#tell(to, { kind: 'finished', id }));
+      void Promise.resolve(before[rank]).then(() => this.#notify(to, { kind: 'finished', id }));
   }
 
   /** Ends a request on this node only. */
@@ -82,7 +82,7 @@ export class PendingResets {
   }
 
   /** Sends a note once. A node that is down or runs an earlier release misses it. */
-  async #tell(to: NodeId, note: Note): Promise<void> {
+  async #notify(to: NodeId, note: Note): Promise<void> {
     await this.#peers?.tell(to, RESETS_PATH, JSON.stringify(note)).catch(() => undefined);
   }
 }
