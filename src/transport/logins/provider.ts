@@ -36,7 +36,7 @@ const TIMEOUT_S = 5;
 /** The tolerated skew of the provider's clock. */
 const TOLERANCE_S = 60;
 /** How long the discovery document is cached. */
-const KNOWN_FOR_MS = 3_600_000;
+const DISCOVERY_TTL_MS = 3_600_000;
 /** How much longer a stale discovery document is used after a failed refresh. */
 const RETRY_AFTER_MS = 60_000;
 const SCOPES = 'openid email profile';
@@ -61,8 +61,11 @@ export class ProviderClient {
   readonly #ca: string | undefined;
   readonly #nowMs: () => number;
   readonly #wallTimeMs: () => number;
-  #known: { readonly by: string; readonly sinceMs: number; readonly server: Oidc.ServerMetadata } | null =
-    null;
+  #discovered: {
+    readonly by: string;
+    readonly sinceMs: number;
+    readonly server: Oidc.ServerMetadata;
+  } | null = null;
   /** The method that the provider accepted last. */
   #clientAuth: ClientAuth | null = null;
 
@@ -80,10 +83,10 @@ export class ProviderClient {
     this.#wallTimeMs = wallTimeMs;
   }
 
-  /** Builds the authorization URL for the browser. @param back the redirect URI. */
+  /** Builds the authorization URL for the browser. @param redirectUri the redirect URI. */
   async begin(
     provider: Provider,
-    back: string,
+    redirectUri: string,
     prompt: Prompt | null = null,
     scopes: Scopes = 'all',
   ): Promise<{ readonly url: string; readonly errand: AuthorizationRequest }> {
@@ -94,7 +97,7 @@ export class ProviderClient {
       verifier: oidc.randomPKCECodeVerifier(),
     };
     const url = oidc.buildAuthorizationUrl(config, {
-      redirect_uri: back,
+      redirect_uri: redirectUri,
       scope: scopes === 'all' ? scopesFor(provider, config.serverMetadata()) : SCOPES,
       code_challenge: await oidc.calculatePKCECodeChallenge(authorization.verifier),
       code_challenge_method: 'S256',
@@ -109,11 +112,11 @@ export class ProviderClient {
   /** Exchanges the code in the callback URL `came` for the user. Throws a `ProviderError`. @param warn receives warnings about a successful sign-in. */
   async finish(
     provider: Provider,
-    came: URL,
+    callbackUrl: URL,
     authorization: AuthorizationRequest,
     warn: (text: string) => void = () => undefined,
   ): Promise<SsoUser> {
-    const claims = await this.#claimsFor(provider, came, authorization).catch((error: unknown) => {
+    const claims = await this.#claimsFor(provider, callbackUrl, authorization).catch((error: unknown) => {
       throw asProviderError(error);
     });
     if (!isAdmitted(provider.only, claims))
@@ -126,8 +129,12 @@ export class ProviderClient {
     return personFrom(provider, claims);
   }
 
-  async #claimsFor(provider: Provider, came: URL, authorization: AuthorizationRequest): Promise<Claims> {
-    const tokens = await this.#redeem(provider, came, authorization);
+  async #claimsFor(
+    provider: Provider,
+    callbackUrl: URL,
+    authorization: AuthorizationRequest,
+  ): Promise<Claims> {
+    const tokens = await this.#redeem(provider, callbackUrl, authorization);
     const idToken = tokens.claims();
     if (idToken === undefined) throw new ProviderError('refused', 'the provider sent no ID token');
     const [oidc, config] = await Promise.all([library(), this.#configOf(provider)]);
@@ -145,7 +152,7 @@ export class ProviderClient {
   /** Calls the token endpoint. Discovery does not say which method a client was registered with, so this tries each until one is accepted. */
   async #redeem(
     provider: Provider,
-    came: URL,
+    callbackUrl: URL,
     { state, nonce, verifier }: AuthorizationRequest,
   ): ReturnType<typeof Oidc.authorizationCodeGrant> {
     const [oidc, server] = await Promise.all([library(), this.#serverOf(provider)]);
@@ -158,7 +165,7 @@ export class ProviderClient {
       try {
         const tokens = await oidc.authorizationCodeGrant(
           await this.#configOf(provider, method),
-          came,
+          callbackUrl,
           checks,
         );
         this.#clientAuth = method;
@@ -171,18 +178,18 @@ export class ProviderClient {
     throw rejection;
   }
 
-  /** Runs every step of a sign-in that needs no user. Throws a `ProviderError`. @param back the redirect URI. */
-  async check(provider: Provider, back: string): Promise<void> {
-    this.#known = null;
+  /** Runs every step of a sign-in that needs no user. Throws a `ProviderError`. @param redirectUri the redirect URI. */
+  async check(provider: Provider, redirectUri: string): Promise<void> {
+    this.#discovered = null;
     const server = await this.#serverOf(provider);
     if (server.issuer.includes('{tenantid}'))
       throw new ProviderError('refused', 'the issuer URL needs the ID of your tenant');
     if (server.response_types_supported?.includes('code') === false)
       throw new ProviderError('refused', 'the provider does not offer the authorization code flow');
-    const authorization = await this.#checkAuthorization(provider, back, 'all');
+    const authorization = await this.#checkAuthorization(provider, redirectUri, 'all');
     // The provider authenticates the client before it rejects this made-up code.
     const query = new URLSearchParams({ code: 'none', state: authorization.state, iss: server.issuer });
-    const error = await this.#redeem(provider, new URL(`${back}?${query}`), authorization).catch(
+    const error = await this.#redeem(provider, new URL(`${redirectUri}?${query}`), authorization).catch(
       (it: unknown) => it,
     );
     if (isClientRejected(error))
@@ -195,8 +202,12 @@ export class ProviderClient {
   }
 
   /** Opens the provider's sign-in page as a browser does. */
-  async #checkAuthorization(provider: Provider, back: string, scopes: Scopes): Promise<AuthorizationRequest> {
-    const { url, errand: authorization } = await this.begin(provider, back, null, scopes);
+  async #checkAuthorization(
+    provider: Provider,
+    redirectUri: string,
+    scopes: Scopes,
+  ): Promise<AuthorizationRequest> {
+    const { url, errand: authorization } = await this.begin(provider, redirectUri, null, scopes);
     const { status, headers } = await callProvider(this.#ca, 'headers')(url, {
       method: 'GET',
       headers: { accept: 'text/html' },
@@ -208,11 +219,14 @@ export class ProviderClient {
       throw new ProviderError('unreachable', `its sign-in page responded with status ${status}`);
     // Some providers report these two only in the text of a page.
     if (status >= 400)
-      throw new ProviderError('refused', `the provider rejected the client ID or the redirect URI ${back}`);
+      throw new ProviderError(
+        'refused',
+        `the provider rejected the client ID or the redirect URI ${redirectUri}`,
+      );
     const answer = new URLSearchParams(/\?([^#]*)/.exec(headers.get('location') ?? '')?.[1]);
     const error = answer.get('error');
     if (error === 'invalid_scope' && scopes === 'all')
-      return this.#checkAuthorization(provider, back, 'basic');
+      return this.#checkAuthorization(provider, redirectUri, 'basic');
     if (error !== null)
       throw new ProviderError(
         'refused',
@@ -239,15 +253,15 @@ export class ProviderClient {
 
   /** Returns the provider's cached discovery document. A stale one is used while the provider does not respond. */
   async #serverOf({ issuer, client }: Provider): Promise<Oidc.ServerMetadata> {
-    const before = this.#known?.by === issuer ? this.#known : null;
-    if (before !== null && this.#nowMs() - before.sinceMs < KNOWN_FOR_MS) return before.server;
+    const before = this.#discovered?.by === issuer ? this.#discovered : null;
+    if (before !== null && this.#nowMs() - before.sinceMs < DISCOVERY_TTL_MS) return before.server;
     try {
       const server = await this.#discover(issuer, client);
-      this.#known = { by: issuer, sinceMs: this.#nowMs(), server };
+      this.#discovered = { by: issuer, sinceMs: this.#nowMs(), server };
       return server;
     } catch (error) {
       if (before !== null) {
-        this.#known = { ...before, sinceMs: this.#nowMs() - KNOWN_FOR_MS + RETRY_AFTER_MS };
+        this.#discovered = { ...before, sinceMs: this.#nowMs() - DISCOVERY_TTL_MS + RETRY_AFTER_MS };
         return before.server;
       }
       throw asProviderError(error);
