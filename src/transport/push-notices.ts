@@ -24,14 +24,14 @@ interface PushNoticesParts {
 }
 
 /** The delay for online users, so that a message read on a computer causes no notification on the phone. */
-const READS_WITHIN_MS = 30_000;
+const ONLINE_DELAY_MS = 30_000;
 /** A notification that could not be delivered within this time is dropped. */
 const LONGEST_PAUSE_MS = 600_000;
 /** Notifications beyond this limit are dropped. Their messages still count as unread. */
 const MAX_WAITING = 10_000;
 /** The interval for resubmitting a new signing key, which is lost if there is no leader. */
-const KEY_AGAIN_MS = 10_000;
-const AT_ONCE = 8;
+const KEY_RETRY_MS = 10_000;
+const MAX_CONCURRENT = 8;
 const WARNS_EVERY_MS = 600_000;
 
 /** A pending notification. */
@@ -54,8 +54,8 @@ export class PushNotices {
   #waiting: Waiting[] = [];
   /** The last message of each conversation, for accounts that have paused notifications. */
   readonly #held = new Map<string, Waiting>();
-  #sending: (() => Promise<void>)[] = [];
-  #isSending = 0;
+  #jobs: (() => Promise<void>)[] = [];
+  #inFlight = 0;
   #madeKeyMs = Number.NEGATIVE_INFINITY;
   #warnedMs = Number.NEGATIVE_INFINITY;
 
@@ -70,7 +70,7 @@ export class PushNotices {
     if (outside?.isOn !== true) return;
     for (const account of outside.reachable(id)) {
       const isOnline = views.conversations()?.isOnline(account) === true;
-      const dueMs = nowMs() + (isOnline ? READS_WITHIN_MS : 0);
+      const dueMs = nowMs() + (isOnline ? ONLINE_DELAY_MS : 0);
       this.#wait({ account, id, browser: null, dueMs, untilMs: dueMs + LONGEST_PAUSE_MS });
     }
   }
@@ -84,7 +84,7 @@ export class PushNotices {
       return;
     }
     const nowMs = this.#parts.nowMs();
-    if (outside.key === null && nowMs - this.#madeKeyMs >= KEY_AGAIN_MS) {
+    if (outside.key === null && nowMs - this.#madeKeyMs >= KEY_RETRY_MS) {
       this.#madeKeyMs = nowMs;
       this.#parts.submit({ kind: 'sign-push', key: newPushKey() });
     }
@@ -103,9 +103,9 @@ export class PushNotices {
       }
       for (const browser of outside.subscriptions(it.account))
         if (it.browser === null || it.browser === browser.address)
-          this.#sending.push(() => this.#send(it, browser));
+          this.#jobs.push(() => this.#send(it, browser));
     }
-    this.#sendOn();
+    this.#runJobs();
   }
 
   #holdBack({ account, id }: Waiting, dueMs: number): void {
@@ -119,14 +119,14 @@ export class PushNotices {
     if (this.#waiting.length < MAX_WAITING) this.#waiting.push(waiting);
   }
 
-  #sendOn(): void {
-    while (this.#isSending < AT_ONCE) {
-      const next = this.#sending.shift();
+  #runJobs(): void {
+    while (this.#inFlight < MAX_CONCURRENT) {
+      const next = this.#jobs.shift();
       if (next === undefined) return;
-      this.#isSending += 1;
+      this.#inFlight += 1;
       const release = (): void => {
-        this.#isSending -= 1;
-        this.#sendOn();
+        this.#inFlight -= 1;
+        this.#runJobs();
       };
       // Continue in the next turn. Most jobs send nothing and finish immediately, so thousands could otherwise run in this one.
       void next().finally(() => setImmediate(release));
@@ -175,7 +175,7 @@ export type Sent =
   | { readonly kind: 'lost'; readonly why: string };
 
 /** How long a service stores a notification for a device that is offline. */
-const KEPT_S = 24 * 3_600;
+const TTL_S = 24 * 3_600;
 /** Keeps the payload within the 4,096 bytes that every service accepts, encryption included. */
 const MAX_CHARACTERS = 500;
 const GIVE_CONTACT =
@@ -229,7 +229,7 @@ export class PushSender {
         authorization: await this.#tokens.headerFor(origin, key, contact, Date.now()),
         'content-encoding': 'aes128gcm',
         'content-type': 'application/octet-stream',
-        ttl: KEPT_S,
+        ttl: TTL_S,
         urgency: 'high',
         topic: topicOf(notice),
       };
@@ -407,7 +407,7 @@ function encryptNotice(text: string, { key, auth }: { readonly key: string; read
 }
 
 /** Tokens are valid for 24 hours at most. */
-const GOOD_FOR = '12h';
+const TOKEN_LIFETIME = '12h';
 const RENEWED_AFTER_MS = 6 * 3_600_000;
 const MAX_TOKENS = 100;
 
@@ -442,7 +442,7 @@ async function headerOf(origin: string, key: string, contact: string | null): Pr
   const token = new SignJWT(contact === null ? {} : { sub: contact })
     .setProtectedHeader({ typ: 'JWT', alg: 'ES256' })
     .setAudience(origin)
-    .setExpirationTime(GOOD_FOR);
+    .setExpirationTime(TOKEN_LIFETIME);
   return `vapid t=${await token.sign(signing)}, k=${publicKey}`;
 }
 
