@@ -115,7 +115,7 @@ export const UNKNOWN: AdminReply = {
   message: `Timed out: no majority confirmed this within ${ANSWER_WITHIN_MS / 1_000} s. It may still take effect, so check before you retry.`,
 };
 
-export const CUT_OFF: AdminReply = {
+export const NO_MAJORITY: AdminReply = {
   code: 'refused',
   message:
     'Nothing was done: the node could not reach a majority that has free disk space. To see why: npx --no conclave status',
@@ -143,11 +143,11 @@ export const answerWithin = <Answer>(
   });
 
 /** Shorter than the idle timeouts of nodes and their clients. */
-const SIGN_OF_LIFE_MS = 3_000;
+const KEEP_ALIVE_MS = 3_000;
 
 /** Sends `102 Processing` periodically while `work` runs, to keep the connection open until the final status is known. */
-export async function withSignsOfLife<Done>({ raw }: FastifyReply, work: () => Promise<Done>): Promise<Done> {
-  const signs = setInterval(() => raw.writeProcessing(), SIGN_OF_LIFE_MS);
+export async function withKeepAlive<Done>({ raw }: FastifyReply, work: () => Promise<Done>): Promise<Done> {
+  const signs = setInterval(() => raw.writeProcessing(), KEEP_ALIVE_MS);
   try {
     return await work();
   } finally {
@@ -196,7 +196,7 @@ export const NewMemberBody = z.strictObject({
 /** The target of a leadership transfer. Null selects the first node that is up to date. */
 export const TransferBody = z.strictObject({ to: NodeName.nullable().default(null) });
 
-export const NothingBody = z.strictObject({});
+export const EmptyBody = z.strictObject({});
 
 /** Formats a validation error as one line. */
 export function explainBody(error: z.ZodError): string {
@@ -209,7 +209,7 @@ export function explainBody(error: z.ZodError): string {
     .join('; ');
 }
 
-export const misunderstood = (error: z.ZodError): AdminReply => ({
+export const badRequest = (error: z.ZodError): AdminReply => ({
   code: 'bad-request',
   message: `Invalid request: ${explainBody(error)}.`,
 });

@@ -11,18 +11,18 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { AdminAnswer, AdminWish } from '../../raft/driver/membership-policy.ts';
 import {
   ANSWER_WITHIN_MS,
-  CUT_OFF,
+  NO_MAJORITY,
   NewMemberBody,
   NodeName,
-  NothingBody,
+  EmptyBody,
   TransferBody,
   UNKNOWN,
   answerWithin,
   explainBody,
-  misunderstood,
+  badRequest,
   refusalOf,
   send,
-  withSignsOfLife,
+  withKeepAlive,
   type AdminReply,
   type AdminSource,
 } from './admin-answers.ts';
@@ -53,7 +53,7 @@ export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void 
     requests.take(request, reply, NewMemberBody, (member) => ({ kind: 'add-member', member })),
   );
   app.delete<{ Params: { id: string } }>('/members/:id', admits('own-machine'), (request, reply) =>
-    requests.takeNamed(request, reply, NothingBody, (id) => ({ kind: 'remove-member', id })),
+    requests.takeNamed(request, reply, EmptyBody, (id) => ({ kind: 'remove-member', id })),
   );
   app.post<{ Params: { id: string } }>('/members/:id/replace', admits('own-machine'), (request, reply) =>
     requests.takeNamed(request, reply, NewMemberBody, (old, member) => ({
@@ -66,14 +66,14 @@ export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void 
     requests.take(request, reply, TransferBody, ({ to }) => ({ kind: 'transfer', to })),
   );
   app.post('/upgrade', admits('own-machine'), (request, reply) =>
-    requests.take(request, reply, NothingBody, () => ({ kind: 'raise-version' })),
+    requests.take(request, reply, EmptyBody, () => ({ kind: 'raise-version' })),
   );
   app.get<{ Querystring: { readonly mailTo?: unknown } }>(
     '/checks',
     admits('operators'),
     async ({ query: { mailTo = '' } }, reply) => ({
       // A provider or mail server may take longer than the connection's idle timeout.
-      wrong: await withSignsOfLife(reply, () => source.checkOutside(String(mailTo))),
+      wrong: await withKeepAlive(reply, () => source.checkOutside(String(mailTo))),
       notes: source.signInProblems?.() ?? [],
     }),
   );
@@ -84,7 +84,7 @@ export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void 
   addPeopleRoutes(app, source.people, source);
   addImportRoutes(app, source.imports, source);
   app.post('/snapshot', admits('own-machine'), (request, reply) =>
-    requests.take(request, reply, NothingBody, () => ({ kind: 'take-snapshot' })),
+    requests.take(request, reply, EmptyBody, () => ({ kind: 'take-snapshot' })),
   );
 }
 
@@ -103,7 +103,7 @@ class AdminRequests {
     wishOf: (body: Body) => AdminWish,
   ): Promise<void> {
     const body = schema.safeParse(request.body ?? {});
-    if (!body.success) return send(reply, misunderstood(body.error));
+    if (!body.success) return send(reply, badRequest(body.error));
     this.#source.note(request.operator, `${request.method} ${request.url}`);
     const answer = await answerWithin<AdminAnswer | null>(ANSWER_WITHIN_MS, null, (answered) =>
       this.#source.administer(wishOf(body.data), answered),
@@ -225,7 +225,7 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
   app.post('/limits', admits('own-machine'), async (request, reply) => {
     const body = LimitsBody.safeParse(request.body ?? {});
     if (!body.success) {
-      const { message } = misunderstood(body.error);
+      const { message } = badRequest(body.error);
       const isUnknown = body.error.issues.some(({ code }) => code === 'unrecognized_keys');
       return send(reply, {
         code: 'bad-request',
@@ -239,7 +239,7 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
     const outcome = await carryOut(source, changes);
     if (outcome.code === 'done' && changes.length > 0) {
       const note = limitsDeed(request.operator, changes.map((change) => change.join('=')).join(' '));
-      await withSignsOfLife(reply, () => noteInJournal(source, note));
+      await withKeepAlive(reply, () => noteInJournal(source, note));
     }
     return send(reply, outcome);
   });
@@ -292,7 +292,7 @@ async function carryOut(source: AdminSource, changes: readonly Change[]): Promis
       (answered) => step((...answer) => answered(answer)),
     );
     if (outcome === 'in-doubt') return UNKNOWN;
-    if (outcome === 'refused') return CUT_OFF;
+    if (outcome === 'refused') return NO_MAJORITY;
     if (result !== undefined && result.kind !== 'noted') return refusalOf(result);
   }
   const words = changes.map(([name, value]) => `${name} to ${value}`).join(', ');
@@ -313,7 +313,7 @@ function addBackupRoute(app: FastifyInstance, source: AdminSource): void {
   // A HEAD request would cause the whole snapshot to be written.
   app.get('/backup', { ...admits('operators'), exposeHeadRoute: false }, async (request, reply) => {
     source.note(request.operator, 'GET /backup');
-    const file = await withSignsOfLife(reply, async () => {
+    const file = await withKeepAlive(reply, async () => {
       const opened = await source.openBackup();
       if (typeof opened === 'object') await noteInJournal(source, backupAuditEntry(request.operator));
       return opened;

@@ -14,10 +14,10 @@ import type { TaskDone } from '../pipe/submissions.ts';
 import {
   ANSWER_WITHIN_MS,
   CURRENT_WITHIN_MS,
-  CUT_OFF,
+  NO_MAJORITY,
   UNKNOWN,
   answerWithin,
-  misunderstood,
+  badRequest,
   send,
   type AdminSource,
 } from './admin-answers.ts';
@@ -177,7 +177,7 @@ export function addImportRoutes(
   });
   app.get('/import/lines', admits('operators'), async (request, reply) => {
     const query = LinesQuery.safeParse(request.query);
-    if (!query.success) return send(reply, misunderstood(query.error));
+    if (!query.success) return send(reply, badRequest(query.error));
     if (!(await source.isCurrentWithin(CURRENT_WITHIN_MS))) return send(reply, BEHIND);
     return reply.send(source.whole().importedLines(query.data.origin, query.data.after));
   });
@@ -187,7 +187,7 @@ export function addImportRoutes(
   const read = <Body>(request: FastifyRequest, reply: FastifyReply, schema: z.ZodType<Body>): Body | null => {
     const body = schema.safeParse(request.body);
     if (!source.whole().takesImports) send(reply, NOT_YET);
-    else if (!body.success) send(reply, misunderstood(body.error));
+    else if (!body.success) send(reply, badRequest(body.error));
     else return body.data;
     return null;
   };
@@ -200,7 +200,7 @@ export function addImportRoutes(
     );
     if (outcome === 'done' && result !== undefined) return result;
     // Both cases are safe to retry, because import commands are idempotent.
-    send(reply, outcome === 'refused' ? { ...CUT_OFF, code: 'no-leader' } : UNKNOWN);
+    send(reply, outcome === 'refused' ? { ...NO_MAJORITY, code: 'no-leader' } : UNKNOWN);
     return null;
   };
 

@@ -5,14 +5,14 @@ import { randomBytes, randomInt } from 'node:crypto';
 import type { PeopleViews, PersonSummary, WebhookSummary } from '../../chat/views/people-views.ts';
 import {
   ANSWER_WITHIN_MS,
-  CUT_OFF,
-  NothingBody,
+  NO_MAJORITY,
+  EmptyBody,
   UNKNOWN,
   answerWithin,
-  misunderstood,
+  badRequest,
   refusalOf,
   send,
-  withSignsOfLife,
+  withKeepAlive,
   type AdminReply,
   type AdminSource,
   type PeopleSource,
@@ -70,7 +70,7 @@ export function addPeopleRoutes(
     requests.look(reply, (views) => {
       const query = ListQuery.safeParse(request.query);
       if (!query.success) {
-        send(reply, misunderstood(query.error));
+        send(reply, badRequest(query.error));
         return reply;
       }
       const { after, max, name } = query.data;
@@ -142,7 +142,7 @@ function addOrderRoute(
   { kind, method, path, given = {}, secret: stores, counts, from, says }: OrderKind,
   source: PeopleSource,
 ): void {
-  const schema = Object.keys(given).length === 0 ? NothingBody : bodyOf(given);
+  const schema = Object.keys(given).length === 0 ? EmptyBody : bodyOf(given);
   app.route({
     ...admits('operators'),
     method,
@@ -288,7 +288,7 @@ export class PeopleRequests {
     if (views === null) return reply;
     const body = schema.safeParse(request.body ?? {});
     if (!body.success) {
-      send(reply, misunderstood(body.error));
+      send(reply, badRequest(body.error));
       return reply;
     }
     const { operator } = request;
@@ -302,7 +302,7 @@ export class PeopleRequests {
     const why = validateChanges?.(order as never, views) ?? null;
     const result: Ordered | AdminReply =
       why === null
-        ? await withSignsOfLife(reply, () => this.order(operator, order))
+        ? await withKeepAlive(reply, () => this.order(operator, order))
         : { code: 'refused', message: `Nothing was done: ${why}.` };
     if ('code' in result) send(reply, result);
     else void reply.code(200).send(await say(result, body.data));
@@ -332,7 +332,7 @@ export class PeopleRequests {
     const [outcome, result] = await answerWithin<Parameters<TaskDone>>(withinMs, ['in-doubt'], (answered) =>
       this.#source.operate(by, order, (...answer) => answered(answer)),
     );
-    if (outcome === 'refused') return CUT_OFF;
+    if (outcome === 'refused') return NO_MAJORITY;
     if (outcome === 'in-doubt' || result === undefined) return UNKNOWN;
     return result.kind === 'ordered' ? result : refusalOf(result);
   }

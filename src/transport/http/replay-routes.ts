@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { z } from 'zod';
-import { misunderstood, send, type AdminSource } from './admin-answers.ts';
+import { badRequest, send, type AdminSource } from './admin-answers.ts';
 import { admits } from './admin-guard.ts';
 
 const VALID_HOURS = 12;
@@ -36,7 +36,7 @@ export function addReplayRoutes(app: FastifyInstance, source: AdminSource, nowMs
 
   app.post('/replay/links', admits('operators'), (request, reply) => {
     const body = LinkBody.safeParse(request.body ?? {});
-    if (!body.success) return send(reply, misunderstood(body.error));
+    if (!body.success) return send(reply, badRequest(body.error));
     source.note(request.operator, 'POST /replay/links');
     expiries.set(hashOf(body.data.token), nowMs() + VALID_MS);
     for (const hash of [...expiries.keys()].slice(0, -MAX_TOKENS)) expiries.delete(hash);

@@ -1,5 +1,5 @@
 import type { FastifyInstance } from 'fastify';
-import { NodeName, misunderstood, send, type AdminReply, type AdminSource } from './admin-answers.ts';
+import { NodeName, badRequest, send, type AdminReply, type AdminSource } from './admin-answers.ts';
 import { admits } from './admin-guard.ts';
 import type { StatusSource } from './node-status.ts';
 
@@ -44,7 +44,7 @@ export function addRestartRoutes(
       admits('own-machine'),
       (request, reply) => {
         const id = NodeName.safeParse(request.params.id);
-        const answer = id.success ? act(id.data) : misunderstood(id.error);
+        const answer = id.success ? act(id.data) : badRequest(id.error);
         if (answer.code === 'done') admin.note(request.operator, `${request.method} ${request.url}`);
         send(reply, answer);
       },
