@@ -135,9 +135,9 @@ export const answerWithin = <Answer>(
   ask: (answered: (answer: Answer) => void) => void,
 ): Promise<Answer> =>
   new Promise((resolve) => {
-    const patience = setTimeout(() => resolve(late), ms);
+    const timer = setTimeout(() => resolve(late), ms);
     ask((answer) => {
-      clearTimeout(patience);
+      clearTimeout(timer);
       resolve(answer);
     });
   });

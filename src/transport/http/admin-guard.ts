@@ -167,9 +167,9 @@ export function letOperatorsIn(server: Server, find: FindOperator, silenceMs: nu
   };
   server.removeAllListeners('connection');
   server.on('connection', (socket: Socket) => {
-    const patience = setTimeout(() => socket.destroy(), silenceMs);
+    const timer = setTimeout(() => socket.destroy(), silenceMs);
     const began = (): void => {
-      clearTimeout(patience);
+      clearTimeout(timer);
       waiting.delete(socket);
     };
     waiting.add(socket);

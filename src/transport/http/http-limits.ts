@@ -16,8 +16,8 @@ export const ownsBody = (request: IncomingMessage): void => void readOn.add(requ
 export function boundBodies(app: FastifyInstance, withinMs: number): void {
   app.addHook('onRequest', async ({ raw, routeOptions }) => {
     if (!hasBody(raw) || routeOptions.url === '/files') return;
-    const patience = setTimeout(() => raw.destroy(), withinMs);
-    const over = (): void => clearTimeout(patience);
+    const timer = setTimeout(() => raw.destroy(), withinMs);
+    const over = (): void => clearTimeout(timer);
     raw.once('end', over).once('close', over);
   });
   // Otherwise Node reads the whole body of a refused request.
@@ -56,10 +56,10 @@ async function* thenWait(payload: string | Buffer, raw: IncomingMessage): AsyncG
   await new Promise<void>((resolve) => {
     let bytes = 0;
     const over = (): void => {
-      clearTimeout(patience);
+      clearTimeout(timer);
       resolve();
     };
-    const patience = setTimeout(over, GRACE_MS);
+    const timer = setTimeout(over, GRACE_MS);
     raw.once('end', over).once('close', over).once('error', over);
     raw.on('data', (chunk: Buffer) => {
       bytes += chunk.byteLength;
