@@ -15,7 +15,7 @@ export interface OperatorRules {
 }
 
 /** The caller of a restricted route, or why the caller is refused. */
-type Asker =
+type Caller =
   { readonly kind: 'operator'; readonly name: string } | { readonly kind: 'refused'; readonly why: string };
 
 /** The name of an operator without a key. */
@@ -39,10 +39,11 @@ const FROM_A_PAGE = 'Admin commands are not accepted from web pages.';
 const identities = new WeakMap<Socket, string>();
 
 /** Marks a connection as authenticated with the named key. */
-const provedBy = (socket: Socket, identity: string): void => void identities.set(socket, identity);
+const markAuthenticated = (socket: Socket, identity: string): void => void identities.set(socket, identity);
 
 /** Whether a request came over a connection authenticated with a key. Web pages cannot open such a connection. */
-export const isProved = ({ socket }: Pick<FastifyRequest, 'socket'>): boolean => identities.has(socket);
+export const isAuthenticated = ({ socket }: Pick<FastifyRequest, 'socket'>): boolean =>
+  identities.has(socket);
 
 /** Decides who may use a route. All routes use this guard. */
 export class AdminGuard {
@@ -55,9 +56,9 @@ export class AdminGuard {
   /** Returns whether the request is allowed. If not, it also sends a 403 response. */
   lets(request: FastifyRequest, reply: FastifyReply, admits: Admits): boolean {
     if (admits === 'anyone') return true;
-    const asker = this.#judge(request, admits);
-    if (asker.kind === 'refused') send(reply, { code: 'not-allowed', message: asker.why });
-    return asker.kind === 'operator';
+    const caller = this.#judge(request, admits);
+    if (caller.kind === 'refused') send(reply, { code: 'not-allowed', message: caller.why });
+    return caller.kind === 'operator';
   }
 
   /** Whether the caller may use restricted routes, and so may see more in responses. */
@@ -67,11 +68,11 @@ export class AdminGuard {
 
   /** The name of the key that allowed a request, for logs and the journal. */
   nameOf(request: FastifyRequest): string {
-    const asker = this.#judge(request, 'own-machine');
-    return asker.kind === 'operator' ? asker.name : 'nobody';
+    const caller = this.#judge(request, 'own-machine');
+    return caller.kind === 'operator' ? caller.name : 'nobody';
   }
 
-  #judge(request: FastifyRequest, admits: Exclude<Admits, 'anyone'>): Asker {
+  #judge(request: FastifyRequest, admits: Exclude<Admits, 'anyone'>): Caller {
     if (isOfBrowser(request)) return refused(FROM_A_PAGE);
     const { find, by } = this.#rules;
     const identity = identities.get(request.socket);
@@ -82,7 +83,7 @@ export class AdminGuard {
     return admits === 'operators' ? refused(BY_FOLDER) : this.#judgeByPlace(request);
   }
 
-  #judgeByPlace(request: FastifyRequest): Asker {
+  #judgeByPlace(request: FastifyRequest): Caller {
     const { remoteAddress = request.ip, localAddress } = request.socket;
     // A local program that connects to an address of its machine has that address as its source. A remote host cannot spoof it, because the replies
     // would not reach that host.
@@ -97,7 +98,7 @@ export class AdminGuard {
 const isOfBrowser = ({ headers }: FastifyRequest): boolean =>
   headers.origin !== undefined || headers['sec-fetch-site'] !== undefined;
 
-const refused = (why: string): Asker => ({ kind: 'refused', why });
+const refused = (why: string): Caller => ({ kind: 'refused', why });
 
 export function isLoopback(address: string): boolean {
   const plain = address.replace(/^::ffff:(?=\d+\.)/, '');
@@ -159,7 +160,7 @@ const TLS = 0x16;
  * @param silenceMs the timeout for the first bytes and the handshake.
  * @returns a function that closes the connections that are still in that phase.
  */
-export function letOperatorsIn(server: Server, find: FindOperator, silenceMs: number): () => void {
+export function enableKeyAuth(server: Server, find: FindOperator, silenceMs: number): () => void {
   const waiting = new Set<Socket>();
   const serving = server.listeners('connection') as Serve[];
   const serve = (socket: Socket): void => {
@@ -185,7 +186,7 @@ export function letOperatorsIn(server: Server, find: FindOperator, silenceMs: nu
       const keyOf = (identity: string): Buffer | null => find(identity)?.key ?? null;
       acceptPsk(socket, keyOf, (proof) => {
         began();
-        provedBy(proof.socket, proof.identity);
+        markAuthenticated(proof.socket, proof.identity);
         serve(proof.socket);
       });
     });

@@ -11,9 +11,9 @@ import {
   AdminGuard,
   admits,
   isLoopback,
-  isProved,
+  isAuthenticated,
   isThroughProxy,
-  letOperatorsIn,
+  enableKeyAuth,
   watchRoutes,
   type OperatorRules,
   type Route,
@@ -102,7 +102,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   const { address, listenHosts = [address.host] } = options;
   const [host = address.host, ...others] = listenHosts;
   const { findOperator } = options;
-  const endWaiting = findOperator && letOperatorsIn(app.server, findOperator, REQUEST_TIMEOUT_MS);
+  const endWaiting = findOperator && enableKeyAuth(app.server, findOperator, REQUEST_TIMEOUT_MS);
   boundConnections(app.server, options.maxConnections);
   const { pipe, irc, events, proxies, alsoOn = [] } = options;
   const isListeningOnlyHere = [...listenHosts, ...alsoOn].every(isLoopback);
@@ -212,7 +212,7 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
     if (origin !== undefined && request.method === 'GET' && gate.isFromUs(request.raw))
       reply.headers({ 'access-control-allow-origin': origin, vary: 'origin' });
     if (operatorsBy === 'folder' && !isOldMonitor(request) && isThroughProxy(request.raw)) onProxied?.();
-    const isForAnyName = isProved(request) || isOldMonitor(request) || isHookRequest(request);
+    const isForAnyName = isAuthenticated(request) || isOldMonitor(request) || isHookRequest(request);
     if (!isForAnyName && !gate.isForUs(request.raw))
       return reply.code(421).send({
         code: 'wrong-host',
