@@ -56,34 +56,34 @@ export class AdminGuard {
   /** Returns whether the request is allowed. If not, it also sends a 403 response. */
   lets(request: FastifyRequest, reply: FastifyReply, admits: Admits): boolean {
     if (admits === 'anyone') return true;
-    const caller = this.#judge(request, admits);
+    const caller = this.#authorize(request, admits);
     if (caller.kind === 'refused') send(reply, { code: 'not-allowed', message: caller.why });
     return caller.kind === 'operator';
   }
 
   /** Whether the caller may use restricted routes, and so may see more in responses. */
   trusts(request: FastifyRequest): boolean {
-    return this.#judge(request, 'own-machine').kind === 'operator';
+    return this.#authorize(request, 'own-machine').kind === 'operator';
   }
 
   /** The name of the key that allowed a request, for logs and the journal. */
   nameOf(request: FastifyRequest): string {
-    const caller = this.#judge(request, 'own-machine');
+    const caller = this.#authorize(request, 'own-machine');
     return caller.kind === 'operator' ? caller.name : 'nobody';
   }
 
-  #judge(request: FastifyRequest, admits: Exclude<Admits, 'anyone'>): Caller {
-    if (isOfBrowser(request)) return refused(FROM_A_PAGE);
+  #authorize(request: FastifyRequest, admits: Exclude<Admits, 'anyone'>): Caller {
+    if (isFromBrowser(request)) return refused(FROM_A_PAGE);
     const { find, by } = this.#rules;
     const identity = identities.get(request.socket);
     // Checked for each request, as a key may be revoked while its connection is open.
     const operator = identity === undefined ? null : (find?.(identity) ?? null);
     if (operator !== null) return { kind: 'operator', name: operator.name };
     if (by === 'secret') return refused(BY_KEYS);
-    return admits === 'operators' ? refused(BY_FOLDER) : this.#judgeByPlace(request);
+    return admits === 'operators' ? refused(BY_FOLDER) : this.#authorizeLocal(request);
   }
 
-  #judgeByPlace(request: FastifyRequest): Caller {
+  #authorizeLocal(request: FastifyRequest): Caller {
     const { remoteAddress = request.ip, localAddress } = request.socket;
     // A local program that connects to an address of its machine has that address as its source. A remote host cannot spoof it, because the replies
     // would not reach that host.
@@ -95,7 +95,7 @@ export class AdminGuard {
 }
 
 /** A web page can send requests to the machine of its browser, but the browser marks them as coming from a page. */
-const isOfBrowser = ({ headers }: FastifyRequest): boolean =>
+const isFromBrowser = ({ headers }: FastifyRequest): boolean =>
   headers.origin !== undefined || headers['sec-fetch-site'] !== undefined;
 
 const refused = (why: string): Caller => ({ kind: 'refused', why });
