@@ -100,13 +100,13 @@ class AdminRequests {
     request: FastifyRequest,
     reply: FastifyReply,
     schema: z.ZodType<Body>,
-    wishOf: (body: Body) => AdminWish,
+    requestOf: (body: Body) => AdminWish,
   ): Promise<void> {
     const body = schema.safeParse(request.body ?? {});
     if (!body.success) return send(reply, badRequest(body.error));
     this.#source.note(request.operator, `${request.method} ${request.url}`);
     const answer = await answerWithin<AdminAnswer | null>(ANSWER_WITHIN_MS, null, (answered) =>
-      this.#source.administer(wishOf(body.data), answered),
+      this.#source.administer(requestOf(body.data), answered),
     );
     return send(reply, answer === null ? UNKNOWN : this.#replyTo(answer));
   }
@@ -116,10 +116,10 @@ class AdminRequests {
     request: FastifyRequest<{ Params: { id: string } }>,
     reply: FastifyReply,
     schema: z.ZodType<Body>,
-    wishOf: (id: z.output<typeof NodeName>, body: Body) => AdminWish,
+    requestOf: (id: z.output<typeof NodeName>, body: Body) => AdminWish,
   ): Promise<void> {
     const id = NodeName.safeParse(request.params.id);
-    if (id.success) return this.take(request, reply, schema, (body) => wishOf(id.data, body));
+    if (id.success) return this.take(request, reply, schema, (body) => requestOf(id.data, body));
     const message = `The node in the path ${explainBody(id.error)}.`;
     return Promise.resolve(send(reply, { code: 'bad-request', message }));
   }
@@ -131,13 +131,13 @@ class AdminRequests {
       case 'refused':
         return { code: 'refused', message: answer.why };
       case 'not-leader':
-        return this.#whoLeads(answer.leader);
+        return this.#redirectToLeader(answer.leader);
       default:
         return answer satisfies never;
     }
   }
 
-  #whoLeads(leader: string | null): AdminReply {
+  #redirectToLeader(leader: string | null): AdminReply {
     if (leader === null) {
       const message = 'Nothing was done: there is no leader at the moment. Try again shortly.';
       return { code: 'no-leader', message };
@@ -193,11 +193,12 @@ const shownFileLimits = (limits: FileLimits | null): Readonly<Record<string, num
     ? {}
     : Object.fromEntries(FILE_NAMES.map(([name, limit]) => [name, limits[limit] / MEGABYTE]));
 
-const isOfChat = (name: string): name is ChatLimitName => (CHAT_LIMITS as readonly string[]).includes(name);
-const isOfFiles = (name: string): boolean => FILE_NAMES.some(([known]) => known === name);
+const isChatLimit = (name: string): name is ChatLimitName =>
+  (CHAT_LIMITS as readonly string[]).includes(name);
+const isFileLimit = (name: string): boolean => FILE_NAMES.some(([known]) => known === name);
 
 const NAMES = Object.keys(LimitsBody.shape)
-  .filter((name) => !isOfChat(name) || limitChat.since <= NEWEST)
+  .filter((name) => !isChatLimit(name) || limitChat.since <= NEWEST)
   .join(', ');
 
 const OLD_RULES: AdminReply = {
@@ -236,7 +237,7 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
     const why = await validateChanges(source, changes);
     if (why !== null) return send(reply, why);
     source.note(request.operator, `${request.method} ${request.url}`);
-    const outcome = await carryOut(source, changes);
+    const outcome = await applyChanges(source, changes);
     if (outcome.code === 'done' && changes.length > 0) {
       const note = limitsDeed(request.operator, changes.map((change) => change.join('=')).join(' '));
       await withKeepAlive(reply, () => noteInJournal(source, note));
@@ -248,8 +249,8 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
 /** Returns a refusal if this node can already tell that a change is impossible; otherwise null. */
 async function validateChanges(source: AdminSource, changes: readonly Change[]): Promise<AdminReply | null> {
   if (source.conversationLimits() === null) return OLD_RULES;
-  if (changes.some(([name]) => isOfFiles(name)) && source.fileLimits() === null) return OLD_RULES;
-  const ofChat = changes.find(([name]) => isOfChat(name));
+  if (changes.some(([name]) => isFileLimit(name)) && source.fileLimits() === null) return OLD_RULES;
+  const ofChat = changes.find(([name]) => isChatLimit(name));
   if (ofChat === undefined) return null;
   const inForce = source.chatLimits();
   if (inForce === null)
@@ -263,15 +264,15 @@ async function validateChanges(source: AdminSource, changes: readonly Change[]):
 }
 
 /** Applies the changes. The chat limits go first because they can be refused, so a refusal changes nothing. */
-async function carryOut(source: AdminSource, changes: readonly Change[]): Promise<AdminReply> {
+async function applyChanges(source: AdminSource, changes: readonly Change[]): Promise<AdminReply> {
   const untilMs = performance.now() + ANSWER_WITHIN_MS;
   const of = (is: (name: string) => boolean): Readonly<Record<string, number>> | null => {
     const some = changes.filter(([name]) => is(name));
     return some.length === 0 ? null : Object.fromEntries(some);
   };
-  const ofChat = of(isOfChat);
-  const ofFiles = of(isOfFiles);
-  const ofTalks = of((name) => !isOfChat(name) && !isOfFiles(name));
+  const ofChat = of(isChatLimit);
+  const ofFiles = of(isFileLimit);
+  const ofTalks = of((name) => !isChatLimit(name) && !isFileLimit(name));
   const before = { talks: source.conversationLimits(), files: source.fileLimits() };
   const steps: ((done: TaskDone) => void)[] = [];
   if (ofChat !== null) steps.push((done) => source.limitChat(chatChanges(ofChat), done));
@@ -306,7 +307,7 @@ const CHUNK_BYTES = 256 * 1_024;
 /** How long the client may stop reading a backup, for example because of a slow disk. */
 const STALLED_MS = 120_000;
 /** A pause after each chunk, so that chat traffic has priority. It limits a backup to 16 MB/s. */
-const REST_MS = 16;
+const PAUSE_MS = 16;
 
 /** `GET /backup` streams a snapshot of the whole chat. It contains every message, so only operators may fetch it. */
 function addBackupRoute(app: FastifyInstance, source: AdminSource): void {
@@ -340,7 +341,7 @@ async function* chunksOf(file: SnapshotFile): AsyncGenerator<Uint8Array> {
   try {
     for (let offset = 0; offset < bytes; offset += CHUNK_BYTES) {
       yield await read(file, offset, Math.min(CHUNK_BYTES, bytes - offset));
-      await sleep(REST_MS);
+      await sleep(PAUSE_MS);
     }
   } finally {
     file.close();
