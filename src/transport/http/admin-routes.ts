@@ -27,7 +27,7 @@ import {
   type AdminSource,
 } from './admin-answers.ts';
 import { admits } from './admin-guard.ts';
-import { limitsDeed, type AuditNote } from './audit-notes.ts';
+import { limitsAuditEntry, type AuditNote } from './audit-notes.ts';
 import { addImportRoutes } from './import-routes.ts';
 import { PeopleRequests, addPeopleRoutes, backupAuditEntry } from './people-routes.ts';
 import { addSettingsRoute } from './settings-routes.ts';
@@ -239,7 +239,7 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
     source.note(request.operator, `${request.method} ${request.url}`);
     const outcome = await applyChanges(source, changes);
     if (outcome.code === 'done' && changes.length > 0) {
-      const note = limitsDeed(request.operator, changes.map((change) => change.join('=')).join(' '));
+      const note = limitsAuditEntry(request.operator, changes.map((change) => change.join('=')).join(' '));
       await withKeepAlive(reply, () => noteInJournal(source, note));
     }
     return send(reply, outcome);

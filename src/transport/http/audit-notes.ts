@@ -33,7 +33,7 @@ export const backupAuditEntry = (operator: string): AuditNote =>
   noteOf(operator, 'backup', 'the whole chat was read for a backup');
 
 /** @param changes such as `historyDays=30`. */
-export const limitsDeed = (operator: string, changes: string): AuditNote =>
+export const limitsAuditEntry = (operator: string, changes: string): AuditNote =>
   noteOf(operator, 'limits', changes);
 
 /** Converts a journal entry for display, decoding the entries written by this file. */
