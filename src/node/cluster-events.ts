@@ -13,7 +13,7 @@ import type {
   StreamTraffic,
   VoteMessage,
 } from '../transport/http/stream-message.ts';
-import type { EventStream, TakeMessage } from '../transport/http/event-routes.ts';
+import type { EventStream, StreamListener } from '../transport/http/event-routes.ts';
 import { Watch } from './cluster-meters.ts';
 import type { Message } from '../raft/core/messages.ts';
 import { logIndex } from '../raft/core/ids.ts';
@@ -45,7 +45,7 @@ export class ClusterEvents implements EventStream {
   readonly #parts: ClusterEventsParts;
   readonly #startedAtMs: number;
   readonly #past = new Past();
-  readonly #readers = new Set<TakeMessage>();
+  readonly #readers = new Set<StreamListener>();
   /** Null while there are no subscribers. */
   #watching: { readonly watch: Watch; readonly timer: NodeJS.Timeout } | null = null;
   #seq = 0;
@@ -60,7 +60,7 @@ export class ClusterEvents implements EventStream {
     this.#startedAtMs = parts.nowMs();
   }
 
-  subscribe(take: TakeMessage): () => void {
+  subscribe(take: StreamListener): () => void {
     this.#watching ??= this.#beginToWatch();
     this.#readers.add(take);
     take(JSON.stringify(this.#about()), 'needed');

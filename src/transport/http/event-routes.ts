@@ -12,11 +12,11 @@ export interface EventStream {
    * Calls back with the current state first, then with each event.
    * @returns a function that unsubscribes.
    */
-  subscribe(take: TakeMessage): () => void;
+  subscribe(take: StreamListener): () => void;
 }
 
 /** Receives a `StreamMessage` as JSON. A `replaceable` message may be dropped, because the next of its kind supersedes it. */
-export type TakeMessage = (json: string, worth: 'needed' | 'replaceable') => void;
+export type StreamListener = (json: string, worth: 'needed' | 'replaceable') => void;
 
 /** How long a browser waits before it reconnects. */
 const RETRY_MS = 500;
@@ -31,7 +31,7 @@ export function addEventsRoute(
     // The CORS header is already set for allowed origins. Other pages could not read the stream, but would occupy a slot.
     if (request.headers.origin !== undefined && !reply.hasHeader('access-control-allow-origin'))
       return refuse(reply, 403, 'not-allowed', 'Only pages of the nodes of this cluster may read this.');
-    const leave = takePlace(stream, addresses.of(request.raw), () => reply.raw.destroy());
+    const leave = takeSlot(stream, addresses.of(request.raw), () => reply.raw.destroy());
     if (leave === null) return refuse(reply, 503, 'too-many', `${MAX_READERS} others read this already.`);
     serve(reply, stream, leave);
     return reply;
@@ -74,7 +74,7 @@ export class EventSockets {
   }
 
   readonly open: SocketHandler = (socket, _tcp, request) => {
-    const leave = takePlace(this.#stream, this.#addresses.of(request), () => socket.terminate());
+    const leave = takeSlot(this.#stream, this.#addresses.of(request), () => socket.terminate());
     if (leave === null) return socket.close(TRY_AGAIN_LATER);
     const output = {
       get writableLength() {
@@ -113,20 +113,20 @@ const readers = new WeakMap<EventStream, FairPlaces<() => void>>();
  * @param end disconnects this reader if it is evicted.
  * @returns a function that frees the slot; null if this address gets none.
  */
-export function takePlace(stream: EventStream, address: string, end: () => void): (() => void) | null {
-  const places = readers.get(stream) ?? new FairPlaces(MAX_READERS);
-  readers.set(stream, places);
+export function takeSlot(stream: EventStream, address: string, end: () => void): (() => void) | null {
+  const slots = readers.get(stream) ?? new FairPlaces(MAX_READERS);
+  readers.set(stream, slots);
   const owner = rateLimitKey(address);
-  if (places.isFull) {
-    const other = places.nextToGo();
-    const own = places.countOf(owner);
+  if (slots.isFull) {
+    const other = slots.nextToGo();
+    const own = slots.countOf(owner);
     const isKept = isOwnMachine(owner) && own < OWN_MACHINE && other?.owner !== owner;
     if (other === undefined || (other.count <= own + 1 && !isKept)) return null;
-    places.leave(other.owner, other.holder);
+    slots.leave(other.owner, other.holder);
     other.holder();
   }
-  places.take(owner, end);
-  return () => places.leave(owner, end);
+  slots.take(owner, end);
+  return () => slots.leave(owner, end);
 }
 
 /** The part of an HTTP response that a stream is written to. */

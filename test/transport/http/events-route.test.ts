@@ -3,14 +3,14 @@ import { get, type ClientRequest, type IncomingMessage } from 'node:http';
 import type { FastifyInstance } from 'fastify';
 import fastify from 'fastify';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { addEventsRoute, type TakeMessage } from '../../../src/transport/http/event-routes.ts';
+import { addEventsRoute, type StreamListener } from '../../../src/transport/http/event-routes.ts';
 import { until } from '../../support/until.ts';
 
 const OWN_PAGE = 'http://localhost:8002';
 
 let app: FastifyInstance;
 let port: number;
-let takers: Set<TakeMessage>;
+let takers: Set<StreamListener>;
 let requests: ClientRequest[];
 
 beforeEach(async () => {

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { takePlace, type EventStream } from '../../../src/transport/http/event-routes.ts';
+import { takeSlot, type EventStream } from '../../../src/transport/http/event-routes.ts';
 
 /** Has readers come to a new stream, and keeps count of who was ended. */
 function newStream() {
   const stream: EventStream = { subscribe: () => () => undefined };
   const ended: string[] = [];
-  const come = (address: string): boolean => takePlace(stream, address, () => ended.push(address)) !== null;
+  const come = (address: string): boolean => takeSlot(stream, address, () => ended.push(address)) !== null;
   return { ended, come };
 }
 
