@@ -31,12 +31,12 @@ export interface FileRouteSource {
 }
 
 /** The idle timeout of a transfer. It is long because phones lose their network for a while. */
-const SILENCE_MS = 60_000;
+const IDLE_TIMEOUT_MS = 60_000;
 /** The timeout for fetching a missing file from the other nodes. */
 const FOUND_WITHIN_MS = 20_000;
 
 /** Types that browsers can safely show in the page. All others are downloaded. */
-const SHOWN = new Set([
+const INLINE_TYPES = new Set([
   'image/png',
   'image/apng',
   'image/jpeg',
@@ -81,17 +81,17 @@ const MAX_FORM_BYTES = 16 * 1_024;
 
 /** `POST /files?ticket=…&name=photo.jpg` uploads a file, and `GET /files/ID/photo.jpg` downloads it. */
 export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): void {
-  const untilCurrent = oneForAll(source.untilCurrent ?? (() => Promise.resolve()));
+  const untilCurrent = coalesced(source.untilCurrent ?? (() => Promise.resolve()));
   void app.register((uploads, _options, done) => {
     uploads.removeAllContentTypeParsers();
     // The body is streamed, and never held in memory.
     uploads.addContentTypeParser('*', (_request, _body, parsed) => parsed(null));
     uploads.options('/files', admits('anyone'), async (request, reply) => {
-      letPagesUpload(request, reply, source);
+      setUploadCors(request, reply, source);
       return reply.code(204).send();
     });
     uploads.post('/files', admits('anyone'), async (request, reply) => {
-      letPagesUpload(request, reply, source);
+      setUploadCors(request, reply, source);
       return receive(request, reply, source);
     });
     done();
@@ -108,7 +108,7 @@ export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): vo
       if (file === null || file.name !== name)
         return refuse(reply, 404, 'not-found', 'There is no such file, or not any more.');
       const etag = `"${file.checksum}"`;
-      const shown = SHOWN.has(file.type) ? file.type : undefined;
+      const shown = INLINE_TYPES.has(file.type) ? file.type : undefined;
       reply.headers({
         'cache-control': 'private, no-cache',
         'content-security-policy': policyFor(shown ?? ''),
@@ -119,7 +119,7 @@ export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): vo
       if (status === 412)
         return refuse(reply, 412, 'changed', 'This is not the file of which you have a part: begin again.');
       if (status === 304) return reply.code(304).send();
-      request.raw.socket.setTimeout(SILENCE_MS);
+      request.raw.socket.setTimeout(IDLE_TIMEOUT_MS);
       if ((await source.store.find(id, FOUND_WITHIN_MS)) === null)
         return refuse(
           reply.header('retry-after', '5'),
@@ -150,7 +150,7 @@ async function find(
 }
 
 /** Coalesces calls so that `ask` runs once at a time, because anybody can request nonexistent files. Calls during a run share the next run. */
-function oneForAll(ask: () => Promise<unknown>): () => Promise<unknown> {
+function coalesced(ask: () => Promise<unknown>): () => Promise<unknown> {
   let running: Promise<unknown> = Promise.resolve();
   let next: Promise<unknown> | null = null;
   return () =>
@@ -212,7 +212,7 @@ async function receive(
   const expectedBytes = Number(request.headers['content-length'] ?? 0);
   if (expectedBytes > mostBytes + MAX_FORM_BYTES) return tooLarge(reply, mostBytes);
   const { socket } = request.raw;
-  socket.setTimeout(SILENCE_MS);
+  socket.setTimeout(IDLE_TIMEOUT_MS);
   const { server } = request.server;
   server.emit(BUSY, socket);
   try {
@@ -255,7 +255,7 @@ function refuse(reply: FastifyReply, status: number, code: string, message: stri
 }
 
 /** Sets CORS headers for the pages of all nodes, because a page fails over to another node when its own goes down. */
-function letPagesUpload(request: FastifyRequest, reply: FastifyReply, source: FileRouteSource): void {
+function setUploadCors(request: FastifyRequest, reply: FastifyReply, source: FileRouteSource): void {
   const { origin } = request.headers;
   if (origin === undefined || !source.isFromUs(request)) return;
   reply.headers({
@@ -339,19 +339,19 @@ const TICKET = /^([0-9a-f]{32})\.([1-9][0-9]{0,15})\.([1-9][0-9]{0,15})\.([A-Za-
 
 /** @param key shared by all nodes, so any of them accepts the ticket. */
 export function writeTicket(key: string, { id, account, untilMs }: UploadTicket): string {
-  const said = `${id}.${account}.${untilMs}`;
-  return `${said}.${proofOf(key, said)}`;
+  const payload = `${id}.${account}.${untilMs}`;
+  return `${payload}.${signatureOf(key, payload)}`;
 }
 
 /** Null if the ticket is invalid, from another cluster, or expired. */
 function readTicket(key: string, ticket: string, nowMs: number): UploadTicket | null {
   const [, id, account, until, proof = ''] = TICKET.exec(ticket) ?? [];
   if (!isFileId(id)) return null;
-  const expected = proofOf(key, `${id}.${account}.${until}`);
+  const expected = signatureOf(key, `${id}.${account}.${until}`);
   if (!timingSafeEqual(Buffer.from(proof), Buffer.from(expected))) return null;
   const untilMs = Number(until);
   return nowMs < untilMs ? { id, account: Number(account), untilMs } : null;
 }
 
-const proofOf = (key: string, said: string): string =>
-  createHmac('sha256', key).update(`upload ${said}`).digest('base64url');
+const signatureOf = (key: string, payload: string): string =>
+  createHmac('sha256', key).update(`upload ${payload}`).digest('base64url');
