@@ -137,7 +137,7 @@ export interface ProxyRules {
   readonly onTrouble?: (proxy: string, why: string) => void;
 }
 
-type Asking = Pick<IncomingMessage, 'headers' | 'httpVersion'> & {
+type RequestHead = Pick<IncomingMessage, 'headers' | 'httpVersion'> & {
   readonly socket: {
     readonly remoteAddress?: string | undefined;
     readonly localAddress?: string | undefined;
@@ -163,7 +163,7 @@ const MAX_FORWARDED = 1_000;
 const lastOf = (text: string): string =>
   text.length <= MAX_FORWARDED ? text : Buffer.from(text.slice(-MAX_FORWARDED)).toString();
 
-export function senderOf(request: Asking): Sender {
+export function senderOf(request: RequestHead): Sender {
   const { remoteAddress = UNKNOWN, localAddress } = request.socket;
   const { host = '', origin = '' } = request.headers;
   const direct = plainAddress(remoteAddress);
@@ -189,7 +189,7 @@ export class ClientAddresses {
     this.#named = new Networks(() => rules.httpProxies ?? NONE);
   }
 
-  of(request: Asking): string {
+  of(request: RequestHead): string {
     return this.find(senderOf(request));
   }
 
