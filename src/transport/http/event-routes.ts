@@ -4,7 +4,7 @@ import { ClientAddresses } from './http-gate.ts';
 import { admits } from './admin-guard.ts';
 import type { SocketHandler } from './web-sockets.ts';
 import { isOwnMachine, rateLimitKey } from '../pipe/rate-limits.ts';
-import { FairPlaces } from './http-limits.ts';
+import { FairSlots } from './http-limits.ts';
 
 /** Provides the route with the events of its node. */
 export interface EventStream {
@@ -106,7 +106,7 @@ const MAX_READERS = 64;
 const OWN_MACHINE = 8;
 
 /** The reader slots of each stream. A slot holds the function that disconnects its reader. */
-const readers = new WeakMap<EventStream, FairPlaces<() => void>>();
+const readers = new WeakMap<EventStream, FairSlots<() => void>>();
 
 /**
  * Takes a reader slot. When all are taken, it evicts a reader from an address that has more of them.
@@ -114,7 +114,7 @@ const readers = new WeakMap<EventStream, FairPlaces<() => void>>();
  * @returns a function that frees the slot; null if this address gets none.
  */
 export function takeSlot(stream: EventStream, address: string, end: () => void): (() => void) | null {
-  const slots = readers.get(stream) ?? new FairPlaces(MAX_READERS);
+  const slots = readers.get(stream) ?? new FairSlots(MAX_READERS);
   readers.set(stream, slots);
   const owner = rateLimitKey(address);
   if (slots.isFull) {

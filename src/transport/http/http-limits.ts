@@ -9,8 +9,8 @@ const GRACE_MS = 2_000;
 const GRACE_BYTES = 64 * 1_024;
 
 /** Requests whose route reads and limits the body itself. */
-const readOn = new WeakSet<IncomingMessage>();
-export const ownsBody = (request: IncomingMessage): void => void readOn.add(request);
+const ownedBodies = new WeakSet<IncomingMessage>();
+export const ownsBody = (request: IncomingMessage): void => void ownedBodies.add(request);
 
 /** Limits the time and bytes spent on reading request bodies. @param withinMs the timeout for a body, except for uploads to `/files`. */
 export function boundBodies(app: FastifyInstance, withinMs: number): void {
@@ -22,7 +22,7 @@ export function boundBodies(app: FastifyInstance, withinMs: number): void {
   });
   // Otherwise Node reads the whole body of a refused request.
   app.addHook('onSend', ({ raw }, reply, payload, done) => {
-    const isRead = !hasBody(raw) || raw.complete || raw.readableEnded || readOn.has(raw);
+    const isRead = !hasBody(raw) || raw.complete || raw.readableEnded || ownedBodies.has(raw);
     if (!isRead) reply.header('connection', 'close');
     if (isRead || (typeof payload !== 'string' && !Buffer.isBuffer(payload))) return done(null, payload);
     reply.header('content-length', Buffer.byteLength(payload));
@@ -34,7 +34,7 @@ export function boundBodies(app: FastifyInstance, withinMs: number): void {
 const TURN_MS = 5;
 
 /** Defers requests to a later turn once handlers have used up the budget. Otherwise a burst of requests would block the event loop. */
-export function takeTurns(app: FastifyInstance): void {
+export function limitHandlerTime(app: FastifyInstance): void {
   let untilMs: number | null = null;
   const admit = (handle: () => void): void => {
     if (untilMs === null) {
@@ -72,7 +72,7 @@ async function* thenWait(payload: string | Buffer, raw: IncomingMessage): AsyncG
  * A fixed number of slots, shared fairly. An owner can take any number while some are free. When all are taken, the owner with the most loses one, so
  * one address cannot lock out the others.
  */
-export class FairPlaces<Holder> {
+export class FairSlots<Holder> {
   readonly #most: number;
   readonly #byOwner = new Map<string, Set<Holder>>();
   #size = 0;
@@ -117,7 +117,7 @@ export class FairPlaces<Holder> {
 const MAX_KNOWN = 10_000;
 
 /** A rate limiter with one token bucket per key, such as an address. It keeps a bounded number of keys. */
-export class Paces {
+export class KeyedRateLimiter {
   readonly #pace: Pace;
   /** The most recently used key is last. */
   readonly #known = new RecentMap<string, TokenBucket>(MAX_KNOWN);

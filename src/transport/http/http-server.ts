@@ -20,7 +20,7 @@ import {
 } from './admin-guard.ts';
 import { addAdminRoutes } from './admin-routes.ts';
 import type { AdminSource } from './admin-answers.ts';
-import { FairPlaces, boundBodies, takeTurns } from './http-limits.ts';
+import { FairSlots, boundBodies, limitHandlerTime } from './http-limits.ts';
 import { EventSockets, addEventsRoute, type EventStream } from './event-routes.ts';
 import { BUSY, FREE, addFileRoutes, type FileRouteSource } from './file-routes.ts';
 import { addHookRoute, isHookRequest, type HookSource } from './webhooks.ts';
@@ -200,7 +200,7 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
   app.decorateRequest('operator', '');
 
   boundBodies(app, REQUEST_TIMEOUT_MS);
-  takeTurns(app);
+  limitHandlerTime(app);
   app.addHook('onRequest', async (request, reply) => {
     setSafetyHeaders(reply);
     const count = (requests.get(request.socket) ?? 0) + 1;
@@ -287,15 +287,15 @@ function gateOf({
 
 /** Limits the number of connections. An address with many connections evicts only its own. */
 function boundConnections(server: Server, most: number): void {
-  const places = new FairPlaces<Socket>(most);
+  const slots = new FairSlots<Socket>(most);
   const owners = new WeakMap<Socket, string>();
-  const leave = (socket: Socket): void => places.leave(owners.get(socket) ?? '', socket);
+  const leave = (socket: Socket): void => slots.leave(owners.get(socket) ?? '', socket);
   const enter = (socket: Socket): void => {
     const owner = rateLimitKey(socket.remoteAddress ?? '');
-    const isFull = places.isFull;
+    const isFull = slots.isFull;
     owners.set(socket, owner);
-    places.take(owner, socket);
-    if (isFull) places.nextToGo()?.holder.destroy();
+    slots.take(owner, socket);
+    if (isFull) slots.nextToGo()?.holder.destroy();
   };
   server.on('connection', (socket: Socket) => {
     enter(socket);

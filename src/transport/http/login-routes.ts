@@ -6,7 +6,7 @@ import { ProviderError } from '../logins/provider.ts';
 import { rateLimitKey } from '../pipe/rate-limits.ts';
 import { admits } from './admin-guard.ts';
 import type { ClientAddresses } from './http-gate.ts';
-import { Paces } from './http-limits.ts';
+import { KeyedRateLimiter } from './http-limits.ts';
 import type { OutsideCommand, TaskDone } from '../pipe/submissions.ts';
 import { answerWithin } from './admin-answers.ts';
 
@@ -25,7 +25,7 @@ const OTHER_WAYS = 'People who are signed in stay signed in. To sign in now, ask
  * `GET /login/done` is the callback, which redirects to the page with a ticket. Any node can handle the callback.
  */
 export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addresses: ClientAddresses): void {
-  const tries = new Paces(AT_ONCE, A_SECOND);
+  const tries = new KeyedRateLimiter(AT_ONCE, A_SECOND);
 
   const attempt = async (
     request: FastifyRequest,
@@ -124,7 +124,7 @@ interface Ticketed {
  * links too. Mail programs post directly to `/mail/end` to unsubscribe (RFC 8058).
  */
 export function addMailRoutes(app: FastifyInstance, source: MailSource): void {
-  const answers = new Paces(YES_AT_ONCE, YES_A_SECOND);
+  const answers = new KeyedRateLimiter(YES_AT_ONCE, YES_A_SECOND);
   void app.register((routes, _options, registered) => {
     // The body is ignored, because a mail program's one-click request carries no information.
     routes.removeAllContentTypeParsers();

@@ -12,7 +12,7 @@ import type { NodeCommands, TaskDone } from '../pipe/submissions.ts';
 import type { ClientAddresses } from './http-gate.ts';
 import { admits } from './admin-guard.ts';
 import { CURRENT_WITHIN_MS, answerWithin } from './admin-answers.ts';
-import { Paces } from './http-limits.ts';
+import { KeyedRateLimiter } from './http-limits.ts';
 import { isObject, said, slackText, slackTexts } from './slack-text.ts';
 
 /** Alerts of many machines may come in one body. */
@@ -36,9 +36,9 @@ export const isHookRequest = ({ routeOptions }: FastifyRequest): boolean => rout
  * Alertmanager retries after a 5xx status, so temporary failures use one.
  */
 export function addHookRoute(app: FastifyInstance, source: HookSource, addresses: ClientAddresses): void {
-  const wrongCodes = new Paces(20, 1);
+  const wrongCodes = new KeyedRateLimiter(20, 1);
   // Twice the chat's own limit. The chat refuses excess posts itself, but parsing them takes time.
-  const posts = new Paces(2 * MAX_AT_ONCE, 2);
+  const posts = new KeyedRateLimiter(2 * MAX_AT_ONCE, 2);
   let lastTurn = Promise.resolve();
 
   /** Checks the code and the rate limits before the body is read. */

@@ -3,7 +3,7 @@ import type { MailServer } from '../../chat/state/login-and-mail.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { PersonSummary } from '../../chat/views/people-views.ts';
-import { Paces } from '../http/http-limits.ts';
+import { KeyedRateLimiter } from '../http/http-limits.ts';
 import { sign, verified } from './single-sign-on.ts';
 import { filled, wordsFor } from './mail-words.ts';
 import { failureOf, type Email, type Mailer, type SendOptions } from './mailer.ts';
@@ -91,8 +91,8 @@ export type Sent = 'sent' | 'off' | 'too-many';
 export class AccountMail {
   readonly resets: PendingResets;
   readonly #parts: MailParts;
-  readonly #emailLimits = new Paces(BURST, PER_SECOND);
-  readonly #resetLimits = new Paces(RESET_BURST, RESETS_PER_SECOND);
+  readonly #emailLimits = new KeyedRateLimiter(BURST, PER_SECOND);
+  readonly #resetLimits = new KeyedRateLimiter(RESET_BURST, RESETS_PER_SECOND);
   readonly #waiting: QueuedEmail[] = [];
   #inFlight = 0;
   /** The number of emails that are queued, being sent, or waiting for a retry. */
@@ -278,7 +278,7 @@ export class AccountMail {
   /** Checks that email is on, and charges the rate limits. @param asker the requester's key in `paces`. */
   #ready(
     mail: string,
-    paces: Paces,
+    paces: KeyedRateLimiter,
     asker: string,
   ): Exclude<Sent, 'sent'> | { readonly key: string; readonly site: string } {
     const [key, site] = [this.#parts.key(), this.#parts.site()];
