@@ -218,7 +218,7 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
         code: 'wrong-host',
         message: 'This server does not answer under that host name; use localhost or its configured address.',
       });
-    if (isPartOfOtherPage(request))
+    if (isCrossSiteEmbed(request))
       return reply.code(403).send({
         code: 'not-allowed',
         message: 'Pages of other sites may link to this one, and show no part of it.',
@@ -320,7 +320,7 @@ function isOldMonitor({ headers, raw, routeOptions }: FastifyRequest): boolean {
  * Whether another site's page is loading this URL as an image or script. It could not read the response, but would use up connections and cause work.
  * Our own pages never send such requests.
  */
-const isPartOfOtherPage = ({ headers }: FastifyRequest): boolean =>
+const isCrossSiteEmbed = ({ headers }: FastifyRequest): boolean =>
   headers['sec-fetch-mode'] === 'no-cors' &&
   (headers['sec-fetch-site'] === 'cross-site' || headers['sec-fetch-site'] === 'same-site');
 
