@@ -14,8 +14,8 @@ const COOKIE = 'conclave-login';
 /** The format of the hash of the page's code. */
 const HASH = /^[A-Za-z0-9_-]{43}$/;
 /** The rate limit for attempts per address, because each one calls the provider with the chat's credentials. */
-const AT_ONCE = 20;
-const A_SECOND = 0.2;
+const BURST = 20;
+const PER_SECOND = 0.2;
 
 /** Shown when single sign-on is unavailable. */
 const OTHER_WAYS = 'People who are signed in stay signed in. To sign in now, ask an operator for a password.';
@@ -25,7 +25,7 @@ const OTHER_WAYS = 'People who are signed in stay signed in. To sign in now, ask
  * `GET /login/done` is the callback, which redirects to the page with a ticket. Any node can handle the callback.
  */
 export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addresses: ClientAddresses): void {
-  const tries = new KeyedRateLimiter(AT_ONCE, A_SECOND);
+  const tries = new KeyedRateLimiter(BURST, PER_SECOND);
 
   const attempt = async (
     request: FastifyRequest,
@@ -35,7 +35,7 @@ export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addre
     const place = rateLimitKey(addresses.of(request.raw));
     const nowMs = performance.now();
     if (tries.isTooFast(place, nowMs))
-      return sayInPage(
+      return sendNotice(
         reply.header('retry-after', '10'),
         429,
         'Too many sign-in attempts from this address. Try again in a minute.',
@@ -50,8 +50,8 @@ export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addre
       if (!(error instanceof ProviderError)) throw error;
       const { name = 'your company' } = logins.provider ?? {};
       return error.code === 'unreachable'
-        ? sayInPage(reply, 503, `Sign-in with ${name} is unavailable: ${error.message}. ${OTHER_WAYS}`)
-        : sayInPage(reply, 403, `Sign-in failed: ${error.message}. Go back to the chat and try again.`);
+        ? sendNotice(reply, 503, `Sign-in with ${name} is unavailable: ${error.message}. ${OTHER_WAYS}`)
+        : sendNotice(reply, 403, `Sign-in failed: ${error.message}. Go back to the chat and try again.`);
     }
   };
 
@@ -60,7 +60,7 @@ export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addre
     admits('anyone'),
     (request, reply) => {
       const { for: hash = '', ask } = request.query;
-      if (!HASH.test(hash)) return sayInPage(reply, 400, 'Start the sign-in from the chat page.');
+      if (!HASH.test(hash)) return sendNotice(reply, 400, 'Start the sign-in from the chat page.');
       const prompt = ask === 'who' ? 'select_account' : null;
       return attempt(request, reply, async () =>
         toProvider(reply, await logins.begin(hash, prompt, cookieIn(request))),
@@ -96,7 +96,7 @@ function setCookie(reply: FastifyReply, { cookie, ageMs, by }: Omit<SignInRedire
 }
 
 /** The confirmation page of a link in an email, and the command to submit when the user confirms. */
-interface Linked {
+interface LinkAction {
   readonly question: string;
   readonly button: string;
   readonly done: string;
@@ -105,14 +105,14 @@ interface Linked {
 
 export interface MailSource {
   /** Null if the ticket is invalid or expired. */
-  readonly linked: (what: 'confirm' | 'end', ticket: string, words: MailWords) => Linked | null;
+  readonly linked: (what: 'confirm' | 'end', ticket: string, words: MailWords) => LinkAction | null;
   readonly tell: (body: OutsideCommand, done: TaskDone) => void;
 }
 
 const MAIL_WITHIN_MS = 5_000;
 /** The rate limit per link, because each confirmation is written to the log on all nodes. */
-const YES_AT_ONCE = 10;
-const YES_A_SECOND = 1 / 60;
+const CONFIRM_BURST = 10;
+const CONFIRMS_PER_SECOND = 1 / 60;
 
 /** A route with a ticket in its query. */
 interface Ticketed {
@@ -124,35 +124,35 @@ interface Ticketed {
  * links too. Mail programs post directly to `/mail/end` to unsubscribe (RFC 8058).
  */
 export function addMailRoutes(app: FastifyInstance, source: MailSource): void {
-  const answers = new KeyedRateLimiter(YES_AT_ONCE, YES_A_SECOND);
+  const answers = new KeyedRateLimiter(CONFIRM_BURST, CONFIRMS_PER_SECOND);
   void app.register((routes, _options, registered) => {
     // The body is ignored, because a mail program's one-click request carries no information.
     routes.removeAllContentTypeParsers();
     routes.addContentTypeParser('*', { parseAs: 'string' }, (_request, _body, done) => done(null, ''));
     for (const what of ['confirm', 'end'] as const) {
       routes.get<Ticketed>(`/mail/${what}`, admits('anyone'), (request, reply) => {
-        const say = sayingIn(request);
-        const linked = source.linked(what, request.query.ticket ?? '', say.words);
-        return linked === null ? say.unknown(reply) : say.inPage(reply, 200, linked.question, linked);
+        const pages = pagesFor(request);
+        const linked = source.linked(what, request.query.ticket ?? '', pages.words);
+        return linked === null ? pages.unknown(reply) : pages.inPage(reply, 200, linked.question, linked);
       });
       routes.post<Ticketed>(`/mail/${what}`, admits('anyone'), async (request, reply) => {
         const { ticket = '' } = request.query;
-        const say = sayingIn(request);
-        const linked = source.linked(what, ticket, say.words);
-        if (linked === null) return say.unknown(reply);
+        const pages = pagesFor(request);
+        const linked = source.linked(what, ticket, pages.words);
+        if (linked === null) return pages.unknown(reply);
         const nowMs = performance.now();
         if (answers.isTooFast(ticket, nowMs))
-          return say.inPage(reply.header('retry-after', '60'), 429, say.words.tooOften);
+          return pages.inPage(reply.header('retry-after', '60'), 429, pages.words.tooOften);
         answers.note(ticket, nowMs);
         const [outcome, result] = await answerWithin<Parameters<TaskDone>>(
           MAIL_WITHIN_MS,
           ['in-doubt'],
           (answered) => source.tell(linked.body, (...answer) => answered(answer)),
         );
-        if (result?.kind === 'refused') return say.unknown(reply);
+        if (result?.kind === 'refused') return pages.unknown(reply);
         return outcome === 'done'
-          ? say.inPage(reply, 200, linked.done)
-          : say.inPage(reply.header('retry-after', '10'), 503, say.words.noAnswer);
+          ? pages.inPage(reply, 200, linked.done)
+          : pages.inPage(reply.header('retry-after', '10'), 503, pages.words.noAnswer);
       });
     }
     registered();
@@ -160,11 +160,11 @@ export function addMailRoutes(app: FastifyInstance, source: MailSource): void {
 }
 
 /** Returns helpers that respond with pages in the request's language. */
-function sayingIn({ headers }: FastifyRequest) {
+function pagesFor({ headers }: FastifyRequest) {
   const language = languageFor(headers['accept-language']);
   const words: MailWords = MAIL_WORDS[language];
   const inPage = (reply: FastifyReply, status: number, sentence: string, asks: Asks = {}): FastifyReply =>
-    sayInPage(reply, status, sentence, { ...asks, language });
+    sendNotice(reply, status, sentence, { ...asks, language });
   return { words, inPage, unknown: (reply: FastifyReply) => inPage(reply, 404, words.linkUnknown) };
 }
 
@@ -187,7 +187,7 @@ interface Asks {
 }
 
 /** Responds with a page that has one sentence and a link to the chat. */
-const sayInPage = (
+const sendNotice = (
   reply: FastifyReply,
   status: number,
   sentence: string,
