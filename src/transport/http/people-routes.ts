@@ -35,7 +35,7 @@ import { hashed } from '../pipe/password-hasher.ts';
 export { backupAuditEntry } from './audit-notes.ts';
 
 /** The most accounts scanned for one page. A search with few matches takes several pages. */
-const MAX_LOOKS = 20_000;
+const MAX_SCANNED = 20_000;
 
 /** A path that names an account. */
 interface Named {
@@ -77,7 +77,7 @@ export function addPeopleRoutes(
       const wanted = name.toLowerCase();
       const people: PersonSummary[] = [];
       let at = after;
-      const end = Math.min(views.last, after + MAX_LOOKS);
+      const end = Math.min(views.last, after + MAX_SCANNED);
       while (at < end && people.length < max) {
         at += 1;
         const person = views.at(at, wanted);

@@ -6,11 +6,11 @@ import type { ConversationViews } from '../../chat/views/conversation-views.ts';
 import type { PersonSummary, WebhookSummary } from '../../chat/views/people-views.ts';
 
 /** The number of exports tracked. If more run at once, one may be recorded in the journal more than once. */
-const MOST = 100;
+const MAX_TRACKED = 100;
 
 /** Tracks how far each operator has read an export. Only the next page of the same export can be read without a new journal entry. */
 export class ExportPages {
-  readonly #next = new RecentMap<string, number>(MOST);
+  readonly #next = new RecentMap<string, number>(MAX_TRACKED);
 
   /** Whether this page follows the one that this operator read last. */
   goesOn(operator: string, name: string, after: number): boolean {
