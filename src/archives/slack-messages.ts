@@ -1,4 +1,4 @@
-import { BOLD, isObject, referenceIn, said, slackText, unescaped } from '../transport/http/slack-text.ts';
+import { BOLD, isObject, referenceIn, asText, slackText, unescaped } from '../transport/http/slack-text.ts';
 import {
   MAX_CHARACTERS,
   addMessage,
@@ -155,7 +155,7 @@ export class SlackMessages {
   ): Iterable<{ readonly message: Fields; readonly time: string; readonly place: number }> {
     const found = messages.flatMap((it, at) => {
       const message = fieldsOf(it);
-      const time = said(message['ts']);
+      const time = asText(message['ts']);
       if (/^\d{1,11}(?:\.\d{1,9})?$/.test(time)) return [{ message, time, place: at + 1 }];
       this.#notes.odd(`${day.slice(this.#root.length)}, message ${at + 1}`, 'has no time');
       return [];

@@ -13,7 +13,7 @@ const MAX_KEYS = 50;
 const MAX_LEVELS = 12;
 
 /** The fields that hold visible text, in any type of block. */
-const WORDS = new Set([
+const TEXT_FIELDS = new Set([
   'text',
   'title',
   'subtitle',
@@ -28,11 +28,11 @@ const WORDS = new Set([
   'provider_name',
   'value',
 ]);
-const ADDRESSES = new Set(['url', 'title_url', 'image_url', 'external_url']);
+const URL_FIELDS = new Set(['url', 'title_url', 'image_url', 'external_url']);
 /** Fields of interactive controls, which are skipped. */
-const NO_WORDS = new Set(['confirm', 'placeholder', 'options', 'option_groups', 'initial_option']);
+const SKIPPED_FIELDS = new Set(['confirm', 'placeholder', 'options', 'option_groups', 'initial_option']);
 /** The standard fields of a Slack message, which `#others` does not treat as unknown. */
-const SETTINGS =
+const STANDARD_FIELDS =
   /^(?:text|blocks|attachments|channel|username|icon_\w+|as_user|parse|link_names|mrkdwn\w*|unfurl_\w+|thread_ts|reply_broadcast|response_type|replace_original|delete_original|type|ts|color)$/;
 
 /** Slack's own fallback for a message that has only blocks. */
@@ -100,7 +100,7 @@ class SlackReader {
     // Many senders repeat the message's text at the start of the first attachment.
     const repeated = new Set(before);
     for (const attachment of this.#objects(attachments))
-      for (const line of this.#attachment(attachment, said(username))) {
+      for (const line of this.#attachment(attachment, asText(username))) {
         if (repeated.has(line)) continue;
         repeated.clear();
         yield line;
@@ -113,7 +113,7 @@ class SlackReader {
     // An export stores a plain message twice: as `text`, and as `rich_text` blocks.
     const isStoredTwice =
       this.#context !== undefined && Array.isArray(blocks) && blocks.every((it) => it?.type === 'rich_text');
-    if (isStoredTwice && said(bot) === '' && words.length > 0) return words;
+    if (isStoredTwice && asText(bot) === '' && words.length > 0) return words;
     const laidOut = this.upTo(this.#blocks(blocks, 0));
     if (laidOut.length === 0) return words;
     // If a bot sends only one of the two, Slack generates the other.
@@ -134,7 +134,9 @@ class SlackReader {
       yield* this.#controls(attachment['actions'], 0);
     }
     if (!withUnknownFields) return;
-    const others = this.#keys(message).filter((name) => !SETTINGS.test(name) && said(message[name]) !== '');
+    const others = this.#keys(message).filter(
+      (name) => !STANDARD_FIELDS.test(name) && asText(message[name]) !== '',
+    );
     for (const name of others)
       yield* this.#field({ title: others.length === 1 ? '' : name, value: message[name] });
   }
@@ -159,11 +161,11 @@ class SlackReader {
     if (text !== title) yield* this.#words(text, links);
     for (const field of this.#objects(attachment['fields'])) yield* this.#field(field);
     yield* this.#blocks(attachment['blocks'], 0);
-    if (!links.has(said(link)) && !isBeginning(said(link), links)) yield* addressIn(link);
+    if (!links.has(asText(link)) && !isPrefixOfAnother(asText(link), links)) yield* addressIn(link);
     yield* this.#blocks(attachment['actions'], 0);
     yield* addressIn(attachment['image_url']);
     // Senders put their name and version in the footer. Skip it, because the bot already has a name.
-    if (username === '' || !said(footer).startsWith(username)) yield* this.#words(footer);
+    if (username === '' || !asText(footer).startsWith(username)) yield* this.#words(footer);
   }
 
   /** The lines of all blocks, or parts of one. */
@@ -194,7 +196,7 @@ class SlackReader {
       }
       case 'button':
         // A button cannot be pressed here, but its URL can be opened.
-        if (said(block['url']) !== '') yield `${this.#label(block['text'])} ${said(block['url'])}`.trim();
+        if (asText(block['url']) !== '') yield `${this.#label(block['text'])} ${asText(block['url'])}`.trim();
         return;
       default:
         yield* this.#named(block, level);
@@ -204,11 +206,11 @@ class SlackReader {
   *#named(block: Fields, level: number): Lines {
     for (const name of Object.keys(block).slice(0, MAX_KEYS)) {
       const value = block[name];
-      if (NO_WORDS.has(name)) continue;
+      if (SKIPPED_FIELDS.has(name)) continue;
       if (name === 'fields')
         for (const field of this.#objects(value)) yield lineOf(this.#blocks([field], level + 1));
-      else if (ADDRESSES.has(name)) yield* addressIn(value);
-      else if (WORDS.has(name) && !isObject(value)) yield* this.#words(value);
+      else if (URL_FIELDS.has(name)) yield* addressIn(value);
+      else if (TEXT_FIELDS.has(name) && !isObject(value)) yield* this.#words(value);
       // An image beside a text is only decoration.
       else if (isObject(value) && !(name === 'accessory' && value['type'] === 'image'))
         yield* this.#blocks(Array.isArray(value) ? value : [value], level + 1);
@@ -275,7 +277,7 @@ class SlackReader {
 
   /** Reads a string or number, truncated to the remaining budget. */
   #read(value: unknown): string {
-    const text = (typeof value === 'string' ? value : said(value)).slice(0, this.#charactersLeft);
+    const text = (typeof value === 'string' ? value : asText(value)).slice(0, this.#charactersLeft);
     this.#charactersLeft -= text.length;
     return text;
   }
@@ -326,7 +328,7 @@ const MAX_CHARACTERS = 40_000;
 /** Further links of one line are left out. */
 const MAX_LINKS = 20;
 /** `<` starts a link or mention only if the rest looks like one, because many senders do not escape their text. */
-const SIGNS =
+const MARKUP =
   /<((?:[@#](?=\w)|!(?=(?:here|channel|everyone|group|subteam|date)\b)|[a-z][a-z0-9+.-]{0,20}:\/\/|mailto:|tel:)[^<>\n]*)>|&(?:lt|gt|amp);/gi;
 const ENTITIES: Readonly<Record<string, string>> = { '&lt;': '<', '&gt;': '>', '&amp;': '&' };
 
@@ -344,16 +346,16 @@ function plainLine(line: string, all: Set<string> | undefined): string {
   if (!/[<&]/.test(line)) return line;
   const links = new Set<string>();
   const words = line.replace(
-    SIGNS,
+    MARKUP,
     (sign, inside: string | undefined) => ENTITIES[sign] ?? partOf(inside ?? sign, links),
   );
-  const shown = [...links].filter((link) => !isBeginning(link, links));
+  const shown = [...links].filter((link) => !isPrefixOfAnother(link, links));
   for (const link of shown) if (all !== undefined && all.size < MAX_LINKS) all.add(link);
   return [words, ...shown].join(' ');
 }
 
 /** Whether a link is a prefix of another. Senders often link to both an item and its project. */
-const isBeginning = (link: string, links: ReadonlySet<string>): boolean =>
+const isPrefixOfAnother = (link: string, links: ReadonlySet<string>): boolean =>
   [...links].some((other) => other !== link && other.startsWith(link));
 
 /** Converts a reference to text. `https://…|words` becomes the words, and `!channel` mentions everyone. */
@@ -394,23 +396,25 @@ function richWords(element: Fields): string {
   const { type, text, url } = element;
   switch (type) {
     case 'link':
-      return said(text) === '' || said(text) === said(url) ? said(url) : `${said(text)} (${said(url)})`;
+      return asText(text) === '' || asText(text) === asText(url)
+        ? asText(url)
+        : `${asText(text)} (${asText(url)})`;
     case 'emoji':
-      return emojiOf(said(element['unicode'])) ?? `:${said(element['name'])}:`;
+      return emojiOf(asText(element['unicode'])) ?? `:${asText(element['name'])}:`;
     case 'broadcast':
-      return isForAll(said(element['range'])) ? '@all' : `@${said(element['range'])}`;
+      return isForAll(asText(element['range'])) ? '@all' : `@${asText(element['range'])}`;
     case 'user':
-      return `@${said(element['user_id'])}`;
+      return `@${asText(element['user_id'])}`;
     case 'usergroup':
-      return `@${said(element['usergroup_id'])}`;
+      return `@${asText(element['usergroup_id'])}`;
     case 'channel':
-      return `#${said(element['channel_id'])}`;
+      return `#${asText(element['channel_id'])}`;
     case 'color':
-      return said(element['value']);
+      return asText(element['value']);
     case 'date':
-      return said(element['fallback']) || dateOf(Number(element['timestamp']));
+      return asText(element['fallback']) || dateOf(Number(element['timestamp']));
     default:
-      return said(text);
+      return asText(text);
   }
 }
 
@@ -431,7 +435,7 @@ export const unescaped = (text: string): string =>
 const isForAll = (range: string): boolean => /^(?:channel|here|everyone|group)\b/.test(range);
 
 function* addressIn(value: unknown): Lines {
-  if (/^https?:/i.test(said(value))) yield said(value);
+  if (/^https?:/i.test(asText(value))) yield asText(value);
 }
 
 function linesIn(text: string): readonly string[] {
@@ -439,7 +443,7 @@ function linesIn(text: string): readonly string[] {
   return trimmed === '' ? [] : trimmed.split(/\r\n?|\n/);
 }
 
-export const said = (value: unknown): string => {
+export const asText = (value: unknown): string => {
   if (typeof value === 'string') return value.slice(0, MAX_CHARACTERS);
   return typeof value === 'number' ? `${value}` : '';
 };

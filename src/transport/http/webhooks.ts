@@ -13,7 +13,7 @@ import type { ClientAddresses } from './http-gate.ts';
 import { admits } from './admin-guard.ts';
 import { CURRENT_WITHIN_MS, answerWithin } from './admin-answers.ts';
 import { KeyedRateLimiter } from './http-limits.ts';
-import { isObject, said, slackText, slackTexts } from './slack-text.ts';
+import { isObject, asText, slackText, slackTexts } from './slack-text.ts';
 
 /** Alerts of many machines may come in one body. */
 const MAX_BODY_BYTES = 256 * 1_024;
@@ -191,7 +191,7 @@ function textIn(body: string, type: string): string {
   const message = valueIn(body);
   // Plain text may begin with a brace, too.
   if (message === undefined) return body;
-  if (!isObject(message)) return said(message);
+  if (!isObject(message)) return asText(message);
   return slackTexts(Array.isArray(message) ? message : [message], MAX_BYTES);
 }
 
