@@ -1,6 +1,6 @@
 import { EXIT, alignTable, coloursFor, complain, say, formatSize, type Colours } from './output.ts';
 import { askCluster, type ClusterOptions } from './ask-cluster.ts';
-import { filesText, judgeCopies, lackingText, type Copies } from '../transport/http/stream-message.ts';
+import { filesText, assessCopies, lackingText, type Copies } from '../transport/http/stream-message.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
 import { membersOf, type NodeAnswer } from './ask-node.ts';
 import { historyReport } from './history.ts';
@@ -247,7 +247,7 @@ function follows(status: NodeStatus, leader: NodeStatus): boolean {
 /** Checks the copies of uploaded files on all running members, including learners. A node that has lost its folder has no files. */
 function copiesAmong(answers: readonly NodeAnswer[]): Copies {
   const members = new Set(membersOf(answers).map(({ id }) => id));
-  return judgeCopies(
+  return assessCopies(
     answers.flatMap((answer) => {
       if (answer.kind === 'down' || answer.status.folderGone) return [];
       const { node, appliedIndex, files = null } = answer.status;

@@ -191,7 +191,7 @@ export interface Copies {
  * Files that no node has are ignored. So are those of the last minute, which a majority had when they were sent and which are still being copied. But
  * once a node lacks older files, recent ones count too, because it may have been in that majority and lost its disk since. This function is pure.
  */
-export function judgeCopies(holders: readonly FileHolder[]): Copies {
+export function assessCopies(holders: readonly FileHolder[]): Copies {
   const known = holders.flatMap(({ node, appliedIndex, files }) =>
     files === null ? [] : [{ node, appliedIndex, ...files }],
   );

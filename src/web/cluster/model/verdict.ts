@@ -1,4 +1,4 @@
-import { judgeCopies, lackingText, type Copies } from '../../../transport/http/stream-message.ts';
+import { assessCopies, lackingText, type Copies } from '../../../transport/http/stream-message.ts';
 import { presenceOf, formatDuration, type ClusterView, type NodeView } from './cluster-view.ts';
 
 /** A one-sentence summary of the cluster's health. */
@@ -66,7 +66,7 @@ export const withoutDuration = ({ text }: Verdict): string =>
 
 /** Checks the copies of uploaded files on the nodes that are up. Learners count, because they store files too. */
 const copiesAmong = (view: ClusterView, nowMs: number): Copies =>
-  judgeCopies(
+  assessCopies(
     view.nodes.flatMap((node) =>
       node.sample === null || presenceOf(view, node, nowMs) !== 'up'
         ? []
