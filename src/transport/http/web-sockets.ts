@@ -48,7 +48,7 @@ export function openWebSockets(
 }
 
 function keepAlive(socket: WebSocket, tcp: Socket): void {
-  const signs = new SignsOfLife(PING_EVERY_MS);
+  const signs = new LivenessCheck(PING_EVERY_MS);
   const ping = setInterval(() => {
     if (signs.look(tcp) === 'gone') socket.terminate();
     else socket.ping(String(tcp.bytesWritten));
@@ -85,7 +85,7 @@ interface Counters {
  * Distinguishes a dead connection from a slow one. A ping arrives only after the data sent before it, so a browser gets more time if more data is in
  * flight.
  */
-export class SignsOfLife {
+export class LivenessCheck {
   readonly #turnMs: number;
   /** The bytes that have certainly arrived. */
   #arrived = 0;
@@ -119,7 +119,7 @@ interface Callers {
 }
 
 /** Describes a WebSocket's client. The values follow the current settings, because the socket may stay open for days. */
-function wayIn({ reach, addresses }: Callers, request: IncomingMessage) {
+function clientOf({ reach, addresses }: Callers, request: IncomingMessage) {
   const sender = senderOf(request);
   return {
     get reach() {
@@ -139,7 +139,7 @@ export const pipeSocketHandler =
   (socket, tcp, request) => {
     // Keep only the chosen language, because the whole header would stay in memory while the socket is open.
     const languages = languageFor(request.headers['accept-language']);
-    const listener = Object.assign(wayIn(callers, request), { framing: 'lines', languages } as const);
+    const listener = Object.assign(clientOf(callers, request), { framing: 'lines', languages } as const);
     pipe.accept({ stream: new WebSocketStream(socket), tcp, listener, remoteAddress: listener.from() });
   };
 
@@ -193,7 +193,7 @@ interface IrcSocketParts extends Callers {
 export const ircSocketHandler =
   ({ irc, ...callers }: IrcSocketParts): SocketHandler =>
   (socket, tcp, request) => {
-    const credential = wayIn(callers, request);
+    const credential = clientOf(callers, request);
     irc.accept(
       Object.assign(credential, { stream: new IrcWebSocket(socket), tcp, remoteAddress: credential.from() }),
     );

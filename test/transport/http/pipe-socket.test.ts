@@ -6,7 +6,7 @@ import { WebSocket } from 'ws';
 import { GREETING } from '../../../src/chat/pipe/replies.ts';
 import { EventSockets } from '../../../src/transport/http/event-routes.ts';
 import { ClientAddresses, HttpGate } from '../../../src/transport/http/http-gate.ts';
-import { SignsOfLife, openWebSockets, pipeSocketHandler } from '../../../src/transport/http/web-sockets.ts';
+import { LivenessCheck, openWebSockets, pipeSocketHandler } from '../../../src/transport/http/web-sockets.ts';
 import { until } from '../../support/until.ts';
 import { serveChat, type ServedChat } from '../../support/served-chat.ts';
 
@@ -150,7 +150,7 @@ it('the events of a node are read in a WebSocket, too: more than six pages of a 
 });
 
 it('a browser that reads slowly is not taken for gone, and one that has gone is', () => {
-  const signs = new SignsOfLife(20_000);
+  const signs = new LivenessCheck(20_000);
   // 385 kB are on their way, at 8 kB a second. The ping waits behind them.
   for (let turn = 0; turn < 3; turn += 1)
     expect(signs.look({ bytesRead: 500, bytesWritten: 385_000 })).toBe('there');
