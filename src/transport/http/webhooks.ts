@@ -49,15 +49,15 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
     const place = rateLimitKey(addresses.of(request.raw));
     const nowMs = performance.now();
     if (wrongCodes.isTooFast(place, nowMs))
-      return later(reply, 'Too many wrong codes have come from this address.');
+      return retryLater(reply, 'Too many wrong codes have come from this address.');
     const key = hookKeyOf(request.params.code);
     const isKnown = (): boolean => source.views()?.hasHook(key) === true;
     // The webhook may have been created on another node a moment ago.
     if (!isKnown() && !(await source.isCurrentWithin(CURRENT_WITHIN_MS)))
-      return later(reply, 'Nothing was posted: the node could not reach the others.');
+      return retryLater(reply, 'Nothing was posted: the node could not reach the others.');
     if (!isKnown()) {
       wrongCodes.note(place, nowMs);
-      return say(reply, 404, 'No webhook has this code.');
+      return sendText(reply, 404, 'No webhook has this code.');
     }
     if (posts.isTooFast(key, nowMs)) return refused(reply, refuse('hook-busy', '', MAX_AT_ONCE));
     posts.note(key, nowMs);
@@ -73,9 +73,9 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
       const { body = '', headers } = request;
       const type = headers['content-type'];
       if (body.length > SMALL_BODY_CHARACTERS) await (lastTurn = lastTurn.then(() => setImmediate()));
-      const text = postedText(await withoutParts(body, type), type);
+      const text = postedText(await unwrapMultipart(body, type), type);
       if (text === '')
-        return say(reply, 400, 'There is no text in it. Send {"text": "…"}, or the text alone.');
+        return sendText(reply, 400, 'There is no text in it. Send {"text": "…"}, or the text alone.');
       const key = hookKeyOf(request.params.code);
       const [outcome, result] = await answerWithin<Parameters<TaskDone>>(
         ANSWER_WITHIN_MS,
@@ -84,9 +84,11 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
           source.nodeCommands.submit({ kind: 'post', key, text }, (...answer) => answered(answer)),
       );
       if (outcome === 'refused')
-        return later(reply, 'Nothing was posted: the node could not reach the others.');
-      if (outcome === 'in-doubt') return later(reply, 'It is not known whether this was posted.');
-      return result === undefined || result.kind === 'done' ? say(reply, 200, 'ok') : refused(reply, result);
+        return retryLater(reply, 'Nothing was posted: the node could not reach the others.');
+      if (outcome === 'in-doubt') return retryLater(reply, 'It is not known whether this was posted.');
+      return result === undefined || result.kind === 'done'
+        ? sendText(reply, 200, 'ok')
+        : refused(reply, result);
     });
     registered();
   });
@@ -96,22 +98,22 @@ function refused(reply: FastifyReply, result: ChatResult): FastifyReply {
   const { text } = result.kind === 'collected' ? { text: '' } : replyTo({ kind: 'help' }, result);
   // Ask for a retry, so that the message is not lost if an operator turns webhooks back on.
   if (result.kind === 'refused' && result.why === 'banned' && result.subject === RESTORED)
-    return later(
+    return retryLater(
       reply,
       'Nothing was posted: the chat was restored from a backup, and its webhooks are still off.',
     );
   // The caller may have left the room, and must not learn its current name.
   if (result.kind === 'refused' && result.why === 'nobody-writes')
-    return say(reply, 403, 'Nothing was posted: the room is archived.');
+    return sendText(reply, 403, 'Nothing was posted: the room is archived.');
   const why = `Nothing was posted: ${withoutBrackets(text)}.`;
-  if (result.kind !== 'refused' || result.why === 'hook-busy') return later(reply, why);
-  return say(reply, result.why === 'no-hook' ? 404 : 403, why);
+  if (result.kind !== 'refused' || result.why === 'hook-busy') return retryLater(reply, why);
+  return sendText(reply, result.why === 'no-hook' ? 404 : 403, why);
 }
 
-const later = (reply: FastifyReply, why: string): FastifyReply =>
-  say(reply.header('retry-after', '1'), 503, `${why} Send it again.`);
+const retryLater = (reply: FastifyReply, why: string): FastifyReply =>
+  sendText(reply.header('retry-after', '1'), 503, `${why} Send it again.`);
 
-const say = (reply: FastifyReply, status: number, text: string): FastifyReply =>
+const sendText = (reply: FastifyReply, status: number, text: string): FastifyReply =>
   reply
     .code(status)
     .type(status === 200 ? 'text/html' : 'text/plain; charset=utf-8')
@@ -171,7 +173,7 @@ function payloadIn(body: string): string | null {
 }
 
 /** The content of a multipart form, as `curl -F payload=…` or `-F text=…` sends it. Any other body is returned as it is. */
-export async function withoutParts(body: string, type = ''): Promise<string> {
+export async function unwrapMultipart(body: string, type = ''): Promise<string> {
   if (!/^multipart\/form-data/i.test(type) || body.length > MAX_FORM_CHARACTERS) return body;
   const fields = await new Promise<readonly (readonly [string, string])[]>((resolve, reject) => {
     const found: [name: string, value: string][] = [];

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { postedText, withoutParts } from '../../../src/transport/http/webhooks.ts';
+import { postedText, unwrapMultipart } from '../../../src/transport/http/webhooks.ts';
 import { SLACK_BODIES } from './slack-bodies.ts';
 
 /** As Alertmanager's Slack receiver sends it with its own templates. */
@@ -152,10 +152,10 @@ describe('what a program posts', () => {
       `--${boundary}\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n${text}\r\n`;
     const type = `multipart/form-data; boundary=${boundary}`;
     const read = async (...parts: readonly string[]): Promise<string> =>
-      postedText(await withoutParts(`${parts.join('')}--${boundary}--\r\n`, type), type);
+      postedText(await unwrapMultipart(`${parts.join('')}--${boundary}--\r\n`, type), type);
     expect(await read(part('payload', '{"text":"disk full"}'))).toBe('disk full');
     expect(await read(part('text', 'disk'), part('host', 'db1'))).toBe('disk\ndb1');
-    expect(await withoutParts('--b no form', type)).toBe('--b no form');
+    expect(await unwrapMultipart('--b no form', type)).toBe('--b no form');
   });
 
   it('reads no more of a large message than a text can hold', () => {
