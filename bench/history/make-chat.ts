@@ -3,7 +3,7 @@ import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { encodeCommand } from '../../src/chat/command-codec.ts';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
 import { connectionNumber, messageId } from '../../src/chat/ids.ts';
-import { foundWithChat } from '../../src/node/backups.ts';
+import { createClusterFrom } from '../../src/node/backups.ts';
 import { openHistoryFile } from '../../src/node/node-history.ts';
 import { chatLimits, conversationLimits } from '../../src/node/settings.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
@@ -72,7 +72,7 @@ export async function makeChat(
     await nextTurn();
   }
   const { applier } = replica;
-  await foundWithChat(
+  await createClusterFrom(
     { machine, applier, index: applier.appliedIndex, atMs: Date.now() },
     config,
     nodeId('n1'),

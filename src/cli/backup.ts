@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import type { Writable } from 'node:stream';
 import { publishFile } from '../files/durable-files.ts';
-import { linkOrCopy, readBackup, sizeOf, verifyFile, type BroughtFiles } from '../node/backups.ts';
+import { linkOrCopy, readBackup, sizeOf, verifyFile, type RestoredFiles } from '../node/backups.ts';
 import type { Credentials } from '../keys/cluster-keys.ts';
 import { diskErrorCode, systemCode } from '../files/disk.ts';
 import type { StoredSnapshot } from '../raft/storage/stores.ts';
@@ -159,7 +159,7 @@ export async function backupFiles(
   at: string,
   backup: string,
   credentials: readonly Credentials[],
-): Promise<BroughtFiles & { readonly bytes: number }> {
+): Promise<RestoredFiles & { readonly bytes: number }> {
   const files = await listFrom(at, credentials);
   const folder = backupFilesFolder(backup);
   const there = await readdir(folder).catch(() => []);
@@ -246,7 +246,7 @@ async function checksumOf(file: string): Promise<string> {
 }
 
 /** Returns lines that report the included and missing files; none if there are no files. */
-export function describeFiles({ brought, missing, problem }: BroughtFiles): readonly string[] {
+export function describeFiles({ brought, missing, problem }: RestoredFiles): readonly string[] {
   const found = brought === 0 ? [] : [`It includes ${brought} ${brought === 1 ? 'file' : 'files'}.`];
   if (missing.length === 0) return found;
   // File names are user input.

@@ -2,9 +2,9 @@ import { dirname, resolve } from 'node:path';
 import { existsSync, renameSync } from 'node:fs';
 import { nodeDataDir, type ClusterConfig } from '../config/cluster-config.ts';
 import {
-  bringFiles,
+  restoreFiles,
   endOfFolder,
-  foundWithChat,
+  createClusterFrom,
   readBackup,
   readNodeFolder,
   type FolderChat,
@@ -64,9 +64,9 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
   const outside = chat.machine.outside();
   const undecided = outside === null ? null : undecidedText(outside.undecided);
   for (const { path } of here) setFolderAside(path);
-  await foundWithChat(chat, config, founder);
+  await createClusterFrom(chat, config, founder);
   const saved = backupFilesFolder(resolve(file));
-  const files = await bringFiles(chat, saved, nodeDataDir(config, founder), 'copied');
+  const files = await restoreFiles(chat, saved, nodeDataDir(config, founder), 'copied');
   say(
     `A new cluster is ready to start. It has ${words}.`,
     ...describeFiles(files),
@@ -144,9 +144,9 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
     return EXIT.failed;
   }
   const aside = here.map((old) => ({ path: old.path, now: setFolderAside(old.path) }));
-  await foundWithChat(chat, config, node);
+  await createClusterFrom(chat, config, node);
   const old = aside.find((it) => it.path === path)?.now ?? path;
-  const files = await bringFiles(chat, filesFolder(old), path, 'linked');
+  const files = await restoreFiles(chat, filesFolder(old), path, 'linked');
   if (old !== path) adoptTree(path, old);
   say(
     '',

@@ -96,7 +96,7 @@ export async function readBackup(file: string): Promise<SavedChat> {
  * Clients that number their commands are expired, because their later commands are missing from the chat and must not run twice. Message numbers
  * continue above any that may have been issued since the chat was saved.
  */
-export async function foundWithChat(
+export async function createClusterFrom(
   { machine, applier, atMs }: SavedChat,
   config: ClusterConfig,
   founder: NodeId,
@@ -112,7 +112,7 @@ export async function foundWithChat(
 }
 
 /** An upper bound on a cluster's long-term rate of messages per millisecond. */
-const MAX_A_MS = 100;
+const MAX_MESSAGES_PER_MS = 100;
 /** A margin for clock skew and short bursts. */
 const MARGIN_MS = 3_600_000;
 /** The age assumed for a state without a timestamp. */
@@ -120,7 +120,7 @@ const LONG_AGO_MS = 10 * 365 * 24 * 3_600_000;
 
 /** An upper bound on the messages that a cluster can have accepted since `atMs`. */
 const mostMessagesSince = (atMs: number | null, nowMs: number): number =>
-  MAX_A_MS * (MARGIN_MS + (atMs === null ? LONG_AGO_MS : Math.max(0, Math.ceil(nowMs - atMs))));
+  MAX_MESSAGES_PER_MS * (MARGIN_MS + (atMs === null ? LONG_AGO_MS : Math.max(0, Math.ceil(nowMs - atMs))));
 
 async function load(saved: SavedState): Promise<SavedChat> {
   const machine = new ChatMachine({ rules: THIS_RELEASE.rules });
@@ -139,7 +139,7 @@ async function withDisk<Read>(path: string, read: (disk: NodeDisk) => Promise<Re
 }
 
 /** The result of copying a chat's files. */
-export interface BroughtFiles {
+export interface RestoredFiles {
   readonly brought: number;
   /** The names of the files that were not copied. */
   readonly missing: readonly string[];
@@ -152,12 +152,12 @@ export interface BroughtFiles {
  * @param from a folder that has each file under its ID.
  * @param how `linked` uses hard links, which share the disk space and the owner.
  */
-export async function bringFiles(
+export async function restoreFiles(
   { machine }: SavedChat,
   from: string,
   nodeFolder: string,
   how: 'linked' | 'copied',
-): Promise<BroughtFiles> {
+): Promise<RestoredFiles> {
   const files = [...(machine.files()?.all() ?? [])];
   const into = filesFolder(nodeFolder);
   if (files.length > 0) await mkdir(into, { recursive: true, mode: 0o700 });
@@ -212,7 +212,7 @@ async function copyDurably(from: string, to: string): Promise<void> {
 const CURRENT_WITHIN_MS = 5_000;
 
 /** Wraps a snapshot file so that `onRead` is called when its last byte has been read. */
-export function toldWhenRead(file: SnapshotFile, onRead: () => void): SnapshotFile {
+export function withReadCallback(file: SnapshotFile, onRead: () => void): SnapshotFile {
   return {
     stored: file.stored,
     read: (offset, bytes, done) =>
@@ -238,7 +238,7 @@ export async function openBackup(
   if (answer.kind === 'refused') return `Nothing was saved: ${answer.why}.`;
   const { newest } = snapshots;
   if (newest === null) return 'Nothing was saved: the cluster has no data yet.';
-  return toldWhenRead(snapshots.open(newest), () => notes.add());
+  return withReadCallback(snapshots.open(newest), () => notes.add());
 }
 
 const FILE = 'backups.json';

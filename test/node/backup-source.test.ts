@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { toldWhenRead } from '../../src/node/backups.ts';
+import { withReadCallback } from '../../src/node/backups.ts';
 import type { SnapshotFile } from '../../src/raft/storage/stores.ts';
 
 it('a backup counts once its last byte was read', () => {
@@ -9,7 +9,7 @@ it('a backup counts once its last byte was read', () => {
     read: (_offset, bytes, done) => done(null, new Uint8Array(bytes)),
     close: () => undefined,
   } as SnapshotFile;
-  const told = toldWhenRead(file, () => {
+  const told = withReadCallback(file, () => {
     backups += 1;
   });
   told.read(0, 8, () => undefined);
