@@ -14,7 +14,7 @@ interface ClockError {
 }
 
 /** The readings kept per peer. Each is late by its transit time, so the least delayed one is used. */
-const WORDS = 8;
+const MAX_READINGS = 8;
 /** The offset from which a clock counts as wrong. Synchronized clocks differ by much less, but a slow machine receives readings late. */
 const WRONG_FROM_MS = 2_000;
 /** Timestamps pause instead of going back, for at most this long. A larger gap means that the earlier ones were wrong. */
@@ -33,7 +33,7 @@ export class CommonClock {
   readonly #own: OwnClocks;
   /** The timestamp of the last message applied on this node; 0 if there is none. */
   readonly #lastSentMs: () => number;
-  readonly #heard = new Map<NodeId, readonly number[]>();
+  readonly #readings = new Map<NodeId, readonly number[]>();
   #latestMs = 0;
   /** The cached offset of the median from the monotonic clock, and when it was computed. */
   #common = { distance: 0, atMs: -Infinity };
@@ -46,14 +46,14 @@ export class CommonClock {
 
   /** Records a reading of a peer's clock. A greeting discards earlier readings, because the clock may have been set since. */
   heard(node: NodeId, wallMs: number, by: 'greeting' | 'receipt'): void {
-    const before = by === 'greeting' ? [] : (this.#heard.get(node) ?? []);
-    this.#heard.set(node, [...before, wallMs - this.#own.monotonicMs()].slice(-WORDS));
+    const before = by === 'greeting' ? [] : (this.#readings.get(node) ?? []);
+    this.#readings.set(node, [...before, wallMs - this.#own.monotonicMs()].slice(-MAX_READINGS));
     this.#common.atMs = -Infinity;
   }
 
   /** The current time. It never goes back or precedes the last known message, unless an earlier timestamp was far in the future. */
   nowMs(): number {
-    const now = Math.floor(this.#own.monotonicMs() + this.#distance());
+    const now = Math.floor(this.#own.monotonicMs() + this.#offset());
     const floor = Math.max(this.#latestMs, this.#lastSentMs());
     this.#latestMs = floor - now > MAY_STAND_MS ? now : Math.max(floor, now);
     return this.#latestMs;
@@ -61,34 +61,34 @@ export class CommonClock {
 
   /** How many clocks are known, this node's own included. */
   get known(): number {
-    return this.#heard.size + 1;
+    return this.#readings.size + 1;
   }
 
   /** The wrong clocks. If only two are known and they differ, either may be the wrong one. */
   get errors(): readonly ClockError[] {
-    const common = this.#distance();
-    return [...this.#distances()]
+    const common = this.#offset();
+    return [...this.#offsets()]
       .map(([node, distance]) => ({ node, aheadMs: Math.round(distance - common) }))
       .filter(({ aheadMs }) => Math.abs(aheadMs) > WRONG_FROM_MS);
   }
 
-  #distance(): number {
+  #offset(): number {
     const nowMs = this.#own.monotonicMs();
-    if (nowMs - this.#common.atMs > KEPT_MS) this.#common = { distance: this.#middle(nowMs), atMs: nowMs };
+    if (nowMs - this.#common.atMs > KEPT_MS) this.#common = { distance: this.#median(nowMs), atMs: nowMs };
     return this.#common.distance;
   }
 
-  #middle(nowMs: number): number {
-    const distances = [...this.#distances().values()].toSorted((a, b) => a - b);
-    const [lower = 0, upper = lower] = distances.slice(Math.ceil(distances.length / 2) - 1);
+  #median(nowMs: number): number {
+    const offsets = [...this.#offsets().values()].toSorted((a, b) => a - b);
+    const [lower = 0, upper = lower] = offsets.slice(Math.ceil(offsets.length / 2) - 1);
     // With two medians, use the earlier one, unless it precedes the last message.
-    const isEven = distances.length % 2 === 0;
+    const isEven = offsets.length % 2 === 0;
     const isBehind = nowMs + lower < Math.max(EARLIEST_MS, this.#lastSentMs() - WRONG_FROM_MS);
     return isEven && isBehind ? upper : lower;
   }
 
-  #distances(): ReadonlyMap<NodeId, number> {
-    const others = [...this.#heard].map(([node, words]) => [node, Math.max(...words)] as const);
+  #offsets(): ReadonlyMap<NodeId, number> {
+    const others = [...this.#readings].map(([node, readings]) => [node, Math.max(...readings)] as const);
     return new Map([[this.#self, this.#own.wallMs() - this.#own.monotonicMs()], ...others]);
   }
 }
