@@ -18,9 +18,9 @@ const MAX_READINGS = 8;
 /** The offset from which a clock counts as wrong. Synchronized clocks differ by much less, but a slow machine receives readings late. */
 const WRONG_FROM_MS = 2_000;
 /** Timestamps pause instead of going back, for at most this long. A larger gap means that the earlier ones were wrong. */
-const MAY_STAND_MS = 600_000;
+const MAX_STALL_MS = 600_000;
 /** How long the median is cached, because every message needs it. */
-const KEPT_MS = 50;
+const CACHE_MS = 50;
 /** A clock that shows an earlier time is certainly wrong. */
 const EARLIEST_MS = Date.UTC(2026, 0, 1);
 
@@ -55,7 +55,7 @@ export class CommonClock {
   nowMs(): number {
     const now = Math.floor(this.#own.monotonicMs() + this.#offset());
     const floor = Math.max(this.#latestMs, this.#lastSentMs());
-    this.#latestMs = floor - now > MAY_STAND_MS ? now : Math.max(floor, now);
+    this.#latestMs = floor - now > MAX_STALL_MS ? now : Math.max(floor, now);
     return this.#latestMs;
   }
 
@@ -74,7 +74,7 @@ export class CommonClock {
 
   #offset(): number {
     const nowMs = this.#own.monotonicMs();
-    if (nowMs - this.#common.atMs > KEPT_MS) this.#common = { distance: this.#median(nowMs), atMs: nowMs };
+    if (nowMs - this.#common.atMs > CACHE_MS) this.#common = { distance: this.#median(nowMs), atMs: nowMs };
     return this.#common.distance;
   }
 
@@ -118,14 +118,14 @@ export function clockTexts(errors: readonly ClockError[], known: number): readon
 }
 
 /** A clock counts as correct again after this many good checks in a row, so that a borderline one is not logged repeatedly. */
-const SURE_AFTER_LOOKS = 60;
+const CLEAR_AFTER_CHECKS = 60;
 
 /** Logs once when a clock becomes wrong, and once when it is correct again. */
 export class ClockLog {
   readonly #clock: CommonClock;
   readonly #logger: Logger;
   /** The nodes whose clocks were logged as wrong, with the number of consecutive good checks since. */
-  readonly #told = new Map<NodeId, number>();
+  readonly #reported = new Map<NodeId, number>();
 
   constructor(clock: CommonClock, logger: Logger) {
     this.#clock = clock;
@@ -136,14 +136,15 @@ export class ClockLog {
   look(): void {
     const { errors, known } = this.#clock;
     for (const error of errors) {
-      if (!this.#told.has(error.node)) this.#logger.warn({ of: error.node }, clockTexts([error], known)[0]);
-      this.#told.set(error.node, 0);
+      if (!this.#reported.has(error.node))
+        this.#logger.warn({ of: error.node }, clockTexts([error], known)[0]);
+      this.#reported.set(error.node, 0);
     }
-    for (const [node, looks] of this.#told) {
+    for (const [node, looks] of this.#reported) {
       if (errors.some((error) => error.node === node)) continue;
-      this.#told.set(node, looks + 1);
-      if (looks + 1 < SURE_AFTER_LOOKS) continue;
-      this.#told.delete(node);
+      this.#reported.set(node, looks + 1);
+      if (looks + 1 < CLEAR_AFTER_CHECKS) continue;
+      this.#reported.delete(node);
       this.#logger.info({ of: node }, `the clock of ${node} is correct again`);
     }
   }
