@@ -14,7 +14,7 @@ import type {
   VoteMessage,
 } from '../transport/http/stream-message.ts';
 import type { EventStream, StreamListener } from '../transport/http/event-routes.ts';
-import { Watch } from './cluster-meters.ts';
+import { EventAggregator } from './cluster-meters.ts';
 import type { Message } from '../raft/core/messages.ts';
 import { logIndex } from '../raft/core/ids.ts';
 
@@ -44,15 +44,15 @@ const SAMPLE_EVERY_MS = 100;
 export class ClusterEvents implements EventStream {
   readonly #parts: ClusterEventsParts;
   readonly #startedAtMs: number;
-  readonly #past = new Past();
+  readonly #recent = new RecentEvents();
   readonly #readers = new Set<StreamListener>();
   /** Null while there are no subscribers. */
-  #watching: { readonly watch: Watch; readonly timer: NodeJS.Timeout } | null = null;
+  #watching: { readonly watch: EventAggregator; readonly timer: NodeJS.Timeout } | null = null;
   #seq = 0;
   /** The last known leader. When a role change is reported, the core already has the new state. */
   #leader: string | null = null;
   /** Whether the next commit is the first of this leader's term. */
-  #reign: 'new' | 'other' = 'other';
+  #leaderTerm: 'new' | 'other' = 'other';
   #members: 'changed' | 'told' = 'told';
 
   constructor(parts: ClusterEventsParts) {
@@ -64,7 +64,7 @@ export class ClusterEvents implements EventStream {
     this.#watching ??= this.#beginToWatch();
     this.#readers.add(take);
     take(JSON.stringify(this.#about()), 'needed');
-    for (const happened of this.#past.all) take(JSON.stringify(happened), 'needed');
+    for (const happened of this.#recent.all) take(JSON.stringify(happened), 'needed');
     return () => {
       this.#readers.delete(take);
       if (this.#readers.size > 0) return;
@@ -81,11 +81,11 @@ export class ClusterEvents implements EventStream {
     switch (event.kind) {
       case 'role-changed':
         this.#leader = event.leader ?? this.#leader;
-        this.#reign = event.role === 'leader' ? 'new' : 'other';
+        this.#leaderTerm = event.role === 'leader' ? 'new' : 'other';
         return;
       case 'commit':
-        if (this.#reign === 'other') return;
-        this.#reign = 'other';
+        if (this.#leaderTerm === 'other') return;
+        this.#leaderTerm = 'other';
         return this.#happened({
           kind: 'first-commit',
           term: this.#parts.core()?.term ?? 0,
@@ -101,7 +101,7 @@ export class ClusterEvents implements EventStream {
   #beginToWatch() {
     const { nowMs, core, appliedIndex, countCommands } = this.#parts;
     this.#members = 'told';
-    const watch = new Watch({ nowMs, core, appliedIndex: appliedIndex(), countCommands });
+    const watch = new EventAggregator({ nowMs, core, appliedIndex: appliedIndex(), countCommands });
     return { watch, timer: setInterval(() => this.#sample(watch), SAMPLE_EVERY_MS) };
   }
 
@@ -117,11 +117,11 @@ export class ClusterEvents implements EventStream {
     this.#seq += 1;
     const { node, nowMs } = this.#parts;
     const happened = { kind: 'happened', node, seq: this.#seq, atMs: nowMs(), what } as const;
-    this.#past.add(happened);
+    this.#recent.add(happened);
     this.#send(happened, 'needed');
   }
 
-  #sample(watch: Watch): void {
+  #sample(watch: EventAggregator): void {
     if (this.#members === 'changed') this.#send(this.#about(), 'needed');
     this.#members = 'told';
     const { node, tickMs, uncountedMs, core, connections, files, nowMs } = this.#parts;
@@ -169,7 +169,7 @@ const MAX_VOTES = 200;
 const MAX_OTHERS = 300;
 
 /** The most recent events, for new subscribers. */
-export class Past {
+export class RecentEvents {
   readonly #votes: Happened[] = [];
   readonly #others: Happened[] = [];
 

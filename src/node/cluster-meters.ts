@@ -12,7 +12,7 @@ interface WatchParts {
 }
 
 /** Aggregates events that are too frequent to send individually. It exists only while the stream has subscribers. */
-export class Watch {
+export class EventAggregator {
   readonly meters: Meters;
   readonly traffic = new Traffic();
   /** The time of each peer's last message. */

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { writeIfRoom } from '../../src/cli/node-log.ts';
 import { alignTable } from '../../src/cli/output.ts';
 import { Alarms, PeerLog, reportTo } from '../../src/node/operator-log.ts';
-import { Past } from '../../src/node/cluster-events.ts';
+import { RecentEvents } from '../../src/node/cluster-events.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { Reports } from '../../src/transport/pipe/rate-limits.ts';
 
@@ -36,7 +36,7 @@ describe('each bound that the manual gives for what operators read holds when it
   });
 
   it('the last 500 events of a node for the cluster page, elections without end or not', () => {
-    const past = new Past();
+    const past = new RecentEvents();
     const vote = { kind: 'vote', to: 'n2', term: 1, what: 'request-vote' } as const;
     const other = { kind: 'first-commit', term: 1, index: 1 } as const;
     for (let seq = 1; seq <= 10_000; seq += 1)
