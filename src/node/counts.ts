@@ -48,7 +48,7 @@ export class RaftCounts {
 const BOUNDS_SECONDS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10];
 const WINDOW_MS = 300_000;
 /** The minimum sample size. With fewer syncs, a single slow one would set the percentile. */
-const ENOUGH = 100;
+const MIN_SAMPLES = 100;
 
 /** How long this node's disk takes to store a batch of the log. */
 export class SyncTimes {
@@ -64,23 +64,23 @@ export class SyncTimes {
   }
 
   took(ms: number): void {
-    this.#turnWindow();
+    this.#rotateWindow();
     this.all.observe(ms / 1_000);
   }
 
   /** The 99th percentile of the syncs in the last five to ten minutes. Null if there were too few. */
   get slowMs(): number | null {
-    this.#turnWindow();
+    this.#rotateWindow();
     const before = this.#windowBefore.counts;
     const recent = this.all.counts.map((count, place) => count - (before[place] ?? 0));
     const total = recent.reduce((sum, count) => sum + count, 0);
-    if (total < ENOUGH) return null;
+    if (total < MIN_SAMPLES) return null;
     let covered = 0;
     const place = recent.findIndex((count) => (covered += count) >= total * 0.99);
     return (BOUNDS_SECONDS[place] ?? BOUNDS_SECONDS.at(-1) ?? 0) * 1_000;
   }
 
-  #turnWindow(): void {
+  #rotateWindow(): void {
     const nowMs = this.#nowMs();
     const ageMs = nowMs - this.#window.sinceMs;
     if (ageMs < WINDOW_MS) return;
