@@ -134,9 +134,9 @@ export async function openTlsListeners(
 }
 
 /** The time for the TLS handshake. */
-const MEET_WITHIN_MS = 10_000;
+const HANDSHAKE_TIMEOUT_MS = 10_000;
 /** The most connections in their handshake. Beyond that the oldest is closed. */
-const MAX_MEETING = 512;
+const MAX_HANDSHAKES = 512;
 
 interface TlsListenerOptions {
   /** Port 0 picks a free port. */
@@ -159,30 +159,30 @@ interface TlsListener {
 /** @throws {ListenError} if the address cannot be listened on. */
 async function openTlsListener(options: TlsListenerOptions): Promise<TlsListener> {
   const { address, listenHosts, context, entered } = options;
-  const meeting = new Set<Socket>();
+  const handshaking = new Set<Socket>();
   const servers: Server[] = [];
   const accept = (tcp: Socket): void => {
-    const patience = setTimeout(() => tcp.destroy(), MEET_WITHIN_MS);
-    const met = (): void => {
-      clearTimeout(patience);
-      meeting.delete(tcp);
+    const timer = setTimeout(() => tcp.destroy(), HANDSHAKE_TIMEOUT_MS);
+    const endHandshake = (): void => {
+      clearTimeout(timer);
+      handshaking.delete(tcp);
     };
-    meeting.add(tcp);
-    const [oldest] = meeting;
-    if (meeting.size > MAX_MEETING) oldest?.destroy();
-    tcp.on('error', () => undefined).once('close', met);
+    handshaking.add(tcp);
+    const [oldest] = handshaking;
+    if (handshaking.size > MAX_HANDSHAKES) oldest?.destroy();
+    tcp.on('error', () => undefined).once('close', endHandshake);
     const socket = new TLSSocket(tcp, { isServer: true, secureContext: context() });
     channel(SECURED).publish({ socket });
     // A failed handshake closes the connection.
     socket.on('error', () => tcp.destroy());
     socket.once('secure', () => {
-      met();
+      endHandshake();
       entered(socket, tcp);
     });
   };
   const close = async (): Promise<void> => {
     for (const server of servers) server.close();
-    for (const tcp of meeting) tcp.destroy();
+    for (const tcp of handshaking) tcp.destroy();
   };
   let { port } = address;
   try {
