@@ -23,7 +23,7 @@ interface LoginsAndMailParts {
   readonly peers?: ResetPeers;
 }
 
-const REST_EVERY_MS = 3_600_000;
+const EXPIRE_EVERY_MS = 3_600_000;
 /** The delay before the next batch, because one command logs out a limited number of users. */
 const MORE_AFTER_MS = 5_000;
 /** The shortest time between two warnings of a kind. Each kind has its own, so that retries never hide a lost email. */
@@ -37,7 +37,7 @@ export class LoginsAndMail {
   readonly #mailer: Mailer;
   readonly #missed: MissedMail;
   readonly #parts: LoginsAndMailParts;
-  #restsAtMs = 0;
+  #expireAtMs = 0;
   #keyAgainMs = 0;
   readonly #warnedAtMs = new Map<Warning, number>();
 
@@ -83,11 +83,11 @@ export class LoginsAndMail {
     else this.#missed.look();
     const nowMs = performance.now();
     if ((people?.provider ?? people?.mailServer ?? null) !== null) this.#makeKey(nowMs);
-    if (role === 'other' || people === null || people.provider === null || nowMs < this.#restsAtMs) return;
-    this.#restsAtMs = nowMs + REST_EVERY_MS;
+    if (role === 'other' || people === null || people.provider === null || nowMs < this.#expireAtMs) return;
+    this.#expireAtMs = nowMs + EXPIRE_EVERY_MS;
     if (!people.someRest) return;
     this.#parts.submit({ kind: 'rest' }, () => {
-      this.#restsAtMs = performance.now() + MORE_AFTER_MS;
+      this.#expireAtMs = performance.now() + MORE_AFTER_MS;
     });
   }
 
@@ -109,7 +109,7 @@ export class LoginsAndMail {
     const isOther = before !== '' && before.toLowerCase() !== body.mail.toLowerCase();
     this.#parts.submit(body, (outcome, result) => {
       // Notify the old address, because an attacker may have set the new one to reset the password.
-      if (isOther && result?.kind === 'ordered') this.accountMail.send(movedLetter(before, name));
+      if (isOther && result?.kind === 'ordered') this.accountMail.send(addressChangedEmail(before, name));
       done(outcome, result);
     });
   }
@@ -157,7 +157,7 @@ export class LoginsAndMail {
         failureOf(
           mailTo === ''
             ? this.#mailer.check(mailServer)
-            : this.#mailer.send(mailServer, testLetter(mailTo, this.#parts.node, site), {
+            : this.#mailer.send(mailServer, testEmail(mailTo, this.#parts.node, site), {
                 withinMs: CHECK_MS,
               }),
           (why) => `cannot send email through ${mailServer.server}: ${why}`,
@@ -181,23 +181,23 @@ export class LoginsAndMail {
 const failureOf = (attempt: Promise<void>, says: (why: string) => string): Promise<string | null> =>
   attempt.then(
     () => null,
-    (error: Error) => says(`${error.message}${ofAuthority(error.message)}`),
+    (error: Error) => says(`${error.message}${certificateHint(error.message)}`),
   );
 
 /** Returns a hint for certificate errors. A company may run its own certificate authority, and Node.js trusts only public ones. */
-const ofAuthority = (why: string): string =>
+const certificateHint = (why: string): string =>
   /self-signed certificate|first certificate|issuer certificate/.test(why)
     ? ". If your company's own certificate authority issued it, set NODE_EXTRA_CA_CERTS for the node"
     : '';
 
-const movedLetter = (to: string, name: string): Email => ({
+const addressChangedEmail = (to: string, name: string): Email => ({
   to,
   subject: 'Your email address in the chat was changed',
   text: `Email for ${linkless(name)} now goes to a different address. If you did not make this change, change your password in the chat and enter your address again.`,
 });
 
 /** The subject names the node, because nodes may share a URL, and mail programs group emails with the same subject. */
-const testLetter = (to: string, node: string, site: string): Email => ({
+const testEmail = (to: string, node: string, site: string): Email => ({
   to,
   subject: `Test email from ${node}`,
   text: `An operator asked each node of ${site} to send a test email. This one is from ${node}.`,
