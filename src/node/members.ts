@@ -18,12 +18,12 @@ export function memberAddresses({ id, peer, client, http }: NodeConfig): MemberA
   return {
     id,
     peer: formatAddress(peer),
-    client: reached(client, peer.host),
-    http: reached(http, peer.host),
+    client: advertised(client, peer.host),
+    http: advertised(http, peer.host),
   };
 }
 
-function reached({ host, port }: Address, ownHost: string): string {
+function advertised({ host, port }: Address, ownHost: string): string {
   if (port === 0) return '';
   return formatAddress({ host: isWildcardHost(host) ? ownHost : host, port });
 }
@@ -35,11 +35,11 @@ export function reachableNodes(
 ): readonly ReachableNode[] {
   return members.map(({ id, client }) => {
     const node = configured.find((candidate) => candidate.id === id);
-    return { id, client, clientTls: node?.clientTls ? reached(node.clientTls, node.peer.host) : '' };
+    return { id, client, clientTls: node?.clientTls ? advertised(node.clientTls, node.peer.host) : '' };
   });
 }
 
-export interface ClusterLogParts {
+export interface MembershipMonitorParts {
   /** The configuration in force, which may change. */
   readonly config: ClusterConfig;
   readonly self: NodeId;
@@ -61,15 +61,15 @@ export interface ClusterLogParts {
 }
 
 /** Follows the membership in the Raft log, warns if the configuration disagrees with it, and records the time of the last snapshot. */
-export class ClusterLog {
-  readonly #parts: ClusterLogParts;
+export class MembershipMonitor {
+  readonly #parts: MembershipMonitorParts;
   #disagreement: string | null = null;
   #wasCurrent = false;
   #toldOfLimits: string | null = null;
   #belongs: 'to-it' | 'no-more' = 'to-it';
   #snapshotAt: string | null = null;
 
-  constructor(parts: ClusterLogParts) {
+  constructor(parts: MembershipMonitorParts) {
     this.#parts = parts;
   }
 

@@ -5,7 +5,7 @@ import type { NodeSnapshot } from '../raft/driver/node-status.ts';
 import type { AsideFiles } from '../raft/storage/folder-identity.ts';
 import type { KeysStatus, NodeStatus, StatusSource, WaitingSetting } from '../transport/http/node-status.ts';
 import { clockTexts, type CommonClock } from './clocks.ts';
-import { removalSentence, type ClusterLog } from './members.ts';
+import { removalSentence, type MembershipMonitor } from './members.ts';
 import type { Alarms, UnreachedPeers } from './operator-log.ts';
 import type { EventLoopWatch } from './process-and-disk.ts';
 import type { RaftFolder } from '../raft/runtime/raft-folder.ts';
@@ -22,7 +22,7 @@ export interface StatusParts {
   /** The warnings raised by the node's components. */
   readonly alarms: Pick<Alarms, 'list'>;
   readonly clock: Pick<CommonClock, 'nowMs' | 'errors' | 'known'>;
-  readonly clusterLog: Pick<ClusterLog, 'disagreement' | 'limitsNotTaken' | 'snapshotAt'>;
+  readonly clusterLog: Pick<MembershipMonitor, 'disagreement' | 'limitsNotTaken' | 'snapshotAt'>;
   readonly unreached: Pick<UnreachedPeers, 'list'>;
   readonly folder: Pick<RaftFolder, 'aside' | 'isGone'>;
   readonly watch: Pick<EventLoopWatch, 'longestPauseMs'>;

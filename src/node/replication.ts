@@ -21,7 +21,7 @@ import { ScryptPool } from '../transport/pipe/scrypt-pool.ts';
 import { RaftLogLines, reportTo, type Alarms } from './operator-log.ts';
 import { ClockLog, CommonClock, sharedClock } from './clocks.ts';
 import { ClusterEvents } from './cluster-events.ts';
-import { ClusterLog, memberAddresses, reachableNodes, streamMembers } from './members.ts';
+import { MembershipMonitor, memberAddresses, reachableNodes, streamMembers } from './members.ts';
 import type { EventLoopWatch } from './process-and-disk.ts';
 import { RaftCounts } from './counts.ts';
 import { releaseRecoveredLog, type RaftFolder } from '../raft/runtime/raft-folder.ts';
@@ -74,7 +74,7 @@ export class Replication {
   readonly machine: ChatMachine;
   readonly history: NodeHistory;
   readonly node: ClusterNode<ChatResult>;
-  readonly clusterLog: ClusterLog;
+  readonly clusterLog: MembershipMonitor;
   /** For web pages. */
   readonly events: ClusterEvents;
   readonly pipe: PipeServer;
@@ -217,7 +217,7 @@ export class Replication {
     this.#newest = new NewestVersion(this.node, () =>
       this.#service.nodeCommands.limitConversations(conversationLimits(config), () => undefined),
     );
-    this.clusterLog = new ClusterLog({
+    this.clusterLog = new MembershipMonitor({
       config,
       self: self.id,
       logger,

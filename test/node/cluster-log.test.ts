@@ -2,12 +2,12 @@ import { pino } from 'pino';
 import { describe, expect, it } from 'vitest';
 import type { ClusterConfig } from '../../src/config/cluster-config.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
-import { ClusterLog, type ClusterLogParts } from '../../src/node/members.ts';
+import { MembershipMonitor, type MembershipMonitorParts } from '../../src/node/members.ts';
 import { chatLimits } from '../../src/node/settings.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
 
 interface Told {
-  readonly news: ClusterLog;
+  readonly news: MembershipMonitor;
   readonly warnings: readonly string[];
   readonly config: ClusterConfig;
 }
@@ -15,7 +15,7 @@ interface Told {
 /** The news of n1, whose file names so many nodes. */
 function newsOf(
   count: number,
-  log: Pick<ClusterLogParts, 'members' | 'isCurrent'> & Partial<ClusterLogParts>,
+  log: Pick<MembershipMonitorParts, 'members' | 'isCurrent'> & Partial<MembershipMonitorParts>,
 ): Told {
   const nodes = Array.from({ length: count }, (_, place) => ({
     id: `n${place + 1}`,
@@ -25,7 +25,7 @@ function newsOf(
   }));
   const warnings: string[] = [];
   const config = resolveConfig(JSON.stringify({ nodes }), '/srv/cluster.config.json');
-  const news = new ClusterLog({
+  const news = new MembershipMonitor({
     config,
     limits: () => chatLimits(config, 0),
     self: nodeId('n1'),
