@@ -46,7 +46,7 @@ export function startThread(entry: string): Worker {
 }
 
 /** Starts the thread that inspects uploaded files. */
-export const beginLooking = (): Worker => startThread('file-store/file-look');
+export const startInspector = (): Worker => startThread('file-store/file-look');
 
 const WARN_AGAIN_MS = 600_000;
 /** The polling interval while the node is otherwise idle. */
@@ -57,7 +57,7 @@ export class NodeFiles implements FileService {
   readonly store: FileStore;
   readonly peerServer: PeerFilesServer;
   readonly peers: HttpPeers;
-  readonly #looker = new FileInspector(beginLooking);
+  readonly #looker = new FileInspector(startInspector);
   readonly #logger: Logger;
   readonly #warned = new Map<string, number>();
   #context: NodeFilesContext | null = null;

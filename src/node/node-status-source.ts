@@ -130,7 +130,7 @@ function statusOf(parts: StatusParts): NodeStatus {
       ...snapshot.lagging.map(lags),
       ...snapshot.twins,
       ...fullDisks(snapshot),
-      ...littleRoom(parts.views, snapshot),
+      ...memoryWarning(parts.views, snapshot),
       ...undecided(parts.views),
       ...pauses(parts),
       ...clockTexts(parts.clock.errors, parts.clock.known),
@@ -179,7 +179,7 @@ function fullDisks({ node, shortOfRoom, members }: NodeSnapshot): readonly strin
 }
 
 /** Warns before the chat reaches its memory limit and starts to reject messages. */
-function littleRoom(views: ChatViews, { versions }: NodeSnapshot): readonly string[] {
+function memoryWarning(views: ChatViews, { versions }: NodeSnapshot): readonly string[] {
   const { usedBytes, limitBytes } = views.room();
   // Before the cluster is founded there is no limit yet.
   const percent = limitBytes === 0 ? 0 : Math.floor((100 * usedBytes) / limitBytes);

@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
 import { inspectBytes } from '../../src/file-store/file-look.ts';
 import { FileInspector } from '../../src/file-store/file-inspector.ts';
-import { beginLooking } from '../../src/node/node-files.ts';
+import { startInspector } from '../../src/node/node-files.ts';
 import { asFromTelephone } from '../web/media-bytes.ts';
 import { randomRuns } from '../support/random-runs.ts';
 import { box, heic, irot, ispe } from './heic-bytes.ts';
@@ -57,7 +57,7 @@ describe('what a file is', () => {
 
 describe('a look at a file that was made to last for ever', () => {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-look-'));
-  let looker = new FileInspector(beginLooking);
+  let looker = new FileInspector(startInspector);
   afterEach(() => looker.close());
   afterAll(() => rmSync(folder, { recursive: true }));
 
@@ -67,7 +67,7 @@ describe('a look at a file that was made to last for ever', () => {
   };
 
   it('ends, with an entry of no length in an icon, or in a picture of a telephone', async () => {
-    looker = new FileInspector(beginLooking);
+    looker = new FileInspector(startInspector);
     const icon = Buffer.from('69636e730000001049434e2300000000', 'hex');
     expect(await lookAt(icon)).toMatchObject({ width: null, height: null });
     const empty = ispe(600, 400);
@@ -109,7 +109,7 @@ describe('a look at a file that was made to last for ever', () => {
           return header;
         }),
     );
-    looker = new FileInspector(beginLooking);
+    looker = new FileInspector(startInspector);
     await fc.assert(
       fc.asyncProperty(
         fc.constantFrom(...starts),
