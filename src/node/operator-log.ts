@@ -31,7 +31,7 @@ const MAX_PROXIES = 4;
 /** The active warnings for the operator. Each is logged when it begins and ends, and listed in the status in between. */
 export class Alarms {
   readonly #logger: Logger;
-  readonly #standing = new Map<string, string>();
+  readonly #active = new Map<string, string>();
   readonly #proxies = new Set<string>();
   #isProxied = false;
 
@@ -40,7 +40,7 @@ export class Alarms {
   }
 
   get list(): readonly string[] {
-    return [...this.#standing.values()];
+    return [...this.#active.values()];
   }
 
   disk({ about, state, message }: DiskAlarm): void {
@@ -117,13 +117,13 @@ export class Alarms {
   }
 
   #raise(key: string, sentence: string): void {
-    if (this.#standing.get(key) === sentence) return;
-    this.#standing.set(key, sentence);
+    if (this.#active.get(key) === sentence) return;
+    this.#active.set(key, sentence);
     this.#logger.error({ alarm: key }, sentence);
   }
 
   #clear(key: string, sentence: string): void {
-    if (this.#standing.delete(key)) this.#logger.info({ alarm: key }, sentence);
+    if (this.#active.delete(key)) this.#logger.info({ alarm: key }, sentence);
   }
 }
 
@@ -166,7 +166,7 @@ export class PeerLog {
         this.#alarms.refusedBy(event.peer, event.why);
         return;
       case 'refused':
-        this.#tellRefused(event.peer, event.why);
+        this.#logRefused(event.peer, event.why);
         return;
       case 'accepted':
         this.#refused.delete(event.peer);
@@ -190,7 +190,7 @@ export class PeerLog {
     }
   }
 
-  #tellRefused(peer: NodeId, why: string): void {
+  #logRefused(peer: NodeId, why: string): void {
     const isKnown = this.#refused.get(peer) === why;
     const hasPlace = this.#refused.has(peer) || this.#refused.size < MAX_REFUSED;
     if (hasPlace) this.#refused.set(peer, why);
@@ -199,10 +199,10 @@ export class PeerLog {
 }
 
 /** How long a peer may be unreachable before it is logged. A restart takes less. */
-const TOLD_AFTER_MS = 5_000;
+const LOG_AFTER_MS = 5_000;
 
 /** The failed attempts to reach one node. */
-interface Tried {
+interface FailedAttempts {
   /** The last error for each address. */
   readonly places: Map<string, string>;
   isTold: boolean;
@@ -212,7 +212,7 @@ interface Tried {
 /** Tracks the peers that this node cannot reach, with the addresses tried and their errors. */
 export class UnreachedPeers {
   readonly #logger: Logger;
-  readonly #tried = new Map<NodeId, Tried>();
+  readonly #tried = new Map<NodeId, FailedAttempts>();
   /** Peers that have connected to this node since they last went down. */
   readonly #cameIn = new Set<NodeId>();
 
@@ -223,7 +223,7 @@ export class UnreachedPeers {
   /** The peers that have been unreachable for several seconds. */
   get list(): readonly { readonly node: NodeId; readonly why: string }[] {
     return [...this.#tried].flatMap(([node, { isTold, places }]) =>
-      isTold ? [{ node, why: this.#words(node, places) }] : [],
+      isTold ? [{ node, why: this.#describe(node, places) }] : [],
     );
   }
 
@@ -246,22 +246,22 @@ export class UnreachedPeers {
     this.#cameIn.delete(peer);
   }
 
-  #begin(peer: NodeId): Tried {
-    const timer = setTimeout(() => this.#tell(peer), TOLD_AFTER_MS);
+  #begin(peer: NodeId): FailedAttempts {
+    const timer = setTimeout(() => this.#report(peer), LOG_AFTER_MS);
     timer.unref();
-    const tried: Tried = { places: new Map(), isTold: false, timer };
+    const tried: FailedAttempts = { places: new Map(), isTold: false, timer };
     this.#tried.set(peer, tried);
     return tried;
   }
 
-  #tell(peer: NodeId): void {
+  #report(peer: NodeId): void {
     const tried = this.#tried.get(peer);
     if (tried === undefined) return;
     tried.isTold = true;
-    this.#logger.info({ peer }, this.#words(peer, tried.places));
+    this.#logger.info({ peer }, this.#describe(peer, tried.places));
   }
 
-  #words(peer: NodeId, places: ReadonlyMap<string, string>): string {
+  #describe(peer: NodeId, places: ReadonlyMap<string, string>): string {
     const tries = [...places].map(([at, why]) => `${at} (${why})`).join(' or ');
     const but = this.#cameIn.has(peer)
       ? `, although ${peer} has connected to this node. Compare the peer address of ${peer} in both configurations`
@@ -279,14 +279,14 @@ const IN_THE_LOG: ReadonlySet<RaftEvent['kind']> = new Set([
 ]);
 
 /** The number of polls without a leader that triggers a warning. It is longer than an election. */
-const LOOKS = 5;
+const NO_LEADER_POLLS = 5;
 
 /** Logs a node's Raft events, except those replayed from before it started. */
 export class RaftLogLines {
   readonly #self: NodeId;
   readonly #logger: Logger;
   #log: 'being-read' | 'read' = 'being-read';
-  #looksWithoutLeader = 0;
+  #pollsWithoutLeader = 0;
 
   constructor(self: NodeId, logger: Logger) {
     this.#self = self;
@@ -304,8 +304,8 @@ export class RaftLogLines {
 
   /** Call this about once a second while the node takes part in a cluster. */
   look(leader: string | null): void {
-    this.#looksWithoutLeader = leader === null ? this.#looksWithoutLeader + 1 : 0;
-    if (this.#looksWithoutLeader === LOOKS)
+    this.#pollsWithoutLeader = leader === null ? this.#pollsWithoutLeader + 1 : 0;
+    if (this.#pollsWithoutLeader === NO_LEADER_POLLS)
       this.#logger.warn(
         'no leader for several seconds: too few nodes can reach each other, so messages are not accepted. To see which are missing: npx --no conclave status',
       );
