@@ -49,7 +49,7 @@ export class EventLoopWatch {
 const workedMs = (): number => performance.eventLoopUtilization().active;
 
 /** File descriptors reserved for the log, snapshots, peers and the process itself. With a low limit, a quarter is reserved. */
-const KEPT_FILES = 512;
+const RESERVED_FILES = 512;
 /** The limit for HTTP connections, which serve monitors and operators. With a low file limit, they get an eighth of it. */
 const HTTP_CONNECTIONS = 512;
 
@@ -67,7 +67,7 @@ interface ConnectionBounds {
 export function connectionBounds(configured: number, openFiles: number | null): ConnectionBounds {
   if (openFiles === null) return { clients: configured, http: HTTP_CONNECTIONS };
   const http = Math.min(HTTP_CONNECTIONS, Math.floor(openFiles / 8));
-  const kept = Math.min(KEPT_FILES, Math.floor(openFiles / 4));
+  const kept = Math.min(RESERVED_FILES, Math.floor(openFiles / 4));
   return { clients: Math.min(configured, openFiles - http - kept), http };
 }
 
@@ -148,7 +148,7 @@ const REBUILDING_MS = 600_000;
 const KEPT_FOR_MS = 24 * 3_600_000;
 
 /** One sample of a disk's space. */
-export interface DiskLook {
+export interface DiskSample {
   /** When it was measured, by a monotonic clock. */
   readonly atMs: number;
   readonly freeBytes: number;
@@ -159,8 +159,8 @@ export interface DiskLook {
 export class DiskWatch {
   readonly #folder: string;
   readonly #steadyFromMs = performance.now() + REBUILDING_MS;
-  #looks: readonly DiskLook[] = [];
-  #newest: DiskLook | null = null;
+  #samples: readonly DiskSample[] = [];
+  #newest: DiskSample | null = null;
   #timer: NodeJS.Timeout | null = null;
   #state: 'open' | 'closed' = 'open';
 
@@ -171,7 +171,7 @@ export class DiskWatch {
 
   /** Null while nothing is known. */
   get room(): DiskStatus | null {
-    return this.#newest === null ? null : roomBy(this.#looks, this.#newest);
+    return this.#newest === null ? null : diskStatusOf(this.#samples, this.#newest);
   }
 
   /** Bytes of all files in the folder; null if it cannot be read. */
@@ -197,7 +197,7 @@ export class DiskWatch {
       const { bavail, blocks, bsize } = await statfs(this.#folder);
       const look = { atMs: performance.now(), freeBytes: bavail * bsize, sizeBytes: blocks * bsize };
       this.#newest = look;
-      if (look.atMs >= this.#steadyFromMs) this.#looks = withLook(this.#looks, look);
+      if (look.atMs >= this.#steadyFromMs) this.#samples = withSample(this.#samples, look);
     } catch {
       // A missing folder has its own warning.
       this.#newest = null;
@@ -207,16 +207,16 @@ export class DiskWatch {
 }
 
 /** Adds a sample to the history, which keeps one per ten minutes for a day. Pure. */
-export function withLook(looks: readonly DiskLook[], look: DiskLook): readonly DiskLook[] {
-  const last = looks.at(-1);
-  if (last !== undefined && look.atMs - last.atMs < KEEP_EVERY_MS) return looks;
-  return [...looks.filter(({ atMs }) => look.atMs - atMs <= KEPT_FOR_MS), look];
+export function withSample(samples: readonly DiskSample[], look: DiskSample): readonly DiskSample[] {
+  const last = samples.at(-1);
+  if (last !== undefined && look.atMs - last.atMs < KEEP_EVERY_MS) return samples;
+  return [...samples.filter(({ atMs }) => look.atMs - atMs <= KEPT_FOR_MS), look];
 }
 
 /** The disk's status, with the trend since the oldest sample. Pure. */
-export function roomBy(looks: readonly DiskLook[], newest: DiskLook): DiskStatus {
+export function diskStatusOf(samples: readonly DiskSample[], newest: DiskSample): DiskStatus {
   const { freeBytes, sizeBytes, atMs } = newest;
-  const oldest = looks[0] ?? newest;
+  const oldest = samples[0] ?? newest;
   return { freeBytes, sizeBytes, shrunk: { bytes: oldest.freeBytes - freeBytes, inMs: atMs - oldest.atMs } };
 }
 

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { DiskWatch, roomBy, withLook, type DiskLook } from '../../src/node/process-and-disk.ts';
+import { DiskWatch, diskStatusOf, withSample, type DiskSample } from '../../src/node/process-and-disk.ts';
 import { until } from '../support/until.ts';
 
 const MINUTE_MS = 60_000;
@@ -10,24 +10,24 @@ const DAY_MS = 1_440 * MINUTE_MS;
 
 describe('the room on a disk', () => {
   it('shrinks by what is gone since the first look, for a day', () => {
-    let looks: readonly DiskLook[] = [];
-    let newest: DiskLook = { atMs: 0, freeBytes: 10_000, sizeBytes: 20_000 };
+    let looks: readonly DiskSample[] = [];
+    let newest: DiskSample = { atMs: 0, freeBytes: 10_000, sizeBytes: 20_000 };
     const untilMs = (endMs: number): void => {
       for (
         ;
         newest.atMs < endMs;
         newest = { ...newest, atMs: newest.atMs + MINUTE_MS, freeBytes: newest.freeBytes - 1 }
       )
-        looks = withLook(looks, newest);
+        looks = withSample(looks, newest);
     };
     untilMs(60 * MINUTE_MS);
-    expect(roomBy(looks, newest)).toEqual({
+    expect(diskStatusOf(looks, newest)).toEqual({
       freeBytes: 9_940,
       sizeBytes: 20_000,
       shrunk: { bytes: 60, inMs: 60 * MINUTE_MS },
     });
     untilMs(3 * DAY_MS);
-    const { shrunk } = roomBy(looks, newest);
+    const { shrunk } = diskStatusOf(looks, newest);
     expect(shrunk.inMs / MINUTE_MS).toBe(shrunk.bytes);
     expect(Math.abs(shrunk.inMs - DAY_MS)).toBeLessThanOrEqual(10 * MINUTE_MS);
     expect(looks.length).toBeLessThanOrEqual(145);
