@@ -89,7 +89,7 @@ export class Replication {
   /** Single sign-on and email. */
   readonly loginsAndMail: LoginsAndMail;
   readonly #parts: ReplicationParts;
-  readonly #newest: NewestVersion;
+  readonly #newest: InitialUpgrade;
   readonly #purge: LogPurge;
   readonly #turns = new Turns(() => this.#turn());
   /** Created together with `node`, because each needs the other. */
@@ -214,7 +214,7 @@ export class Replication {
     );
     releaseRecoveredLog(folder);
     this.#purge = new LogPurge({ store: folder.store, node: this.node, jitter: random.below(1_000) / 1_000 });
-    this.#newest = new NewestVersion(this.node, () =>
+    this.#newest = new InitialUpgrade(this.node, () =>
       this.#service.nodeCommands.limitConversations(conversationLimits(config), () => undefined),
     );
     this.clusterLog = new MembershipMonitor({
@@ -295,7 +295,7 @@ export class Replication {
     await Promise.race([stopped, this.#parts.halt.reason]);
   }
 
-  #asLeader(): MayLead {
+  #asLeader(): HandoverSource {
     const { node } = this;
     return {
       get leads() {
@@ -343,11 +343,11 @@ export class Replication {
     this.#parts.watch.look(this.#ticker?.lateMs);
     this.node.tick();
     this.#turns.runNow();
-    this.#look();
+    this.#poll();
   }
 
   /** Runs periodic work, at times when the node is active anyway. */
-  #look(): void {
+  #poll(): void {
     if (this.#parts.halt.halted) return;
     const nowMs = performance.now();
     this.#parts.watch.look();
@@ -385,7 +385,7 @@ export class Replication {
       this.clusterLog.look();
     }
     if (this.#awaited?.isSo() === true) this.#awaited.resolve();
-    this.#look();
+    this.#poll();
     this.#ticker?.look();
   }
 
@@ -420,7 +420,7 @@ function ircAddressOf({ irc, ircTls }: NodeConfig): string | null {
 }
 
 /** What `handOver` needs from a node that may be the leader. */
-export interface MayLead {
+export interface HandoverSource {
   readonly leads: boolean;
   /** Asks another node to take over. Resolves once the request is sent, or if there is no candidate. */
   transfer(): Promise<'asked' | 'none-to-ask'>;
@@ -429,7 +429,7 @@ export interface MayLead {
 }
 
 /** Tries to transfer leadership within the timeout. A target that does not take over within an election timeout is abandoned, and another is tried. */
-export async function handOver(node: MayLead, withinMs: number): Promise<void> {
+export async function handOver(node: HandoverSource, withinMs: number): Promise<void> {
   const timeIsUp = sleep(withinMs, 'time-is-up' as const, { ref: false });
   while (node.leads) {
     if ((await Promise.race([node.transfer(), timeIsUp])) !== 'asked') return;
@@ -444,7 +444,7 @@ const RETRY_MS = 200;
  * Raises a new cluster to the newest version. Every cluster starts at version 1, which any release can read.
  * A cluster created while this process runs has no node with an older release, so its leader raises the version immediately.
  */
-class NewestVersion {
+class InitialUpgrade {
   readonly #node: Pick<ClusterNode<unknown>, 'core' | 'administer'>;
   readonly #onRaised: () => void;
   #phase: 'to-be-raised' | 'asked' | 'settled' = 'settled';

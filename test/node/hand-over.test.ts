@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { handOver, type MayLead } from '../../src/node/replication.ts';
+import { handOver, type HandoverSource } from '../../src/node/replication.ts';
 
 const LONG_MS = 60_000;
 const never = new Promise<never>(() => undefined);
@@ -7,7 +7,7 @@ const never = new Promise<never>(() => undefined);
 /** A leader of which each attempt to hand over ends like this. */
 function leader(...attempts: readonly ('taken-over' | 'given-up' | 'none-to-ask' | 'no-answer')[]) {
   const asked: string[] = [];
-  const node: MayLead = {
+  const node: HandoverSource = {
     get leads() {
       return asked.at(-1) !== 'taken-over';
     },
