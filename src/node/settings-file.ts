@@ -81,7 +81,7 @@ export class SettingsFile {
     if (shared === null && this.#shared === null) return;
     this.#shared = shared;
     if (how === 'silently') Object.assign(this.inForce, withShared(this.#written, shared));
-    else this.#take(withShared(this.#written, shared));
+    else this.#apply(withShared(this.#written, shared));
   }
 
   /** Registers a listener that receives the keys of changed settings once they are in effect. */
@@ -149,7 +149,7 @@ export class SettingsFile {
     }
     this.#warnOfIgnored(written);
     this.#written = written;
-    this.#take(withShared(written, this.#shared));
+    this.#apply(withShared(written, this.#shared));
     this.#next = this.#waiting.length > 0 ? written : null;
     if (this.#timer !== undefined) this.#checkRestart();
   }
@@ -162,8 +162,8 @@ export class SettingsFile {
         this.#logger.warn({ setting: it.name }, ignoredWords(it, written.file));
   }
 
-  #take(written: ClusterConfig): void {
-    const next = followed(this.inForce, written, this.#self);
+  #apply(written: ClusterConfig): void {
+    const next = effectiveConfig(this.inForce, written, this.#self);
     const changes = differences(this.inForce, next, this.#self);
     // Other nodes' addresses are not reported as pending, because they only wait for this node's own.
     const waiting = differences(next, written, this.#self).filter(
@@ -212,10 +212,10 @@ const AMONG_NODES = [
   'peerQueueBytes',
 ] as const;
 /** The addresses of other nodes that clients need, and that the Raft log does not store. */
-const TOLD_TO_CLIENTS = ['clientTls', 'https'] as const;
+const ADVERTISED_ENDPOINTS = ['clientTls', 'https'] as const;
 
 /** Returns the effective configuration of a running node whose file changed to `written`. Pure. */
-function followed(now: ClusterConfig, written: ClusterConfig, self: NodeId): ClusterConfig {
+function effectiveConfig(now: ClusterConfig, written: ClusterConfig, self: NodeId): ClusterConfig {
   const ofNow = Object.fromEntries(AMONG_NODES.map((key) => [key, now.limits[key]]));
   const limits = { ...written.limits, ...ofNow };
   if (longestFrame(limits) > limits.peerFrameBytes) limits.lineBytes = now.limits.lineBytes;
@@ -224,7 +224,7 @@ function followed(now: ClusterConfig, written: ClusterConfig, self: NodeId): Clu
   const tls = now.tls && written.tls ? written.tls : (now.tls ?? null);
   return {
     ...now,
-    nodes: followedNodes(now, written, self),
+    nodes: effectiveNodes(now, written, self),
     openAccounts,
     strangers,
     log,
@@ -238,7 +238,7 @@ function followed(now: ClusterConfig, written: ClusterConfig, self: NodeId): Clu
  * This node's listen addresses change only at startup. While such a change is pending, the other nodes keep their old addresses too. They were
  * probably edited together, and nothing listens at the new ones yet.
  */
-function followedNodes(now: ClusterConfig, written: ClusterConfig, self: NodeId): readonly NodeConfig[] {
+function effectiveNodes(now: ClusterConfig, written: ClusterConfig, self: NodeId): readonly NodeConfig[] {
   const isOwn = ({ id }: NodeConfig): boolean => id === self;
   const [own, ownWritten] = [now.nodes.find(isOwn), written.nodes.find(isOwn)];
   const waits = ENDPOINTS.some((address) => textOf(own?.[address]) !== textOf(ownWritten?.[address]));
@@ -284,7 +284,7 @@ function valuesOf(config: ClusterConfig, self: NodeId): ReadonlyMap<string, stri
   const { openAccounts, ...groups } = settingsOf(config);
   const ofNodes = nodes.flatMap((node) => [
     [`${node.id}.publicUrl`, node.publicUrl] as const,
-    ...(node.id === self ? ENDPOINTS : TOLD_TO_CLIENTS).map(
+    ...(node.id === self ? ENDPOINTS : ADVERTISED_ENDPOINTS).map(
       (key) => [`${node.id}.${key}`, textOf(node[key])] as const,
     ),
   ]);
