@@ -12,7 +12,7 @@ import { WatchedFiles } from '../files/durable-files.ts';
 import type { NodeId } from '../base/ordered-log.ts';
 import type { WaitingSetting } from '../transport/http/node-status.ts';
 import type { Alarms } from './operator-log.ts';
-import { isOfNewClusters } from './settings.ts';
+import { isForNewClustersOnly } from './settings.ts';
 import { ENDPOINTS, movedKeyFileError, restartAlarm } from './start-check.ts';
 
 const USES_LAST_VALID = 'The last valid settings are in use.';
@@ -255,7 +255,7 @@ const textOf = (address: Address | undefined): string | null =>
 
 function changeWords(change: WaitingSetting, file: string): string {
   const { key, inForce, inFile } = change;
-  if (isOfNewClusters(key))
+  if (isForNewClustersOnly(key))
     return `${whatFileSays(change, file)}. This applies only to new clusters, so nothing changed here`;
   if (inFile === null) return `${key} was removed (it was ${inForce})`;
   return inForce === null ? `${key} was set to ${inFile}` : `${key} changed from ${inForce} to ${inFile}`;

@@ -118,7 +118,7 @@ export function chatLimits({ limits }: ClusterConfig, heapBytes: number): ChatLi
 }
 
 /** Chat limits that are fixed when a cluster is created. */
-const KEPT = ['clientsPerAccount', 'clientsWithoutAccount'] as const;
+const FIXED_LIMITS = ['clientsPerAccount', 'clientsWithoutAccount'] as const;
 /** Chat limits that are fixed until the rules version has a command to change them. */
 const CHANGED_LATER = ['mailboxMessages', 'storedMessages', 'accounts'] as const;
 
@@ -135,17 +135,19 @@ const EARLIER_DEFAULTS = {
 };
 
 const OF_NEW_CLUSTERS = new Set(
-  [...KEPT, ...CHANGED_LATER, 'stateHeapPercent', ...CHANGED_BY_COMMAND].map((key) => `limits.${key}`),
+  [...FIXED_LIMITS, ...CHANGED_LATER, 'stateHeapPercent', ...CHANGED_BY_COMMAND].map(
+    (key) => `limits.${key}`,
+  ),
 );
 
 /** Whether a setting, given by a key such as `limits.rooms`, applies only to new clusters. */
-export const isOfNewClusters = (key: string): boolean => OF_NEW_CLUSTERS.has(key);
+export const isForNewClustersOnly = (key: string): boolean => OF_NEW_CLUSTERS.has(key);
 
 /**
  * Returns a sentence with the command that applies the limits edited in the file; null if none is needed. `inForce` holds the current limits, as far
  * as they are known. Pure.
  */
-export function limitsToType(
+export function limitsCommandHint(
   { file, limits }: Pick<ClusterConfig, 'file' | 'limits'>,
   atStart: ClusterConfig['limits'],
   inForce: Partial<ConversationLimits & ChatLimits>,
@@ -171,7 +173,7 @@ export function limitsNotTaken(
   inForce: ChatLimits,
   canChange: boolean,
 ): string | null {
-  const keys = canChange ? KEPT : [...CHANGED_LATER, ...KEPT];
+  const keys = canChange ? FIXED_LIMITS : [...CHANGED_LATER, ...FIXED_LIMITS];
   const differences = keys
     .filter((key) => limits[key] !== inForce[key])
     // Earlier releases founded clusters with a lower default.

@@ -38,7 +38,7 @@ import { NodeFiles } from './node-files.ts';
 import { listenForClients, listenHostsFor, openTlsListeners } from './listeners.ts';
 import { statusSource } from './node-status-source.ts';
 import { SettingsFile } from './settings-file.ts';
-import { limitsToType, validateMemoryLimit } from './settings.ts';
+import { limitsCommandHint, validateMemoryLimit } from './settings.ts';
 import { SharedSettings, settingsSource } from './shared-settings.ts';
 import type { Release } from './release.ts';
 import { replayPage } from './replay-page.ts';
@@ -230,7 +230,7 @@ async function openServices(
       },
       get toType() {
         const inForce = { ...replication.machine.conversations()?.limits, ...replication.chatLimits };
-        return limitsToType(config, settings.started.limits, inForce);
+        return limitsCommandHint(config, settings.started.limits, inForce);
       },
     },
     tickMs: config.timings.tickMs,

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { resolveConfig } from '../../src/config/load-config.ts';
-import { limitsToType } from '../../src/node/settings.ts';
+import { limitsCommandHint } from '../../src/node/settings.ts';
 import { restartAlarm } from '../../src/node/start-check.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
 
@@ -32,8 +32,8 @@ it.each([
 
 it('a limit that was raised in the file before a restart is named with its command', () => {
   const raised = configWith({ limits: { accounts: 5_000 } });
-  expect(limitsToType(raised, raised.limits, { accounts: 2 })).toContain('limits accounts=5000');
-  expect(limitsToType(raised, raised.limits, { accounts: 8_000 })).toBeNull();
+  expect(limitsCommandHint(raised, raised.limits, { accounts: 2 })).toContain('limits accounts=5000');
+  expect(limitsCommandHint(raised, raised.limits, { accounts: 8_000 })).toBeNull();
   const usual = configWith({});
-  expect(limitsToType(usual, usual.limits, { accounts: 2 })).toBeNull();
+  expect(limitsCommandHint(usual, usual.limits, { accounts: 2 })).toBeNull();
 });
