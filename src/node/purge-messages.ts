@@ -34,7 +34,7 @@ export async function purgeMessages(parts: Parts, by: string, order: PurgeMessag
   if (!(await parts.isCurrentWithin(CURRENT_WITHIN_MS))) return ['refused'];
   let written = await find(parts, order);
   const found = written.reduce((sum, { texts }) => sum + texts, 0);
-  const [outcome, noted] = await asked((done) =>
+  const [outcome, noted] = await outcomeOf((done) =>
     parts.service.nodeCommands.operate(by, { ...order, found }, done),
   );
   if (outcome !== 'done' || noted?.kind !== 'ordered') return [outcome, noted];
@@ -58,13 +58,13 @@ export async function purgeMessages(parts: Parts, by: string, order: PurgeMessag
 async function remove(parts: Parts, command: Removal): Promise<number | null> {
   for (let tries = 0; tries < MAX_TRIES; tries += 1) {
     if (tries > 0) await sleep(parts.pauseMs ?? PAUSE_MS);
-    const [outcome, result] = await asked((done) => parts.service.nodeCommands.submit(command, done));
+    const [outcome, result] = await outcomeOf((done) => parts.service.nodeCommands.submit(command, done));
     if (outcome === 'done' && result?.kind === 'ordered') return result.count;
   }
   return null;
 }
 
-const asked = (ask: (done: TaskDone) => void): Promise<Outcome> =>
+const outcomeOf = (ask: (done: TaskDone) => void): Promise<Outcome> =>
   new Promise((resolve) => {
     ask((...outcome) => resolve(outcome));
   });
