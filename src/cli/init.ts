@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { formatAddress, formatHost, mendedAddress, parseAddress } from '../config/address.ts';
+import { formatAddress, formatHost, correctedAddress, parseAddress } from '../config/address.ts';
 import { programFile } from '../config/folders.ts';
 import { resolveConfig } from '../config/load-config.ts';
 import { IDENTITY_FILE } from '../files/disk.ts';
@@ -245,7 +245,7 @@ export function checkedHost(text: string): string {
   const plain = text.replace(/^\[|\]$/g, '').toLowerCase();
   const isPort = plain.includes(':') && isIP(plain) === 0;
   // Normalize a trailing dot and non-ASCII letters to the form used for lookups.
-  const address = parseAddress(mendedAddress(`${formatHost(plain)}:1`).text);
+  const address = parseAddress(correctedAddress(`${formatHost(plain)}:1`).text);
   if (!isPort && address !== undefined) return address.host;
   throw new CliError(`${text}: must be an IP address or a host name, without a port.`);
 }

@@ -40,7 +40,7 @@ export function dialAddress(address: Address): Address {
 }
 
 /** Common mistakes in an address, each with a description of the correction and a function that applies it. */
-const SLIPS: readonly (readonly [how: string, mend: (text: string) => string])[] = [
+const CORRECTIONS: readonly (readonly [how: string, mend: (text: string) => string])[] = [
   ['without the space', (text) => text.trim().replace(/\s*:\s*(\d+)$/, ':$1')],
   ['without the text before the host', (text) => text.replace(/^[a-z][a-z0-9+.-]*:\/\/(?=.)/i, '')],
   ['without the text after the port', (text) => text.replace(/(:\d+)[/?#].*$/, '$1')],
@@ -56,7 +56,7 @@ const SLIPS: readonly (readonly [how: string, mend: (text: string) => string])[]
 export function addressRule(written: unknown, example = 'such as "127.0.0.1:6666" or "[::1]:6666"'): string {
   const rule = 'must be host:port';
   if (typeof written !== 'string') return `${rule}, ${example}`;
-  const { text, how } = mendedAddress(written);
+  const { text, how } = correctedAddress(written);
   if (parseAddress(text) !== undefined && text !== written) return `${rule}: "${text}", ${how.join(' and ')}`;
   return /.:\d*[6-9]\d{4,}$|.:\d{6,}$/.test(text)
     ? `${rule} with a port of at most 65535`
@@ -64,13 +64,16 @@ export function addressRule(written: unknown, example = 'such as "127.0.0.1:6666
 }
 
 /** Guesses the intended address, and lists the corrections. The result may still be invalid. */
-export function mendedAddress(written: string): { readonly text: string; readonly how: readonly string[] } {
+export function correctedAddress(written: string): {
+  readonly text: string;
+  readonly how: readonly string[];
+} {
   const how: string[] = [];
   let text = written;
-  for (const [said, mend] of SLIPS) {
-    const mended = mend(text);
-    if (mended !== text) how.push(said);
-    text = mended;
+  for (const [said, correct] of CORRECTIONS) {
+    const corrected = correct(text);
+    if (corrected !== text) how.push(said);
+    text = corrected;
   }
   return { text, how };
 }
