@@ -1,5 +1,5 @@
 import { addressRule, formatAddress, parseAddress, type Address } from '../config/address.ts';
-import { loadToAsk } from '../config/last-valid.ts';
+import { loadLeniently } from '../config/last-valid.ts';
 import { configFilePath } from '../config/load-config.ts';
 import { nodeId, type NodeId } from '../base/ordered-log.ts';
 import type { MemberStatus } from '../transport/http/node-status.ts';
@@ -118,7 +118,7 @@ async function seedNodes(
   credentials: readonly Credentials[],
 ): Promise<readonly NodeAddress[]> {
   const { file = '', nodes = [] } = config === undefined ? (namedKey() ?? {}) : {};
-  if (nodes.length === 0) return loadToAsk(configFilePath(config, process.cwd()), onFault).nodes;
+  if (nodes.length === 0) return loadLeniently(configFilePath(config, process.cwd()), onFault).nodes;
   const answers = await Promise.all(
     nodes.map(async (text) => ({ text, place: await identifyNode(text, credentials) })),
   );

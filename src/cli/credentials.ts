@@ -2,7 +2,7 @@ import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { hostname, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { loadToAsk } from '../config/last-valid.ts';
+import { loadLeniently } from '../config/last-valid.ts';
 import { configFilePath } from '../config/load-config.ts';
 import { CliError, complain } from './output.ts';
 import {
@@ -103,7 +103,7 @@ const credentialsForKey = ({ identity, key }: NamedKey, plain: 'taken' | 'refuse
 
 function secretFileOf(config: string | undefined): string | null {
   const file = configFilePath(config, process.cwd());
-  return existsSync(file) ? (loadToAsk(file, () => undefined).secretFile ?? null) : null;
+  return existsSync(file) ? (loadLeniently(file, () => undefined).secretFile ?? null) : null;
 }
 
 function credentialsForSecret(secretFile: string | null, options: StartOptions): readonly Credentials[] {

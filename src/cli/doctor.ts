@@ -1,7 +1,7 @@
 import type { WebhookSummary } from '../chat/views/people-views.ts';
 import type { ClusterConfig } from '../config/cluster-config.ts';
 import type { ConfigError } from '../config/config-error.ts';
-import { loadToAsk } from '../config/last-valid.ts';
+import { loadLeniently } from '../config/last-valid.ts';
 import { comparedSettings, configFilePath } from '../config/load-config.ts';
 import { EXIT, coloursFor, commandToStart, say, formatSize, type Colours } from './output.ts';
 import { askCluster, type ClusterAnswers, type ClusterOptions } from './ask-cluster.ts';
@@ -115,7 +115,7 @@ function configHere(
 ): ClusterConfig | null {
   const hasKey = (process.env['CONCLAVE_KEY'] ?? '') !== '';
   if (ask !== undefined || (config === undefined && hasKey)) return null;
-  return loadToAsk(configFilePath(config, process.cwd()), onFault);
+  return loadLeniently(configFilePath(config, process.cwd()), onFault);
 }
 
 /** Fetches all webhooks. Empty if the cluster's version has none, or if it rejects this command's credentials. */

@@ -2,7 +2,7 @@ import { limitChat } from '../chat/commands/limits.ts';
 import { addressRule, dialAddress, formatAddress, parseAddress, type Address } from '../config/address.ts';
 import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
 import { ConfigError } from '../config/config-error.ts';
-import { SettingsSchema, keepJoined, loadJoined, type NodeSettings } from '../config/load-config.ts';
+import { SettingsSchema, saveJoined, loadJoined, type NodeSettings } from '../config/load-config.ts';
 import { PLAIN, type Credentials } from '../keys/cluster-keys.ts';
 import { heapAdvice, mostChatBytes } from '../node/settings.ts';
 import { nodeId, type NodeId } from '../base/ordered-log.ts';
@@ -84,7 +84,7 @@ export async function joinCluster(self: NodeId, options: JoinOptions, local: Loc
   const others = members.filter(({ id }) => id !== self).flatMap(nodeOf);
   const nodes = [...others, mine];
   return {
-    config: keepJoined({
+    config: saveJoined({
       dataDir: local.dataDir,
       self,
       nodes,

@@ -112,14 +112,14 @@ const WORDS: Readonly<Record<string, string>> = {
 
 /**
  * Parses JSON that may have comments and trailing commas.
- * @param cure advice that is appended to the error message.
+ * @param advice advice that is appended to the error message.
  * @throws {ConfigError} with the line and column.
  */
-export function parseJson(written: string, file: string, cure = ''): unknown {
+export function parseJson(written: string, file: string, advice = ''): unknown {
   const text = written.replace(/^\uFEFF/, '');
   const { value, error } = parseLeniently(text);
   if (error !== undefined)
-    throw new ConfigError({ file, key: null, what: `${explain(error, text)} ${cure}`.trimEnd() });
+    throw new ConfigError({ file, key: null, what: `${explain(error, text)} ${advice}`.trimEnd() });
   refuseRepeatedKeys(text, file);
   try {
     // Unlike the lenient parser, this one treats `__proto__` as any other key.

@@ -158,7 +158,7 @@ const usualDataDirs = (file: string): readonly string[] => [
  * valid settings of a node on this machine, or else to the addresses and the secret that can still be parsed.
  * @throws {ConfigError} if not even one node can be parsed.
  */
-export function loadToAsk(path: string, onFault: (fault: ConfigError) => void): ClusterConfig {
+export function loadLeniently(path: string, onFault: (fault: ConfigError) => void): ClusterConfig {
   try {
     return loadConfig(path);
   } catch (error) {

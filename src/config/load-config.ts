@@ -122,7 +122,7 @@ function addressAt(text: string, key: string, file: string): Address {
 const ABOUT =
   'Written by "conclave node --join": this node\'s addresses, the members when it joined, and the settings that it copied. ' +
   "You can edit the settings. The cluster's log defines membership.";
-const CURE = 'Correct the file, or start this node with --join ADDRESS again to rewrite it.';
+const ADVICE = 'Correct the file, or start this node with --join ADDRESS again to rewrite it.';
 
 /** The settings that a joining node copies from the cluster. They exclude addresses and paths. */
 export const SettingsSchema = z.object({
@@ -160,7 +160,7 @@ interface Joining {
 }
 
 /** Writes `joined.json` durably. @returns the configuration that `loadJoined` will return. */
-export function keepJoined({ dataDir, self, nodes, settings, keys = {} }: Joining): ClusterConfig {
+export function saveJoined({ dataDir, self, nodes, settings, keys = {} }: Joining): ClusterConfig {
   const file = joinedFilePath(dataDir, self);
   const written = nodes.map(({ id, peer, client, http, publicUrl, clientTls, https, irc, ircTls }) => ({
     id,
@@ -200,7 +200,7 @@ export function loadJoined(dataDir: string, node: NodeId): ClusterConfig | null 
 
 /** Checks and resolves the text of `joined.json`. */
 export function resolveJoined(text: string, file: string, dataDir: string): ClusterConfig {
-  const parsed = parseJson(text, file, CURE);
+  const parsed = parseJson(text, file, ADVICE);
   const checked = JoinedSchema.safeParse(parsed);
   if (!checked.success) throw new ConfigError({ file, ...explainIssues(checked.error.issues, parsed) });
   const { about: _, nodes, secretFile, tls, ...settings } = checked.data;

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import {
   SettingsSchema,
   joinedFilePath,
-  keepJoined,
+  saveJoined,
   loadJoined,
   settingsOf,
 } from '../../src/config/load-config.ts';
@@ -28,7 +28,7 @@ afterEach(() => rmSync(dataDir, { recursive: true }));
 describe('what a node that joined keeps', () => {
   it('is its configuration from then on', () => {
     const settings = SettingsSchema.parse({ timings: { tickMs: 5 }, openAccounts: 'everywhere' });
-    const kept = keepJoined({ dataDir, self: n4, nodes, settings });
+    const kept = saveJoined({ dataDir, self: n4, nodes, settings });
     expect(kept).toMatchObject({ nodes, origin: 'joined', dataDir, openAccounts: 'everywhere' });
     expect(kept.timings.tickMs).toBe(5);
     expect(loadJoined(dataDir, n4)).toEqual(kept);
@@ -44,7 +44,7 @@ describe('what a node that joined keeps', () => {
     ['{"nodes": []}', 'nodes in'],
     ['{"nodes": [{"id":"n4","peer":"x","client":"a:1","http":"a:2"}]}', 'nodes[0].peer in'],
   ])('and somebody spoiled (%s) is explained', (text, why) => {
-    keepJoined({ dataDir, self: n4, nodes, settings: SettingsSchema.parse({}) });
+    saveJoined({ dataDir, self: n4, nodes, settings: SettingsSchema.parse({}) });
     const file = joinedFilePath(dataDir, n4);
     writeFileSync(file, text);
     expect(() => loadJoined(dataDir, n4)).toThrow(why);

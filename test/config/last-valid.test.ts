@@ -3,7 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { configToRun } from '../../src/cli/preflight.ts';
-import { abandonedFolder, loadToAsk, saveSettings, savedSettingsFile } from '../../src/config/last-valid.ts';
+import {
+  abandonedFolder,
+  loadLeniently,
+  saveSettings,
+  savedSettingsFile,
+} from '../../src/config/last-valid.ts';
 import { loadConfig, resolveConfig, resolveJoined } from '../../src/config/load-config.ts';
 import { soundFile } from './config-files.ts';
 
@@ -139,7 +144,7 @@ it.each(TYPOS)(
   (_, right, wrong) => {
     writeFileSync(file, VALID.replace(right, wrong));
     const faults: unknown[] = [];
-    const { nodes, secretFile } = loadToAsk(file, (fault) => faults.push(fault));
+    const { nodes, secretFile } = loadLeniently(file, (fault) => faults.push(fault));
     expect([nodes.length, secretFile, faults.length]).toEqual([3, join(folder, 's.json'), 1]);
   },
 );
