@@ -19,19 +19,19 @@ import { grown } from '../../base/memory.ts';
 import type { ChatState } from './chat-state.ts';
 import type { Account } from './records.ts';
 
-const passFields = group('pass', {
+const loginCodeFields = group('pass', {
   /** A digest of the login code, computed like that of an invitation code. */
   key: digest,
   /** The expiry, in cluster time. */
   untilMs: whole,
 });
-type Pass = ValueOf<typeof passFields>;
+type LoginCode = ValueOf<typeof loginCodeFields>;
 
 /** An optional login code. An absent one takes no bytes, which the reader detects by finding the code of a later field next. */
-const pass: Field<Pass | null> = {
-  write: (writer, value) => value !== null && passFields.write(writer, value),
-  read: (reader) => ((reader.nextByte ?? FIRST_LATER) < FIRST_LATER ? passFields.read(reader) : null),
-  hash: (digest, value) => value !== null && passFields.hash(digest, value),
+const pass: Field<LoginCode | null> = {
+  write: (writer, value) => value !== null && loginCodeFields.write(writer, value),
+  read: (reader) => ((reader.nextByte ?? FIRST_LATER) < FIRST_LATER ? loginCodeFields.read(reader) : null),
+  hash: (digest, value) => value !== null && loginCodeFields.hash(digest, value),
 };
 
 /** A time, or null, which is written as 0. */
