@@ -339,14 +339,14 @@ export function accountWithId(state: ChatState, id: string): Readonly<Account> |
  * account for as long as that exists, so recent lookups can be cached.
  */
 export function accountCalled(state: ChatState, nameOrId: string): Readonly<Account> | undefined {
-  const lately = state.nameCache.get(nameOrId);
-  if (lately !== undefined) {
-    const account = state.accounts.get(lately);
+  const cached = state.nameCache.get(nameOrId);
+  if (cached !== undefined) {
+    const account = state.accounts.get(cached);
     if (account !== undefined) return account;
   }
   const account =
     accountAt(state, state.accountByNameKey.get(nameKey(nameOrId))) ?? accountWithId(state, nameOrId);
-  if (account !== undefined) noteCalled(state, nameOrId, account);
+  if (account !== undefined) cacheLookup(state, nameOrId, account);
   return account;
 }
 
@@ -355,7 +355,7 @@ export function isTaken(state: ChatState, name: string): boolean {
   return accountCalled(state, name) !== undefined || state.accountByNameKey.has(nameKey(idOfName(name)));
 }
 
-function noteCalled({ nameCache }: ChatState, nameOrId: string, { index }: Readonly<Account>): void {
+function cacheLookup({ nameCache }: ChatState, nameOrId: string, { index }: Readonly<Account>): void {
   if (nameCache.size >= NAME_CACHE_SIZE) nameCache.clear();
   nameCache.set(nameOrId, index);
 }
