@@ -13,12 +13,12 @@ export const NEARLY_FULL = 7 / 8;
 /** Where the text of history is exempt from the limit, imports stop at this share of it, well before they would displace other lines. */
 export const IMPORT_SHARE = 3 / 4;
 /** The most lines that one command may examine, and remove. */
-const MAX_LOOKS = 256;
+const MAX_SCANNED = 256;
 const MAX_DROPS = 64;
 /** Above its share, each command that stores a message removes a few, so history shrinks gradually. */
 const DROPS_FOR_SHARE = 4;
 
-type Scarce = 'messages' | 'bytes';
+type LimitKind = 'messages' | 'bytes';
 
 /*
  * Removes old history. Up to `forgottenTo`, all received messages have been removed; the others are removed once they are received. A message's age
@@ -35,21 +35,22 @@ export const needsTrimming = (state: ChatState): boolean => {
     thinningFrom !== 0 ||
     hasTooManyFiles(state) ||
     forgottenTo < expiredTo(state) ||
-    (forgottenTo < state.messages.length && scarceFor(state) !== null)
+    (forgottenTo < state.messages.length && exceededLimit(state) !== null)
   );
 };
 
 /** Removes a bounded amount of history. */
 export function trim(state: ChatState): void {
   emptyEnded(state);
-  thinOut(state);
+  enforceLineLimit(state);
   if (hasTooManyFiles(state)) thinFiles(state, null);
   forget(state, expiredTo(state), MAX_DROPS);
   forgetHours(state);
-  const scarce = scarceFor(state);
-  if (scarce === null) return;
+  const exceeded = exceededLimit(state);
+  if (exceeded === null) return;
   const maxDrops = isNearlyFull(state) ? MAX_DROPS : DROPS_FOR_SHARE;
-  if (shortenLoudest(state, scarce, maxDrops) === 0) forget(state, state.messages.length, maxDrops);
+  if (trimFloodedConversation(state, exceeded, maxDrops) === 0)
+    forget(state, state.messages.length, maxDrops);
 }
 
 /** The last message that is older than the retention period. */
@@ -65,7 +66,7 @@ function expiredTo({ conversations, messages, atMs }: ChatState): number {
 }
 
 /** Which limit history exceeds; null: none. */
-function scarceFor(state: ChatState): Scarce | null {
+function exceededLimit(state: ChatState): LimitKind | null {
   const { conversations, limits } = state;
   const { messages, bytes } = conversations.history;
   if (messages === 0) return null;
@@ -87,14 +88,15 @@ const hasManyBytes = ({ limitedBytes, limits }: ChatState): boolean =>
  * If the conversation with the newest line takes more than its share, its own oldest lines are removed first, so a flood only displaces itself. Returns how
  * many lines were removed. The last line stays.
  */
-function shortenLoudest(state: ChatState, scarce: Scarce, maxDrops: number): number {
+function trimFloodedConversation(state: ChatState, exceeded: LimitKind, maxDrops: number): number {
   const { people, conversations, messages } = state;
   const latest = messageId(messages.length);
   const index = people.countedFrom === 0 ? undefined : messages.lineHead(latest)?.conversation;
-  if (index === undefined || !conversations.history.isAboveEvenShare(index, scarce)) return 0;
+  if (index === undefined || !conversations.history.isAboveEvenShare(index, exceeded)) return 0;
   let drops = 0;
-  for (const id of conversations.lines.of(index).after(0, MAX_LOOKS)) {
-    if (id === latest || drops === maxDrops || !conversations.history.isAboveEvenShare(index, scarce)) break;
+  for (const id of conversations.lines.of(index).after(0, MAX_SCANNED)) {
+    if (id === latest || drops === maxDrops || !conversations.history.isAboveEvenShare(index, exceeded))
+      break;
     if (messages.isWaiting(id) || isPinned(state, index, id)) continue;
     dropLine(state, id);
     drops += 1;
@@ -106,7 +108,7 @@ function shortenLoudest(state: ChatState, scarce: Scarce, maxDrops: number): num
 function forget(state: ChatState, upTo: number, maxDrops: number): void {
   const { conversations, messages } = state;
   let drops = 0;
-  for (let looks = 0; looks < MAX_LOOKS && conversations.forgottenTo < upTo;) {
+  for (let looks = 0; looks < MAX_SCANNED && conversations.forgottenTo < upTo;) {
     const id = messages.passGone(messageId(conversations.forgottenTo + 1));
     if (id > upTo) {
       conversations.forgottenTo = upTo;
@@ -156,9 +158,9 @@ function emptyEnded(state: ChatState): void {
 }
 
 /** Shortens the conversations that exceed the line limit after it was lowered. */
-function thinOut(state: ChatState): void {
+function enforceLineLimit(state: ChatState): void {
   const { conversations } = state;
-  for (let looks = 0; looks < MAX_LOOKS && conversations.thinningFrom !== 0; looks++) {
+  for (let looks = 0; looks < MAX_SCANNED && conversations.thinningFrom !== 0; looks++) {
     const index = conversationIndex(conversations.thinningFrom);
     const { historyLines } = conversations.limits;
     if (shorten(state, index, historyLines, MAX_DROPS) === 'longer') return;

@@ -63,7 +63,7 @@ export function historyFigures(state: ChatState): HistoryFigures {
   };
 }
 
-/** Mirrors `scarceFor` in retention.ts. Less than a thousandth of the lines counts as none: a full chat hovers just below its limit. */
+/** Mirrors `exceededLimit` in retention.ts. Less than a thousandth of the lines counts as none: a full chat hovers just below its limit. */
 function spaceLeft(state: ChatState): Pick<HistoryFigures, 'linesLeft' | 'limitedBy'> {
   const { limits, messages, exemptBytes } = state;
   const { messages: lines, bytes } = state.conversations.history;
