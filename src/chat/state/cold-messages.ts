@@ -4,7 +4,7 @@ import { CacheMiss, withoutBlocking } from './cold-reads.ts';
 import type { MessageHeap } from './message-heap.ts';
 import { offsetOf, slabOf, type MessageIndex } from './message-index.ts';
 import type { MessageSlab } from './message-slab.ts';
-import { placesWith } from './search-texts.ts';
+import { offsetsWith } from './search-texts.ts';
 
 /** Reading this many messages of a slab one by one costs about as much as reading its search texts. */
 const PAGES_OF_SLAB = 16;
@@ -119,7 +119,7 @@ export class ColdMessages {
       if (word === '' || lines.count < PAGES_OF_SLAB || !searchTexts) continue;
       const finish = pending.add();
       searchTexts.readAll((bytes) => {
-        lines.matches = placesWith(word, bytes);
+        lines.matches = offsetsWith(word, bytes);
         finish();
       });
     }

@@ -42,7 +42,7 @@ function searchTextOf(text: string): string {
 }
 
 /** The slab offsets of the messages whose texts contain the word. The word must not be empty. */
-export function placesWith(word: string, searchTexts: Uint8Array): ReadonlySet<number> {
+export function offsetsWith(word: string, searchTexts: Uint8Array): ReadonlySet<number> {
   const bytes = Buffer.from(searchTexts.buffer, searchTexts.byteOffset, searchTexts.length);
   const count = bytes.readUInt32LE(0);
   const texts = bytes.subarray(U32 * (1 + 2 * count));
