@@ -36,7 +36,7 @@ import {
   conversationLimitsFact,
   type FrozenConversations,
 } from './conversation-tables.ts';
-import { PendingNews, Presence } from './presence.ts';
+import { PendingChanges, Presence } from './presence.ts';
 import { AppPassword, PeopleScalars, PeopleTables, appKey } from './people.ts';
 import { StoredTables, type FrozenTable } from './containers/stored-tables.ts';
 import {
@@ -119,7 +119,7 @@ export class ChatState {
   /** Derived: how many devices are logged in, all accounts together. */
   deviceLogins = 0;
   /** The changes that nodes still have to push to their connections. A hint, not part of the state. */
-  readonly news = new PendingNews();
+  readonly news = new PendingChanges();
   /** The cluster time of the entry that is being applied. Not part of the state. */
   atMs = 0;
 

@@ -94,7 +94,7 @@ export class Presence {
   readonly #online = new Set<AccountIndex>();
   readonly #inRoom = new Map<ConversationIndex, Set<AccountIndex>>();
   /** Accounts whose logins have changed since the last check. */
-  readonly #stirred = new Set<AccountIndex>();
+  readonly #dirty = new Set<AccountIndex>();
 
   get online(): ReadonlySet<AccountIndex> {
     return this.#online;
@@ -107,14 +107,14 @@ export class Presence {
 
   /** Marks the account for the next `settle`, because its logins may have changed. */
   markDirty(account: AccountIndex): void {
-    this.#stirred.add(account);
+    this.#dirty.add(account);
   }
 
   /** Updates all accounts whose logins have changed. Call this after each command. */
   settle(state: ChatState): void {
-    if (this.#stirred.size === 0) return;
-    if (state.conversations.firstLine !== 0) for (const account of this.#stirred) this.#look(state, account);
-    this.#stirred.clear();
+    if (this.#dirty.size === 0) return;
+    if (state.conversations.firstLine !== 0) for (const account of this.#dirty) this.#refresh(state, account);
+    this.#dirty.clear();
   }
 
   /** The account has joined the room, or left it. */
@@ -125,7 +125,7 @@ export class Presence {
     else this.#leave(room, account);
   }
 
-  #look(state: ChatState, account: AccountIndex): void {
+  #refresh(state: ChatState, account: AccountIndex): void {
     const isOnline = isAccountOnline(state, account);
     if (isOnline === this.#online.has(account)) return;
     if (isOnline) this.#online.add(account);
@@ -204,7 +204,7 @@ export interface ChangeSet {
 }
 
 /** The mutable form of `ChangeSet`, used while changes are collected. */
-interface Gathered extends ChangeSet {
+interface MutableChangeSet extends ChangeSet {
   readonly presence: Set<AccountIndex>;
   readonly marks: Map<AccountIndex, Set<ConversationIndex>>;
   readonly renamed: Set<AccountIndex>;
@@ -215,7 +215,7 @@ interface Gathered extends ChangeSet {
   history: boolean;
 }
 
-const nothing = (): Gathered => ({
+const nothing = (): MutableChangeSet => ({
   presence: new Set(),
   marks: new Map(),
   renamed: new Set(),
@@ -228,15 +228,15 @@ const nothing = (): Gathered => ({
 });
 
 /** Collects changes for each node that has called `take` before. That is nearly always just the local node. */
-export class PendingNews {
-  readonly #gathered = new Map<NodeId, Gathered>();
+export class PendingChanges {
+  readonly #pending = new Map<NodeId, MutableChangeSet>();
 
   presence(account: AccountIndex): void {
-    for (const it of this.#gathered.values()) it.presence.add(account);
+    for (const it of this.#pending.values()) it.presence.add(account);
   }
 
   marks(account: AccountIndex, conversation: ConversationIndex): void {
-    for (const { marks } of this.#gathered.values()) {
+    for (const { marks } of this.#pending.values()) {
       const before = marks.get(account);
       if (before === undefined) marks.set(account, new Set([conversation]));
       else before.add(conversation);
@@ -244,35 +244,35 @@ export class PendingNews {
   }
 
   renamed(account: AccountIndex): void {
-    for (const it of this.#gathered.values()) it.renamed.add(account);
+    for (const it of this.#pending.values()) it.renamed.add(account);
   }
 
   reactions(message: MessageId): void {
-    for (const it of this.#gathered.values()) it.reactions.add(message);
+    for (const it of this.#pending.values()) it.reactions.add(message);
   }
 
   pins(conversation: ConversationIndex): void {
-    for (const it of this.#gathered.values()) it.pins.add(conversation);
+    for (const it of this.#pending.values()) it.pins.add(conversation);
   }
 
   profile(account: AccountIndex, parts: readonly string[]): void {
-    for (const { profiles } of this.#gathered.values())
+    for (const { profiles } of this.#pending.values())
       profiles.set(account, new Set([...(profiles.get(account) ?? []), ...parts]));
   }
 
   activityMarks(account: AccountIndex): void {
-    for (const it of this.#gathered.values()) it.activityMarks.add(account);
+    for (const it of this.#pending.values()) it.activityMarks.add(account);
   }
 
   historyLimits(): void {
-    for (const it of this.#gathered.values()) it.history = true;
+    for (const it of this.#pending.values()) it.history = true;
   }
 
   /** What has changed since the node's last call; null: nothing. On the first call, anything may have changed. */
   take(node: NodeId): ChangeSet | null {
-    const before = this.#gathered.get(node);
+    const before = this.#pending.get(node);
     if (before === undefined) {
-      this.#gathered.set(node, nothing());
+      this.#pending.set(node, nothing());
       return { ...nothing(), everything: true };
     }
     const { presence, marks, renamed, reactions, pins, profiles, activityMarks, history } = before;
@@ -280,7 +280,7 @@ export class PendingNews {
       ({ size }) => size === 0,
     );
     if (isQuiet && !history) return null;
-    this.#gathered.set(node, nothing());
+    this.#pending.set(node, nothing());
     return before;
   }
 }
