@@ -1,5 +1,5 @@
 import type { ChatLimits } from '../chat/state/records.ts';
-import { FIRST_CONVERSATION_LIMITS, type ConversationLimits } from '../chat/state/conversation.ts';
+import { DEFAULT_CONVERSATION_LIMITS, type ConversationLimits } from '../chat/state/conversation.ts';
 import type { ClusterConfig } from '../config/cluster-config.ts';
 import type { NodeId } from '../base/ordered-log.ts';
 import { CONNECTIONS_PER_ADDRESS, KEEP_HISTORY, LimitsSchema } from '../config/limits-schema.ts';
@@ -90,7 +90,7 @@ export function pipeOptions(
 
 /** The conversation limits for a new cluster. An operator can change them later. */
 export const conversationLimits = ({ limits }: ClusterConfig): ConversationLimits => ({
-  ...FIRST_CONVERSATION_LIMITS,
+  ...DEFAULT_CONVERSATION_LIMITS,
   rooms: limits.rooms,
   roomMembers: limits.roomMembers,
   historyLines: limits.historyLines,

@@ -6,7 +6,7 @@ import { added } from '../declare/group.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
 import { fault, isFault, lineReader, type Fault } from '../declare/line.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import type { RoomEntry, RoomShows } from '../state/conversation.ts';
+import type { RoomEntry, HistoryVisibility } from '../state/conversation.ts';
 import type { Account } from '../state/records.ts';
 import { refusalIn, refusalText } from '../text/refusals.ts';
 import { echo, nameFault, normalText, displayNameFault, roomNameFor } from '../text/visible-text.ts';
@@ -14,7 +14,7 @@ import { echo, nameFault, normalText, displayNameFault, roomNameFor } from '../t
 interface Found {
   readonly room: string;
   readonly entry: RoomEntry;
-  readonly shows: RoomShows;
+  readonly shows: HistoryVisibility;
   /** If this is set, `room` is only a suggestion, and gets a suffix if it is taken. */
   readonly displayName?: string | undefined;
 }

@@ -24,7 +24,7 @@ import { VERSION_WITH_IMPORT_UPDATES } from '../newest-rules.ts';
 import { importedEnd, type ImportedEnd, type ImportedLine } from '../state/change-imported.ts';
 import type { Change } from '../state/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { TOPIC_SETTERS, WRITERS, isComing } from '../state/conversation.ts';
+import { TOPIC_SETTERS, WRITERS, isBeingImported } from '../state/conversation.ts';
 import { shownNow } from '../state/conversation-tables.ts';
 import { fileLimits, storedFile } from '../state/message-metadata.ts';
 import { nameKey } from '../state/people.ts';
@@ -130,7 +130,7 @@ function appendLate(
   const { conversations } = state;
   const index = conversations.broughtFrom(origin);
   const it = index === undefined ? undefined : conversations.table.get(index);
-  if (it === undefined || (it.kind === 'room' && isComing(it))) return imported(state, origin, 0, []);
+  if (it === undefined || (it.kind === 'room' && isBeingImported(it))) return imported(state, origin, 0, []);
   const lastMs = Math.max(it.lateMs, importedEnd(state, it.index).broughtMs);
   if (lastMs !== after || lines.length === 0) return imported(state, origin, lastMs, []);
   const { historyLines } = conversations.limits;
@@ -291,7 +291,7 @@ function open(
   if ((it?.kind ?? beginning.kind) === 'pair') return [];
   const room = it?.kind === 'room' ? it : undefined;
   const isTalk = room === undefined ? beginning.kind === 'talk' : room.talk !== null;
-  const isOpen = room !== undefined && !isComing(room);
+  const isOpen = room !== undefined && !isBeingImported(room);
   if (isOpen && isTalk) return [];
   const { roomMembers } = state.conversations.limits;
   const ranks = new Map(members.map((it) => [it.account, it.rank]));

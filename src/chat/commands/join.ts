@@ -1,7 +1,7 @@
 import { command, refuse } from '../decide/command.ts';
 import { doneInRoom, latestIn, roomCalled, roomLine, takesPlace, tooManyRooms } from '../decide/rooms.ts';
 import { text } from '../declare/field.ts';
-import { isComing } from '../state/conversation.ts';
+import { isBeingImported } from '../state/conversation.ts';
 
 export const join = command('join', {
   code: 11,
@@ -11,7 +11,7 @@ export const join = command('join', {
   needs: 'line',
   decide(state, by, { room: name }) {
     const room = roomCalled(state, name);
-    if (room === null || isComing(room)) return refuse('no-room', name);
+    if (room === null || isBeingImported(room)) return refuse('no-room', name);
     const place = room.places.get(by.index)?.kind ?? 'none';
     if (place === 'member') return doneInRoom(state, 0, 'joined', room.name, '', []);
     if (place === 'banned') return refuse('banned-from', room.name);

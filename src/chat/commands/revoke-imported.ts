@@ -7,7 +7,7 @@ import { VERSION_WITH_IMPORT_UPDATES } from '../newest-rules.ts';
 import type { Change } from '../state/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { shownNow } from '../state/conversation-tables.ts';
-import { inviterOf, isComing, type Member, type Room } from '../state/conversation.ts';
+import { inviterOf, isBeingImported, type Member, type Room } from '../state/conversation.ts';
 import { roomEventText, type RoomEvent } from '../text/room-events.ts';
 
 /** The most members in one command. Further ones are ignored. */
@@ -34,7 +34,7 @@ export const revokeImported = internalCommand('revoke-imported', {
   decide(state, _node, { by, origin, members, closes, archives }) {
     const index = state.conversations.broughtFrom(origin);
     const room = index === undefined ? undefined : state.conversations.table.get(index);
-    if (room?.kind !== 'room' || room.talk !== null || isComing(room)) return NOTHING;
+    if (room?.kind !== 'room' || room.talk !== null || isBeingImported(room)) return NOTHING;
     const wanted = new Map(members.slice(0, MAX_REVOKED).map((it) => [it.account, it.rank]));
     // While the room is open, people without access can invite each other.
     for (const it of wanted.keys())

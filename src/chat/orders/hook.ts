@@ -1,7 +1,7 @@
 import { refuse } from '../decide/command.ts';
 import { makeHook, roomCalled } from '../decide/rooms.ts';
 import { digest, text } from '../declare/field.ts';
-import { isComing } from '../state/conversation.ts';
+import { isBeingImported } from '../state/conversation.ts';
 import { hookOf } from '../state/settings-and-hooks.ts';
 import { ofDecision, order, words } from './order.ts';
 
@@ -11,7 +11,7 @@ export const hook = order('hook', {
   fields: { room: text, name: text, key: digest },
   decide(state, { room: called, name, key }, _from, by) {
     const room = roomCalled(state, called);
-    return room === null || isComing(room)
+    return room === null || isBeingImported(room)
       ? refuse('no-room', called)
       : ofDecision(makeHook(state, room, { index: 0, name: by }, { name, key }), room.name, name);
   },

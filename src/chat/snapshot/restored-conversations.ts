@@ -5,7 +5,7 @@ import {
   Room,
   block,
   conversationFact,
-  isComing,
+  isBeingImported,
   place,
   placeFact,
   type Block,
@@ -174,7 +174,7 @@ export class ConversationBuilder {
 
 /** Whether anyone can still read the conversation. */
 function isLiving(state: ChatState, it: Readonly<Conversation>): boolean {
-  if (it.kind === 'room') return it.members > 0 || isComing(it);
+  if (it.kind === 'room') return it.members > 0 || isBeingImported(it);
   return [it.first, it.second].some(({ account }) => state.accounts.get(account) !== undefined);
 }
 

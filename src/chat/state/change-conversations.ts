@@ -6,7 +6,7 @@ import {
   conversationFact,
   dropLevel,
   firstReadable,
-  isComing,
+  isBeingImported,
   marksIn,
   placeFact,
   type Block,
@@ -181,7 +181,8 @@ export function sayCleared(state: ChatState, index: ConversationIndex, text: str
   const { conversations, presence, news } = state;
   const it = conversations.table.get(index);
   // Nobody reads a room that is still being imported, and the import resumes after its last line.
-  if (it === undefined || conversations.ended.includes(index) || (it.kind === 'room' && isComing(it))) return;
+  if (it === undefined || conversations.ended.includes(index) || (it.kind === 'room' && isBeingImported(it)))
+    return;
   const line = { kind: 'clearing', sender: accountIndex(0), from: OPERATOR, about: 0, text } as const;
   if (it.kind === 'room') say(state, index, line);
   else {

@@ -11,10 +11,10 @@ import {
 import { CowMap, RecordTable, type FrozenMap } from './containers/copy-on-write.ts';
 import { accountCalled, nameKey } from './people.ts';
 import {
-  FIRST_CONVERSATION_LIMITS,
+  DEFAULT_CONVERSATION_LIMITS,
   conversationLimits,
   copyConversation,
-  isComing,
+  isBeingImported,
   memberOf,
   otherSide,
   type Blocks,
@@ -50,7 +50,7 @@ export const ConversationScalars = record(
   'conversations',
   { item: 14, fact: 28, bytes: 0 },
   {
-    limits: notInHash(FIRST_CONVERSATION_LIMITS, conversationLimits),
+    limits: notInHash(DEFAULT_CONVERSATION_LIMITS, conversationLimits),
     /** From this message on, messages belong to conversations; 0: they do not yet. */
     firstLine: whole,
     /** How many conversations there ever were. */
@@ -70,7 +70,7 @@ export const ConversationScalars = record(
 export class ConversationTables implements ConversationScalars {
   readonly table = new RecordTable<ConversationIndex, Conversation>(copyConversation);
   readonly blocks = new CowMap<AccountIndex, Blocks>();
-  limits = FIRST_CONVERSATION_LIMITS;
+  limits = DEFAULT_CONVERSATION_LIMITS;
   firstLine = 0;
   ever = 0;
   forgottenTo = 0;
@@ -238,7 +238,7 @@ export class ConversationTables implements ConversationScalars {
     const { index, talk, begunBy } = room;
     if (talk === null) return;
     this.#countTalk(begunBy, 1);
-    if (isComing(room)) return;
+    if (isBeingImported(room)) return;
     const same = this.#talks.get(talk.join()) ?? NONE;
     this.#talks.set(
       talk.join(),

@@ -64,7 +64,7 @@ const entry = word('open', 'invited');
 export type RoomEntry = ValueOf<typeof entry>;
 /** The history that a member may read: the lines since they last joined, or all. */
 const shows = word('joining', 'all');
-export type RoomShows = ValueOf<typeof shows>;
+export type HistoryVisibility = ValueOf<typeof shows>;
 
 /** Who may write: all members, only room operators and members with `speaks`, or nobody. */
 export const WRITERS = ['all', 'operators', 'nobody'] as const;
@@ -167,7 +167,8 @@ export type NewRoom = Pick<Room, 'name' | 'entry' | 'shows' | 'owner'> &
   Partial<Pick<Room, 'topic' | 'writes' | 'talk' | 'begunBy' | 'origin' | 'displayName'>>;
 
 /** Whether the room is still being imported. It has no members until the import is complete. A room that has ended has no origin any more. */
-export const isComing = ({ origin, members }: Readonly<Room>): boolean => origin !== '' && members === 0;
+export const isBeingImported = ({ origin, members }: Readonly<Room>): boolean =>
+  origin !== '' && members === 0;
 
 /** The settings that room operators may change. */
 export type RoomSettings = Partial<
@@ -260,7 +261,7 @@ export const levelKey = (conversation: ConversationIndex, account: AccountIndex)
   `${conversation} ${account}`;
 
 /** The default notification level. */
-const usualLevel = (it: Readonly<Conversation>): Level['level'] =>
+const defaultLevel = (it: Readonly<Conversation>): Level['level'] =>
   it.kind === 'room' && it.talk === null ? 'mentions' : 'all';
 
 /** Whether the account has starred the conversation. */
@@ -274,13 +275,13 @@ export const levelOf = (
   account: AccountIndex,
 ): Level['level'] =>
   (levels.size === 0 ? undefined : levels.get(levelKey(conversation.index, account))?.level) ??
-  usualLevel(conversation);
+  defaultLevel(conversation);
 
 /** Stores a level, and prompts the account's other devices to reload their conversations. */
 export function setLevel(state: ChatState, level: Level): void {
   const conversation = state.conversations.table.get(level.conversation);
   if (conversation === undefined) return;
-  if (level.level === usualLevel(conversation) && !level.star)
+  if (level.level === defaultLevel(conversation) && !level.star)
     dropLevel(state, level.conversation, level.account);
   else state.levels.set(level);
   state.news.renamed(level.account);
@@ -326,7 +327,7 @@ export const blocksOf = ({ conversations }: ChatState, account: AccountIndex): r
 const indexes = new WeakMap<readonly Block[], ReadonlyMap<AccountIndex, readonly Block[]>>();
 
 /** The blocks in this list that are against one account. */
-export function against(blocks: readonly Block[], whom: AccountIndex): readonly Block[] {
+export function blocksAgainst(blocks: readonly Block[], whom: AccountIndex): readonly Block[] {
   if (blocks.length === 0) return NONE;
   const known = indexes.get(blocks);
   if (known !== undefined) return known.get(whom) ?? NONE;
@@ -344,12 +345,12 @@ export function against(blocks: readonly Block[], whom: AccountIndex): readonly 
 export const isBlocked = (state: ChatState, account: AccountIndex, by: AccountIndex): boolean =>
   // Blocks are rare.
   state.conversations.blocks.size > 0 &&
-  against(blocksOf(state, account), by).some(({ upTo }) => upTo === null);
+  blocksAgainst(blocksOf(state, account), by).some(({ upTo }) => upTo === null);
 
 /** Whether the block was active when the sender wrote this line. */
 export function isHidden(blocks: readonly Block[], sender: AccountIndex, id: number): boolean {
   // Blocks against one account are ascending and do not overlap. There may be thousands.
-  const own = against(blocks, sender);
+  const own = blocksAgainst(blocks, sender);
   for (let low = 0, high = own.length; low < high;) {
     const middle = (low + high) >>> 1;
     const { after = 0, upTo = null } = own[middle] ?? {};
@@ -377,7 +378,7 @@ export const conversationLimits = group('conversationLimits', {
 });
 
 /** The defaults, which apply until an operator changes them. */
-export const FIRST_CONVERSATION_LIMITS: ConversationLimits = {
+export const DEFAULT_CONVERSATION_LIMITS: ConversationLimits = {
   rooms: 1_000,
   roomMembers: 2_000,
   roomsOfAccount: 500,

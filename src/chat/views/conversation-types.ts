@@ -1,5 +1,11 @@
 import type { MessageId } from '../ids.ts';
-import type { Level, RoomEntry, RoomShows, RoomWriters, TopicSetters } from '../state/conversation.ts';
+import type {
+  Level,
+  RoomEntry,
+  HistoryVisibility,
+  RoomWriters,
+  TopicSetters,
+} from '../state/conversation.ts';
 import type { LineKind } from '../state/message-codec.ts';
 
 /** A line as one account sees it. */
@@ -69,7 +75,7 @@ export interface RoomSummary {
   /** Who sent the caller's open invitation, if that is known. */
   readonly invitedBy?: string | undefined;
   readonly entry: RoomEntry;
-  readonly shows: RoomShows;
+  readonly shows: HistoryVisibility;
   readonly members: number;
   readonly topic: string;
   /** The caller's membership in the room. */

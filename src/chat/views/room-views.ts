@@ -1,4 +1,11 @@
-import { against, blocksOf, isOperatorOf, memberOf, type Place, type Room } from '../state/conversation.ts';
+import {
+  blocksAgainst,
+  blocksOf,
+  isOperatorOf,
+  memberOf,
+  type Place,
+  type Room,
+} from '../state/conversation.ts';
 import { conversationCalled, knowsRoom, nameFor } from '../state/conversation-tables.ts';
 import { accountCalled } from '../state/people.ts';
 import type { Refusal } from '../state/result.ts';
@@ -284,7 +291,7 @@ function reactionsFor(viewer: Viewer, id: MessageId, mostNames: number): Message
   const head = state.messages.lineHead(id);
   if (head === undefined || !seesText(viewer, id, head)) return null;
   const blocks = blocksOf(state, account);
-  const isShown = (it: AccountIndex): boolean => !against(blocks, it).some(({ upTo }) => upTo === null);
+  const isShown = (it: AccountIndex): boolean => !blocksAgainst(blocks, it).some(({ upTo }) => upTo === null);
   const summary = ({ emoji, by }: Reaction): ReactionSummary[] => {
     const shown = blocks.length === 0 ? by : by.filter(isShown);
     // The account's own name comes first, so that its own reaction is never cut off.

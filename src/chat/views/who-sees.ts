@@ -1,5 +1,5 @@
 import {
-  against,
+  blocksAgainst,
   blocksOf,
   firstReadable,
   isHidden,
@@ -80,7 +80,7 @@ function sightOf(viewer: Viewer, message: MessageId, sender: AccountIndex): Sigh
   const { blocks } = viewer;
   if (!isWrittenFor(viewer, message, sender)) return 'unseen';
   // Without blocks, the time of an edit does not matter. That is the usual case.
-  if (against(blocks, sender).length === 0) return 'whole';
+  if (blocksAgainst(blocks, sender).length === 0) return 'whole';
   const lastEdit = lastEditOf(viewer, message);
   return lastEdit !== 0 && isHidden(blocks, sender, lastEdit) ? 'taken-back' : 'whole';
 }

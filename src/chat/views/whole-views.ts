@@ -14,7 +14,7 @@ import { importedEnd } from '../state/change-imported.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import {
   inviterOf,
-  isComing,
+  isBeingImported,
   isOperatorOf,
   memberOf,
   type Conversation,
@@ -305,7 +305,7 @@ export class WholeViews {
       lines: this.linesIn(it.index),
       lastMs,
       broughtMs: importedMs,
-      isComing: isRoom && isComing(it),
+      isComing: isRoom && isBeingImported(it),
       origin: it.origin,
       ...(isRoom && it.origin !== '' && it.talk === null && { access: this.#accessTo(it) }),
     };

@@ -8,7 +8,7 @@ import { randomLog, TIGHT, type RawStep, type Step } from '../random-log.ts';
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { RULES, VERSION_WITH_METADATA, VERSION_WITH_PEOPLE, type Rules } from '../../../src/chat/rules.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
-import { FIRST_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
+import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import { NEXT } from '../../support/next-rules.ts';
 import { Judged } from './judged.ts';
 
@@ -185,7 +185,7 @@ export class Talk {
   /** `version`: of the rules; the second one knows conversations, the third one people, the fourth one margins, the fifth one order in rooms. */
   begin(version = RULES.length): void {
     this.chat.machine.behaviourChanged(version);
-    this.judge.model.beginTalk(FIRST_CONVERSATION_LIMITS);
+    this.judge.model.beginTalk(DEFAULT_CONVERSATION_LIMITS);
     if (version > 2) this.judge.model.beginPeople();
     if (version > 3) this.judge.model.beginMargins();
     if (version > 4) this.judge.model.beginOrder();

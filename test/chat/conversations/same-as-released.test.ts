@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { account, list, taking, text } from '../../../src/chat/declare/field.ts';
 import { FactDigest, type Fact } from '../../../src/chat/declare/state-hash.ts';
 import { accountIndex, messageId } from '../../../src/chat/ids.ts';
-import { FIRST_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
+import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import { MessageMetadata } from '../../../src/chat/state/message-metadata.ts';
 import { seededRandom } from '../../../src/raft/core/random.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
@@ -18,7 +18,7 @@ const EMOJI = ['👍', '🎉', '👀'];
 function play(snapshotEvery: number): { readonly digest: string; readonly replies: string } {
   const people = new Typed(...PEOPLE);
   const { chat } = people;
-  people.node({ kind: 'configure', limits: { ...FIRST_CONVERSATION_LIMITS, roomsOfAccount: 2 } });
+  people.node({ kind: 'configure', limits: { ...DEFAULT_CONVERSATION_LIMITS, roomsOfAccount: 2 } });
   people.node({
     kind: 'limit-chat',
     memoryMB: 1,

@@ -1,5 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { FIRST_CONVERSATION_LIMITS, type ConversationLimits } from '../../../src/chat/state/conversation.ts';
+import {
+  DEFAULT_CONVERSATION_LIMITS,
+  type ConversationLimits,
+} from '../../../src/chat/state/conversation.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import { Chat, n1, send } from '../harness.ts';
 
@@ -16,7 +19,7 @@ function after(
   chat.machine.behaviourChanged(5);
   chat.do(
     { node: n1, number: 0 },
-    { kind: 'configure', limits: { ...FIRST_CONVERSATION_LIMITS, ...limits } },
+    { kind: 'configure', limits: { ...DEFAULT_CONVERSATION_LIMITS, ...limits } },
   );
   const ann = chat.person('ann');
   chat.do(ann, { kind: 'found', room: '#tea', entry: 'open', shows: 'all' });

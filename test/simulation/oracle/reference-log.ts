@@ -3,7 +3,7 @@ import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { decodeCommand, decodeGenesis } from '../../../src/chat/command-codec.ts';
 import type { ChatCommand } from '../../../src/chat/commands/index.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
-import { FIRST_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
+import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import type { CommittedCommand } from '../../../src/base/ordered-log.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
 import {
@@ -148,7 +148,7 @@ export class ReferenceLog {
     if (behaviour <= this.behaviour) return;
     this.behaviour = behaviour;
     if (this.#second === 'rooms') {
-      if (this.chat?.state.talk === null) this.chat.beginTalk(FIRST_CONVERSATION_LIMITS);
+      if (this.chat?.state.talk === null) this.chat.beginTalk(DEFAULT_CONVERSATION_LIMITS);
       if (behaviour > 2) this.chat?.beginPeople();
       if (behaviour > 3) this.chat?.beginMargins();
       if (behaviour > 4) this.chat?.beginOrder();

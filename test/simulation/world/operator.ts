@@ -1,4 +1,4 @@
-import { FIRST_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
+import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { AdminAnswer, AdminWish } from '../../../src/raft/driver/membership-policy.ts';
 import { isLeftWell } from '../faults/budget.ts';
@@ -154,7 +154,7 @@ export class Operator {
         this.leader?.act(({ service }) =>
           service.nodeCommands.limitConversations(
             // With five rooms for each account, a deleted one leaves one room a command.
-            { ...FIRST_CONVERSATION_LIMITS, historyLines, roomsOfAccount: 5 },
+            { ...DEFAULT_CONVERSATION_LIMITS, historyLines, roomsOfAccount: 5 },
             () => undefined,
           ),
         ),

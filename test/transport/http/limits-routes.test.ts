@@ -1,5 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { FIRST_CONVERSATION_LIMITS, type ConversationLimits } from '../../../src/chat/state/conversation.ts';
+import {
+  DEFAULT_CONVERSATION_LIMITS,
+  type ConversationLimits,
+} from '../../../src/chat/state/conversation.ts';
 import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
 import type { StatusSource } from '../../../src/transport/http/node-status.ts';
 import type { AdminSource } from '../../../src/transport/http/admin-answers.ts';
@@ -34,11 +37,11 @@ const ask = async (app: ReturnType<typeof server>, payload: object) => {
 };
 
 it('limits of conversations are shown and changed, each by its name', async () => {
-  const app = server(FIRST_CONVERSATION_LIMITS);
+  const app = server(DEFAULT_CONVERSATION_LIMITS);
   expect(await ask(app, { historyDays: 30 })).toEqual([200, 'Set historyDays to 30.']);
   const shown = await app.inject({ url: '/limits', headers: { host: 'localhost' } });
   expect(shown.json()).toEqual({
-    ...FIRST_CONVERSATION_LIMITS,
+    ...DEFAULT_CONVERSATION_LIMITS,
     historyDays: 30,
     fileMB: 25,
     filesMB: 1_024,
@@ -56,7 +59,7 @@ it('there are none to change before the cluster is upgraded', async () => {
 });
 
 it('limits of files are among them, in megabytes', async () => {
-  const app = server(FIRST_CONVERSATION_LIMITS);
+  const app = server(DEFAULT_CONVERSATION_LIMITS);
   expect(await ask(app, { fileMB: 50, historyDays: 30 })).toEqual([
     200,
     'Set historyDays to 30, fileMB to 50.',
@@ -72,7 +75,7 @@ describe('limits of the whole chat', () => {
   it('are among them, and what the nodes cannot hold is refused before anything is changed', async () => {
     const asked: number[] = [];
     const wanted: unknown[] = [];
-    const app = server(FIRST_CONVERSATION_LIMITS, {
+    const app = server(DEFAULT_CONVERSATION_LIMITS, {
       chatLimits,
       limitChat: (changes, done) => {
         wanted.push(changes);
@@ -103,7 +106,7 @@ describe('limits of the whole chat', () => {
   });
 
   it('are refused as a whole if one is in use', async () => {
-    const app = server(FIRST_CONVERSATION_LIMITS, {
+    const app = server(DEFAULT_CONVERSATION_LIMITS, {
       chatLimits,
       limitChat: (_changes, done) => done('done', refused('limit-in-use', 'accounts', 12)),
       limitConversations: () => expect.unreachable(),
@@ -115,7 +118,7 @@ describe('limits of the whole chat', () => {
   });
 
   it('cannot be changed by the rules of earlier clusters, and the answer says why', async () => {
-    const app = server(FIRST_CONVERSATION_LIMITS, { chatLimits: () => null });
+    const app = server(DEFAULT_CONVERSATION_LIMITS, { chatLimits: () => null });
     const [status, message] = await ask(app, { storedMessages: 7 });
     expect(status).toBe(409);
     expect(message).toMatch(

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import {
-  FIRST_CONVERSATION_LIMITS,
+  DEFAULT_CONVERSATION_LIMITS,
   type ConversationLimits,
 } from '../../../../src/chat/state/conversation.ts';
 import { readChat, readOutsider, readRoom } from '../../../../src/client/rooms.ts';
@@ -8,7 +8,10 @@ import { Team } from './team.ts';
 
 function limited(version: number, limits: Partial<ConversationLimits>): Team {
   const team = new Team(version);
-  team.chat.n1.service.nodeCommands.limitConversations({ ...FIRST_CONVERSATION_LIMITS, ...limits }, () => {});
+  team.chat.n1.service.nodeCommands.limitConversations(
+    { ...DEFAULT_CONVERSATION_LIMITS, ...limits },
+    () => {},
+  );
   team.chat.settle();
   return team;
 }
