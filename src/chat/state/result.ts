@@ -24,7 +24,7 @@ export interface Mail extends Iterable<Message> {
 export const NO_MAIL: Mail = Object.assign([], { ids: [] });
 
 /** The actions of the first releases are stored as their index in this list. Later ones are stored as text. */
-const DEEDS = [
+const ACTIONS = [
   'founded',
   'joined',
   'left',
@@ -43,18 +43,18 @@ const DEEDS = [
   'password-changed',
   'pass-made',
 ];
-const OTHER_DEED = 0xff;
+const OTHER_ACTION = 0xff;
 
 const deed: Field<string> = {
   ...text,
   write(writer, value) {
-    const code = DEEDS.indexOf(value);
-    writer.byte(code === -1 ? OTHER_DEED : code);
+    const code = ACTIONS.indexOf(value);
+    writer.byte(code === -1 ? OTHER_ACTION : code);
     if (code === -1) writer.text(value);
   },
   read(reader: ByteReader) {
     const code = reader.byte();
-    return code === OTHER_DEED ? reader.text() : wordAt(DEEDS, code);
+    return code === OTHER_ACTION ? reader.text() : wordAt(ACTIONS, code);
   },
 };
 
@@ -144,8 +144,8 @@ export const chatResult = oneOf(
 export type ChatResult = ValueOf<typeof chatResult>;
 
 /** A command was carried out. */
-export type Done<Deed extends string = string> = Extract<ChatResult, { readonly kind: 'done' }> & {
-  readonly deed: Deed;
+export type Done<Action extends string = string> = Extract<ChatResult, { readonly kind: 'done' }> & {
+  readonly deed: Action;
 };
 
 export type Refused = Extract<ChatResult, { readonly kind: 'refused' }>;
