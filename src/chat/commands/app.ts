@@ -3,7 +3,7 @@ import { noSpace } from '../decide/limits.ts';
 import { endApp, logIn, refuseApp } from '../decide/logins.ts';
 import { digest, messageOrNone, text } from '../declare/field.ts';
 import { fault, firstField } from '../declare/line.ts';
-import { shownNow } from '../state/conversation-tables.ts';
+import { wallTimeNow } from '../state/conversation-tables.ts';
 import { accountWithId, appKey, MAX_APPS } from '../state/people.ts';
 import { normalText, profileFault } from '../text/visible-text.ts';
 import { appLine } from '../views/lines.ts';
@@ -28,7 +28,7 @@ export const app = command('app', {
       return refuse('too-many-apps', '', MAX_APPS);
     return done('app-made', { subject: name }, [
       ...(before === undefined ? [] : endApp(state, account, name)),
-      { kind: 'make-app', app: { account: account.index, name, key, createdMs: shownNow(state) } },
+      { kind: 'make-app', app: { account: account.index, name, key, createdMs: wallTimeNow(state) } },
     ]);
   },
 

@@ -3,7 +3,7 @@ import { judge, loginChanges, loginProof } from '../decide/logins.ts';
 import { text } from '../declare/field.ts';
 import { isResting, providerOf } from '../state/login-and-mail.ts';
 import { accountWithId } from '../state/people.ts';
-import { shownNow } from '../state/conversation-tables.ts';
+import { wallTimeNow } from '../state/conversation-tables.ts';
 
 /** `0|id|password|new`: logs in with a one-time password from an operator, and replaces it with a new password. */
 export const choosePassword = internalCommand('choose-password', {
@@ -29,7 +29,7 @@ export const choosePassword = internalCommand('choose-password', {
         { kind: 'set-password', account: account.index, passwordHash },
         {
           kind: 'set-person',
-          person: { ...person, chooseUntilMs: null, loginMs: shownNow(state), pass: null, mailedUpTo: 0 },
+          person: { ...person, chooseUntilMs: null, loginMs: wallTimeNow(state), pass: null, mailedUpTo: 0 },
         },
         ...loginChanges(state, from, account.index),
       ],

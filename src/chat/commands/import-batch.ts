@@ -25,7 +25,7 @@ import { importedEnd, type ImportedEnd, type ImportedLine } from '../state/chang
 import type { Change } from '../state/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { TOPIC_SETTERS, WRITERS, isBeingImported } from '../state/conversation.ts';
-import { shownNow } from '../state/conversation-tables.ts';
+import { wallTimeNow } from '../state/conversation-tables.ts';
 import { fileLimits, storedFile } from '../state/message-metadata.ts';
 import { nameKey } from '../state/people.ts';
 import { HISTORY_SHARE, IMPORT_SHARE } from '../state/retention.ts';
@@ -257,7 +257,7 @@ function placedLines(
   let wallTimeMs = after;
   for (const { by, laterMs, answersBeforeMs, file, ...it } of lines) {
     wallTimeMs += Math.max(1, laterMs);
-    if (wallTimeMs > shownNow(state)) break;
+    if (wallTimeMs > wallTimeNow(state)) break;
     const { account: sender = 0, name = '' } = authors[by] ?? {};
     const written = state.accounts.get(accountIndex(sender));
     // A file belongs to one message, and is deleted with it.

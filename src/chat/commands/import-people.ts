@@ -4,7 +4,7 @@ import { accountOrNone, list, text, whole } from '../declare/field.ts';
 import { group } from '../declare/group.ts';
 import { accountIndex } from '../ids.ts';
 import type { Change } from '../state/change.ts';
-import { shownNow } from '../state/conversation-tables.ts';
+import { wallTimeNow } from '../state/conversation-tables.ts';
 import { Person, idOfName, isTaken, nameKey } from '../state/people.ts';
 import { LAST_MS } from '../text/search-terms.ts';
 
@@ -59,7 +59,7 @@ export const bringPeople = internalCommand('bring-people', {
       const person = {
         ...Person.create({ account: index }),
         ...given,
-        createdMs: shownNow(state),
+        createdMs: wallTimeNow(state),
         chooseUntilMs: Math.min(state.atMs + forMs, LAST_MS),
         displayName: displayNameFor(state, displayName),
         origin,
@@ -70,7 +70,14 @@ export const bringPeople = internalCommand('bring-people', {
     }
     const subject = `${count} ${count === 1 ? 'person' : 'people'}`;
     const number = people.deedsEver + 1;
-    const deed = { number, atMs: shownNow(state), by, what: 'add', subject, note: `from ${from}` } as const;
+    const deed = {
+      number,
+      atMs: wallTimeNow(state),
+      by,
+      what: 'add',
+      subject,
+      note: `from ${from}`,
+    } as const;
     return {
       result: { kind: 'ordered', subject, count },
       changes: count === 0 ? [] : [...changes, { kind: 'note-deed', deed }],

@@ -5,7 +5,7 @@ import { account as accountField, messageOrNone, text, whole } from '../declare/
 import { fault } from '../declare/line.ts';
 import { mailKey } from '../state/people.ts';
 import { asciiAddress, isMailAddress, providerOf } from '../state/login-and-mail.ts';
-import { shownNow } from '../state/conversation-tables.ts';
+import { wallTimeNow } from '../state/conversation-tables.ts';
 import { refusalText } from '../text/refusals.ts';
 
 /** Removes the account's email address. For a new address, the node emails a confirmation link instead (see `setMail`). */
@@ -112,7 +112,7 @@ export const renewPassword = internalCommand('renew-password', {
         ...proveBy(from, index, ''),
         {
           kind: 'set-person',
-          person: { ...person, chooseUntilMs: null, loginMs: shownNow(state), pass: null, mailedUpTo: 0 },
+          person: { ...person, chooseUntilMs: null, loginMs: wallTimeNow(state), pass: null, mailedUpTo: 0 },
         },
       ],
     };

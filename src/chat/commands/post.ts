@@ -4,7 +4,7 @@ import { noSpaceForLine, trimming } from '../decide/limits.ts';
 import { digest, textInPlace } from '../declare/field.ts';
 import { timeOfLine } from '../state/change-lines.ts';
 import { busyAfterPost, MAX_AT_ONCE } from '../state/settings-and-hooks.ts';
-import { shownNow } from '../state/conversation-tables.ts';
+import { wallTimeNow } from '../state/conversation-tables.ts';
 
 /** Posts a webhook's message. The webhook's bot sends it as a notice, which other bots must not answer. */
 export const post = internalCommand('post', {
@@ -27,7 +27,7 @@ export const post = internalCommand('post', {
     if (full !== null) return full;
     const wallTimeMs = timeOfLine(state, latestIn(state, room));
     const posted = done('noticed', { subject: room.name, id: state.nextMessage, wallTimeMs }, [
-      { kind: 'set-hook', hook: { ...hook, usedMs: shownNow(state), busyUntilMs } },
+      { kind: 'set-hook', hook: { ...hook, usedMs: wallTimeNow(state), busyUntilMs } },
       roomLine(room.index, bot, 'notice', text),
     ]);
     // The reply text for this outcome is declared in `notice`.

@@ -5,7 +5,7 @@ import { text } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';
 import type { Change } from '../state/change.ts';
 import { MAX_SUBSCRIPTIONS, isPushOn } from '../state/settings-and-hooks.ts';
-import { shownNow } from '../state/conversation-tables.ts';
+import { wallTimeNow } from '../state/conversation-tables.ts';
 
 const ADDRESS = /^https:\/\/[\x21-\x7b\x7d\x7e]{1,1000}$/;
 /** `KEY` is an uncompressed P-256 point, which begins with the byte 4. `AUTH` is 16 bytes. */
@@ -25,7 +25,7 @@ export const push = command('push', {
     // The notifications would continue after the app password is revoked.
     const refusal = refuseApp(from);
     if (refusal !== null) return refusal;
-    const renewedMs = shownNow(state);
+    const renewedMs = wallTimeNow(state);
     const known = state.subscriptions.get(address);
     const isSame = known?.account === index && known.key === key && known.auth === auth;
     if (isSame && renewedMs - known.renewedMs < FRESH_MS) return done('push-begun', { subject: name }, []);

@@ -6,7 +6,7 @@ import { accountIndex, type AccountIndex } from '../ids.ts';
 import { VERSION_WITH_IMPORT_UPDATES } from '../newest-rules.ts';
 import type { Change } from '../state/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { shownNow } from '../state/conversation-tables.ts';
+import { wallTimeNow } from '../state/conversation-tables.ts';
 import { inviterOf, isBeingImported, type Member, type Room } from '../state/conversation.ts';
 import { roomEventText, type RoomEvent } from '../text/room-events.ts';
 
@@ -67,7 +67,7 @@ export const revokeImported = internalCommand('revoke-imported', {
     if (changes.length === 0) return NOTHING;
     const deed = {
       number: state.people.deedsEver + 1,
-      atMs: shownNow(state),
+      atMs: wallTimeNow(state),
       by,
       what: 'revoke',
       subject: room.name,

@@ -13,7 +13,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { onlineConnection } from '../state/presence.ts';
 import { accountCalled } from '../state/people.ts';
 import type { Account, ConnectionRef } from '../state/records.ts';
-import { shownOffset, withClock } from '../state/conversation-tables.ts';
+import { wallClockOffset, withClock } from '../state/conversation-tables.ts';
 
 export interface Send {
   /** A name, an account ID, or a room. */
@@ -64,7 +64,7 @@ function tellOrSay(
   const offsetMs =
     clock === null
       ? conversations.offsetMs
-      : shownOffset(withClock(conversations, clock.node, clock.offsetMs));
+      : wallClockOffset(withClock(conversations, clock.node, clock.offsetMs));
   const decision = body.to.startsWith('#')
     ? (noSpaceForLine(state) ?? say(state, sender, body, offsetMs))
     : tell(state, sender, body, offsetMs);

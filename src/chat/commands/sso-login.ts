@@ -12,7 +12,7 @@ import {
 import { digest, text } from '../declare/field.ts';
 import { fault, firstField } from '../declare/line.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { shownNow } from '../state/conversation-tables.ts';
+import { wallTimeNow } from '../state/conversation-tables.ts';
 import { isResting, providerOf } from '../state/login-and-mail.ts';
 import { isTaken, mailKey, type Person } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
@@ -103,7 +103,7 @@ function letIn(
           companyMs: state.atMs,
           mail: person.mail === '' ? mail : person.mail,
           chooseUntilMs: null,
-          loginMs: shownNow(state),
+          loginMs: wallTimeNow(state),
           pass: null,
           mailedUpTo: 0,
         },

@@ -4,7 +4,7 @@ import type { ConversationIndex } from '../ids.ts';
 import { importedEnd } from '../state/change-imported.ts';
 import type { Change } from '../state/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { shownNow } from '../state/conversation-tables.ts';
+import { wallTimeNow } from '../state/conversation-tables.ts';
 
 /** The most lines of direct messages that one command removes. A room's lines are removed gradually after the room is deleted. */
 const MAX_LINES = 1_000;
@@ -41,7 +41,7 @@ export const undoImport = internalCommand('unbring', {
     const number = people.deedsEver + 1;
     const deed = {
       number,
-      atMs: shownNow(state),
+      atMs: wallTimeNow(state),
       by,
       what: 'delete',
       subject,

@@ -2,7 +2,7 @@ import { accountIndex, type AccountIndex, type ClientKey } from '../ids.ts';
 import type { Change } from '../state/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { sameConnection, type Account, type LoggedOutBecause, type Session } from '../state/records.ts';
-import { shownNow } from '../state/conversation-tables.ts';
+import { wallTimeNow } from '../state/conversation-tables.ts';
 import { changeNothing, refuse, type Decision, type Origin } from './command.ts';
 import { UnreadableBytesError } from '../bytes/byte-reader.ts';
 import type { Codec } from '../declare/field.ts';
@@ -60,7 +60,7 @@ export function logIn(
     changes: [
       ...loginChanges(state, from, index),
       ...proveBy(from, index, app),
-      { kind: 'set-person', person: { ...person, mailedUpTo: 0, loginMs: shownNow(state), pass: null } },
+      { kind: 'set-person', person: { ...person, mailedUpTo: 0, loginMs: wallTimeNow(state), pass: null } },
     ],
   };
 }
@@ -153,7 +153,7 @@ export interface NewAccount {
 export function createPerson(state: ChatState, from: Origin, account: NewAccount): Decision<never> {
   const { result, changes } = createAccount(state, from, account);
   if (result.kind !== 'created') return { result, changes };
-  const now = shownNow(state);
+  const now = wallTimeNow(state);
   const person = { ...Person.create({ account: state.nextAccount }), createdMs: now, loginMs: now };
   return { result, changes: [...changes, { kind: 'set-person', person }] };
 }

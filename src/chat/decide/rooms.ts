@@ -8,7 +8,7 @@ import type { LineKind } from '../state/message-codec.ts';
 import { Person, accountCalled, isTaken } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import { changeNothing, done, refuse, type Decision, type Origin } from './command.ts';
-import { knowsRoom, shownNow } from '../state/conversation-tables.ts';
+import { knowsRoom, wallTimeNow } from '../state/conversation-tables.ts';
 import { Hook, NO_PASSWORD, botOf, isHookName } from '../state/settings-and-hooks.ts';
 import { TALKS_FOR_A_ROOM, noSpace } from './limits.ts';
 
@@ -302,7 +302,7 @@ export function makeHook(
   const known = hookCalled(state, room, name);
   const [other] = state.hooksByKey.of(key);
   if (other !== undefined && other !== known?.hook) return refuse('code-taken', '');
-  const made = { key, maker: by.index, by: by.name, createdMs: shownNow(state) };
+  const made = { key, maker: by.index, by: by.name, createdMs: wallTimeNow(state) };
   if (known !== null) {
     // A command that is repeated changes nothing.
     const changes: readonly Change[] =

@@ -1,7 +1,7 @@
 import { createAccount } from '../decide/logins.ts';
 import { text, whole } from '../declare/field.ts';
 import { Person } from '../state/people.ts';
-import { shownNow } from '../state/conversation-tables.ts';
+import { wallTimeNow } from '../state/conversation-tables.ts';
 import { DAY_MS, howToChoose, newName, order, passwordDays } from './order.ts';
 
 export const add = order('add', {
@@ -11,7 +11,7 @@ export const add = order('add', {
     if (decision.result.kind !== 'created') return decision;
     const person = {
       ...Person.create({ account: state.nextAccount }),
-      createdMs: shownNow(state),
+      createdMs: wallTimeNow(state),
       chooseUntilMs: state.atMs + forMs,
     };
     // The new account is not logged in anywhere.

@@ -7,7 +7,7 @@ import type { Codec } from '../declare/field.ts';
 import { oneOf, type ValuesOf } from '../declare/group.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { AUDIT_KINDS, type AuditKind } from '../state/people.ts';
-import { shownNow } from '../state/conversation-tables.ts';
+import { wallTimeNow } from '../state/conversation-tables.ts';
 import { add } from './add.ts';
 import { ban } from './ban.ts';
 import { clear } from './clear.ts';
@@ -84,6 +84,6 @@ export function decideOrder(
   if ('result' in outcome) return outcome;
   const { subject, changes, note = '', count = 0 } = outcome;
   const number = state.people.deedsEver + 1;
-  const deed = { number, atMs: shownNow(state), by, what: order.kind, subject, note };
+  const deed = { number, atMs: wallTimeNow(state), by, what: order.kind, subject, note };
   return { result: { kind: 'ordered', subject, count }, changes: [...changes, { kind: 'note-deed', deed }] };
 }

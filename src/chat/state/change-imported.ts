@@ -3,7 +3,7 @@ import { messageId, type AccountIndex, type ConversationIndex, type MessageId } 
 import type { ChatState } from './chat-state.ts';
 import { addLine, alterConversation, dropLine, endConversation, noteHour, shorten } from './change-lines.ts';
 import { setPlace } from './change-conversations.ts';
-import { isNowHistory } from './conversation-tables.ts';
+import { countAsHistory } from './conversation-tables.ts';
 import { memberOf, placeFact, type Side } from './conversation.ts';
 import {
   MAX_PINS,
@@ -53,7 +53,7 @@ export function bringLines(
     const about = answersMs === 0 ? 0 : (newest.get(answersMs) ?? lineAt(state, index, answersMs));
     const head = { kind, conversation: index, sender, about, flags: 0 };
     hash.add(messages.appendLine(head, from, wallTimeMs, textInPlace(text), 'received'));
-    isNowHistory(state, index, id);
+    countAsHistory(state, index, id);
     lines.add(index, id, wallTimeMs);
     newest.set(wallTimeMs, id);
     const reactions = it.reactions.filter(({ by }) => by.length > 0);

@@ -1,4 +1,4 @@
-import { Hour, isNowHistory, noLongerHistory } from './conversation-tables.ts';
+import { Hour, countAsHistory, uncountAsHistory } from './conversation-tables.ts';
 import { conversationFact, dropLevel, otherSide, type Conversation } from './conversation.ts';
 import { textInPlace, type TextInPlace } from '../bytes/byte-writer.ts';
 import { dropMetadata, dropPin, pinsOf } from './message-metadata.ts';
@@ -62,7 +62,7 @@ export function addLine(
   head.about = about;
   head.flags = flags;
   state.hash.add(messages.appendLine(head, from, wallTimeMs, textInPlace(text), status));
-  if (status === 'received') isNowHistory(state, index, id);
+  if (status === 'received') countAsHistory(state, index, id);
   lines.add(index, id, wallTimeMs);
   noteHour(state, id);
   const { historyLines } = conversations.limits;
@@ -102,11 +102,11 @@ export function rewrite(state: ChatState, id: MessageId, as: Rewritten, text: st
   const before = state.messages.factOf(id);
   if (line === undefined || before === undefined) return;
   const isHistory = !state.messages.isWaiting(id);
-  if (isHistory) noLongerHistory(state, line.conversation, id);
+  if (isHistory) uncountAsHistory(state, line.conversation, id);
   else noLongerUnread(state, id);
   state.hash.remove(before);
   state.hash.add(state.messages.rewrite({ ...line, kind: as }, textInPlace(text)));
-  if (isHistory) isNowHistory(state, line.conversation, id);
+  if (isHistory) countAsHistory(state, line.conversation, id);
   else nowUnread(state, id);
   if (as === 'deleted') dropMetadata(state, id);
   const { rewrites } = state.conversations;
@@ -116,7 +116,7 @@ export function rewrite(state: ChatState, id: MessageId, as: Rewritten, text: st
 /** Removes a line. A conversation ends with its last line, but a room only if it has no members any more. */
 export function dropLine(state: ChatState, id: MessageId): void {
   const index = state.messages.lineHead(id)?.conversation;
-  if (index !== undefined && !state.messages.isWaiting(id)) noLongerHistory(state, index, id);
+  if (index !== undefined && !state.messages.isWaiting(id)) uncountAsHistory(state, index, id);
   if (index !== undefined) {
     dropMetadata(state, id);
     dropPin(state, index, id);

@@ -15,7 +15,7 @@ import { onlineConnection } from './presence.ts';
 import { dropLine, noLongerUnread, readBy } from './change-lines.ts';
 import type { LineHead } from './message-codec.ts';
 import { isPinned } from './message-metadata.ts';
-import { isNowHistory } from './conversation-tables.ts';
+import { countAsHistory } from './conversation-tables.ts';
 
 /** A message as it is about to be stored. */
 export interface NewMail {
@@ -261,7 +261,7 @@ function lineReceived(state: ChatState, by: AccountIndex, id: MessageId): void {
     return;
   }
   state.messages.mark(id, 'received');
-  isNowHistory(state, head.conversation, id);
+  countAsHistory(state, head.conversation, id);
 }
 
 function tellSender(state: ChatState, { sender, conversation }: LineHead): void {

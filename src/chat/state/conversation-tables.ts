@@ -343,13 +343,13 @@ export function conversationCalled(
     if (room?.kind !== 'room') return 'no-room';
     return memberOf(room, account) === null ? 'not-a-member' : room;
   }
-  const other = accountCalled(state, name)?.index ?? goneAccount(state, account, name);
+  const other = accountCalled(state, name)?.index ?? deletedAccount(state, account, name);
   if (other === null) return 'no-person';
   const index = conversations.pairOf(account, other);
   return (index === undefined ? undefined : conversations.table.get(index)) ?? 'no-conversation';
 }
 
-function goneAccount(state: ChatState, account: AccountIndex, name: string): AccountIndex | null {
+function deletedAccount(state: ChatState, account: AccountIndex, name: string): AccountIndex | null {
   if (!name.includes(GONE)) return null;
   for (const index of state.conversations.of(account)) {
     const it = state.conversations.table.get(index);
@@ -366,7 +366,7 @@ export function knowsRoom({ conversations }: ChatState, account: AccountIndex, n
 }
 
 /** The wall-clock time of the command that is being decided, derived from cluster time. */
-export const shownNow = ({ atMs, conversations }: ChatState): number =>
+export const wallTimeNow = ({ atMs, conversations }: ChatState): number =>
   Math.max(0, Math.floor(atMs + conversations.offsetMs));
 
 type Clocks = ConversationTables['clocks'];
@@ -384,7 +384,7 @@ export function withClock(
 }
 
 /** The offset from cluster time to wall-clock time. It is the median of the nodes' offsets, so that one wrong clock has no effect. */
-export function shownOffset(clocks: Clocks): number {
+export function wallClockOffset(clocks: Clocks): number {
   const sorted = [...clocks.values()].sort((a, b) => a - b);
   return sorted[(sorted.length - 1) >> 1] ?? 0;
 }
@@ -395,7 +395,7 @@ export function setClock({ conversations, hash }: ChatState, node: NodeId, offse
   if (before !== undefined) hash.remove(clockFact(node, before));
   if (offsetMs !== null) hash.add(clockFact(node, offsetMs));
   conversations.clocks = withClock(conversations, node, offsetMs);
-  if (conversations.clocks.size > 0) conversations.offsetMs = shownOffset(conversations.clocks);
+  if (conversations.clocks.size > 0) conversations.offsetMs = wallClockOffset(conversations.clocks);
 }
 
 const FIRST_SIZE = 4_096;
@@ -466,7 +466,7 @@ class HistoryShare {
   }
 }
 
-export function isNowHistory(
+export function countAsHistory(
   { conversations: { history }, messages }: ChatState,
   conversation: ConversationIndex,
   id: MessageId,
@@ -476,7 +476,7 @@ export function isNowHistory(
 }
 
 /** Call this before the line changes. */
-export function noLongerHistory(
+export function uncountAsHistory(
   { conversations: { history }, messages }: ChatState,
   conversation: ConversationIndex,
   id: MessageId,

@@ -18,7 +18,7 @@ import {
   type MailServer,
   type Provider,
 } from '../state/login-and-mail.ts';
-import { shownNow } from '../state/conversation-tables.ts';
+import { wallTimeNow } from '../state/conversation-tables.ts';
 import {
   accountCalled,
   mailKey,
@@ -260,7 +260,7 @@ export interface OwnFacts {
 
 export function ownFacts(state: ChatState, account: AccountIndex): OwnFacts {
   const person = state.people.personOf(account);
-  const nowMs = shownNow(state);
+  const nowMs = wallTimeNow(state);
   const untilMs = loginUntilMs(state, person);
   /** Converts cluster time, by which logins expire, to displayed time. */
   const shown = (timeMs: number): number => nowMs + timeMs - state.atMs;
@@ -325,7 +325,7 @@ export function cardCalled(state: ChatState, name: string): PersonCard | null {
 function cardOf(state: ChatState, { index, name }: Readonly<Account>): PersonCard {
   const { displayName, status, statusUntilMs, away, isBot } = state.people.personOf(index);
   const hasEnd = statusUntilMs !== 0 && status !== '';
-  const isExpired = hasEnd && statusUntilMs <= shownNow(state);
+  const isExpired = hasEnd && statusUntilMs <= wallTimeNow(state);
   return {
     name,
     displayName,

@@ -72,8 +72,8 @@ export const peopleBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A code that was to let one device in lets in whoever reads it later.',
     file: 'src/chat/decide/logins.ts',
-    find: 'loginMs: shownNow(state), pass: null }',
-    replace: 'loginMs: shownNow(state) }',
+    find: 'loginMs: wallTimeNow(state), pass: null }',
+    replace: 'loginMs: wallTimeNow(state) }',
     heldBy: OPERATORS,
   },
   {
