@@ -1,7 +1,7 @@
 import { changeNothing, internalCommand, refuse } from '../decide/command.ts';
 import { judge, loginChanges, loginProof } from '../decide/logins.ts';
 import { text } from '../declare/field.ts';
-import { isResting, providerOf } from '../state/login-and-mail.ts';
+import { isSsoExpired, providerOf } from '../state/login-and-mail.ts';
 import { accountWithId } from '../state/people.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 
@@ -22,7 +22,7 @@ export const choosePassword = internalCommand('choose-password', {
     // The password is not one-time, so the line was a normal login whose password contains a bar.
     if (person.chooseUntilMs === null) return changeNothing({ kind: 'check-again' });
     if (person.chooseUntilMs < state.atMs) return refuse('password-lapsed', account.name);
-    if (isResting(state, person)) return refuse('rests', providerOf(state)?.name ?? '');
+    if (isSsoExpired(state, person)) return refuse('rests', providerOf(state)?.name ?? '');
     return {
       result: { kind: 'logged-in', name: account.name },
       changes: [

@@ -13,7 +13,7 @@ import { digest, text } from '../declare/field.ts';
 import { fault, firstField } from '../declare/line.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
-import { isResting, providerOf } from '../state/login-and-mail.ts';
+import { isSsoExpired, providerOf } from '../state/login-and-mail.ts';
 import { isTaken, mailKey, type Person } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import { NO_PASSWORD } from '../state/settings-and-hooks.ts';
@@ -154,7 +154,7 @@ export const expireSsoLogins = internalCommand('rest', {
     const changes: Change[] = [];
     let ended = 0;
     for (const person of state.people.ofCompany()) {
-      const account = isResting(state, person) ? state.accounts.get(person.account) : undefined;
+      const account = isSsoExpired(state, person) ? state.accounts.get(person.account) : undefined;
       const logins = account === undefined ? [] : logOut(state, account, 'lapsed');
       if (logins.length === 0) continue;
       changes.push(...logins);

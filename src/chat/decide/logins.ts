@@ -7,7 +7,7 @@ import { changeNothing, refuse, type Decision, type Origin } from './command.ts'
 import { UnreadableBytesError } from '../bytes/byte-reader.ts';
 import type { Codec } from '../declare/field.ts';
 import { Person, accountCalled, accountWithId, isTaken, nameKey } from '../state/people.ts';
-import { isResting, providerOf } from '../state/login-and-mail.ts';
+import { isSsoExpired, providerOf } from '../state/login-and-mail.ts';
 import { noSpace } from './limits.ts';
 import { oldestClients } from '../state/presence.ts';
 
@@ -54,7 +54,7 @@ export function logIn(
   if (person.ban !== null) return refuse('banned', person.ban);
   if (person.chooseUntilMs !== null)
     return refuse(person.chooseUntilMs < state.atMs ? 'password-lapsed' : 'choose-password', name);
-  if (isResting(state, person)) return refuse('rests', providerOf(state)?.name ?? '');
+  if (isSsoExpired(state, person)) return refuse('rests', providerOf(state)?.name ?? '');
   return {
     result: { kind: 'logged-in', name },
     changes: [

@@ -1,7 +1,7 @@
 import { refuse } from '../decide/command.ts';
 import { onlyPosts } from '../decide/rooms.ts';
 import { text, whole, word } from '../declare/field.ts';
-import { asciiAddress, turned, isMailAddress } from '../state/login-and-mail.ts';
+import { asciiAddress, switchService, isMailAddress } from '../state/login-and-mail.ts';
 import { aboutAccount, type Given, note, number, oneOfWords, order, secretInFile } from './order.ts';
 import { mailKey } from '../state/people.ts';
 
@@ -37,7 +37,7 @@ export const login = order('login', {
     const { issuer } = given;
     if (issuer !== '' && !ISSUER.test(issuer)) return refuse('no-such-provider', issuer);
     const details = issuer === '' ? null : { ...given, days: `${days}` };
-    const changes = turned(state, 'login', login, details);
+    const changes = switchService(state, 'login', login, details);
     return changes === null
       ? refuse('no-such-provider', '')
       : { subject: login === 'off' ? login : issuer || login, changes };
@@ -94,7 +94,7 @@ export const mail = order('mail', {
     const { server, from } = details;
     if (server !== '' && !SERVER.test(server)) return refuse('no-such-server', server);
     if (server !== '' && !isMailAddress(from)) return refuse('no-mail-address', from);
-    const changes = turned(state, 'mail', mail, server === '' ? null : details);
+    const changes = switchService(state, 'mail', mail, server === '' ? null : details);
     return changes === null
       ? refuse('no-such-server', '')
       : { subject: mail === 'off' ? mail : server || mail, changes };

@@ -66,7 +66,7 @@ export const mailServerOf = (state: WithSettings): MailServer | null =>
   isOn(state, 'mail') ? detailsOf(state, 'mail') : null;
 
 /** The changes that turn a service on or off. Null `details` keep the stored ones. Returns null for turning on a service that was never configured. */
-export function turned<S extends Service>(
+export function switchService<S extends Service>(
   state: WithSettings,
   service: S,
   to: 'on' | 'off',
@@ -90,7 +90,7 @@ export function loginUntilMs(state: WithSettings, { company, companyMs }: Person
   return days === undefined ? null : companyMs + Number(days) * DAY_MS;
 }
 
-export const isResting = (state: ChatState, person: Person): boolean =>
+export const isSsoExpired = (state: ChatState, person: Person): boolean =>
   (loginUntilMs(state, person) ?? Infinity) <= state.atMs;
 
 /** A plain email address without a display name. The other forms that the standard allows do not occur in practice. */

@@ -11,7 +11,7 @@ import {
 import type { ChatState } from '../state/chat-state.ts';
 import { memberOf } from '../state/conversation.ts';
 import {
-  isResting,
+  isSsoExpired,
   loginUntilMs,
   mailServerOf,
   providerOf,
@@ -175,7 +175,7 @@ export class PeopleViews {
           it.quietUntilMs <= wallTimeMs &&
           endOfQuietHours(it.quietHours, wallTimeMs) === 0 &&
           !presence.online.has(it.account) &&
-          !isResting(this.#state, it),
+          !isSsoExpired(this.#state, it),
       )
       .map(({ account }) => account);
   }
@@ -184,7 +184,7 @@ export class PeopleViews {
   get someRest(): boolean {
     const { people, accounts } = this.#state;
     return people.ofCompany().some((it) => {
-      const account = isResting(this.#state, it) ? accounts.get(it.account) : undefined;
+      const account = isSsoExpired(this.#state, it) ? accounts.get(it.account) : undefined;
       return account !== undefined && logOut(this.#state, account, 'lapsed').length > 0;
     });
   }

@@ -77,7 +77,7 @@ export const loginBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Somebody leaves the company, and still has the password or a program from before.',
     file: 'src/chat/decide/logins.ts',
-    find: "  if (isResting(state, person)) return refuse('rests', providerOf(state)?.name ?? '');\n",
+    find: "  if (isSsoExpired(state, person)) return refuse('rests', providerOf(state)?.name ?? '');\n",
     replace: '',
     heldBy: COMPANY,
   },
