@@ -43,7 +43,7 @@ import {
   setFileLimits,
   setMetadata,
   setPins,
-  thinFiles,
+  evictFiles,
   type FileLimits,
   type MessageMetadata,
   type StoredFile,
@@ -203,7 +203,7 @@ const CHANGES = {
   'set-file-limits': (state: ChatState, { limits }: Has<{ limits: FileLimits }>) =>
     setFileLimits(state, limits),
   /** Removes the oldest files above the limits. `sender` is the account that has just sent one. */
-  'thin-files': (state: ChatState, { sender }: Has<{ sender: AccountIndex }>) => thinFiles(state, sender),
+  'thin-files': (state: ChatState, { sender }: Has<{ sender: AccountIndex }>) => evictFiles(state, sender),
   'set-pins': (
     state: ChatState,
     it: Has<{ conversation: ConversationIndex; messages: readonly MessageId[] }>,

@@ -185,7 +185,7 @@ export interface FileLimits {
 
 const GIGABYTE = 2 ** 30;
 /** These limits hold until an operator changes them. */
-const FIRST_LIMITS: FileLimits = { file: 25 * 2 ** 20, inAll: 10 * GIGABYTE, ofSender: GIGABYTE };
+const DEFAULT_LIMITS: FileLimits = { file: 25 * 2 ** 20, inAll: 10 * GIGABYTE, ofSender: GIGABYTE };
 
 /** The most files that one command removes. */
 const MAX_DROPS = 64;
@@ -197,7 +197,7 @@ const settingOf = (limit: keyof FileLimits): string => `files.${limit}`;
 
 export function fileLimits({ settings }: ChatState): FileLimits {
   const limitOf = (limit: keyof FileLimits): number =>
-    Number(settings.get(settingOf(limit))?.value ?? FIRST_LIMITS[limit]);
+    Number(settings.get(settingOf(limit))?.value ?? DEFAULT_LIMITS[limit]);
   return { file: limitOf('file'), inAll: limitOf('inAll'), ofSender: limitOf('ofSender') };
 }
 
@@ -213,7 +213,7 @@ export const hasTooManyFiles = (state: ChatState): boolean =>
  * Removes the oldest files above the limits, both of the sender, who has just sent one, and in total. Their messages stay. A sender that exceeds its share
  * only displaces its own files.
  */
-export function thinFiles(state: ChatState, sender: AccountIndex | null): void {
+export function evictFiles(state: ChatState, sender: AccountIndex | null): void {
   const { files, margins } = state;
   const { inAll, ofSender } = fileLimits(state);
   for (let drops = 0; drops < MAX_DROPS; drops++) {
@@ -233,12 +233,12 @@ interface Share {
 }
 
 /** Files that were added or removed since the last call. `everything`: too many changes, so read all files. A hint, not part of the state. */
-export type FileNews =
+export type FileChanges =
   | { readonly kind: 'everything' }
   | { readonly kind: 'some'; readonly came: readonly string[]; readonly went: readonly string[] };
 
 /** Bounds the list of changes in case it is never read. */
-const MAX_NEWS = 10_000;
+const MAX_CHANGES = 10_000;
 
 /** Maps files to their messages, and counts what each account has sent. Derived from the messages' metadata. */
 export class FileIndex {
@@ -247,7 +247,7 @@ export class FileIndex {
   readonly #byId = new Map<string, MessageId>();
   readonly #shares = new Map<AccountIndex, Share>();
   /** By file ID: true if it was added, false if it was removed. Null: too many changes, or no call yet. */
-  #news: Map<string, boolean> | null = null;
+  #changes: Map<string, boolean> | null = null;
 
   /** How many messages have a file. */
   get size(): number {
@@ -259,9 +259,9 @@ export class FileIndex {
   }
 
   /** What has changed since the last call. */
-  takeNews(): FileNews {
-    const news = this.#news;
-    this.#news = new Map();
+  takeNews(): FileChanges {
+    const news = this.#changes;
+    this.#changes = new Map();
     if (news === null) return { kind: 'everything' };
     const ids = [...news.keys()];
     return {
@@ -318,7 +318,7 @@ export class FileIndex {
 
   /** Notes that a file was added or removed. Pictures are reported here too, although they are not in the index. */
   tell(id: string, isThere: boolean): void {
-    this.#news?.set(id, isThere);
-    if ((this.#news?.size ?? 0) > MAX_NEWS) this.#news = null;
+    this.#changes?.set(id, isThere);
+    if ((this.#changes?.size ?? 0) > MAX_CHANGES) this.#changes = null;
   }
 }

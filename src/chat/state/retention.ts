@@ -1,6 +1,6 @@
 import { Hour } from './conversation-tables.ts';
 import { dropLine, shorten } from './change-lines.ts';
-import { dropPin, hasTooManyFiles, isPinned, thinFiles } from './message-metadata.ts';
+import { dropPin, hasTooManyFiles, isPinned, evictFiles } from './message-metadata.ts';
 import { conversationIndex, messageId, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { ChatState } from './chat-state.ts';
 
@@ -43,7 +43,7 @@ export const needsTrimming = (state: ChatState): boolean => {
 export function trim(state: ChatState): void {
   emptyEnded(state);
   enforceLineLimit(state);
-  if (hasTooManyFiles(state)) thinFiles(state, null);
+  if (hasTooManyFiles(state)) evictFiles(state, null);
   forget(state, expiredTo(state), MAX_DROPS);
   forgetHours(state);
   const exceeded = exceededLimit(state);

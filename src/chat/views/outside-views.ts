@@ -33,7 +33,7 @@ import {
   UPLOAD_KEY,
   fileLimits,
   type FileLimits,
-  type FileNews,
+  type FileChanges,
   type StoredFile,
 } from '../state/message-metadata.ts';
 
@@ -283,7 +283,7 @@ export class FileViews {
   }
 
   /** The files that were added and removed since the last call. */
-  takeNews(): FileNews {
+  takeNews(): FileChanges {
     return this.#state.files.takeNews();
   }
 }
