@@ -24,7 +24,7 @@ import { FileViews, OutsideViews } from './views/outside-views.ts';
 import { ConversationViews } from './views/conversation-views.ts';
 import { historyFigures, type HistoryFigures } from './views/history-figures.ts';
 import { WholeViews } from './views/whole-views.ts';
-import { leaveToOperator } from './state/settings-and-hooks.ts';
+import { suspendIntegrations } from './state/settings-and-hooks.ts';
 import { setClock } from './state/conversation-tables.ts';
 import { snapshotPieces } from './snapshot/encode-snapshot.ts';
 import { SnapshotRestore } from './snapshot/snapshot-restore.ts';
@@ -139,7 +139,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
    * it only outside any cluster, like `expireClients`.
    */
   leaveOutsideToOperator(): void {
-    leaveToOperator(this.#state);
+    suspendIntegrations(this.#state);
   }
 
   get rulesVersion(): number {

@@ -3,7 +3,7 @@ import { latestIn, roomLine } from '../decide/rooms.ts';
 import { noSpaceForLine, trimming } from '../decide/limits.ts';
 import { digest, textInPlace } from '../declare/field.ts';
 import { timeOfLine } from '../state/change-lines.ts';
-import { busyAfterPost, MAX_AT_ONCE } from '../state/settings-and-hooks.ts';
+import { busyAfterPost, MAX_BURST } from '../state/settings-and-hooks.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 
 /** Posts a webhook's message. The webhook's bot sends it as a notice, which other bots must not answer. */
@@ -22,7 +22,7 @@ export const post = internalCommand('post', {
     // Webhooks may post where only operators write, because many are made for announcements.
     if (room.writes === 'nobody') return refuse('nobody-writes', room.name);
     const busyUntilMs = busyAfterPost(hook, state.atMs);
-    if (busyUntilMs === null) return refuse('hook-busy', '', MAX_AT_ONCE);
+    if (busyUntilMs === null) return refuse('hook-busy', '', MAX_BURST);
     const full = noSpaceForLine(state);
     if (full !== null) return full;
     const wallTimeMs = timeOfLine(state, latestIn(state, room));

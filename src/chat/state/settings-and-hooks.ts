@@ -12,7 +12,7 @@ export type WithSettings = Pick<ChatState, 'settings'>;
 export const WELCOME = 'welcome';
 export const MAX_WELCOME_ROOMS = 5;
 /** The default. */
-const FIRST_ROOMS: readonly string[] = ['#general'];
+const DEFAULT_ROOMS: readonly string[] = ['#general'];
 
 /** The words of a setting that is a list; undefined: it was never set. */
 const wordsOf = ({ settings }: WithSettings, name: string): readonly string[] | undefined =>
@@ -23,7 +23,7 @@ const wordsOf = ({ settings }: WithSettings, name: string): readonly string[] | 
 
 /** The rooms that new accounts join. */
 export const welcomeRooms = (state: WithSettings): readonly string[] =>
-  wordsOf(state, WELCOME) ?? FIRST_ROOMS;
+  wordsOf(state, WELCOME) ?? DEFAULT_ROOMS;
 
 /** The prefix of the settings that all nodes share. */
 export const SHARED = 'shared.';
@@ -124,13 +124,13 @@ export const isHookName = (name: string): boolean => NAME.test(name);
 export const NO_PASSWORD = `$scrypt$ln=1,r=8,p=1$AA$${'A'.repeat(43)}`;
 
 /** A webhook may post this many messages at once, and then one a second. */
-export const MAX_AT_ONCE = 60;
-const APART_MS = 1_000;
+export const MAX_BURST = 60;
+const POST_INTERVAL_MS = 1_000;
 
 /** The webhook's `busyUntilMs` after a post at this time; null if the post exceeds the rate limit. */
 export function busyAfterPost({ busyUntilMs }: Pick<Hook, 'busyUntilMs'>, nowMs: number): number | null {
-  const after = Math.max(busyUntilMs, nowMs) + APART_MS;
-  return after - nowMs > MAX_AT_ONCE * APART_MS ? null : after;
+  const after = Math.max(busyUntilMs, nowMs) + POST_INTERVAL_MS;
+  return after - nowMs > MAX_BURST * POST_INTERVAL_MS ? null : after;
 }
 
 /* Features that reach outside the cluster, such as push notifications and webhooks. After a restore, they are off until an operator decides. */
@@ -151,7 +151,7 @@ export interface Undecided {
 }
 
 /** Turns off every such feature that was on. Subscriptions and codes are kept. Only call it on a state outside any cluster, or replicas would differ. */
-export function leaveToOperator(state: ChatState): void {
+export function suspendIntegrations(state: ChatState): void {
   for (const name of [PUSH, 'login', 'mail'])
     if (state.settings.get(name)?.value === 'on') state.settings.set({ name, value: RESTORED });
   for (const { account } of state.hooks.ascending()) {
@@ -182,10 +182,10 @@ export function undecidedText({ push, webhooks, login, mail }: Undecided): strin
   ] as const;
   const open = parts.filter(([isOpen]) => isOpen === true);
   const isOff = open.map(([, what]) => what);
-  const cures = open.map(([, , word]) => `npx --no conclave people ${word} on (or off)`);
+  const remedies = open.map(([, , word]) => `npx --no conclave people ${word} on (or off)`);
   return isOff.length === 0
     ? null
-    : `was restored from a backup. In case this is a rehearsal, ${inWords(isOff)}. To decide, run ${inWords(cures)}`;
+    : `was restored from a backup. In case this is a rehearsal, ${inWords(isOff)}. To decide, run ${inWords(remedies)}`;
 }
 
 /** `a, b and c` */

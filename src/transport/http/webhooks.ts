@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import { Busboy } from '@fastify/busboy';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { OutsideViews } from '../../chat/views/outside-views.ts';
-import { MAX_AT_ONCE, RESTORED } from '../../chat/state/settings-and-hooks.ts';
+import { MAX_BURST, RESTORED } from '../../chat/state/settings-and-hooks.ts';
 import { refused as refuse, type ChatResult } from '../../chat/state/result.ts';
 import { replyTo } from '../../chat/pipe/replies.ts';
 import { withoutBrackets } from '../../chat/text/read-replies.ts';
@@ -38,7 +38,7 @@ export const isHookRequest = ({ routeOptions }: FastifyRequest): boolean => rout
 export function addHookRoute(app: FastifyInstance, source: HookSource, addresses: ClientAddresses): void {
   const wrongCodes = new KeyedRateLimiter(20, 1);
   // Twice the chat's own limit. The chat refuses excess posts itself, but parsing them takes time.
-  const posts = new KeyedRateLimiter(2 * MAX_AT_ONCE, 2);
+  const posts = new KeyedRateLimiter(2 * MAX_BURST, 2);
   let lastTurn = Promise.resolve();
 
   /** Checks the code and the rate limits before the body is read. */
@@ -59,7 +59,7 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
       wrongCodes.note(place, nowMs);
       return sendText(reply, 404, 'No webhook has this code.');
     }
-    if (posts.isTooFast(key, nowMs)) return refused(reply, refuse('hook-busy', '', MAX_AT_ONCE));
+    if (posts.isTooFast(key, nowMs)) return refused(reply, refuse('hook-busy', '', MAX_BURST));
     posts.note(key, nowMs);
     return undefined;
   }

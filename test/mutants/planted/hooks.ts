@@ -36,7 +36,7 @@ export const hookBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A program that has gone mad fills a room.',
     file: 'src/chat/state/settings-and-hooks.ts',
-    find: 'return after - nowMs > MAX_AT_ONCE * APART_MS ? null : after;',
+    find: 'return after - nowMs > MAX_BURST * POST_INTERVAL_MS ? null : after;',
     replace: 'return after;',
     heldBy: HOOKS,
   },
