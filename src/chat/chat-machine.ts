@@ -2,7 +2,7 @@ import type { CommittedCommand, IncarnationChange, StateMachine, StateRestore } 
 import { decodeCommand, decodeGenesis } from './command-codec.ts';
 import type { ClientRequest } from './decide/command.ts';
 import {
-  recalled,
+  rememberedResult,
   RULES,
   UnknownRulesError,
   VERSION_WITH_CONVERSATIONS,
@@ -280,7 +280,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     const client = this.#state.clients.get(key);
     const before = client?.results.get(number);
     if (client === undefined || before?.fingerprint !== fingerprint) return undefined;
-    return recalled(this.#state, client, number, before);
+    return rememberedResult(this.#state, client, number, before);
   }
 
   credentialById(id: string): CredentialView | undefined {

@@ -77,7 +77,7 @@ function decideWith({ by, needs }: Command, rule: AnyRule): Decide {
         const from = originOf(state, ref, request);
         return trimming(
           state,
-          decideAsked(state, from, () => rule(state, from as never, body, from)),
+          decideRequest(state, from, () => rule(state, from as never, body, from)),
         );
       };
     case 'account':
@@ -85,7 +85,7 @@ function decideWith({ by, needs }: Command, rule: AnyRule): Decide {
         const from = originOf(state, ref, request);
         return trimming(
           state,
-          decideAsked(state, from, () => {
+          decideRequest(state, from, () => {
             const account = from.login === null ? undefined : state.accounts.get(from.login);
             if (account === undefined) return changeNothing({ kind: 'not-logged-in' });
             const full = needs === 'line' ? noSpaceForLine(state) : null;
@@ -125,7 +125,7 @@ export class UnknownRulesError extends Error {
 }
 
 /** Decides a command, if its connection may send one. A client's numbered command is decided exactly once. */
-export function decideAsked(state: ChatState, from: Origin, decide: () => Decision): Decision {
+export function decideRequest(state: ChatState, from: Origin, decide: () => Decision): Decision {
   const standing = from.connection?.standing.kind ?? 'none';
   switch (standing) {
     case 'none':
@@ -156,7 +156,9 @@ function decideOnce(
   const before = client.results.get(number);
   if (before !== undefined) {
     return changeNothing(
-      before.fingerprint === fingerprint ? recalled(state, client, number, before) : { kind: 'conflict' },
+      before.fingerprint === fingerprint
+        ? rememberedResult(state, client, number, before)
+        : { kind: 'conflict' },
     );
   }
   const limit = state.limits.outstandingPerClient;
@@ -170,17 +172,22 @@ function decideOnce(
     result,
     changes: [
       ...changes,
-      { kind: 'remember', client: client.key, number, remembered: { fingerprint, result: bare(result) } },
+      {
+        kind: 'remember',
+        client: client.key,
+        number,
+        remembered: { fingerprint, result: withoutMessages(result) },
+      },
     ],
   };
 }
 
 /** The result without its messages. While the result is remembered, the client's record holds them under its number. */
-const bare = (result: ChatResult): ChatResult =>
+const withoutMessages = (result: ChatResult): ChatResult =>
   result.kind === 'collected' ? { ...result, messages: NO_MAIL } : result;
 
 /** Rebuilds a remembered result as it was first returned. */
-export function recalled(
+export function rememberedResult(
   state: ChatState,
   client: Readonly<Client>,
   number: number,
