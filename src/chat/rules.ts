@@ -8,7 +8,7 @@ import {
   type Decision,
   type Origin,
 } from './decide/command.ts';
-import { noSpaceForLine, trimming, freesSpace, isFullOfBytes, noReserve } from './decide/limits.ts';
+import { noSpaceForLine, withTrim, freesSpace, isFullOfBytes, noReserve } from './decide/limits.ts';
 import { hidingRooms } from './decide/rooms.ts';
 import type { ChatState } from './state/chat-state.ts';
 import type { ConnectionRef, Client, Remembered } from './state/records.ts';
@@ -75,7 +75,7 @@ function decideWith({ by, needs }: Command, rule: AnyRule): Decide {
     case 'anyone':
       return (state, ref, request, body) => {
         const from = originOf(state, ref, request);
-        return trimming(
+        return withTrim(
           state,
           decideRequest(state, from, () => rule(state, from as never, body, from)),
         );
@@ -83,7 +83,7 @@ function decideWith({ by, needs }: Command, rule: AnyRule): Decide {
     case 'account':
       return (state, ref, request, body) => {
         const from = originOf(state, ref, request);
-        return trimming(
+        return withTrim(
           state,
           decideRequest(state, from, () => {
             const account = from.login === null ? undefined : state.accounts.get(from.login);

@@ -3,7 +3,7 @@
  * without recorded progress. Rooms and accounts keep their `origin`, so a later export finds them under any name.
  */
 import { changeNothing, done, internalCommand, refuse, type Decision } from '../decide/command.ts';
-import { TALKS_FOR_A_ROOM, noSpaceForLine, trimming } from '../decide/limits.ts';
+import { GROUPS_PER_ROOM, noSpaceForLine, withTrim } from '../decide/limits.ts';
 import { roomCalled, roomLine } from '../decide/rooms.ts';
 import { roomEventText } from '../text/room-events.ts';
 import {
@@ -154,7 +154,7 @@ const imported = (
   wallTimeMs: number,
   changes: readonly Change[],
 ): Decision<never> =>
-  trimming(state, done('brought', { subject, wallTimeMs }, changes)) as Decision as Decision<never>;
+  withTrim(state, done('brought', { subject, wallTimeMs }, changes)) as Decision as Decision<never>;
 
 /** Refuses an import before history exceeds its share of the limits, so that imported lines never displace what users wrote here. */
 function noSpaceToBring(state: ChatState, count: number): Decision<never> | null {
@@ -219,7 +219,7 @@ function beginTalk(
   origin: string,
   { people, names, topic }: Extract<Beginning, { readonly kind: 'talk' }>,
 ): readonly Change[] | Decision<never> {
-  const limit = TALKS_FOR_A_ROOM * conversations.limits.rooms;
+  const limit = GROUPS_PER_ROOM * conversations.limits.rooms;
   if (conversations.talks >= limit) return refuse('too-many-talks', '', limit);
   const room = {
     name: nameOfTalk(names, conversations.next),

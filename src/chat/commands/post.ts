@@ -1,6 +1,6 @@
 import { done, internalCommand, refuse, type Decision } from '../decide/command.ts';
 import { latestIn, roomLine } from '../decide/rooms.ts';
-import { noSpaceForLine, trimming } from '../decide/limits.ts';
+import { noSpaceForLine, withTrim } from '../decide/limits.ts';
 import { digest, textInPlace } from '../declare/field.ts';
 import { timeOfLine } from '../state/change-lines.ts';
 import { busyAfterPost, MAX_BURST } from '../state/settings-and-hooks.ts';
@@ -31,6 +31,6 @@ export const post = internalCommand('post', {
       roomLine(room.index, bot, 'notice', text),
     ]);
     // The reply text for this outcome is declared in `notice`.
-    return trimming(state, posted) as Decision as Decision<never>;
+    return withTrim(state, posted) as Decision as Decision<never>;
   },
 });

@@ -1,6 +1,6 @@
 import { command, refuse, type Decision } from '../decide/command.ts';
 import { doneInRoom, latestIn, onlyPosts, roomLine, takesPlace, tooManyRooms } from '../decide/rooms.ts';
-import { overTalks } from '../decide/limits.ts';
+import { checkGroupShare } from '../decide/limits.ts';
 import { list, text } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';
 import { accountIndex, type AccountIndex } from '../ids.ts';
@@ -75,7 +75,7 @@ function begin(
   people: readonly Person[],
   missing: readonly Person[],
 ): Decision<'talking'> {
-  const over = overTalks(state, by.index);
+  const over = checkGroupShare(state, by.index);
   if (over !== null) return over;
   const index = state.conversations.next;
   const name = nameOfTalk(

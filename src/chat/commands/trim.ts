@@ -1,5 +1,5 @@
 import { internalCommand } from '../decide/command.ts';
-import { trimming } from '../decide/limits.ts';
+import { withTrim } from '../decide/limits.ts';
 
 /** Deletes history that exceeds the age or size limits. */
 export const trim = internalCommand('trim', {
@@ -7,5 +7,5 @@ export const trim = internalCommand('trim', {
   fields: {},
   by: 'node',
   since: 2,
-  decide: (state) => trimming(state, { result: { kind: 'noted' }, changes: [] }),
+  decide: (state) => withTrim(state, { result: { kind: 'noted' }, changes: [] }),
 });

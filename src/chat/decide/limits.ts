@@ -11,7 +11,7 @@ import { needsTrimming } from '../state/retention.ts';
 const RESERVE = 1 / 8;
 
 /** How far the state may exceed a limit while there is history, which is removed as soon as something new is stored. */
-const UNTIL_HISTORY_HAS_GONE = 1 / 16;
+const HISTORY_OVERSHOOT = 1 / 16;
 
 /** The refusal if the state has reached its byte limit; null if there is space. */
 export function noSpace(state: ChatState): Decision<never> | null {
@@ -29,7 +29,7 @@ export function noSpaceForLine(state: ChatState): Decision<never> | null {
 /** Whether there is space below this limit, or will be once history has been removed. */
 function isBelow({ conversations }: ChatState, count: number, limit: number): boolean {
   const { history } = conversations;
-  return count < limit || (history.messages > 0 && count < limit * (1 + UNTIL_HISTORY_HAS_GONE));
+  return count < limit || (history.messages > 0 && count < limit * (1 + HISTORY_OVERSHOOT));
 }
 
 /** The refusal if the reserve is used up too, so that not even a result can be remembered; null if there is space. */
@@ -65,14 +65,14 @@ export function withinShares<Deed extends string>(
 ): Decision<Deed> {
   for (const change of decision.changes) {
     let refusal: Decision<never> | null = null;
-    if (change.kind === 'tell') refusal = overMail(state, login, change.to);
-    else if (change.kind === 'found-room') refusal = overRooms(state, login, change.room.name);
+    if (change.kind === 'tell') refusal = checkMailShare(state, login, change.to);
+    else if (change.kind === 'found-room') refusal = checkRoomShare(state, login, change.room.name);
     if (refusal !== null) return refusal;
   }
   return decision;
 }
 
-function overMail(state: ChatState, sender: AccountIndex, to: AccountIndex): Decision<never> | null {
+function checkMailShare(state: ChatState, sender: AccountIndex, to: AccountIndex): Decision<never> | null {
   const { limits, people, conversations, messages } = state;
   const recipient = state.accounts.get(to);
   const pair = conversations.pairOf(sender, to);
@@ -92,7 +92,7 @@ function overMail(state: ChatState, sender: AccountIndex, to: AccountIndex): Dec
 }
 
 /** The refusal if the account may not own another room; null if it may. `also`: how many rooms the same command already creates. */
-export function overRooms(
+export function checkRoomShare(
   state: ChatState,
   by: AccountIndex,
   name: string,
@@ -111,18 +111,21 @@ export function overRooms(
 }
 
 /** Group conversations have their own limits, which are this multiple of the limits for rooms. */
-export const TALKS_FOR_A_ROOM = 10;
+export const GROUPS_PER_ROOM = 10;
 
 /**
  * The refusal if the account may not create another group conversation; null if it may. Only those that it created count, not those that others added
  * it to. They still count after it has left them, or it could use up the cluster's limit.
  */
-export function overTalks({ conversations, rules }: ChatState, by: AccountIndex): Decision<never> | null {
-  const limit = TALKS_FOR_A_ROOM * conversations.limits.rooms;
+export function checkGroupShare(
+  { conversations, rules }: ChatState,
+  by: AccountIndex,
+): Decision<never> | null {
+  const limit = GROUPS_PER_ROOM * conversations.limits.rooms;
   if (conversations.talks >= limit) return refuse('too-many-talks', '', limit);
   const begun = conversations.talksBegunBy(by);
   const isAtLimit =
-    rules >= VERSION_WITH_COMMENTS && begun >= TALKS_FOR_A_ROOM * conversations.limits.roomsOfAccount;
+    rules >= VERSION_WITH_COMMENTS && begun >= GROUPS_PER_ROOM * conversations.limits.roomsOfAccount;
   return isAtLimit || isOver(begun, share(limit - conversations.talks, limit, OF_ROOMS))
     ? refuse('too-many-talks-begun', '', begun)
     : null;
@@ -133,7 +136,7 @@ const share = (left: number, limit: number, part: number): number => (part * lef
 const isOver = (taken: number, share: number): boolean => taken > 0 && taken >= share;
 
 /** The decision, plus a bounded part of the removal of old history. */
-export const trimming = <Deed extends string>(state: ChatState, decision: Decision<Deed>): Decision<Deed> =>
+export const withTrim = <Deed extends string>(state: ChatState, decision: Decision<Deed>): Decision<Deed> =>
   needsTrimming(state)
     ? { result: decision.result, changes: [...decision.changes, { kind: 'trim' }] }
     : decision;

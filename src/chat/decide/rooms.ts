@@ -10,7 +10,7 @@ import type { Account } from '../state/records.ts';
 import { changeNothing, done, refuse, type Decision, type Origin } from './command.ts';
 import { knowsRoom, wallTimeNow } from '../state/conversation-tables.ts';
 import { Hook, NO_PASSWORD, botOf, isHookName } from '../state/settings-and-hooks.ts';
-import { TALKS_FOR_A_ROOM, noSpace } from './limits.ts';
+import { GROUPS_PER_ROOM, noSpace } from './limits.ts';
 
 /* Helpers that the rules of several room commands share. */
 
@@ -189,7 +189,7 @@ export function tooManyRooms(
   // From version 6 on, only the group conversations that the account created count. Otherwise others could use up its limit.
   if (of === 'talks' && state.rules >= VERSION_WITH_COMMENTS) return null;
   const { roomsOfAccount } = state.conversations.limits;
-  const limit = of === 'rooms' ? roomsOfAccount : TALKS_FOR_A_ROOM * roomsOfAccount;
+  const limit = of === 'rooms' ? roomsOfAccount : GROUPS_PER_ROOM * roomsOfAccount;
   if (state.conversations.membershipsOf(by.index, of) < limit) return null;
   return refuse(of === 'rooms' ? 'too-many-rooms-of-yours' : 'too-many-talks-of-yours', room, limit);
 }

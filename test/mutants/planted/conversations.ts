@@ -151,7 +151,7 @@ export const conversationBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Messages are refused because of others that everybody has read.',
     file: 'src/chat/decide/limits.ts',
-    find: 'count < limit || (history.messages > 0 && count < limit * (1 + UNTIL_HISTORY_HAS_GONE));',
+    find: 'count < limit || (history.messages > 0 && count < limit * (1 + HISTORY_OVERSHOOT));',
     replace: 'count < limit;',
     heldBy: WHO_MAY_WHAT,
   },
