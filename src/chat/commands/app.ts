@@ -1,6 +1,6 @@
 import { changeNothing, command, done, internalCommand, refuse } from '../decide/command.ts';
 import { noSpace } from '../decide/limits.ts';
-import { endApp, logIn, refuseApp } from '../decide/logins.ts';
+import { revokeAppPassword, logIn, refuseApp } from '../decide/logins.ts';
 import { digest, messageOrNone, text } from '../declare/field.ts';
 import { fault, firstField } from '../declare/line.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
@@ -27,7 +27,7 @@ export const app = command('app', {
     if (before === undefined && state.appsOf.count(account.index) >= MAX_APPS)
       return refuse('too-many-apps', '', MAX_APPS);
     return done('app-made', { subject: name }, [
-      ...(before === undefined ? [] : endApp(state, account, name)),
+      ...(before === undefined ? [] : revokeAppPassword(state, account, name)),
       { kind: 'make-app', app: { account: account.index, name, key, createdMs: wallTimeNow(state) } },
     ]);
   },
@@ -69,7 +69,7 @@ export const unapp = command('unapp', {
     const app = state.apps.get(appKey({ account: account.index, name }));
     return app === undefined
       ? refuse('no-app', name)
-      : done('app-ended', { subject: app.name }, endApp(state, account, name));
+      : done('app-ended', { subject: app.name }, revokeAppPassword(state, account, name));
   },
 
   line: 'unapp|name',

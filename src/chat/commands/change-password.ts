@@ -1,5 +1,5 @@
 import { changeNothing, command, done, refuse } from '../decide/command.ts';
-import { endLogins, judge, loginProof, refuseApp } from '../decide/logins.ts';
+import { endLogins, checkProof, loginProof, refuseApp } from '../decide/logins.ts';
 import { text } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';
 
@@ -14,7 +14,7 @@ export const changePassword = command('change-password', {
     if (refusal !== null) return refusal;
     // The account has no password, so the checked one belonged to an earlier account of this name.
     const isOfAnother = account.passwordHash === null && proof.kind !== 'none';
-    const verdict = isOfAnother ? 'not-checked' : judge(account, proof);
+    const verdict = isOfAnother ? 'not-checked' : checkProof(account, proof);
     if (verdict === 'not-checked') return changeNothing({ kind: 'check-again' });
     if (verdict === 'refused') return refuse('wrong-password', account.name);
     return done('password-changed', { subject: account.name }, [

@@ -1,5 +1,5 @@
 import { changeNothing, internalCommand, refuse } from '../decide/command.ts';
-import { judge, loginChanges, loginProof } from '../decide/logins.ts';
+import { checkProof, loginChanges, loginProof } from '../decide/logins.ts';
 import { text } from '../declare/field.ts';
 import { isSsoExpired, providerOf } from '../state/login-and-mail.ts';
 import { accountWithId } from '../state/people.ts';
@@ -14,7 +14,7 @@ export const choosePassword = internalCommand('choose-password', {
   decide(state, from, { id, proof, passwordHash }) {
     const account = accountWithId(state, id);
     if (account === undefined) return changeNothing({ kind: 'not-recognized', id });
-    const verdict = judge(account, proof);
+    const verdict = checkProof(account, proof);
     if (verdict === 'not-checked') return changeNothing({ kind: 'check-again' });
     if (verdict === 'refused') return changeNothing({ kind: 'not-recognized', id });
     const person = state.people.personOf(account.index);

@@ -1,5 +1,5 @@
 import { command, refuse, type Decision, type Origin } from '../decide/command.ts';
-import { createAccount, createPerson, exceptAll, type NewAccount } from '../decide/logins.ts';
+import { createAccount, createPerson, refuseNameAll, type NewAccount } from '../decide/logins.ts';
 import { optional, text } from '../declare/field.ts';
 import { fault, firstField } from '../declare/line.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -11,7 +11,7 @@ export const create = command('create', {
   fields: { name: text, passwordHash: optional(text) },
   by: 'anyone',
   since: 4,
-  decide: (state, from, account) => exceptAll(createWhereOpen(state, from, account)),
+  decide: (state, from, account) => refuseNameAll(createWhereOpen(state, from, account)),
   earlier: { 1: createAccount, 3: createWhereOpen },
 
   line: '1|name|password',

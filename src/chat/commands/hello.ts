@@ -1,5 +1,5 @@
 import { changeNothing, command, refuse, type Decision, type Origin } from '../decide/command.ts';
-import { roomAmongUnbound } from '../decide/logins.ts';
+import { evictUnboundClients } from '../decide/logins.ts';
 import { noReserve } from '../decide/limits.ts';
 import { client as clientField, whole } from '../declare/field.ts';
 import { fault, type Fault } from '../declare/line.ts';
@@ -79,7 +79,7 @@ export function helloAs(
   if (known === undefined) {
     const full = noReserve(state);
     if (full !== null) return full;
-    changes.push(...roomAmongUnbound(state, 1, null), { kind: 'create-client', client });
+    changes.push(...evictUnboundClients(state, 1, null), { kind: 'create-client', client });
     if (kind === 'device') changes.push({ kind: 'make-device', client });
   }
   const account = known?.account ?? null;

@@ -1,5 +1,5 @@
 import { changeNothing, command, type Decision, type Origin } from '../decide/command.ts';
-import { judge, logIn, loginProof, type LoginProof } from '../decide/logins.ts';
+import { checkProof, logIn, loginProof, type LoginProof } from '../decide/logins.ts';
 import { text } from '../declare/field.ts';
 import { fault, firstField } from '../declare/line.ts';
 import { logInWithoutPerson } from '../decide/earlier.ts';
@@ -48,7 +48,7 @@ export function decideLogin(
 ): Decision<never> {
   const account = accountWithId(state, id);
   if (account === undefined) return changeNothing({ kind: 'not-recognized', id });
-  const verdict = judge(account, proof);
+  const verdict = checkProof(account, proof);
   switch (verdict) {
     case 'refused':
       return changeNothing({ kind: 'not-recognized', id });

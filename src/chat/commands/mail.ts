@@ -1,5 +1,5 @@
 import { changeNothing, command, done, internalCommand, refuse } from '../decide/command.ts';
-import { endLogins, loginChanges, proveBy, refuseApp } from '../decide/logins.ts';
+import { endLogins, loginChanges, recordAppPassword, refuseApp } from '../decide/logins.ts';
 import { onlyPosts } from '../decide/rooms.ts';
 import { account as accountField, messageOrNone, text, whole } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';
@@ -109,7 +109,7 @@ export const renewPassword = internalCommand('renew-password', {
         { kind: 'set-password', account: index, passwordHash },
         ...endLogins(account, 'password', from),
         ...loginChanges(state, from, index),
-        ...proveBy(from, index, ''),
+        ...recordAppPassword(from, index, ''),
         {
           kind: 'set-person',
           person: { ...person, chooseUntilMs: null, loginMs: wallTimeNow(state), pass: null, mailedUpTo: 0 },

@@ -1,5 +1,5 @@
 import { command, refuse, type Decision, type Origin } from '../decide/command.ts';
-import { createPerson, exceptAll, type NewAccount } from '../decide/logins.ts';
+import { createPerson, refuseNameAll, type NewAccount } from '../decide/logins.ts';
 import { digest, optional, text } from '../declare/field.ts';
 import { fault, firstField } from '../declare/line.ts';
 import type { Change } from '../state/change.ts';
@@ -14,7 +14,7 @@ export const register = command('register', {
   fields: { invitation: digest, name: text, passwordHash: optional(text) },
   by: 'anyone',
   since: 4,
-  decide: (state, from, body) => exceptAll(registerInvited(state, from, body)),
+  decide: (state, from, body) => refuseNameAll(registerInvited(state, from, body)),
   earlier: { 3: registerInvited },
 
   line: 'register|code|name|password',

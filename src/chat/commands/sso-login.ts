@@ -6,7 +6,7 @@ import {
   isForAll,
   loginChanges,
   logOut,
-  proveBy,
+  recordAppPassword,
   refuseApp,
 } from '../decide/logins.ts';
 import { digest, text } from '../declare/field.ts';
@@ -94,7 +94,7 @@ function letIn(
         ? [{ kind: 'set-password' as const, account: index, passwordHash: NO_PASSWORD }]
         : []),
       ...loginChanges(state, from, index),
-      ...proveBy(from, index, ''),
+      ...recordAppPassword(from, index, ''),
       {
         kind: 'set-person',
         person: {

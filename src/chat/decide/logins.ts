@@ -21,7 +21,7 @@ export function loginChanges(state: ChatState, from: Origin, account: AccountInd
   if ((state.accounts.get(account)?.session ?? null) !== null) {
     changes.push({ kind: 'end-session', account, because: 'elsewhere' });
   }
-  changes.push(...roomInAccount(state, from, account));
+  changes.push(...evictAccountClients(state, from, account));
   changes.push({ kind: 'begin-session', account, at: from.at });
   return changes;
 }
@@ -35,7 +35,7 @@ function deviceLoginChanges(
 ): readonly Change[] {
   const changes: Change[] = [];
   if (from.login !== null) changes.push({ kind: 'end-device-login', client, because: null });
-  changes.push(...roomInAccount(state, from, account), { kind: 'begin-device-login', client, account });
+  changes.push(...evictAccountClients(state, from, account), { kind: 'begin-device-login', client, account });
   return changes;
 }
 
@@ -59,7 +59,7 @@ export function logIn(
     result: { kind: 'logged-in', name },
     changes: [
       ...loginChanges(state, from, index),
-      ...proveBy(from, index, app),
+      ...recordAppPassword(from, index, app),
       { kind: 'set-person', person: { ...person, mailedUpTo: 0, loginMs: wallTimeNow(state), pass: null } },
     ],
   };
@@ -68,7 +68,7 @@ export function logIn(
 const appOf = ({ client, connection }: Origin): string => (client ?? connection)?.app ?? '';
 
 /** Records which app password, if any, a login used. Its rights depend on the latest proof, even for the same account. A new login starts with none. */
-export const proveBy = (from: Origin, account: AccountIndex, app: string): readonly Change[] =>
+export const recordAppPassword = (from: Origin, account: AccountIndex, app: string): readonly Change[] =>
   app === (from.login === account ? appOf(from) : '') ? [] : [{ kind: 'set-app', at: from.at, app }];
 
 /** Refuses a change to an account's credentials if the caller logged in with an app password; otherwise returns null. */
@@ -76,7 +76,7 @@ export const refuseApp = (from: Origin): Decision<never> | null =>
   appOf(from) === '' ? null : refuse('only-logs-in', appOf(from));
 
 /** Revokes an app password, and ends the logins that used it. */
-export function endApp(
+export function revokeAppPassword(
   state: ChatState,
   { index, session, devices }: Readonly<Account>,
   name: string,
@@ -135,7 +135,10 @@ export const loginProof: Codec<LoginProof> = {
 };
 
 /** Evaluates the password check that a node made against its own replica. The check counts only if the credential has not changed since. */
-export function judge(account: Readonly<Account>, proof: LoginProof): 'proven' | 'refused' | 'not-checked' {
+export function checkProof(
+  account: Readonly<Account>,
+  proof: LoginProof,
+): 'proven' | 'refused' | 'not-checked' {
   if (account.passwordHash === null) return 'proven';
   if (proof.kind === 'none') return 'not-checked';
   const isCurrent = proof.account === account.index && proof.credentialVersion === account.credentialVersion;
@@ -165,7 +168,7 @@ export const displayNameFor = (state: ChatState, wanted: string): string =>
 /** `@all` mentions everyone, so no new account can have this name from version 4 of the rules on. */
 export const isForAll = (name: string): boolean => nameKey(name) === 'all';
 
-export const exceptAll = (decision: Decision<never>): Decision<never> =>
+export const refuseNameAll = (decision: Decision<never>): Decision<never> =>
   decision.result.kind === 'created' && isForAll(decision.result.name)
     ? changeNothing({ kind: 'name-taken', name: decision.result.name })
     : decision;
@@ -245,7 +248,7 @@ export const unlessBanned =
  * The changes that make room for a client that logs in to an account. A forgotten client may come back and repeat commands that were executed. So the cluster
  * remembers that it existed, as long as there is room among the clients without an account.
  */
-function roomInAccount(state: ChatState, from: Origin, account: AccountIndex): readonly Change[] {
+function evictAccountClients(state: ChatState, from: Origin, account: AccountIndex): readonly Change[] {
   const { client } = from;
   if (client === undefined || client.boundTo === account) return [];
   const bound = state.accounts.get(account)?.clients ?? [];
@@ -253,11 +256,11 @@ function roomInAccount(state: ChatState, from: Origin, account: AccountIndex): r
   const forgotten = oldestClients(state, bound, tooMany);
   if (forgotten.length === 0) return [];
   const expired = forgotten.map((key): Change => ({ kind: 'expire-client', client: key }));
-  return [...roomAmongUnbound(state, forgotten.length, client.key), ...expired];
+  return [...evictUnboundClients(state, forgotten.length, client.key), ...expired];
 }
 
 /** The changes that make room for this many clients without an account. `leaving`: a client that is about to leave them by logging in. */
-export function roomAmongUnbound(
+export function evictUnboundClients(
   state: ChatState,
   count: number,
   leaving: ClientKey | null,
