@@ -145,11 +145,11 @@ export function command<
   const Kind extends string,
   By extends Caller,
   Fields extends Codecs,
-  Deed extends string = never,
+  Action extends string = never,
   Typed extends object = ValuesOf<Fields>,
 >(
   kind: Kind,
-  declared: Decided<By, Fields, NoInfer<Deed>> & Spoken<Typed, Deed>,
+  declared: Decided<By, Fields, NoInfer<Action>> & Spoken<Typed, Action>,
 ): SpokenCommand<BodyOf<Kind, Fields>, { readonly kind: Kind } & Typed> {
   const { line, read, help, terminal, about, alone, binds, numbered } = declared;
   const says: Readonly<Record<string, string>> = declared.says ?? {};
@@ -208,7 +208,7 @@ export interface Origin {
 const NOTHING: readonly Change[] = [];
 
 /** The result of a command that changes nothing. */
-export const changeNothing = <Deed extends string = never>(result: ResultOf<Deed>): Decision<Deed> => ({
+export const changeNothing = <Action extends string = never>(result: ResultOf<Action>): Decision<Action> => ({
   result,
   changes: NOTHING,
 });
@@ -218,11 +218,11 @@ export const refuse = (why: Refusal, subject: string, limit = 0): Decision<never
   changeNothing(refused(why, subject, limit));
 
 /** A successful decision. `deed` selects the reply template in the command's `says`, which may use `subject`, `name` and `id`. */
-export const done = <const Deed extends string>(
-  deed: Deed,
+export const done = <const Action extends string>(
+  deed: Action,
   { subject, name = '', id = 0, wallTimeMs = 0 }: Omit<Partial<Done>, 'kind' | 'deed'> & { subject: string },
   changes: readonly Change[],
-): Decision<Deed> => ({
+): Decision<Action> => ({
   result: { kind: 'done', deed, subject, name, id, wallTimeMs },
   changes,
 });

@@ -58,11 +58,11 @@ const OF_STORE = 1 / 4;
 const OF_ROOMS = 1 / 4;
 
 /** The decision, or a refusal if it would exceed the account's share. */
-export function withinShares<Deed extends string>(
+export function withinShares<Action extends string>(
   state: ChatState,
   { index: login }: Readonly<Account>,
-  decision: Decision<Deed>,
-): Decision<Deed> {
+  decision: Decision<Action>,
+): Decision<Action> {
   for (const change of decision.changes) {
     let refusal: Decision<never> | null = null;
     if (change.kind === 'tell') refusal = checkMailShare(state, login, change.to);
@@ -136,7 +136,10 @@ const share = (left: number, limit: number, part: number): number => (part * lef
 const isOver = (taken: number, share: number): boolean => taken > 0 && taken >= share;
 
 /** The decision, plus a bounded part of the removal of old history. */
-export const withTrim = <Deed extends string>(state: ChatState, decision: Decision<Deed>): Decision<Deed> =>
+export const withTrim = <Action extends string>(
+  state: ChatState,
+  decision: Decision<Action>,
+): Decision<Action> =>
   needsTrimming(state)
     ? { result: decision.result, changes: [...decision.changes, { kind: 'trim' }] }
     : decision;

@@ -15,13 +15,13 @@ import { mayReadByRules } from './earlier.ts';
  * Adds a line to a room, or to a direct conversation, where only devices receive it. `to` is `#room`, or the name or ID of an account. Every client
  * shows a line of the kind `room` as the sender's name followed by the text.
  */
-export function tellIn<const Deed extends string>(
+export function tellIn<const Action extends string>(
   state: ChatState,
   by: Readonly<Account>,
   to: string,
   { kind, text }: Pick<NewLine, 'kind' | 'text'>,
-  deed: Deed,
-): Decision<Deed> {
+  deed: Action,
+): Decision<Action> {
   const { nextMessage: id, conversations } = state;
   if (to.startsWith('#')) {
     const room = roomToWriteIn(state, by, to);
@@ -58,13 +58,13 @@ interface Rewriting<Deed extends string> {
 }
 
 /** Edits or deletes the text of one of the caller's own messages. */
-export function rewrite<const Deed extends string>(
+export function rewrite<const Action extends string>(
   state: ChatState,
   by: Readonly<Account>,
   id: MessageId,
-  { deed, as, line: kind, text }: Rewriting<Deed>,
+  { deed, as, line: kind, text }: Rewriting<Action>,
   sees = seesByEarlierRules,
-): Decision<Deed> {
+): Decision<Action> {
   const noMessage = refuse('no-message', `${id}`);
   const old = state.messages.line(id);
   const conversation = old === undefined ? undefined : state.conversations.table.get(old.conversation);
@@ -94,12 +94,12 @@ export function rewrite<const Deed extends string>(
 }
 
 /** Blocks or unblocks a person. */
-export function setBlock<const Deed extends 'blocked' | 'unblocked'>(
+export function setBlock<const Action extends 'blocked' | 'unblocked'>(
   state: ChatState,
   by: Readonly<Account>,
   name: string,
-  deed: Deed,
-): Decision<Deed> {
+  deed: Action,
+): Decision<Action> {
   const person = accountCalled(state, name);
   if (person === undefined) return refuse('no-person', name);
   if (person.index === by.index) return refuse('not-yourself', person.name);

@@ -195,14 +195,14 @@ export function tooManyRooms(
 }
 
 /** A successful decision of a room command. Its result holds the ID and time of the line that the changes add, if they add one. */
-export function doneInRoom<const Deed extends string>(
+export function doneInRoom<const Action extends string>(
   state: ChatState,
   latestMs: number,
-  deed: Deed,
+  deed: Action,
   subject: string,
   name: string,
   changes: readonly Change[],
-): Decision<Deed> {
+): Decision<Action> {
   const says = changes.some((it) => it.kind === 'say' || it.kind === 'tell-devices');
   const [id, wallTimeMs] = says ? [state.nextMessage, timeOfLine(state, latestMs)] : [0 as const, 0];
   return done(deed, { subject, name, id, wallTimeMs }, changes);
