@@ -1,4 +1,4 @@
-import type { ClientRequest, Command, SpokenCommand } from '../decide/command.ts';
+import type { ClientRequest, Command, ProtocolCommand } from '../decide/command.ts';
 import type { Question } from '../views/question.ts';
 import type { ConnectionNumber } from '../ids.ts';
 import { acknowledge } from './acknowledge.ts';
@@ -217,7 +217,7 @@ export type CommandBody = (typeof LOGGED)[number] extends infer It
 
 /** A command as it was typed, before a node makes its fields. */
 export type TypedCommand = (typeof COMMANDS)[number] extends infer It
-  ? It extends SpokenCommand<infer _Body, infer Typed>
+  ? It extends ProtocolCommand<infer _Body, infer Typed>
     ? Typed
     : never
   : never;

@@ -31,7 +31,7 @@ export type Rule<By extends Caller, Body, Deed extends string = string> = (
 ) => Decision<Deed>;
 
 /** The part of a command's declaration that the log and the rules use. */
-interface Decided<By extends Caller, Fields extends Codecs, Deed extends string> {
+interface RuleSpec<By extends Caller, Fields extends Codecs, Deed extends string> {
   /** The command's code in the log. Never reused. */
   readonly code: number;
   /** The fields in the log, in their order there. */
@@ -64,7 +64,7 @@ export interface Newer<Body> {
 export type Help = string | { readonly besides: string } | null;
 
 /** The part of a command's declaration that describes its protocol line, help and replies. */
-interface Spoken<Typed, Deed extends string> {
+interface ProtocolSpec<Typed, Deed extends string> {
   /** The line's template, such as `invite|#room|name`. `declare/line.ts` defines the placeholders. */
   readonly line: string;
   /** A custom parser, for a line that the placeholders cannot describe, or from which a node still has to compute the fields. */
@@ -102,7 +102,7 @@ export interface Command<Body = unknown> {
 }
 
 /** A command that clients can send as a protocol line. `Request` is the parsed line. */
-export interface SpokenCommand<Body = unknown, Request = unknown> extends Command<Body> {
+export interface ProtocolCommand<Body = unknown, Request = unknown> extends Command<Body> {
   readonly spoken: {
     readonly line: string;
     /** Parses the line into the request, without its kind. */
@@ -122,7 +122,7 @@ export interface SpokenCommand<Body = unknown, Request = unknown> extends Comman
 /** Declares a command that only nodes submit, or that a node derives from another command's line. */
 export function internalCommand<const Kind extends string, By extends Caller, Fields extends Codecs>(
   kind: Kind,
-  { code, fields, by, since, decide, earlier = {}, needs, newer = [] }: Decided<By, Fields, never>,
+  { code, fields, by, since, decide, earlier = {}, needs, newer = [] }: RuleSpec<By, Fields, never>,
 ): Command<BodyOf<Kind, Fields>> {
   const rules = new Map<number, unknown>(
     Object.entries(earlier).map(([version, rule]) => [Number(version), rule]),
@@ -149,12 +149,12 @@ export function command<
   Typed extends object = ValuesOf<Fields>,
 >(
   kind: Kind,
-  declared: Decided<By, Fields, NoInfer<Action>> & Spoken<Typed, Action>,
-): SpokenCommand<BodyOf<Kind, Fields>, { readonly kind: Kind } & Typed> {
+  declared: RuleSpec<By, Fields, NoInfer<Action>> & ProtocolSpec<Typed, Action>,
+): ProtocolCommand<BodyOf<Kind, Fields>, { readonly kind: Kind } & Typed> {
   const { line, read, help, terminal, about, alone, binds, numbered } = declared;
   const says: Readonly<Record<string, string>> = declared.says ?? {};
   return {
-    ...internalCommand(kind, declared as unknown as Decided<By, Fields, never>),
+    ...internalCommand(kind, declared as unknown as RuleSpec<By, Fields, never>),
     spoken: {
       line,
       read: (read ?? readerFor(kind, line, declared.fields)) as LineReader<{ readonly kind: Kind } & Typed>,

@@ -1,10 +1,10 @@
 import { COMMANDS, type TypedCommand } from '../../chat/commands/index.ts';
-import type { SpokenCommand } from '../../chat/decide/command.ts';
+import type { ProtocolCommand } from '../../chat/decide/command.ts';
 import type { Request } from '../../chat/pipe/requests.ts';
 import type { Connection, PendingRequest } from './connection.ts';
 
 /** The parts of a command's declaration that govern its ordering among the connection's other requests. */
-type Traits = Pick<SpokenCommand['spoken'], 'alone' | 'binds' | 'isNumbered' | 'about'>;
+type Traits = Pick<ProtocolCommand['spoken'], 'alone' | 'binds' | 'isNumbered' | 'about'>;
 
 const ALONE: Traits = { alone: 'always', binds: 'nothing', isNumbered: false, about: 'account' };
 const AT_ONCE: Traits = { ...ALONE, alone: 'never' };
