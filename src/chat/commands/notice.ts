@@ -1,5 +1,5 @@
 import { command } from '../decide/command.ts';
-import { tellIn } from '../decide/messages.ts';
+import { addLineTo } from '../decide/messages.ts';
 import { text, textInPlace } from '../declare/field.ts';
 
 /**
@@ -13,7 +13,7 @@ export const notice = command('notice', {
   since: 4,
   needs: 'line',
   decide: (state, by, { to, text: words }) =>
-    tellIn(state, by, to, { kind: 'notice', text: words }, 'noticed'),
+    addLineTo(state, by, to, { kind: 'notice', text: words }, 'noticed'),
 
   line: 'notice|to|text',
   help: 'send a message that no program answers',

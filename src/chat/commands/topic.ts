@@ -4,7 +4,7 @@
  * 2. Set `since` to `NEWEST` + 1 (`chat/newest-rules.ts`), so that it stays off until that version is released. Tests use `nextChat()`; to try it on
  *    a new cluster, raise `NEWEST`. Additions to a released command go in its `newer`, and a replaced rule moves to `decide/earlier.ts`.
  * 3. List it in `index.ts`, in the order of `help`. Its `help` is a line, or `{ besides }` if another command's line covers it.
- * 4. Announce it in the conversation with `tellIn` or `roomLine`. Every client shows a line of the kind `room` as text; only what clients must
+ * 4. Announce it in the conversation with `addLineTo` or `roomLine`. Every client shows a line of the kind `room` as text; only what clients must
  *    tell apart needs a new kind in `state/message-codec.ts`. Refusals go in `REFUSALS` (`text/refusals.ts`), part 1's replies in `pipe/replies.ts`.
  * 5. To store something, see `state/records.ts`. To show it, extend its type in `views` and its text in `views/lines.ts`.
  * 6. Test its rule in `test/chat`, and add values to `test/chat/all-commands.ts`. If it affects delivery, access or logins, add it to `test/simulation/oracle`.

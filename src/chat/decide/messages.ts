@@ -15,7 +15,7 @@ import { mayReadByRules } from './earlier.ts';
  * Adds a line to a room, or to a direct conversation, where only devices receive it. `to` is `#room`, or the name or ID of an account. Every client
  * shows a line of the kind `room` as the sender's name followed by the text.
  */
-export function tellIn<const Action extends string>(
+export function addLineTo<const Action extends string>(
   state: ChatState,
   by: Readonly<Account>,
   to: string,
@@ -120,8 +120,8 @@ export function setBlock<const Action extends 'blocked' | 'unblocked'>(
   else if (!isThere) after = [...before, { whom: person.index, after: last, upTo: null }];
   const keepsAll = state.rules >= VERSION_WITH_COMMENTS;
   const blocks = worthKeeping(state, after, keepsAll ? Infinity : limit);
-  if (keepsAll && after.length > before.length && blocks.length > KEPT_FOR_ACTIVE * limit)
-    return refuse('too-many-blocks', '', KEPT_FOR_ACTIVE * limit);
+  if (keepsAll && after.length > before.length && blocks.length > TOTAL_BLOCKS_FACTOR * limit)
+    return refuse('too-many-blocks', '', TOTAL_BLOCKS_FACTOR * limit);
   return done(deed, { subject: person.name }, [{ kind: 'set-blocks', account: by.index, blocks }]);
 }
 
@@ -129,7 +129,7 @@ export function setBlock<const Action extends 'blocked' | 'unblocked'>(
  * From version 6 of the rules on, a block is kept while it hides a message. Active and ended blocks together are limited to this multiple of the
  * limit for active ones.
  */
-const KEPT_FOR_ACTIVE = 10;
+const TOTAL_BLOCKS_FACTOR = 10;
 
 /** Active blocks, and the newest ended ones that still hide messages. */
 function worthKeeping(state: ChatState, blocks: readonly Block[], limit: number): readonly Block[] {
