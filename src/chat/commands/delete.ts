@@ -1,4 +1,4 @@
-import { leavingSome } from '../decide/departures.ts';
+import { leaveSomeRooms } from '../decide/departures.ts';
 import { changeNothing, command, mayUse, type Decision, type Origin } from '../decide/command.ts';
 import { refuseApp, unlessBanned } from '../decide/logins.ts';
 import { text } from '../declare/field.ts';
@@ -39,7 +39,7 @@ function deleteOwn(state: ChatState, from: Origin, { id }: { readonly id: string
   return {
     result: { kind: 'deleted' },
     changes: [
-      ...leavingSome(state, account),
+      ...leaveSomeRooms(state, account),
       { kind: 'delete-account', account: account.index, by: from.at },
     ],
   };

@@ -1,5 +1,5 @@
 import { internalCommand } from '../decide/command.ts';
-import { leavingSome } from '../decide/departures.ts';
+import { leaveSomeRooms } from '../decide/departures.ts';
 import { VERSION_WITH_DEPARTURES } from '../newest-rules.ts';
 
 /** Removes the oldest deleted account that is still in rooms from some more of them. The leader submits this until no such account is left. */
@@ -10,7 +10,8 @@ export const depart = internalCommand('depart', {
   since: VERSION_WITH_DEPARTURES,
   decide(state) {
     const [first] = state.people.departures.ascending();
-    const changes = first === undefined ? [] : leavingSome(state, { index: first.account, name: first.name });
+    const changes =
+      first === undefined ? [] : leaveSomeRooms(state, { index: first.account, name: first.name });
     return { result: { kind: 'noted' }, changes };
   },
 });

@@ -14,7 +14,7 @@ const MAX_ROOMS_A_STEP = 100;
 const STEPS_FOR_ALL_ROOMS = 5;
 
 /** Leaves the first rooms, and records whether any remain. Before version 6, one command leaves them all. */
-export function leavingSome(state: ChatState, who: Leaver): readonly Change[] {
+export function leaveSomeRooms(state: ChatState, who: Leaver): readonly Change[] {
   const { conversations } = state;
   const share = Math.max(1, Math.ceil(conversations.limits.roomsOfAccount / STEPS_FOR_ALL_ROOMS));
   let left = state.rules < VERSION_WITH_DEPARTURES ? Infinity : Math.min(MAX_ROOMS_A_STEP, share);

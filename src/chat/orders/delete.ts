@@ -1,4 +1,4 @@
-import { leavingSome } from '../decide/departures.ts';
+import { leaveSomeRooms } from '../decide/departures.ts';
 import { endLogins } from '../decide/logins.ts';
 import { text } from '../declare/field.ts';
 import { aboutAccount, order, toReplace } from './order.ts';
@@ -9,7 +9,7 @@ export const deletePerson = order('delete', {
     changes: [
       ...endLogins(account, 'deleted', null),
       { kind: 'empty-mailbox', account: account.index },
-      ...leavingSome(state, account),
+      ...leaveSomeRooms(state, account),
       { kind: 'delete-account', account: account.index, by: at },
     ],
   })),
