@@ -1,5 +1,5 @@
 import { command, refuse, type Decision } from '../decide/command.ts';
-import { doneInRoom, roomLine, takesPlace, tooManyRooms } from '../decide/rooms.ts';
+import { doneInRoom, roomLine, addMember, tooManyRooms } from '../decide/rooms.ts';
 import { withinShares } from '../decide/limits.ts';
 import { text, word } from '../declare/field.ts';
 import { added } from '../declare/group.ts';
@@ -99,7 +99,7 @@ function foundRoom(
   const index = conversations.next;
   return doneInRoom(state, 0, displayName === '' ? 'founded' : 'founded-as', room, displayName, [
     { kind: 'found-room', room: { name: room, entry, shows, owner: by.index, displayName } },
-    takesPlace(state, index, by.index),
+    addMember(state, index, by.index),
     roomLine(index, by, 'joined', ''),
   ]);
 }

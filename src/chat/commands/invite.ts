@@ -1,5 +1,5 @@
 import { command, refuse } from '../decide/command.ts';
-import { doneInRoom, onlyPosts, roomOfMember } from '../decide/rooms.ts';
+import { doneInRoom, refuseHookBot, roomOfMember } from '../decide/rooms.ts';
 import { text } from '../declare/field.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
 import { isBlocked } from '../state/conversation.ts';
@@ -21,7 +21,7 @@ export const invite = command('invite', {
     if (person === undefined) return refuse('no-person', name);
     const place = room.places.get(person.index);
     if (place?.kind === 'member') return refuse('member-already', person.name);
-    const bot = onlyPosts(state, person);
+    const bot = refuseHookBot(state, person);
     if (bot !== null) return bot;
     if (place?.kind === 'banned') return refuse('banned-there', person.name);
     if (isBlocked(state, person.index, by.index)) return refuse('blocked-by', person.name);

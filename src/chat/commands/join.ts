@@ -1,5 +1,5 @@
 import { command, refuse } from '../decide/command.ts';
-import { doneInRoom, latestIn, roomCalled, roomLine, takesPlace, tooManyRooms } from '../decide/rooms.ts';
+import { doneInRoom, latestIn, roomCalled, roomLine, addMember, tooManyRooms } from '../decide/rooms.ts';
 import { text } from '../declare/field.ts';
 import { isBeingImported } from '../state/conversation.ts';
 
@@ -23,7 +23,7 @@ export const join = command('join', {
     const crowded = tooManyRooms(state, by, room.name, room.talk === null ? 'rooms' : 'talks');
     if (crowded !== null) return crowded;
     return doneInRoom(state, latestIn(state, room), 'joined', room.name, '', [
-      takesPlace(state, room.index, by.index),
+      addMember(state, room.index, by.index),
       roomLine(room.index, by, 'joined', ''),
     ]);
   },

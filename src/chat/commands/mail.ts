@@ -1,6 +1,6 @@
 import { changeNothing, command, done, internalCommand, refuse } from '../decide/command.ts';
 import { endLogins, loginChanges, recordAppPassword, refuseApp } from '../decide/logins.ts';
-import { onlyPosts } from '../decide/rooms.ts';
+import { refuseHookBot } from '../decide/rooms.ts';
 import { account as accountField, messageOrNone, text, whole } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';
 import { mailKey } from '../state/people.ts';
@@ -97,7 +97,7 @@ export const renewPassword = internalCommand('renew-password', {
     const account = state.accounts.get(index);
     if (account === undefined || account.credentialVersion !== credentialVersion)
       return refuse('link-used', '');
-    const bot = onlyPosts(state, account);
+    const bot = refuseHookBot(state, account);
     if (bot !== null) return bot;
     const person = state.people.personOf(index);
     if (person.ban !== null) return refuse('banned', person.ban);

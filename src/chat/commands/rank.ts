@@ -1,11 +1,11 @@
 import { command, done, refuse, type Decision } from '../decide/command.ts';
 import {
   doneInRoom,
-  forOthers,
-  keepsPlace,
+  refuseUnprivileged,
+  refuseRemoval,
   latestIn,
-  onlyPosts,
-  puttingOut,
+  refuseHookBot,
+  removeMember,
   roomLine,
   roomOfMember,
 } from '../decide/rooms.ts';
@@ -101,8 +101,8 @@ type MayNotRank = (
 /** Room operators grant and revoke the speaker rank. Only the owner appoints and demotes operators. */
 const mayRank: MayNotRank = (room, account, place, wanted) => {
   if (room.owner === account) return null;
-  if (wanted === 'operator' || place?.rank === 'operator') return forOthers(room, 'not-the-owner');
-  return isOperatorOf(room, account) ? null : forOthers(room, 'not-an-operator');
+  if (wanted === 'operator' || place?.rank === 'operator') return refuseUnprivileged(room, 'not-the-owner');
+  return isOperatorOf(room, account) ? null : refuseUnprivileged(room, 'not-an-operator');
 };
 
 function rankBy(
@@ -146,7 +146,7 @@ function setRank(
   wanted: Ranked,
 ): Decision<'made-operator' | 'made-speaker' | 'made-member'> {
   if (place === null) return refuse('no-member', person.name);
-  const bot = onlyPosts(state, person);
+  const bot = refuseHookBot(state, person);
   if (bot !== null) return bot;
   if (room.owner === person.index) return refuse('owns-the-room', person.name);
   const { name } = person;
@@ -166,7 +166,7 @@ function setRank(
 
 /** Bans a person from the room, also one who was never in it. */
 function ban(state: ChatState, by: Person, room: Readonly<Room>, person: Person): Decision<'banned'> {
-  const kept = keepsPlace(room, by, person);
+  const kept = refuseRemoval(room, by, person);
   if (kept !== null) return kept;
   const place = room.places.get(person.index)?.kind ?? 'none';
   const { roomMembers } = state.conversations.limits;
@@ -175,7 +175,7 @@ function ban(state: ChatState, by: Person, room: Readonly<Room>, person: Person)
   const banned = { kind: 'banned' as const };
   const changes: readonly Change[] =
     place === 'member'
-      ? puttingOut(state, room, by, person, banned)
+      ? removeMember(state, room, by, person, banned)
       : [{ kind: 'set-place', room: room.index, account: person.index, place: banned }];
   return doneInRoom(state, latestIn(state, room), 'banned', room.name, person.name, changes);
 }

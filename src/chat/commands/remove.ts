@@ -1,5 +1,5 @@
 import { command, type Decision } from '../decide/command.ts';
-import { doneInRoom, latestIn, memberForOwner, memberToRemove, puttingOut } from '../decide/rooms.ts';
+import { doneInRoom, latestIn, memberForOwner, memberToRemove, removeMember } from '../decide/rooms.ts';
 import { text } from '../declare/field.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Room } from '../state/conversation.ts';
@@ -45,5 +45,5 @@ const removed = (
     'removed',
     room.name,
     person.name,
-    puttingOut(state, room, by, person, { kind: 'barred' }),
+    removeMember(state, room, by, person, { kind: 'barred' }),
   );

@@ -1,5 +1,5 @@
 import { changeNothing, command, done, refuse, type Decision, type Origin } from '../decide/command.ts';
-import { latestIn, onlyPosts, roomLine, roomToWriteIn } from '../decide/rooms.ts';
+import { latestIn, refuseHookBot, roomLine, roomToWriteIn } from '../decide/rooms.ts';
 import { noSpaceForLine, withinShares } from '../decide/limits.ts';
 import type { TextInPlace } from '../bytes/byte-writer.ts';
 import { name, textInPlace, whole } from '../declare/field.ts';
@@ -107,7 +107,7 @@ export function tellPerson(
   text: Send['text'],
   offsetMs: number,
 ): Decision<never> {
-  const bot = onlyPosts(state, recipient);
+  const bot = refuseHookBot(state, recipient);
   if (bot !== null) return bot;
   if (isBlocked(state, recipient.index, sender.index)) return refuse('blocked-by', recipient.name);
   const { mailboxMessages } = state.limits;

@@ -1,5 +1,5 @@
 import { command, refuse, type Decision } from '../decide/command.ts';
-import { doneInRoom, latestIn, onlyPosts, roomLine, takesPlace, tooManyRooms } from '../decide/rooms.ts';
+import { doneInRoom, latestIn, refuseHookBot, roomLine, addMember, tooManyRooms } from '../decide/rooms.ts';
 import { checkGroupShare } from '../decide/limits.ts';
 import { list, text } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';
@@ -28,7 +28,7 @@ export const talk = command('talk', {
     for (const name of names) {
       const person = accountCalled(state, name);
       if (person === undefined) return refuse('no-person', name);
-      const bot = onlyPosts(state, person);
+      const bot = refuseHookBot(state, person);
       if (bot !== null) return bot;
       people.set(person.index, person);
     }
@@ -97,7 +97,7 @@ function putIn(
   missing: readonly Person[],
 ): Decision<'talking'> {
   const changes: readonly Change[] = [
-    ...missing.map(({ index }) => takesPlace(state, room, index)),
+    ...missing.map(({ index }) => addMember(state, room, index)),
     ...missing.map((it) => roomLine(room, it, 'joined', '')),
   ];
   return doneInRoom(state, latestMs, 'talking', name, '', changes);

@@ -1,5 +1,5 @@
 import { command } from '../decide/command.ts';
-import { roomOfOperator, unmakeHook } from '../decide/rooms.ts';
+import { roomOfOperator, deleteHook } from '../decide/rooms.ts';
 import { text } from '../declare/field.ts';
 import { isFault, lineReader } from '../declare/line.ts';
 import { hookOf } from '../state/settings-and-hooks.ts';
@@ -14,7 +14,7 @@ export const unhook = command('unhook', {
   since: 4,
   decide(state, by, { room: called, name }) {
     const room = roomOfOperator(state, by, called);
-    return 'result' in room ? room : unmakeHook(state, room, by, name);
+    return 'result' in room ? room : deleteHook(state, room, by, name);
   },
 
   line: 'unhook|#room|name',

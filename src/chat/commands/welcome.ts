@@ -1,5 +1,5 @@
 import { command, done } from '../decide/command.ts';
-import { roomCalled, roomLine, takesPlace } from '../decide/rooms.ts';
+import { roomCalled, roomLine, addMember } from '../decide/rooms.ts';
 import { checkRoomShare } from '../decide/limits.ts';
 import { conversationIndex } from '../ids.ts';
 import type { Change } from '../state/change.ts';
@@ -43,7 +43,7 @@ export const welcome = command('welcome', {
         changes.push({ kind: 'found-room', room: { name, ...founder } });
         founded += 1;
       }
-      changes.push(takesPlace(state, index, by.index, joined.length), roomLine(index, by, 'joined', ''));
+      changes.push(addMember(state, index, by.index, joined.length), roomLine(index, by, 'joined', ''));
       joined.push(room?.name ?? name);
     }
     return joined.length === 0

@@ -5,7 +5,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { accountCalled } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import { done, refuse, type Decision } from './command.ts';
-import { latestIn, onlyPosts, roomLine, roomToWriteIn, silenced } from './rooms.ts';
+import { latestIn, refuseHookBot, roomLine, roomToWriteIn, silenced } from './rooms.ts';
 import { messageId, type MessageId } from '../ids.ts';
 import type { Change } from '../state/change.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
@@ -31,7 +31,7 @@ export function addLineTo<const Action extends string>(
   }
   const person = accountCalled(state, to);
   if (person === undefined) return refuse('no-person', to);
-  const bot = onlyPosts(state, person);
+  const bot = refuseHookBot(state, person);
   if (bot !== null) return bot;
   if (isBlocked(state, person.index, by.index)) return refuse('blocked-by', person.name);
   const pair = conversations.pairOf(by.index, person.index);

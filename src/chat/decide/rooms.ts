@@ -33,7 +33,7 @@ export const roomLine = (
 });
 
 /** The change that makes an account a member, as of the line that records the join. `linesBefore`: how many lines the same command adds before it. */
-export const takesPlace = (
+export const addMember = (
   state: ChatState,
   room: Room['index'],
   account: AccountIndex,
@@ -90,7 +90,7 @@ const endingHook = (
 ): readonly Change[] => [roomLine(room.index, bot, 'left', by), { kind: 'end-hook', bot: bot.index }];
 
 /** The changes that remove a member from a room. Removing a webhook's bot deletes the webhook. */
-export const puttingOut = (
+export const removeMember = (
   state: ChatState,
   room: Readonly<Room>,
   by: Someone,
@@ -110,21 +110,21 @@ export const puttingOut = (
       ];
 
 /** Refuses messages, invitations and ownership for the bot of a webhook; null for all other accounts. */
-export const onlyPosts = (state: ChatState, { index, name }: Someone): Decision<never> | null =>
+export const refuseHookBot = (state: ChatState, { index, name }: Someone): Decision<never> | null =>
   state.hooks.has(index) ? refuse('only-posts', name) : null;
 
 /** The next owner of the room. A deleted account is chosen only if no user is left, so that it can pass the room to a user who joins before it has left. */
 function heirOf(state: ChatState, room: Readonly<Room>): AccountIndex | null {
   const isDeleted = (account: AccountIndex): boolean => state.people.departures.has(account);
   return (
-    longestThere(state, room, (account, rank) => rank === 'operator' && !isDeleted(account)) ??
-    longestThere(state, room, (account) => !isDeleted(account)) ??
-    longestThere(state, room, isDeleted)
+    longestMember(state, room, (account, rank) => rank === 'operator' && !isDeleted(account)) ??
+    longestMember(state, room, (account) => !isDeleted(account)) ??
+    longestMember(state, room, isDeleted)
   );
 }
 
 /** The longest-standing member that qualifies, excluding the owner and webhook bots. */
-function longestThere(
+function longestMember(
   state: ChatState,
   room: Readonly<Room>,
   qualifies: (account: AccountIndex, rank: Rank) => boolean,
@@ -172,11 +172,11 @@ export function memberForOwner(
 ): { readonly room: Readonly<Room>; readonly person: Someone } | Decision<never> {
   const room = roomOfMember(state, by, called);
   if ('result' in room) return room;
-  if (room.owner !== by.index) return forOthers(room, 'not-the-owner');
+  if (room.owner !== by.index) return refuseUnprivileged(room, 'not-the-owner');
   const person = accountCalled(state, name);
   if (person === undefined) return refuse('no-person', name);
   if (memberOf(room, person.index) === null) return refuse('no-member', person.name);
-  return onlyPosts(state, person) ?? { room, person };
+  return refuseHookBot(state, person) ?? { room, person };
 }
 
 /** The refusal if the account cannot be in another room, or in another group conversation; null if it can. */
@@ -219,18 +219,20 @@ export function roomOfOperator(
   name: string,
 ): Readonly<Room> | Decision<never> {
   const room = roomOfMember(state, by, name);
-  return 'result' in room || isOperatorOf(room, by.index) ? room : forOthers(room, 'not-an-operator');
+  return 'result' in room || isOperatorOf(room, by.index)
+    ? room
+    : refuseUnprivileged(room, 'not-an-operator');
 }
 
 /** Refuses an action that needs a room operator or the owner. In a group conversation, nobody has these rights. */
-export const forOthers = (
+export const refuseUnprivileged = (
   { talk, name }: Readonly<Room>,
   why: 'not-an-operator' | 'not-the-owner',
 ): Decision<never> => refuse(talk === null ? why : 'talk-stays', name);
 
 /** The refusal if the account may not remove this person from the room; null if it may. */
-export function keepsPlace(room: Readonly<Room>, by: Someone, person: Someone): Decision<never> | null {
-  if (!isOperatorOf(room, by.index)) return forOthers(room, 'not-an-operator');
+export function refuseRemoval(room: Readonly<Room>, by: Someone, person: Someone): Decision<never> | null {
+  if (!isOperatorOf(room, by.index)) return refuseUnprivileged(room, 'not-an-operator');
   if (room.owner === person.index) return refuse('owns-the-room', person.name);
   return isOperatorOf(room, person.index) && room.owner !== by.index
     ? refuse('not-the-owner', room.name)
@@ -250,7 +252,7 @@ export function memberToRemove(
   const place = memberOf(room, person.index);
   return place === null
     ? refuse('no-member', person.name)
-    : (keepsPlace(room, by, person) ?? { room, person, place });
+    : (refuseRemoval(room, by, person) ?? { room, person, place });
 }
 
 /**
@@ -312,21 +314,21 @@ export function makeHook(
   }
   const bot = { index: state.nextAccount, name: botOf(name) };
   return (
-    noRoomFor(state, room, bot.name) ??
+    refuseNewBot(state, room, bot.name) ??
     doneInRoom(state, latestIn(state, room), 'hook-made', room.name, bot.name, [
       { kind: 'create-account', name: bot.name, passwordHash: NO_PASSWORD },
       {
         kind: 'set-person',
         person: { ...Person.create({ account: bot.index }), createdMs: made.createdMs, isBot: true },
       },
-      takesPlace(state, room.index, bot.index),
+      addMember(state, room.index, bot.index),
       roomLine(room.index, bot, 'joined', ''),
       { kind: 'set-hook', hook: Hook.create({ ...made, account: bot.index, room: room.index }) },
     ])
   );
 }
 
-function noRoomFor(state: ChatState, room: Readonly<Room>, bot: string): Decision<never> | null {
+function refuseNewBot(state: ChatState, room: Readonly<Room>, bot: string): Decision<never> | null {
   if (isTaken(state, bot)) return refuse('bot-taken', bot);
   if (state.hooksIn.count(room.index) >= MAX_HOOKS) return refuse('too-many-hooks', room.name, MAX_HOOKS);
   const { roomMembers } = state.conversations.limits;
@@ -338,7 +340,7 @@ function noRoomFor(state: ChatState, room: Readonly<Room>, bot: string): Decisio
 }
 
 /** Deletes a webhook. */
-export function unmakeHook(
+export function deleteHook(
   state: ChatState,
   room: Readonly<Room>,
   by: Maker,

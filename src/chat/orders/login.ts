@@ -1,5 +1,5 @@
 import { refuse } from '../decide/command.ts';
-import { onlyPosts } from '../decide/rooms.ts';
+import { refuseHookBot } from '../decide/rooms.ts';
 import { text, whole, word } from '../declare/field.ts';
 import { asciiAddress, switchService, isMailAddress } from '../state/login-and-mail.ts';
 import { aboutAccount, type Given, note, number, oneOfWords, order, secretInFile } from './order.ts';
@@ -131,7 +131,7 @@ export const address = order('address', {
   fields: { name: text, mail: text },
   decide: aboutAccount((state, account, { mail }) => {
     const { index } = account;
-    const bot = onlyPosts(state, account);
+    const bot = refuseHookBot(state, account);
     if (bot !== null) return bot;
     if (mail !== '' && !isMailAddress(mail)) return refuse('no-mail-address', mail);
     const others = mail === '' ? [] : state.people.byMail.of(mailKey(mail));

@@ -1,12 +1,12 @@
 import { endLogins } from '../decide/logins.ts';
-import { onlyPosts } from '../decide/rooms.ts';
+import { refuseHookBot } from '../decide/rooms.ts';
 import { text, whole } from '../declare/field.ts';
 import { aboutAccount, DAY_MS, howToChoose, order, passwordDays } from './order.ts';
 
 export const reset = order('reset', {
   fields: { name: text, passwordHash: text, forMs: whole },
   decide: aboutAccount((state, account, { passwordHash, forMs }) => {
-    const bot = onlyPosts(state, account);
+    const bot = refuseHookBot(state, account);
     if (bot !== null) return bot;
     const before = state.people.personOf(account.index);
     // The operator has verified the user, which counts as a fresh single sign-on.

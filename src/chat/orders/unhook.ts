@@ -1,5 +1,5 @@
 import { refuse } from '../decide/command.ts';
-import { roomCalled, unmakeHook } from '../decide/rooms.ts';
+import { roomCalled, deleteHook } from '../decide/rooms.ts';
 import { text } from '../declare/field.ts';
 import { hookOf } from '../state/settings-and-hooks.ts';
 import { withHash } from './hook.ts';
@@ -12,7 +12,7 @@ export const unhook = order('unhook', {
     const room = roomCalled(state, called);
     return room === null
       ? refuse('no-room', called)
-      : ofDecision(unmakeHook(state, room, { index: 0, name: by }, name), room.name, name);
+      : ofDecision(deleteHook(state, room, { index: 0, name: by }, name), room.name, name);
   },
 
   method: 'DELETE',
