@@ -24,7 +24,7 @@ export interface Field<Value> extends Codec<Value> {
 }
 
 /** A field that has an initial value in new records. */
-export interface Begun<Value> extends Field<Value> {
+export interface WithInitial<Value> extends Field<Value> {
   readonly begin: () => Value;
   /** Copies a value that is mutated in place, which a record and its copy must not share. */
   readonly copy?: (value: Value) => Value;
@@ -83,7 +83,7 @@ export const digest: Field<string> = {
 };
 
 /** A fixed value that takes no bytes, such as the `kind` of a command. */
-export const constant = <const Value>(value: Value): Begun<Value> => ({
+export const constant = <const Value>(value: Value): WithInitial<Value> => ({
   write: nothing,
   read: () => value,
   hash: nothing,

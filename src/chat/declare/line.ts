@@ -76,9 +76,10 @@ const partsOf = (line: string): readonly Part[] =>
   line
     .split('|')
     .slice(1)
-    .map((sign) => {
-      const part = PARTS[sign];
-      if (part === undefined) throw new Error(`The line ${line} has a part that is not known: ${sign}`);
+    .map((placeholder) => {
+      const part = PARTS[placeholder];
+      if (part === undefined)
+        throw new Error(`The line ${line} has a part that is not known: ${placeholder}`);
       return part;
     });
 

@@ -1,16 +1,16 @@
 import { FactDigest, type Fact } from './state-hash.ts';
 import { member, Source } from './compiled.ts';
-import { nothing, type Begun, type Codec, type Field } from './field.ts';
+import { nothing, type WithInitial, type Codec, type Field } from './field.ts';
 import { group, type Fields, type ValuesOf } from './group.ts';
 
 /** A field that has this value in a new record. */
-export const initially = <Value>(value: Value, field: Field<Value>): Begun<Value> => ({
+export const initially = <Value>(value: Value, field: Field<Value>): WithInitial<Value> => ({
   ...field,
   begin: () => value,
 });
 
 /** A field that is in neither the snapshot item nor the fact of its record, because it is derived, or stored as separate items. */
-export const derived = <Value>(begin: () => Value, copy?: (value: Value) => Value): Begun<Value> => ({
+export const derived = <Value>(begin: () => Value, copy?: (value: Value) => Value): WithInitial<Value> => ({
   write: nothing,
   read: begin,
   hash: nothing,
@@ -19,13 +19,13 @@ export const derived = <Value>(begin: () => Value, copy?: (value: Value) => Valu
 });
 
 /** A field that is in the fact of its record, but not in its snapshot item, because another item holds it. */
-export const writtenApart = <Value>(value: Value, hash: Field<Value>['hash']): Begun<Value> => ({
+export const notInItem = <Value>(value: Value, hash: Field<Value>['hash']): WithInitial<Value> => ({
   ...derived(() => value),
   hash,
 });
 
 /** A field that is in the snapshot item of its record, but not in its fact, because it changes often and has a fact of its own. */
-export const notInHash = <Value>(value: Value, field: Field<Value>): Begun<Value> => ({
+export const notInHash = <Value>(value: Value, field: Field<Value>): WithInitial<Value> => ({
   ...initially(value, field),
   hash: nothing,
 });
@@ -70,7 +70,7 @@ const scratch = new FactDigest();
 const labels = new Map<string, string>();
 
 /** Reserves a code. Throws if another kind has it. Codes never change, and two kinds with the same code would be confused. */
-export function claim(what: 'item' | 'fact', code: number, label: string): void {
+export function claimCode(what: 'item' | 'fact', code: number, label: string): void {
   const other = labels.get(`${what} ${code}`);
   if (other !== undefined) throw new Error(`${other} and ${label} have the same ${what}: ${code}.`);
   labels.set(`${what} ${code}`, label);
@@ -86,7 +86,7 @@ export function record<F extends Fields>(
   fields: F,
   hashed?: readonly (keyof F & string)[],
 ): Stored<ValuesOf<F>, Given<F>> {
-  claim('item', item, label);
+  claimCode('item', item, label);
   const { read, write, hash } = group(label, fields, hashed);
   return {
     item,
@@ -107,7 +107,7 @@ export function factOf<const F extends readonly Pick<Field<never>, 'hash'>[]>(
   { fact, bytes }: Omit<Codes, 'item'>,
   ...fields: F
 ): (...values: HashedBy<F>) => Fact {
-  claim('fact', fact, label);
+  claimCode('fact', fact, label);
   const source = new Source();
   const digest = source.name(scratch);
   const places = fields.map((_, i) => `it${i}`);
@@ -129,7 +129,7 @@ type HashedBy<F extends readonly unknown[]> = {
 function maker(label: string, fields: Fields, what: 'create' | 'copy'): unknown {
   const source = new Source();
   const values = Object.entries(fields).map(([name, field]) => {
-    const { begin, copy, unset } = field as Partial<Begun<unknown> & { readonly unset: unknown }>;
+    const { begin, copy, unset } = field as Partial<WithInitial<unknown> & { readonly unset: unknown }>;
     const value =
       what === 'copy' && copy !== undefined ? `${source.name(copy)}(${member(name)})` : member(name);
     if (what === 'copy' || (begin === undefined && !('unset' in field)))

@@ -29,12 +29,12 @@ import {
 import { group, later, oneOf } from '../declare/group.ts';
 import {
   derived,
-  claim,
+  claimCode,
   factOf,
   notInHash,
   initially,
   record,
-  writtenApart,
+  notInItem,
   type Of,
 } from '../declare/record.ts';
 import { nodeId } from '../../base/ordered-log.ts';
@@ -100,7 +100,7 @@ export const Account = record(
     /** How many of its messages are in flight to connections or held by clients' results. */
     outstanding: derived(() => 0),
     /** Not written with the account. In a snapshot, each client and connection records its own login. */
-    session: writtenApart<Session | null>(null, hashSession),
+    session: notInItem<Session | null>(null, hashSession),
     /** The clients that are bound to it, in no particular order. */
     clients: derived(() => NO_CLIENTS),
     /** Devices among these clients that are logged in as this account. */
@@ -186,7 +186,7 @@ export const Client = record(
     account: initially(null, login),
     loggedOutBecause: initially(null, loggedOutBecause),
     /** Not written with the client. In a snapshot, each connection records its client. */
-    connection: writtenApart<ConnectionRef | null>(null, hashConnection),
+    connection: notInItem<ConnectionRef | null>(null, hashConnection),
     /** When the client was last used, as a count of hellos and ended connections. Unique among clients. */
     lastUse: initially(0, whole),
     /** The ID up to which a device has received all of its account's lines; null: the client is not a device. */
@@ -252,7 +252,7 @@ export const limits = group('limits', {
  */
 
 const MESSAGE = { fact: 2, bytes: 100 };
-claim('fact', MESSAGE.fact, 'message');
+claimCode('fact', MESSAGE.fact, 'message');
 
 const scratch = new FactDigest();
 

@@ -3,7 +3,7 @@ import { ByteReader } from '../../../src/chat/bytes/byte-reader.ts';
 import { ByteWriter } from '../../../src/chat/bytes/byte-writer.ts';
 import { optional, text, whole, type ValueOf } from '../../../src/chat/declare/field.ts';
 import { later } from '../../../src/chat/declare/group.ts';
-import { derived, notInHash, initially, record, writtenApart } from '../../../src/chat/declare/record.ts';
+import { derived, notInHash, initially, record, notInItem } from '../../../src/chat/declare/record.ts';
 import { StoredTables } from '../../../src/chat/state/containers/stored-tables.ts';
 import { StateHash } from '../../../src/chat/declare/state-hash.ts';
 
@@ -17,7 +17,7 @@ const Thing = record(
   {
     ...released,
     members: derived(() => 0),
-    session: writtenApart<string | null>(null, optional(text).hash),
+    session: notInItem<string | null>(null, optional(text).hash),
     ordinal: notInHash(0, whole),
     pinned: later(0, whole),
     status: later<string | null>(null, optional(text)),
