@@ -7,7 +7,7 @@ const SLAB_BYTES = 16_384;
 /** The maximum size of a text's length prefix. */
 const LENGTH_BYTES = 5;
 /** Views from the start of the slab that are shorter than this are cached, because creating one costs as much as writing a short command. */
-const KEPT_VIEWS = 1_024;
+const CACHED_VIEWS = 1_024;
 
 /** Writes commands or snapshot items into large slabs, as a buffer for each would be too expensive. */
 export class ByteWriter {
@@ -40,7 +40,8 @@ export class ByteWriter {
 
   /** Returns the bytes written since the last `clear`, without copying. The view is valid until the next write. */
   view(): Uint8Array {
-    if (this.#start > 0 || this.#length >= KEPT_VIEWS) return this.#bytes.subarray(this.#start, this.#length);
+    if (this.#start > 0 || this.#length >= CACHED_VIEWS)
+      return this.#bytes.subarray(this.#start, this.#length);
     const view = this.#views[this.#length] ?? this.#bytes.subarray(0, this.#length);
     this.#views[this.#length] = view;
     return view;
@@ -138,7 +139,7 @@ function wholeBytes(value: number): number {
 }
 
 function noViews(): (Uint8Array | undefined)[] {
-  return Array.from<Uint8Array | undefined>({ length: KEPT_VIEWS }).fill(undefined);
+  return Array.from<Uint8Array | undefined>({ length: CACHED_VIEWS }).fill(undefined);
 }
 
 function plainBytes({ buffer, byteOffset, byteLength }: Buffer): Uint8Array {
