@@ -134,7 +134,7 @@ export class ClientBuilder {
     const number = reader.whole();
     const fingerprint = reader.digest();
     const account = reader.whole();
-    const remembered = { fingerprint, result: this.#sharing(chatResult.read(reader)) };
+    const remembered = { fingerprint, result: this.#internNames(chatResult.read(reader)) };
     if (client.results.has(number)) throw new SnapshotError(`a result for number ${number} is in it twice`);
     client.results.set(number, remembered);
     this.#state.hash.add(resultFact(client.key, number, remembered));
@@ -169,7 +169,7 @@ export class ClientBuilder {
     this.#state.hash.add(heldFact(client.key, number, held));
   }
 
-  #sharing(result: ChatResult): ChatResult {
+  #internNames(result: ChatResult): ChatResult {
     if (result.kind !== 'sent') return result;
     const { sender, recipient } = result;
     return {

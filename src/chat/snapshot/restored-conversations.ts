@@ -157,7 +157,7 @@ export class ConversationBuilder {
   /** Indexes a room once its members are known. */
   #index(conversation: Readonly<Conversation>): void {
     const { conversations } = this.#state;
-    if (isLiving(this.#state, conversation)) conversations.index(conversation);
+    if (isReadable(this.#state, conversation)) conversations.index(conversation);
     else conversations.ended = [...conversations.ended, conversation.index];
   }
 
@@ -173,7 +173,7 @@ export class ConversationBuilder {
 }
 
 /** Whether anyone can still read the conversation. */
-function isLiving(state: ChatState, it: Readonly<Conversation>): boolean {
+function isReadable(state: ChatState, it: Readonly<Conversation>): boolean {
   if (it.kind === 'room') return it.members > 0 || isBeingImported(it);
   return [it.first, it.second].some(({ account }) => state.accounts.get(account) !== undefined);
 }

@@ -35,7 +35,7 @@ export class SnapshotRestore implements StateRestore {
   }
 
   add(piece: Uint8Array): void {
-    this.#living();
+    this.#activeBuilder();
     try {
       this.#splitter.add(piece);
     } catch (error) {
@@ -48,7 +48,7 @@ export class SnapshotRestore implements StateRestore {
   }
 
   derive(): 'more' | 'done' {
-    const builder = this.#living();
+    const builder = this.#activeBuilder();
     // A step that throws ends the restore.
     this.#builder = null;
     if (!this.#splitter.isEmpty) throw new SnapshotError('it ends within an item');
@@ -59,12 +59,12 @@ export class SnapshotRestore implements StateRestore {
 
   finish(): void {
     while (this.derive() === 'more');
-    const builder = this.#living();
+    const builder = this.#activeBuilder();
     this.#builder = null;
     this.#install(builder.built());
   }
 
-  #living(): StateBuilder {
+  #activeBuilder(): StateBuilder {
     if (this.#builder === null) throw new SnapshotError('this restore has ended already');
     return this.#builder;
   }
@@ -266,7 +266,7 @@ function readPeople({ people, messages, conversations }: ChatState, reader: Byte
 }
 
 /** Checks that a record is consistent with the rest of the state, by item code. Records that refer to nothing else need no check. */
-const CAN_BE: Readonly<Record<number, (state: ChatState, record: never) => boolean>> = {
+const RECORD_CHECKS: Readonly<Record<number, (state: ChatState, record: never) => boolean>> = {
   [Person.item]: ({ accounts }, { account }: Person) => accounts.get(account) !== undefined,
   [AppPassword.item]: ({ accounts }, { account }: AppPassword) => accounts.get(account) !== undefined,
   [ActivityMarks.item]: ({ accounts }, { account }: ActivityMarks) => accounts.get(account) !== undefined,
@@ -295,6 +295,6 @@ const CAN_BE: Readonly<Record<number, (state: ChatState, record: never) => boole
 function readRecord(state: ChatState, item: number, reader: ByteReader): void {
   const table = state.tables.withItem(item);
   const record = table?.read(reader) ?? null;
-  if (record === null || CAN_BE[item]?.(state, record as never) === false)
+  if (record === null || RECORD_CHECKS[item]?.(state, record as never) === false)
     throw new SnapshotError(`a record of kind ${item} cannot be, or is in it twice`);
 }

@@ -6,7 +6,7 @@
  * Set it only in `change.ts`, through `alterAccount` and the like, which update the hash.
  *
  * To add a kind of thing, declare a record with new codes and a table: `tables.of(Hook, (it) => it.key)`, with `indexedBy` for other keys. The table
- * maintains the hash and the snapshot. Checks across records go in `CAN_BE` (`snapshot/snapshot-restore.ts`).
+ * maintains the hash and the snapshot. Checks across records go in `RECORD_CHECKS` (`snapshot/snapshot-restore.ts`).
  *
  * Released codes, the order of fields, and the words of a `word` never change.
  */
