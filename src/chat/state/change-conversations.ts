@@ -30,7 +30,12 @@ import type { ConnectionRef } from './records.ts';
 import { touchDevices, touchReader } from './presence.ts';
 
 /** Adds a direct message to the conversation, and sends it to the recipient. */
-export function tell(state: ChatState, to: AccountIndex, line: NewLine, pushTo: ConnectionRef | null): void {
+export function sendDirect(
+  state: ChatState,
+  to: AccountIndex,
+  line: NewLine,
+  pushTo: ConnectionRef | null,
+): void {
   const id = addPairLine(state, to, line, 'waiting');
   if (id === null) return;
   const pair = state.conversations.pairOf(line.sender, to);
@@ -39,7 +44,7 @@ export function tell(state: ChatState, to: AccountIndex, line: NewLine, pushTo: 
 }
 
 /** Adds a line to a direct conversation for devices only. */
-export function tellDevices(state: ChatState, to: AccountIndex, line: NewLine): void {
+export function sendToDevices(state: ChatState, to: AccountIndex, line: NewLine): void {
   addPairLine(state, to, line, 'received');
 }
 
@@ -157,7 +162,7 @@ export function leavePairs(state: ChatState, account: AccountIndex): void {
 }
 
 /** Creates the room with the next index. It has no members yet. */
-export function foundRoom(state: ChatState, founded: NewRoom): void {
+export function addRoom(state: ChatState, founded: NewRoom): void {
   const { conversations, hash } = state;
   const room = Object.assign(Room.create({ ...founded, index: conversations.next }), founded);
   conversations.ever += 1;
@@ -168,7 +173,7 @@ export function foundRoom(state: ChatState, founded: NewRoom): void {
 }
 
 /** Adds a line for all members. */
-export function say(state: ChatState, room: ConversationIndex, line: NewLine): void {
+export function addRoomLine(state: ChatState, room: ConversationIndex, line: NewLine): void {
   addLine(state, room, line);
   state.roomsWithNews.add(room);
 }
@@ -177,14 +182,14 @@ export function say(state: ChatState, room: ConversationIndex, line: NewLine): v
 const OPERATOR = 'an operator';
 
 /** Adds a line without a sending account, and prompts the participants' devices to reload their unread counts. */
-export function sayCleared(state: ChatState, index: ConversationIndex, text: string): void {
+export function addClearingLine(state: ChatState, index: ConversationIndex, text: string): void {
   const { conversations, presence, news } = state;
   const it = conversations.table.get(index);
   // Nobody reads a room that is still being imported, and the import resumes after its last line.
   if (it === undefined || conversations.ended.includes(index) || (it.kind === 'room' && isBeingImported(it)))
     return;
   const line = { kind: 'clearing', sender: accountIndex(0), from: OPERATOR, about: 0, text } as const;
-  if (it.kind === 'room') say(state, index, line);
+  if (it.kind === 'room') addRoomLine(state, index, line);
   else {
     addLine(state, index, line);
     for (const { account } of [it.first, it.second]) touchDevices(state, account);

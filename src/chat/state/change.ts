@@ -60,20 +60,20 @@ import {
   type NewMail,
 } from './change-mail.ts';
 import {
-  foundRoom,
+  addRoom,
   keepReading,
   markRead,
   openPair,
   markUnread,
-  say,
-  sayCleared,
+  addRoomLine,
+  addClearingLine,
   setBlocks,
   setOwner,
   setPlace,
   setRoom,
   setTopic,
-  tell,
-  tellDevices,
+  sendDirect,
+  sendToDevices,
 } from './change-conversations.ts';
 import type { ChatState } from './chat-state.ts';
 import type { Hook, Setting, Subscription } from './settings-and-hooks.ts';
@@ -177,16 +177,16 @@ const CHANGES = {
 
   /** Sends a direct message to the recipient's connection or mailbox, and adds it to their conversation. */
   tell: (state: ChatState, it: Has<{ to: AccountIndex; line: NewLine; pushTo: ConnectionRef | null }>) =>
-    tell(state, it.to, it.line, it.pushTo),
+    sendDirect(state, it.to, it.line, it.pushTo),
   /** Adds a line that only devices receive to a direct conversation. */
   'tell-devices': (state: ChatState, it: Has<{ to: AccountIndex; line: NewLine }>) =>
-    tellDevices(state, it.to, it.line),
+    sendToDevices(state, it.to, it.line),
   /** Adds a line to a room. */
   say: (state: ChatState, it: Has<{ room: ConversationIndex; line: NewLine }>) =>
-    say(state, it.room, it.line),
+    addRoomLine(state, it.room, it.line),
   /** Adds a line that reports what a cluster operator removes from the conversation. */
   'say-cleared': (state: ChatState, it: Has<{ conversation: ConversationIndex; text: string }>) =>
-    sayCleared(state, it.conversation, it.text),
+    addClearingLine(state, it.conversation, it.text),
   /** Removes lines that wait in no mailbox, without a trace. */
   'drop-lines': (state: ChatState, { messages }: Has<{ messages: readonly MessageId[] }>) => {
     for (const id of messages) dropLine(state, id);
@@ -222,7 +222,7 @@ const CHANGES = {
     setBlocks(state, it.account, it.blocks),
 
   /** Creates the room with the next index. */
-  'found-room': (state: ChatState, it: Has<{ room: NewRoom }>) => foundRoom(state, it.room),
+  'found-room': (state: ChatState, it: Has<{ room: NewRoom }>) => addRoom(state, it.room),
   /** `null`: removes the account's place. The room ends with its last member. */
   'set-place': (
     state: ChatState,
