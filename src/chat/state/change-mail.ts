@@ -91,25 +91,26 @@ export function deliver(
   let first = queue.first;
   while (first !== undefined && isMeant(first)) {
     queue.dropFirst();
-    landed(state, at, first);
+    completeDelivery(state, at, first);
     first = queue.first;
   }
   if (by === 'either' || first === undefined || first.ordinal > upTo) return;
-  for (const entry of queue.extract(isMeant)) landed(state, at, entry);
+  for (const entry of queue.extract(isMeant)) completeDelivery(state, at, entry);
 }
 
 /** Marks all of one account's messages in flight to this connection as delivered. */
 export function deliverAllOf(state: ChatState, account: AccountIndex, at: ConnectionRef): void {
   const connection = state.writeConnection(at);
   if (connection === undefined) return;
-  for (const entry of connection.inFlight.extract((it) => it.account === account)) landed(state, at, entry);
+  for (const entry of connection.inFlight.extract((it) => it.account === account))
+    completeDelivery(state, at, entry);
 }
 
 /** Marks the messages that a client held under a number as delivered. */
 export function deliverHeld(state: ChatState, client: ClientKey, number: number): void {
   const held = takeHeld(state, client, number);
   if (held === undefined) return;
-  for (const message of held.messages) discard(state, held.account, message);
+  for (const message of held.messages) receiveOutstanding(state, held.account, message);
 }
 
 /** Returns the messages that a client held under a number to the mailbox. */
@@ -207,13 +208,13 @@ function takeHeld(state: ChatState, client: ClientKey, number: number) {
 }
 
 /** Completes the delivery of an in-flight message that has reached its connection's socket or client. */
-function landed(state: ChatState, at: ConnectionRef, entry: InFlightEntry): void {
+function completeDelivery(state: ChatState, at: ConnectionRef, entry: InFlightEntry): void {
   state.hash.remove(inFlightFact(at, entry));
-  discard(state, entry.account, entry.message);
+  receiveOutstanding(state, entry.account, entry.message);
 }
 
 /** Marks an outstanding message as received. */
-function discard(state: ChatState, account: AccountIndex, id: MessageId): void {
+function receiveOutstanding(state: ChatState, account: AccountIndex, id: MessageId): void {
   const owner = state.accounts.write(account);
   if (owner !== undefined) owner.outstanding -= 1;
   received(state, account, id);
@@ -255,7 +256,7 @@ function lineReceived(state: ChatState, by: AccountIndex, id: MessageId): void {
   const head = state.messages.lineHead(id);
   if (head === undefined) return;
   readBy(state, by, id, head);
-  if (state.deviceLogins > 0) tellSender(state, head);
+  if (state.deviceLogins > 0) notifySender(state, head);
   if (id <= state.conversations.forgottenTo && !isPinned(state, head.conversation, id)) {
     dropLine(state, id);
     return;
@@ -264,7 +265,7 @@ function lineReceived(state: ChatState, by: AccountIndex, id: MessageId): void {
   countAsHistory(state, head.conversation, id);
 }
 
-function tellSender(state: ChatState, { sender, conversation }: LineHead): void {
+function notifySender(state: ChatState, { sender, conversation }: LineHead): void {
   if ((state.accounts.get(sender)?.devices.length ?? 0) > 0) state.news.marks(sender, conversation);
 }
 
