@@ -35,7 +35,7 @@ export interface ImportedLine {
 }
 
 /** Appends imported lines with their original times. Nobody is notified, and a read mark at the end of the conversation stays at the end. */
-export function bringLines(
+export function importLines(
   state: ChatState,
   index: ConversationIndex,
   imported: readonly ImportedLine[],
@@ -103,8 +103,8 @@ export function revokePlace(state: ChatState, room: ConversationIndex, account: 
 }
 
 /** The kinds of line that record events, as opposed to messages. */
-const NEWS: ReadonlySet<LineKind> = new Set(['joined', 'left', 'topic', 'owner', 'room']);
-const MAX_NEWS = 256;
+const EVENT_KINDS: ReadonlySet<LineKind> = new Set(['joined', 'left', 'topic', 'owner', 'room']);
+const MAX_EVENTS = 256;
 
 /** The point at which an import resumes in a conversation that it created. */
 export interface ImportedEnd {
@@ -121,9 +121,10 @@ export function importedEnd({ conversations, messages }: ChatState, index: Conve
   const lines = conversations.lines.of(index);
   const [last] = lines.before(shownFrom, 1);
   const importedMs = last === undefined ? 0 : (messages.line(last)?.wallTimeMs ?? 0);
-  const behind = lines.after(shownFrom - 1, MAX_NEWS + 1);
+  const behind = lines.after(shownFrom - 1, MAX_EVENTS + 1);
   const isQuiet =
-    behind.length <= MAX_NEWS && behind.every((id) => NEWS.has(messages.lineHead(id)?.kind ?? 'text'));
+    behind.length <= MAX_EVENTS &&
+    behind.every((id) => EVENT_KINDS.has(messages.lineHead(id)?.kind ?? 'text'));
   return isQuiet
     ? { broughtMs: importedMs, lastMs: importedMs, news: behind }
     : { broughtMs: importedMs, lastMs: conversations.lines.latestMs(index), news: [] };

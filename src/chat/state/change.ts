@@ -33,7 +33,7 @@ import {
 } from './change-accounts.ts';
 import {
   appendLateLines,
-  bringLines,
+  importLines,
   endImported,
   revokePlace,
   type ImportedLine,
@@ -234,7 +234,7 @@ const CHANGES = {
   'bring-lines': (
     state: ChatState,
     it: Has<{ conversation: ConversationIndex; lines: readonly ImportedLine[] }>,
-  ) => bringLines(state, it.conversation, it.lines),
+  ) => importLines(state, it.conversation, it.lines),
   'append-late-lines': (
     state: ChatState,
     it: Has<{ conversation: ConversationIndex; lines: readonly ImportedLine[] }>,
