@@ -20,7 +20,7 @@ import { nodeId } from '../../base/ordered-log.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { checkMessage, type CheckedLine } from '../state/message-codec.ts';
 import { SnapshotError } from './snapshot-format.ts';
-import { nowUnread } from '../state/change-lines.ts';
+import { countAsUnread } from '../state/change-lines.ts';
 import { avalanche } from '../declare/state-hash.ts';
 import { nameKey } from '../state/people.ts';
 
@@ -249,7 +249,7 @@ export class MailPlacer {
       const head = messages.isWaiting(id) ? messages.lineHead(id) : undefined;
       if (head !== undefined) {
         conversations.history.remove(head.conversation, messages.factOf(id)?.bytes ?? 0);
-        nowUnread(this.#state, id);
+        countAsUnread(this.#state, id);
       }
       work += head === undefined ? 1 : WORK_OF_A_LINE;
       if (work < WORK_OF_A_STEP) continue;

@@ -103,11 +103,11 @@ export function rewrite(state: ChatState, id: MessageId, as: Rewritten, text: st
   if (line === undefined || before === undefined) return;
   const isHistory = !state.messages.isWaiting(id);
   if (isHistory) uncountAsHistory(state, line.conversation, id);
-  else noLongerUnread(state, id);
+  else uncountAsUnread(state, id);
   state.hash.remove(before);
   state.hash.add(state.messages.rewrite({ ...line, kind: as }, textInPlace(text)));
   if (isHistory) countAsHistory(state, line.conversation, id);
-  else nowUnread(state, id);
+  else countAsUnread(state, id);
   if (as === 'deleted') dropMetadata(state, id);
   const { rewrites } = state.conversations;
   rewrites.set(line.conversation, (rewrites.get(line.conversation) ?? 0) + 1);
@@ -196,9 +196,9 @@ export function noteHour({ conversations, hash, atMs }: ChatState, first: Messag
 }
 
 /** Counts an unread message against its sender's quota. */
-export const nowUnread = (state: ChatState, id: MessageId): void => count(state, id, 'begin');
+export const countAsUnread = (state: ChatState, id: MessageId): void => count(state, id, 'begin');
 
-/** Like `nowUnread`, for the message that was just stored, whose fields the caller already has. */
+/** Like `countAsUnread`, for the message that was just stored, whose fields the caller already has. */
 export function sentUnread(
   { people, messages }: ChatState,
   sender: AccountIndex,
@@ -221,7 +221,7 @@ export function readBy(
 }
 
 /** Stops counting a message against its sender's quota. Call this before the message is changed or removed. */
-export const noLongerUnread = (state: ChatState, id: MessageId): void => count(state, id, 'end');
+export const uncountAsUnread = (state: ChatState, id: MessageId): void => count(state, id, 'end');
 
 function count({ people, messages, conversations }: ChatState, id: MessageId, what: 'begin' | 'end'): void {
   if (people.countedFrom === 0 || id < people.countedFrom) return;

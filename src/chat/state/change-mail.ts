@@ -12,7 +12,7 @@ import {
 } from './records.ts';
 import type { InFlightEntry } from './containers/message-lists.ts';
 import { onlineConnection } from './presence.ts';
-import { dropLine, noLongerUnread, readBy } from './change-lines.ts';
+import { dropLine, uncountAsUnread, readBy } from './change-lines.ts';
 import type { LineHead } from './message-codec.ts';
 import { isPinned } from './message-metadata.ts';
 import { countAsHistory } from './conversation-tables.ts';
@@ -283,7 +283,7 @@ export function dropMail(state: ChatState, account: AccountIndex, id: MessageId)
   if (mailbox?.has(id) !== true) return;
   mailbox.remove(id);
   state.hash.remove(keptFact(account, id));
-  noLongerUnread(state, id);
+  uncountAsUnread(state, id);
   dropLine(state, id);
 }
 

@@ -91,7 +91,7 @@ export const peopleBugs: readonly Mutant[] = [
     breaks:
       'A node that was restored has forgotten who sent what waits, and decides otherwise than the rest.',
     file: 'src/chat/snapshot/restored-conversations.ts',
-    find: '    nowUnread(this.#state, id);\n',
+    find: '    countAsUnread(this.#state, id);\n',
     replace: '',
     heldBy: 'test/chat/conversations/properties.test.ts',
   },
