@@ -75,7 +75,7 @@ export class MessageHeap {
     slab.discard(at);
     if (number === this.#newest) return;
     this.#sealedLiveBytes -= before - slab.liveBytes;
-    if (slab.liveBytes === 0) this.#letGo(number, slab);
+    if (slab.liveBytes === 0) this.#free(number, slab);
   }
 
   /** The slab to compact, which is the one with the least data; 0: there is not enough waste. */
@@ -120,7 +120,7 @@ export class MessageHeap {
     if (number === 0) return;
     this.#warm.add(number);
     this.#warmBytes += before.usedBytes;
-    if (before.liveBytes === 0) this.#letGo(number, before);
+    if (before.liveBytes === 0) this.#free(number, before);
     if (this.#cold !== null) this.#coolDownTo(this.#cold.warmBytes);
   }
 
@@ -135,7 +135,7 @@ export class MessageHeap {
     }
   }
 
-  #letGo(number: number, slab: MessageSlab): void {
+  #free(number: number, slab: MessageSlab): void {
     this.#sealedBytes -= slab.usedBytes;
     if (this.#warm.delete(number)) this.#warmBytes -= slab.usedBytes;
     else this.#coldSlabs -= 1;

@@ -4,7 +4,7 @@ import { CowMap, type FrozenMap } from './containers/copy-on-write.ts';
 /** Messages per page. Few, because one old message keeps its whole page in memory. */
 const PAGE = 64;
 /** The exclusive upper bound of an offset within a slab. */
-const PLACES = 2 ** 32;
+const OFFSET_LIMIT = 2 ** 32;
 /**
  * The template of an empty page. The 0.5 makes V8 store the array and its copies as doubles, which the garbage collector treats as plain bytes. Such
  * an array costs a sixth of a typed array of this size, which has memory of its own.
@@ -19,8 +19,8 @@ type Spot = number;
 
 const WAITING = 1;
 
-const spotOf = (slab: number, at: number): Spot => slab * PLACES + at;
-export const slabOf = (spot: Spot): number => (spot / PLACES) | 0;
+const spotOf = (slab: number, at: number): Spot => slab * OFFSET_LIMIT + at;
+export const slabOf = (spot: Spot): number => (spot / OFFSET_LIMIT) | 0;
 export const offsetOf = (spot: Spot): number => ((spot >>> 0) & ~3) >>> 0;
 export const isWaiting = (spot: Spot): boolean => ((spot >>> 0) & WAITING) !== 0;
 

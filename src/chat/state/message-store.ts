@@ -201,7 +201,7 @@ export class MessageStore {
     this.#index.remove(id, this.#length);
     this.#heap.discard(number, at);
     this.#live -= 1;
-    this.#empty(this.#heap.mostWasteful);
+    this.#compact(this.#heap.mostWasteful);
     return slab.fact(at);
   }
 
@@ -237,7 +237,7 @@ export class MessageStore {
   }
 
   /** Moves a slab's remaining messages elsewhere. The slab is freed with the last one. */
-  #empty(number: number): void {
+  #compact(number: number): void {
     const slab = this.#heap.at(number)?.loadSync();
     if (slab === undefined) return;
     const record = newSlabRecord();
