@@ -1,4 +1,4 @@
-import { placeAbove } from '../state/containers/message-lists.ts';
+import { indexAbove } from '../state/containers/message-lists.ts';
 import { blocksOf, isBlocked, memberOf, otherSide, type Block } from '../state/conversation.ts';
 import { timeOfLine, type NewLine } from '../state/change-lines.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -139,7 +139,7 @@ function worthKeeping(state: ChatState, blocks: readonly Block[], limit: number)
     if (upTo === null || upTo <= after) return false;
     if (upTo > forgottenTo) return true;
     pinned ??= forgottenPins(state);
-    return (pinned[placeAbove(pinned, 0, pinned.length, after)] ?? Infinity) <= upTo;
+    return (pinned[indexAbove(pinned, 0, pinned.length, after)] ?? Infinity) <= upTo;
   });
   const kept = new Set(hiding.slice(-limit));
   return blocks.filter((it) => it.upTo === null || kept.has(it));

@@ -10,7 +10,7 @@ import {
   type ConversationIndex,
   type MessageId,
 } from '../ids.ts';
-import { placeAbove } from './containers/message-lists.ts';
+import { indexAbove } from './containers/message-lists.ts';
 import type { ChatState } from './chat-state.ts';
 import type { LineHead, LineKind } from './message-codec.ts';
 
@@ -165,7 +165,7 @@ export function endConversation(state: ChatState, index: ConversationIndex): voi
   }
   conversations.unindex(conversation);
   const { ended } = conversations;
-  conversations.ended = ended.toSpliced(placeAbove(ended, 0, ended.length, index), 0, index);
+  conversations.ended = ended.toSpliced(indexAbove(ended, 0, ended.length, index), 0, index);
   // Clears the origin, or a restore would mistake the room for one that is still being imported.
   if (conversation.origin !== '')
     alterConversation(state, index, (it) => {

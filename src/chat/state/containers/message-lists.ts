@@ -82,7 +82,7 @@ export class IdList {
     const found: MessageId[] = [];
     for (let chunk = this.#chunkWith(id + 1); chunk <= this.#chunks.length; chunk++) {
       const { ids, start, end } = this.#part(chunk);
-      for (let at = placeAbove(ids, start, end, id); at < end; at++) {
+      for (let at = indexAbove(ids, start, end, id); at < end; at++) {
         const next = ids[at];
         if (next === undefined || found.length >= max) return found;
         found.push(next);
@@ -96,7 +96,7 @@ export class IdList {
     const found: MessageId[] = [];
     for (let chunk = this.#chunkWith(id); chunk >= 0; chunk--) {
       const { ids, start, end } = this.#part(chunk);
-      for (let at = placeAbove(ids, start, end, id - 1) - 1; at >= start; at--) {
+      for (let at = indexAbove(ids, start, end, id - 1) - 1; at >= start; at--) {
         const next = ids[at];
         if (next === undefined || found.length >= max) return found;
         found.push(next);
@@ -155,7 +155,7 @@ export class IdList {
   #removeWithin(id: MessageId): void {
     const chunk = this.#chunkWith(id);
     const { ids, start, end } = this.#part(chunk);
-    const place = placeAbove(ids, start, end, id - 1);
+    const place = indexAbove(ids, start, end, id - 1);
     if (place >= end || ids[place] !== id) return;
     const left = ids.slice(0, end).toSpliced(place, 1);
     this.#size -= 1;
@@ -193,7 +193,7 @@ export class IdList {
 }
 
 /** The index of the first ID above this one between `start` and `end`, by binary search. */
-export function placeAbove(ids: readonly number[], start: number, end: number, id: number): number {
+export function indexAbove(ids: readonly number[], start: number, end: number, id: number): number {
   let low = start;
   let high = end;
   while (low < high) {
@@ -221,7 +221,7 @@ export class LineIndex {
   /** Lines that are not in a list yet, and their conversations. */
   readonly #newIds = new Float64Array(BATCH);
   readonly #newOf = new Float64Array(BATCH);
-  #news = 0;
+  #pendingCount = 0;
 
   open(conversation: ConversationIndex): void {
     while (this.#lists.length <= conversation) this.#lists.push(undefined);
@@ -234,7 +234,7 @@ export class LineIndex {
   }
 
   close(conversation: ConversationIndex): void {
-    this.#settle();
+    this.#flush();
     this.#lists[conversation] = undefined;
   }
 
@@ -263,10 +263,10 @@ export class LineIndex {
 
   /** Adds a line, whose ID is above all others. */
   add(conversation: ConversationIndex, id: MessageId, ms: number): void {
-    if (this.#news === BATCH) this.#settle();
-    this.#newIds[this.#news] = id;
-    this.#newOf[this.#news] = conversation;
-    this.#news += 1;
+    if (this.#pendingCount === BATCH) this.#flush();
+    this.#newIds[this.#pendingCount] = id;
+    this.#newOf[this.#pendingCount] = conversation;
+    this.#pendingCount += 1;
     this.#latestMs[conversation] = ms;
     this.#lastIds[conversation] = id;
     this.#sizes[conversation] = this.size(conversation) + 1;
@@ -288,14 +288,14 @@ export class LineIndex {
 
   /** The current list of its lines. Read it immediately. */
   of(conversation: ConversationIndex): IdList {
-    this.#settle();
+    this.#flush();
     return this.#lists[conversation] ?? NO_LINES;
   }
 
-  #settle(): void {
-    for (let at = 0; at < this.#news; at++)
+  #flush(): void {
+    for (let at = 0; at < this.#pendingCount; at++)
       this.#lists[this.#newOf[at] ?? 0]?.add((this.#newIds[at] ?? 0) as MessageId);
-    this.#news = 0;
+    this.#pendingCount = 0;
   }
 }
 
