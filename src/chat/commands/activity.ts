@@ -7,7 +7,7 @@ import { counted, lazily, linesFor, question, type Answer, type Asker } from '..
 const WHOLE = /^[1-9][0-9]{0,15}$/;
 
 /** Parses the paging cursor. Empty means no upper bound. Returns null if it is not a message ID. */
-function belowIn(typed: string): number | null {
+function parseCursor(typed: string): number | null {
   if (typed === '') return Number.MAX_SAFE_INTEGER;
   return WHOLE.test(typed) ? Number(typed) : null;
 }
@@ -34,7 +34,7 @@ export const activity = question<'activity', { readonly below: number; readonly 
     read(rest) {
       const fields = rest?.split('|').map((it) => it.trim()) ?? [];
       const watch = fields[0] === 'watch';
-      const below = belowIn(fields.slice(watch ? 1 : 0).join('|'));
+      const below = parseCursor(fields.slice(watch ? 1 : 0).join('|'));
       return below === null
         ? fault('activity takes a message below which to go on, as in activity|17')
         : { below, watch };
@@ -54,7 +54,7 @@ export const activity = question<'activity', { readonly below: number; readonly 
 export const threads = question<'threads', { readonly below: number }>('threads', {
   line: 'threads',
   read(rest) {
-    const below = belowIn(rest?.trim() ?? '');
+    const below = parseCursor(rest?.trim() ?? '');
     return below === null
       ? fault('threads takes a message below which to go on, as in threads|17')
       : { below };
