@@ -8,7 +8,7 @@ import { wallTimeNow } from '../state/conversation-tables.ts';
 import { Person, idOfName, isTaken, nameKey } from '../state/people.ts';
 import { LAST_MS } from '../text/search-terms.ts';
 
-const newcomer = group('newcomer', {
+const importedUser = group('newcomer', {
   /** The source chat, and the user's ID there. */
   origin: text,
   /** The user's existing account, or 0 to create one. */
@@ -28,7 +28,7 @@ const newcomer = group('newcomer', {
  */
 export const bringPeople = internalCommand('bring-people', {
   code: 82,
-  fields: { by: text, from: text, people: list(newcomer) },
+  fields: { by: text, from: text, people: list(importedUser) },
   by: 'node',
   since: 5,
   decide(state, _node, { by, from, people: coming }) {
