@@ -103,19 +103,19 @@ export const importBatch = internalCommand('bring', {
     // Once users have written here, only members can be imported, because undoing an import removes everything before its last line.
     if (lastMs !== after || (lines.length > 0 && lastMs !== importedMs))
       return imported(state, origin, lastMs, []);
-    const full = lines.length === 0 ? null : noSpaceToBring(state, lines.length);
+    const full = lines.length === 0 ? null : noSpaceToImport(state, lines.length);
     if (full !== null) return full;
-    const begun = known === undefined ? begin(state, origin, beginning, displayName) : [];
+    const begun = known === undefined ? createConversation(state, origin, beginning, displayName) : [];
     if ('result' in begun) return begun;
     const index = known ?? conversations.next;
-    const placed = placedLines(state, after, authors, lines);
+    const placed = storedLines(state, after, authors, lines);
     return imported(state, origin, placed.at(-1)?.wallTimeMs ?? after, [
       ...begun,
       ...(placed.length > 0 && news.length > 0 ? [{ kind: 'drop-lines', messages: news } as const] : []),
       { kind: 'bring-lines', conversation: index, lines: placed },
       ...(opening === null ? [] : open(state, index, beginning, placed.length, opening)),
       // Must come last, because it adds a line.
-      ...(known === undefined ? sayRenamed(state, beginning) : []),
+      ...(known === undefined ? announceRename(state, beginning) : []),
     ]);
   },
 });
@@ -137,9 +137,9 @@ function appendLate(
   // The imported lines would displace what users wrote here.
   if (conversations.lines.size(it.index) + lines.length > historyLines)
     return changeNothing({ kind: 'full', what: 'messages', limit: historyLines });
-  const placed = placedLines(state, after, authors, lines);
+  const placed = storedLines(state, after, authors, lines);
   return (
-    noSpaceToBring(state, lines.length) ??
+    noSpaceToImport(state, lines.length) ??
     imported(state, origin, placed.at(-1)?.wallTimeMs ?? after, [
       { kind: 'append-late-lines', conversation: it.index, lines: placed },
     ])
@@ -157,7 +157,7 @@ const imported = (
   withTrim(state, done('brought', { subject, wallTimeMs }, changes)) as Decision as Decision<never>;
 
 /** Refuses an import before history exceeds its share of the limits, so that imported lines never displace what users wrote here. */
-function noSpaceToBring(state: ChatState, count: number): Decision<never> | null {
+function noSpaceToImport(state: ChatState, count: number): Decision<never> | null {
   const { conversations, limits } = state;
   const { messages, bytes } = conversations.history;
   if (messages + count > limits.storedMessages * HISTORY_SHARE)
@@ -171,7 +171,7 @@ function noSpaceToBring(state: ChatState, count: number): Decision<never> | null
 type Beginning = ValueOf<typeof beginning>;
 
 /** Creates the conversation with the next index. A room has no members and is hidden until its import is complete. */
-function begin(
+function createConversation(
   state: ChatState,
   origin: string,
   beginning: Beginning,
@@ -185,7 +185,7 @@ function begin(
       ? [{ kind: 'found-pair', one, other, origin }]
       : refuse('room-taken', '');
   }
-  if (beginning.kind === 'talk') return beginTalk(state, origin, beginning);
+  if (beginning.kind === 'talk') return createGroup(state, origin, beginning);
   const { name, topic, aside } = beginning;
   const { rooms } = conversations.limits;
   if (conversations.rooms >= rooms) return refuse('too-many-rooms', name, rooms);
@@ -214,7 +214,7 @@ function begin(
   ];
 }
 
-function beginTalk(
+function createGroup(
   { conversations, accounts }: ChatState,
   origin: string,
   { people, names, topic }: Extract<Beginning, { readonly kind: 'talk' }>,
@@ -235,7 +235,7 @@ function beginTalk(
 }
 
 /** Announces the new name in a room that was renamed to free its name for the import. */
-function sayRenamed(state: ChatState, beginning: Beginning): readonly Change[] {
+function announceRename(state: ChatState, beginning: Beginning): readonly Change[] {
   const there = beginning.kind === 'room' ? roomCalled(state, beginning.name) : null;
   if (there === null || beginning.kind !== 'room') return [];
   const words = roomEventText({ kind: 'renamed', from: there.name, to: beginning.aside });
@@ -245,7 +245,7 @@ function sayRenamed(state: ChatState, beginning: Beginning): readonly Change[] {
 const OPERATOR = 'an operator';
 
 /** Converts the lines to their stored form. Stops at the first line in the future. Drops files that would displace files that users sent here. */
-function placedLines(
+function storedLines(
   state: ChatState,
   after: number,
   authors: readonly ValueOf<typeof author>[],
