@@ -18,10 +18,10 @@ export const erase = command('erase', {
   by: 'account',
   since: 5,
   decide: (state, by, { message: id }) =>
-    withoutPin(state, id, ofOther(state, by, id) ?? takeBack(state, by, id, seesMessage)),
+    withoutPin(state, id, deleteAsOperator(state, by, id) ?? deleteOwn(state, by, id, seesMessage)),
   earlier: {
-    2: (state, by, { message: id }) => takeBack(state, by, id),
-    4: (state, by, { message: id }) => withoutPin(state, id, takeBack(state, by, id, seesMessage)),
+    2: (state, by, { message: id }) => deleteOwn(state, by, id),
+    4: (state, by, { message: id }) => withoutPin(state, id, deleteOwn(state, by, id, seesMessage)),
   },
 
   line: 'delete|17',
@@ -36,7 +36,7 @@ export const erase = command('erase', {
   says: { deleted: 'you deleted message {subject}' },
 });
 
-const takeBack = (
+const deleteOwn = (
   state: ChatState,
   by: Readonly<Account>,
   id: MessageId,
@@ -53,7 +53,11 @@ function withoutPin(state: ChatState, id: MessageId, decision: Decision<'deleted
 }
 
 /** Lets a room operator delete another user's message, even if the operator blocks that user. Returns null if this rule does not apply. */
-function ofOther(state: ChatState, by: Readonly<Account>, id: MessageId): Decision<'deleted'> | null {
+function deleteAsOperator(
+  state: ChatState,
+  by: Readonly<Account>,
+  id: MessageId,
+): Decision<'deleted'> | null {
   const line = state.messages.line(id);
   const viewer = line === undefined ? null : viewerIn(state, null, by.index, line.conversation);
   const room = viewer?.conversation;
