@@ -15,7 +15,7 @@ import { answerIn } from './reply.ts';
 
 const MEGABYTE = 2 ** 20;
 /** The fraction by which files may exceed their limit until older ones have been removed. */
-const UNTIL_OLDER_HAVE_GONE = 1 / 8;
+const OVERSHOOT = 1 / 8;
 export const FILE_ID = /^[0-9a-f]{32}$/;
 
 /**
@@ -70,7 +70,7 @@ export function fileRefusal(state: ChatState, sent: StoredFile): Decision<never>
   const limits = fileLimits(state);
   if (sent.bytes > limits.file) return refuse('file-too-large', sent.name, Math.ceil(limits.file / MEGABYTE));
   if (fileWithId(state, sent.id) !== null) return refuse('file-sent', sent.name);
-  if (state.files.bytes > limits.inAll * (1 + UNTIL_OLDER_HAVE_GONE)) return refuse('files-full', sent.name);
+  if (state.files.bytes > limits.inAll * (1 + OVERSHOOT)) return refuse('files-full', sent.name);
   return null;
 }
 
