@@ -11,7 +11,7 @@ import type { Account } from '../state/records.ts';
 import { refusalIn, refusalText } from '../text/refusals.ts';
 import { echo, nameFault, normalText, displayNameFault, roomNameFor } from '../text/visible-text.ts';
 
-interface Found {
+interface NewRoom {
   readonly room: string;
   readonly entry: RoomEntry;
   readonly shows: HistoryVisibility;
@@ -36,8 +36,8 @@ export const createRoom = command('found', {
   by: 'account',
   since: 3,
   needs: 'line',
-  decide: (state, by, body) => withinShares(state, by, foundRoom(state, by, body)),
-  earlier: { 2: foundRoom },
+  decide: (state, by, body) => withinShares(state, by, decideCreateRoom(state, by, body)),
+  earlier: { 2: decideCreateRoom },
   newer: {
     since: VERSION_WITH_COMMENTS,
     isIn: ({ displayName }) => displayName !== undefined,
@@ -45,7 +45,7 @@ export const createRoom = command('found', {
   },
 
   line: 'create|#room',
-  read(rest): Found | Fault {
+  read(rest): NewRoom | Fault {
     const [first = '', ...options] = rest?.split('|').map((it) => it.trim()) ?? [];
     if (!first.startsWith('#'))
       return fault('create makes a room, as in create|#room; an account is made with 1|name');
@@ -80,10 +80,10 @@ export const createRoom = command('found', {
   says: { founded: 'you created {subject}', 'founded-as': 'you created {subject}, shown as {name}' },
 });
 
-function foundRoom(
+function decideCreateRoom(
   state: ChatState,
   by: Readonly<Account>,
-  { room: wanted, entry, shows, displayName = '' }: Found,
+  { room: wanted, entry, shows, displayName = '' }: NewRoom,
 ): Decision<'founded' | 'founded-as'> {
   const { conversations } = state;
   if (displayName !== '' && conversations.roomCalled(`#${displayName}`) !== undefined)
