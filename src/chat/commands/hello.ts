@@ -9,7 +9,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { EXPIRED_FLOOR } from '../state/records.ts';
 
 /** The usage error for a malformed `hello`. */
-export const HELLO_FORM =
+export const HELLO_USAGE =
   'hello takes a client ID of 22 to 64 of A-Z a-z 0-9 _ - and a number, as in hello|clientId|1';
 const CLIENT_ID = /^[A-Za-z0-9_-]{22,64}$/;
 const WHOLE = /^[1-9][0-9]*$/;
@@ -33,7 +33,7 @@ export const hello = command('hello', {
   read(rest): Hello | Fault {
     const [clientId = '', number = '', device, ...others] = rest?.split('|') ?? [];
     const isWhole = number !== '' && others.length === 0 && (device === undefined || device === 'device');
-    if (!isWhole || !CLIENT_ID.test(clientId)) return fault(HELLO_FORM);
+    if (!isWhole || !CLIENT_ID.test(clientId)) return fault(HELLO_USAGE);
     const floor = Number(number);
     // The highest number is the floor that marks expired clients. If a client chose it, snapshots of the state could not be loaded.
     return WHOLE.test(number) && floor < EXPIRED_FLOOR

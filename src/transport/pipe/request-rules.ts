@@ -1,5 +1,5 @@
 import { helloDevice } from '../../chat/commands/hello-device.ts';
-import { HELLO_FORM } from '../../chat/commands/hello.ts';
+import { HELLO_USAGE } from '../../chat/commands/hello.ts';
 import { COMMANDS, QUESTIONS, type TypedCommand } from '../../chat/commands/index.ts';
 import type { Newer } from '../../chat/decide/command.ts';
 import { wordOf } from '../../chat/declare/line.ts';
@@ -110,7 +110,7 @@ const isComing = (version: number, command: string): boolean =>
 
 /** The reply to a command that the cluster's version of the rules lacks. */
 const unknownCommand = ({ command, request }: PendingRequest): Reply =>
-  invalidReply(request.kind === 'hello' ? HELLO_FORM : noCommand(command.split('|', 1)[0] ?? '').why);
+  invalidReply(request.kind === 'hello' ? HELLO_USAGE : noCommand(command.split('|', 1)[0] ?? '').why);
 
 /** A device's request, with its text unescaped. */
 export const withPlainText = <Typed extends TypedCommand>(typed: Typed): Typed => {
