@@ -4,9 +4,9 @@ import { digest } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';
 
 /** Long enough for another device, or another page of the same browser, to log in. */
-const PASS_MS = 60_000;
+const CODE_VALID_MS = 60_000;
 /** The shortest code that a client may choose. */
-const LEAST_CHARACTERS = 16;
+const MIN_CHARACTERS = 16;
 
 /** Makes a one-time login code for another device. It replaces the account's previous code. */
 export const createLoginCode = command('make-pass', {
@@ -20,16 +20,17 @@ export const createLoginCode = command('make-pass', {
     done('pass-made', { subject: account.name }, [
       {
         kind: 'set-person',
-        person: { ...state.people.personOf(account.index), pass: { key, untilMs: state.atMs + PASS_MS } },
+        person: {
+          ...state.people.personOf(account.index),
+          pass: { key, untilMs: state.atMs + CODE_VALID_MS },
+        },
       },
     ]),
 
   line: 'pass|code',
   read: (rest) =>
-    rest === null || rest.length < LEAST_CHARACTERS || rest.includes('|')
-      ? fault(
-          `pass takes a code of your own that nobody can guess, of ${LEAST_CHARACTERS} characters or more`,
-        )
+    rest === null || rest.length < MIN_CHARACTERS || rest.includes('|')
+      ? fault(`pass takes a code of your own that nobody can guess, of ${MIN_CHARACTERS} characters or more`)
       : { code: rest },
   help: 'let another device of yours log in with enter|id|code, within a minute',
   terminal: null,
