@@ -4,7 +4,7 @@ import { fault, isFault, lineReader } from '../declare/line.ts';
 import { conversationCalled } from '../state/conversation-tables.ts';
 import { LEVELS, isStarred, levelOf } from '../state/conversation.ts';
 
-const DEEDS = { all: 'rings-always', mentions: 'rings-for-mentions', none: 'muted' } as const;
+const OUTCOMES = { all: 'rings-always', mentions: 'rings-for-mentions', none: 'muted' } as const;
 
 const readConversation = lineReader('notify|with');
 
@@ -18,7 +18,7 @@ export const notify = command('notify', {
     const found = conversationCalled(state, by.index, conversation);
     if (typeof found === 'string') return refuse(found, conversation);
     const star = isStarred(state, found.index, by.index);
-    return done(DEEDS[level], { subject: found.kind === 'room' ? found.name : conversation }, [
+    return done(OUTCOMES[level], { subject: found.kind === 'room' ? found.name : conversation }, [
       { kind: 'set-level', level: { conversation: found.index, account: by.index, level, star } },
     ]);
   },
