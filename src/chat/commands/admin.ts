@@ -4,7 +4,7 @@ import { text } from '../declare/field.ts';
 import { ORDERS, decideOrder, order } from '../orders/index.ts';
 
 /** Returns the rule of an earlier version, which rejects orders of later versions as unreadable. */
-const knownTo =
+const ruleOfVersion =
   (version: number): typeof decideOrder =>
   (state, ref, body, from) =>
     ORDERS[body.order.kind].since > version
@@ -12,7 +12,7 @@ const knownTo =
       : decideOrder(state, ref, body, from);
 
 /** No account can be called `all` from version 4 on. */
-const notForAll =
+const rejectingNameAll =
   (rule: typeof decideOrder): typeof decideOrder =>
   (state, ref, body, from) => {
     const { order: given } = body;
@@ -28,8 +28,12 @@ export const admin = internalCommand('operate', {
   fields: { by: text, order },
   by: 'node',
   since: 6,
-  decide: notForAll(decideOrder),
-  earlier: { 3: knownTo(3), 4: notForAll(knownTo(4)), 5: notForAll(knownTo(5)) },
+  decide: rejectingNameAll(decideOrder),
+  earlier: {
+    3: ruleOfVersion(3),
+    4: rejectingNameAll(ruleOfVersion(4)),
+    5: rejectingNameAll(ruleOfVersion(5)),
+  },
   newer: {
     since: 6,
     isIn: ({ order: given }) => given.kind === 'invite' && given.inviter !== undefined,
