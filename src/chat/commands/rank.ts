@@ -34,7 +34,7 @@ export const rank = command('rank', {
   fields: { room: text, name: text, rank: word(...RANKS) },
   by: 'account',
   since: 5,
-  decide: (state, by, body) => rankBy(state, by, body, mayRank),
+  decide: (state, by, body) => rankBy(state, by, body, rankRefusal),
   /** In version 4, only the owner changes the rank of members. */
   earlier: {
     4: (state, by, body) =>
@@ -91,7 +91,7 @@ type Person = Readonly<Account>;
 type Ranked = Extract<Wanted, 'operator' | 'speaker' | 'member'>;
 
 /** Returns the refusal if the account may not give this rank in the room, or null. */
-type MayNotRank = (
+type RankCheck = (
   room: Readonly<Room>,
   account: Person['index'],
   place: Member | null,
@@ -99,7 +99,7 @@ type MayNotRank = (
 ) => Decision<never> | null;
 
 /** Room operators grant and revoke the speaker rank. Only the owner appoints and demotes operators. */
-const mayRank: MayNotRank = (room, account, place, wanted) => {
+const rankRefusal: RankCheck = (room, account, place, wanted) => {
   if (room.owner === account) return null;
   if (wanted === 'operator' || place?.rank === 'operator') return refuseUnprivileged(room, 'not-the-owner');
   return isOperatorOf(room, account) ? null : refuseUnprivileged(room, 'not-an-operator');
@@ -113,7 +113,7 @@ function rankBy(
     name,
     rank: wanted,
   }: { readonly room: string; readonly name: string; readonly rank: Wanted },
-  mayNot: MayNotRank,
+  mayNot: RankCheck,
 ): Decision<
   'made-operator' | 'made-speaker' | 'made-member' | 'banned' | 'unbanned' | 'invitation-withdrawn'
 > {
@@ -131,7 +131,7 @@ function rankBy(
     case 'banned':
       return ban(state, by, room, person);
     case 'none':
-      return letGo(by, room, person);
+      return clearPlace(by, room, person);
     default:
       return wanted satisfies never;
   }
@@ -181,7 +181,7 @@ function ban(state: ChatState, by: Person, room: Readonly<Room>, person: Person)
 }
 
 /** Withdraws an invitation, which any member may do. Or lifts a ban or a removal, which only a room operator may do. */
-function letGo(
+function clearPlace(
   by: Person,
   room: Readonly<Room>,
   person: Person,
