@@ -5,8 +5,8 @@ import { fault } from '../declare/line.ts';
 
 const WHOLE = /^[1-9][0-9]{0,15}$/;
 /** How many lines are scanned in one turn, and in total. */
-const LOOKS = 10;
-const MAX_LOOKS = 1_000;
+const LINES_PER_TURN = 10;
+const MAX_SCANNED = 1_000;
 
 /** The reactions to the messages of a conversation from one number to another; without numbers, to the newest ones. */
 export const reactions = question('reactions', {
@@ -32,10 +32,10 @@ export const reactions = question('reactions', {
   *answer(asker, { conversation, between }) {
     const messages: MessageReactions[] = [];
     let next = 0;
-    for (let looks = 0; looks < MAX_LOOKS; looks += LOOKS) {
+    for (let looks = 0; looks < MAX_SCANNED; looks += LINES_PER_TURN) {
       const page = asker.views.reactions(asker.account, conversation, between, {
         from: next,
-        looks: LOOKS,
+        looks: LINES_PER_TURN,
       });
       if (typeof page === 'string') return { refused: page, subject: conversation };
       messages.push(...page.messages);
