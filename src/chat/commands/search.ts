@@ -6,9 +6,9 @@ import type { Line } from '../views/conversation-types.ts';
 
 const WHOLE = /^[1-9][0-9]{0,15}$/;
 /** Lines scanned in one turn, about a millisecond. Smaller steps would repeat the merge too often, which is slow with hundreds of conversations. */
-const LOOKS = 1_000;
+const LINES_PER_TURN = 1_000;
 /** After this many lines, the search stops and returns a cursor to continue from. */
-const MAX_LOOKS = 100_000;
+const MAX_SCANNED = 100_000;
 const MAX_FOUND = 50;
 
 /** Finds lines that contain all the words. It can filter by sender, time range, file and conversation, and continues below the message `below`. */
@@ -44,10 +44,14 @@ export const search = question('search', {
     const found: Line[] = [];
     let next = below;
     let shortlist: Shortlist | undefined;
-    for (let looks = 0; next !== 0 && found.length < MAX_FOUND && looks < MAX_LOOKS; looks += LOOKS) {
+    for (
+      let looks = 0;
+      next !== 0 && found.length < MAX_FOUND && looks < MAX_SCANNED;
+      looks += LINES_PER_TURN
+    ) {
       if (shortlist === undefined || next <= shortlist.downTo)
         shortlist = yield* asker.views.shortlist(asker.account, { ...query, below: next });
-      const step = asker.views.search(asker.account, { ...query, below: next, shortlist }, LOOKS);
+      const step = asker.views.search(asker.account, { ...query, below: next, shortlist }, LINES_PER_TURN);
       if (typeof step === 'string') return { refused: step, subject: conversation ?? '' };
       found.push(...step.found);
       next = step.below;
