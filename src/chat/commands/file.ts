@@ -11,7 +11,7 @@ import { fileWithId } from '../state/personal.ts';
 import type { Account } from '../state/records.ts';
 import { tellPerson } from './send.ts';
 import type { MessageId } from '../ids.ts';
-import { answerIn } from './reply.ts';
+import { replyTo } from './reply.ts';
 
 const MEGABYTE = 2 ** 20;
 /** The fraction by which files may exceed their limit until older ones have been removed. */
@@ -106,7 +106,7 @@ export const answer = command('answer', {
   needs: 'line',
   decide: (state, by, { message: about, text, file }) =>
     // The reply text for this outcome is declared in `reply`.
-    withFile(state, by, file, () => answerIn(state, by, about, text) as Decision as Decision<never>),
+    withFile(state, by, file, () => replyTo(state, by, about, text) as Decision as Decision<never>),
 
   line: 'answer|17|ID|caption',
   /** The node builds the text from these fields, and adds the upload's metadata. */

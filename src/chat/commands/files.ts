@@ -9,7 +9,7 @@ import { MessageMetadata, storedFile } from '../state/message-metadata.ts';
 import { FLAG } from '../state/message-codec.ts';
 import type { Account } from '../state/records.ts';
 import { FILE_ID, fileRefusal, sendTo } from './file.ts';
-import { answerIn } from './reply.ts';
+import { replyTo } from './reply.ts';
 
 const MAX_FILES = 10;
 const ANSWERED = /^(reply|comment)=([1-9][0-9]{0,14})$/;
@@ -83,7 +83,7 @@ function firstLine(
 ): Decision<never> {
   if (to.kind === 'conversation') return sendTo(state, by, to.to, text);
   // The reply text for this outcome is declared in `reply`.
-  return answerIn(
+  return replyTo(
     state,
     by,
     to.message,

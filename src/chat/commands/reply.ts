@@ -18,7 +18,7 @@ export const reply = command('reply', {
   by: 'account',
   since: 4,
   needs: 'line',
-  decide: (state, by, { message: about, text }) => answerIn(state, by, about, text),
+  decide: (state, by, { message: about, text }) => replyTo(state, by, about, text),
 
   line: 'reply|17|text',
   help: 'answer a message, by its number; show|17, thread|17',
@@ -40,7 +40,7 @@ export const comment = command('comment', {
   needs: 'line',
   // The reply text for this outcome is declared in `reply`.
   decide: (state, by, { message: about, text }) =>
-    answerIn(state, by, about, text, FLAG.thread) as Decision as Decision<never>,
+    replyTo(state, by, about, text, FLAG.thread) as Decision as Decision<never>,
 
   line: 'comment|17|text',
   help: 'reply in the thread only, without making the room unread',
@@ -48,7 +48,7 @@ export const comment = command('comment', {
 });
 
 /** Adds the text to the conversation of the message that it replies to. `flags` apply only in a room. */
-export function answerIn(
+export function replyTo(
   state: ChatState,
   by: Readonly<Account>,
   about: MessageId,
