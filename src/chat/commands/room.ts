@@ -57,12 +57,12 @@ export const room = command('room', {
       case 'writes': {
         const who = WRITERS.find((it) => it === to) ?? 'all';
         const words = found.writes === who ? '' : roomEventText({ kind: `writes-${who}` });
-        return changed(state, by, found, `writes-${who}`, { writes: who }, words);
+        return applySetting(state, by, found, `writes-${who}`, { writes: who }, words);
       }
       case 'topics': {
         const who = TOPIC_SETTERS.find((it) => it === to) ?? 'all';
         const words = found.topics === who ? '' : roomEventText({ kind: `topics-${who}` });
-        return changed(state, by, found, `topics-${who}`, { topics: who }, words);
+        return applySetting(state, by, found, `topics-${who}`, { topics: who }, words);
       }
       default:
         return setting satisfies never;
@@ -100,7 +100,7 @@ export const room = command('room', {
         : fault(unshowable, DISPLAY);
     }
     const to = setting === 'name' ? (value.startsWith('#') ? value : `#${value}`) : value.toLowerCase();
-    const wrong = wrongValue(setting, to);
+    const wrong = valueError(setting, to);
     if (wrong === null) return { room: String(found['room']), setting, to };
     return setting === 'writes' || setting === 'topics' ? fault(wrong, NEWER) : fault(wrong);
   },
@@ -161,7 +161,7 @@ interface Typed {
   readonly to: string;
 }
 
-function wrongValue(setting: Exclude<Setting, 'display'>, to: string): string | null {
+function valueError(setting: Exclude<Setting, 'display'>, to: string): string | null {
   switch (setting) {
     case 'name':
       return nameFault(to.slice(1))?.replace('a name is', 'the name of a room is # and') ?? null;
@@ -187,7 +187,7 @@ function wrongValue(setting: Exclude<Setting, 'display'>, to: string): string | 
 type By = Readonly<Account>;
 
 /** Applies a setting. `words` is the text of the room's event line, which follows the user's name. Empty `words` means that nothing changes. */
-function changed(
+function applySetting(
   state: ChatState,
   by: By,
   room: Readonly<Room>,
@@ -209,7 +209,7 @@ function rename(state: ChatState, by: By, room: Readonly<Room>, name: string): D
   if (other !== undefined && other !== room.index) return refuse('room-taken', name);
   const formerName = nameKey(name) === nameKey(room.name) ? room.formerName : room.name;
   const words = name === room.name ? '' : roomEventText({ kind: 'renamed', from: room.name, to: name });
-  return changed(state, by, room, 'renamed', { name, formerName, displayName: '' }, words);
+  return applySetting(state, by, room, 'renamed', { name, formerName, displayName: '' }, words);
 }
 
 /** Sets a room's display name. It must be unique, because it also resolves to the room. */
@@ -226,7 +226,7 @@ function setDisplayName(
       ? 'removed the display name of the room'
       : `set the display name of the room to ${displayName}`;
   const deed = displayName === '' ? 'display-cleared' : 'display-set';
-  return changed(state, by, room, deed, { displayName }, displayName === room.displayName ? '' : words);
+  return applySetting(state, by, room, deed, { displayName }, displayName === room.displayName ? '' : words);
 }
 
 /** Sets who may join. Messages from the time when the room needed an invitation stay hidden from new members. */
@@ -238,11 +238,11 @@ function setEntry(
 ): Decision<RoomChange> {
   const isSo = room.entry === entry;
   if (entry === 'invited')
-    return changed(state, by, room, 'closed', { entry }, isSo ? '' : roomEventText({ kind: 'closed' }));
+    return applySetting(state, by, room, 'closed', { entry }, isSo ? '' : roomEventText({ kind: 'closed' }));
   const words = isSo ? '' : roomEventText({ kind: 'opened' });
   return room.shows === 'joining'
-    ? changed(state, by, room, 'opened', { entry }, words)
-    : changed(state, by, room, 'opened', { entry, opensFrom: state.nextMessage }, words, [
+    ? applySetting(state, by, room, 'opened', { entry }, words)
+    : applySetting(state, by, room, 'opened', { entry, opensFrom: state.nextMessage }, words, [
         { kind: 'keep-reading', room: room.index },
       ]);
 }
@@ -256,7 +256,7 @@ function setShows(
 ): Decision<RoomChange> {
   const isSo = room.shows === shows;
   if (shows === 'all')
-    return changed(
+    return applySetting(
       state,
       by,
       room,
@@ -264,7 +264,7 @@ function setShows(
       { shows, opensFrom: state.nextMessage },
       isSo ? '' : 'lets newcomers read what is said from now on',
     );
-  return changed(
+  return applySetting(
     state,
     by,
     room,
