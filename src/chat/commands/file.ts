@@ -9,7 +9,7 @@ import { MessageMetadata, fileLimits, storedFile, type StoredFile } from '../sta
 import { accountCalled } from '../state/people.ts';
 import { fileWithId } from '../state/personal.ts';
 import type { Account } from '../state/records.ts';
-import { tellPerson } from './send.ts';
+import { sendDirect } from './send.ts';
 import type { MessageId } from '../ids.ts';
 import { replyTo } from './reply.ts';
 
@@ -92,7 +92,7 @@ export function sendTo(
   const recipient = accountCalled(state, to);
   return recipient === undefined
     ? changeNothing({ kind: 'no-recipient', to })
-    : withinShares(state, by, tellPerson(state, by, recipient, 0, text, state.conversations.offsetMs));
+    : withinShares(state, by, sendDirect(state, by, recipient, 0, text, state.conversations.offsetMs));
 }
 
 const readAnswered = lineReader('answer|17');

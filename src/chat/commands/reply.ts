@@ -8,7 +8,7 @@ import type { Account } from '../state/records.ts';
 import { timeOfLine } from '../state/change-lines.ts';
 import { otherSide } from '../state/conversation.ts';
 import { FLAG } from '../state/message-codec.ts';
-import { tellPerson } from './send.ts';
+import { sendDirect } from './send.ts';
 import { subjectOf } from './subject.ts';
 
 /** Replies to a message in its conversation. The message may be deleted, as the sender may not have seen the deletion yet. */
@@ -63,7 +63,7 @@ export function replyTo(
     const other = otherSide(conversation, by.index);
     const recipient = state.accounts.get(other.account);
     if (recipient === undefined) return changeNothing({ kind: 'no-recipient', to: other.name });
-    return withinShares(state, by, tellPerson(state, by, recipient, about, text, offsetMs));
+    return withinShares(state, by, sendDirect(state, by, recipient, about, text, offsetMs));
   }
   const silence = silenced(conversation, by);
   if (silence !== null) return silence;

@@ -30,8 +30,9 @@ export const send = command('send', {
   fields: { to: name, wallTimeMs: whole, text: textInPlace },
   by: 'account',
   since: 3,
-  decide: (state, sender, body, from) => withinShares(state, sender, tellOrSay(state, sender, body, from)),
-  earlier: { 1: keepInMailbox, 2: tellOrSay },
+  decide: (state, sender, body, from) =>
+    withinShares(state, sender, sendToUserOrRoom(state, sender, body, from)),
+  earlier: { 1: keepInMailbox, 2: sendToUserOrRoom },
 
   line: '3|name|text',
   read(rest) {
@@ -53,7 +54,7 @@ export const send = command('send', {
 });
 
 /** Sends to a user or a room. The clock of the sender's node is updated first, so that it already affects this line's time. */
-function tellOrSay(
+function sendToUserOrRoom(
   state: ChatState,
   sender: Readonly<Account>,
   body: Send,
@@ -66,13 +67,13 @@ function tellOrSay(
       ? conversations.offsetMs
       : wallClockOffset(withClock(conversations, clock.node, clock.offsetMs));
   const decision = body.to.startsWith('#')
-    ? (noSpaceForLine(state) ?? say(state, sender, body, offsetMs))
-    : tell(state, sender, body, offsetMs);
+    ? (noSpaceForLine(state) ?? sendToRoom(state, sender, body, offsetMs))
+    : sendToName(state, sender, body, offsetMs);
   if (clock === null || decision.changes.length === 0) return decision;
   return { result: decision.result, changes: [clock, ...decision.changes] };
 }
 
-function say(
+function sendToRoom(
   state: ChatState,
   sender: Readonly<Account>,
   { to, text }: Send,
@@ -86,7 +87,7 @@ function say(
   ]);
 }
 
-function tell(
+function sendToName(
   state: ChatState,
   sender: Readonly<Account>,
   { to, text }: Send,
@@ -95,11 +96,11 @@ function tell(
   const recipient = accountCalled(state, to);
   return recipient === undefined
     ? changeNothing({ kind: 'no-recipient', to })
-    : tellPerson(state, sender, recipient, 0, text, offsetMs);
+    : sendDirect(state, sender, recipient, 0, text, offsetMs);
 }
 
 /** Sends a direct message. `about` is the message that it replies to, or 0. */
-export function tellPerson(
+export function sendDirect(
   state: ChatState,
   sender: Readonly<Account>,
   recipient: Readonly<Account>,
