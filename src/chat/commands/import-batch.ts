@@ -29,7 +29,7 @@ import { wallTimeNow } from '../state/conversation-tables.ts';
 import { fileLimits, storedFile } from '../state/message-metadata.ts';
 import { nameKey } from '../state/people.ts';
 import { HISTORY_SHARE, IMPORT_SHARE } from '../state/retention.ts';
-import { nameOfTalk } from './talk.ts';
+import { groupName } from './talk.ts';
 
 /** The conversation to create if it does not exist yet. */
 const beginning = oneOf('beginning', {
@@ -222,7 +222,7 @@ function createGroup(
   const limit = GROUPS_PER_ROOM * conversations.limits.rooms;
   if (conversations.talks >= limit) return refuse('too-many-talks', '', limit);
   const room = {
-    name: nameOfTalk(names, conversations.next),
+    name: groupName(names, conversations.next),
     topic,
     origin,
     entry: 'invited',

@@ -49,8 +49,8 @@ export const talk = command('talk', {
       if (crowded !== null) return person === by ? crowded : refuse('in-too-many-talks', person.name);
     }
     return known === null
-      ? begin(state, by, talkers, [...people.values()], missing)
-      : putIn(state, known.index, known.name, latestIn(state, known), missing);
+      ? createGroup(state, by, talkers, [...people.values()], missing)
+      : addMembers(state, known.index, known.name, latestIn(state, known), missing);
   },
 
   line: 'talk|names',
@@ -68,7 +68,7 @@ export const talk = command('talk', {
   says: { talking: 'you are in {subject}' },
 });
 
-function begin(
+function createGroup(
   state: ChatState,
   by: Person,
   talkers: readonly AccountIndex[],
@@ -78,18 +78,18 @@ function begin(
   const over = checkGroupShare(state, by.index);
   if (over !== null) return over;
   const index = state.conversations.next;
-  const name = nameOfTalk(
+  const name = groupName(
     people.map(({ name }) => name),
     index,
   );
-  const { result, changes } = putIn(state, index, name, 0, missing);
+  const { result, changes } = addMembers(state, index, name, 0, missing);
   const whose = { owner: accountIndex(0), talk: talkers, begunBy: by.index };
   const room = { name, entry: 'invited', shows: 'all', ...whose } as const;
   return { result, changes: [{ kind: 'found-room', room }, ...changes] };
 }
 
 /** Adds all members before the `joined` lines, so that each member sees who else joined. */
-function putIn(
+function addMembers(
   state: ChatState,
   room: Room['index'],
   name: string,
@@ -104,7 +104,7 @@ function putIn(
 }
 
 /** Builds a name like `#ann-ben-zoe~17`: as many user names as fit, and the room's index. It is unique, because users cannot put `~` in a room name. */
-export function nameOfTalk(people: readonly string[], index: Room['index']): string {
+export function groupName(people: readonly string[], index: Room['index']): string {
   const most = MAX_CHARACTERS - `~${index}`.length;
   let called = '';
   for (const name of people.toSorted((a, b) => (a < b ? -1 : 1))) {
