@@ -30,7 +30,7 @@ export const purgeMessages = internalCommand('unsay', {
   decide(state, _node, { account: index, messages, ended }) {
     const by = state.accounts.get(index);
     if (by === undefined) return changeNothing({ kind: 'ordered', subject: '', count: 0 });
-    const { unread, underway, received, count } = sorted(state, by, messages);
+    const { unread, underway, received, count } = byDelivery(state, by, messages);
     const seen = new Set([...underway, ...received].map((id) => state.messages.lineHead(id)?.conversation));
     const told = ended.filter(
       (it) => it.isSeen || seen.has(it.conversation) || isWatched(state, by, it.conversation),
@@ -57,7 +57,7 @@ export const purgeMessages = internalCommand('unsay', {
   },
 });
 
-interface Sorted {
+interface ByDelivery {
   /** Messages that are still in mailboxes. */
   readonly unread: readonly KeptMail[];
   /** Messages in flight. Their texts are erased now, and the lines are removed later. */
@@ -67,7 +67,7 @@ interface Sorted {
   readonly count: number;
 }
 
-function sorted(state: ChatState, by: Readonly<Account>, ids: readonly MessageId[]): Sorted {
+function byDelivery(state: ChatState, by: Readonly<Account>, ids: readonly MessageId[]): ByDelivery {
   const { messages, conversations, accounts } = state;
   const unread: KeptMail[] = [];
   const underway: MessageId[] = [];
