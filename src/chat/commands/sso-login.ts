@@ -46,11 +46,11 @@ export const ssoLogin = command('vouch', {
       if (known === undefined ? person.company !== '' : known.account !== own.index)
         return refuse('other-login', own.name);
       // A login by app password must not link an identity, which would outlive that password.
-      return (known === undefined ? refuseApp(from) : null) ?? letIn(state, from, own, who);
+      return (known === undefined ? refuseApp(from) : null) ?? logInAs(state, from, own, who);
     }
     const owner = known ?? ownerOf(state, who.mail);
     const account = owner === undefined ? undefined : accounts.get(owner.account);
-    return account === undefined ? create(state, from, who) : letIn(state, from, account, who);
+    return account === undefined ? create(state, from, who) : logInAs(state, from, account, who);
   },
 
   line: 'vouch|ticket|code',
@@ -74,7 +74,7 @@ function ownerOf({ people }: ChatState, mail: string): Person | undefined {
   return others.length === 0 ? only : undefined;
 }
 
-function letIn(
+function logInAs(
   state: ChatState,
   from: Origin,
   account: Readonly<Account>,
@@ -139,7 +139,7 @@ function freeName(state: ChatState, wanted: string): string {
 }
 
 /** The most accounts in one command, because their connections must be notified too. */
-const MOST = 200;
+const MAX_ACCOUNTS = 200;
 
 /**
  * Logs out users whose single sign-on has expired. The leader submits this periodically. App passwords are kept, but do not work until the next
@@ -159,7 +159,7 @@ export const expireSsoLogins = internalCommand('rest', {
       if (logins.length === 0) continue;
       changes.push(...logins);
       ended += 1;
-      if (ended === MOST) break;
+      if (ended === MAX_ACCOUNTS) break;
     }
     return { result: { kind: 'ordered', subject: '', count: ended }, changes };
   },
