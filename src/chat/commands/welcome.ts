@@ -35,8 +35,8 @@ export const welcome = command('welcome', {
       const key = room?.index ?? nameKey(name);
       if (known.has(key)) continue;
       known.add(key);
-      if (room === null && !mayFound(state, by, name, founded)) continue;
-      if (room !== null && !isWelcoming(state, by, room)) continue;
+      if (room === null && !mayCreate(state, by, name, founded)) continue;
+      if (room !== null && !canJoin(state, by, room)) continue;
       const index = room?.index ?? conversationIndex(state.conversations.ever + 1 + founded);
       if (room === null) {
         const founder = { entry: 'open', shows: 'all', owner: by.index } as const;
@@ -66,14 +66,14 @@ type By = Readonly<Account>;
  * Whether a missing welcome room may be created. Without configured welcome rooms, only a cluster with no rooms gets one. `others` counts the rooms
  * that this command already creates.
  */
-function mayFound(state: ChatState, by: By, name: string, others: number): boolean {
+function mayCreate(state: ChatState, by: By, name: string, others: number): boolean {
   const { conversations, settings } = state;
   if (conversations.rooms + others >= conversations.limits.rooms) return false;
   if (!settings.has(WELCOME) && conversations.rooms > 0) return false;
   return checkRoomShare(state, by.index, name, others) === null;
 }
 
-function isWelcoming(
+function canJoin(
   { conversations }: ChatState,
   by: By,
   { places, entry, members }: NonNullable<ReturnType<typeof roomCalled>>,
