@@ -2,7 +2,7 @@ import { createAccount } from '../decide/logins.ts';
 import { text, whole } from '../declare/field.ts';
 import { Person } from '../state/people.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
-import { DAY_MS, howToChoose, newName, order, passwordDays } from './order.ts';
+import { DAY_MS, passwordInstructions, newName, order, passwordDays } from './order.ts';
 
 export const add = order('add', {
   fields: { name: text, passwordHash: text, forMs: whole },
@@ -30,5 +30,5 @@ export const add = order('add', {
   secret: 'password',
   from: ({ name, days }, passwordHash) => ({ name, passwordHash, forMs: days * DAY_MS }),
   says: ({ subject, secret }, { days }) =>
-    `Created the account ${subject}.\n${howToChoose(subject, secret, days)}`,
+    `Created the account ${subject}.\n${passwordInstructions(subject, secret, days)}`,
 });

@@ -1,6 +1,6 @@
 import { endLogins } from '../decide/logins.ts';
 import { text } from '../declare/field.ts';
-import { aboutAccount, note, order, toReplace } from './order.ts';
+import { aboutAccount, note, order, webhookReminder } from './order.ts';
 
 export const ban = order('ban', {
   fields: { name: text, note: text },
@@ -16,5 +16,5 @@ export const ban = order('ban', {
   given: { reason: note('the reason, which the user sees') },
   from: ({ name, reason }) => ({ name, note: reason }),
   says: ({ subject, webhooks }) =>
-    `Banned ${subject}, and logged out all of the account's devices.${toReplace(subject, webhooks)}`,
+    `Banned ${subject}, and logged out all of the account's devices.${webhookReminder(subject, webhooks)}`,
 });

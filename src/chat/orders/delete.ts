@@ -1,7 +1,7 @@
 import { leaveSomeRooms } from '../decide/departures.ts';
 import { endLogins } from '../decide/logins.ts';
 import { text } from '../declare/field.ts';
-import { aboutAccount, order, toReplace } from './order.ts';
+import { aboutAccount, order, webhookReminder } from './order.ts';
 
 export const deletePerson = order('delete', {
   fields: { name: text },
@@ -20,5 +20,5 @@ export const deletePerson = order('delete', {
   help: 'delete an account; recipients keep its messages',
   from: ({ name }) => ({ name }),
   says: ({ subject, webhooks }) =>
-    `Deleted the account ${subject}. Recipients keep its messages.${toReplace(subject, webhooks)}`,
+    `Deleted the account ${subject}. Recipients keep its messages.${webhookReminder(subject, webhooks)}`,
 });

@@ -2,7 +2,7 @@ import { refuse } from '../decide/command.ts';
 import { refuseHookBot } from '../decide/rooms.ts';
 import { text, whole, word } from '../declare/field.ts';
 import { asciiAddress, switchService, isMailAddress } from '../state/login-and-mail.ts';
-import { aboutAccount, type Given, note, number, oneOfWords, order, secretInFile } from './order.ts';
+import { aboutAccount, type Parameter, note, number, oneOfWords, order, secretInFile } from './order.ts';
 import { mailKey } from '../state/people.ts';
 
 const STATES = ['on', 'off'] as const;
@@ -10,7 +10,7 @@ const ISSUER = /^https:\/\/[^\s/?#@]+(?:\/[^\s?#]*)?$/;
 const MAX_DAYS = 365;
 const MAIL = ['verified', 'trusted'] as const;
 
-const issuerGiven: Given<string> = {
+const issuerGiven: Parameter<string> = {
   type: 'note',
   about:
     "the provider's issuer URL, such as https://login.example.com/realms/staff; or off; or on, to reuse the previous settings",
@@ -80,7 +80,7 @@ export const login = order('login', {
 
 const SERVER = /^smtps?:\/\/[^\s/?#@]+$/;
 
-const serverGiven: Given<string> = {
+const serverGiven: Parameter<string> = {
   type: 'note',
   about:
     'the SMTP server, such as smtp://mail.example.com:587; or off; or on, to reuse the previous settings',

@@ -17,7 +17,7 @@ export interface OrderResult {
 }
 
 /** A parameter of an order. It is passed in the HTTP body, or as an argument or option of `conclave people`. */
-export interface Given<Value> {
+export interface Parameter<Value> {
   readonly type: 'new-name' | 'note' | 'addresses' | 'number' | 'word' | 'time' | 'secret';
   /** The default value. */
   readonly usual?: Value;
@@ -31,27 +31,27 @@ export interface Given<Value> {
 }
 
 /** A valid name for a new account. */
-export const newName: Given<string> = { type: 'new-name', about: '' };
-export const note = (about: string): Given<string> => ({ type: 'note', usual: '', about });
+export const newName: Parameter<string> = { type: 'new-name', about: '' };
+export const note = (about: string): Parameter<string> => ({ type: 'note', usual: '', about });
 /** A required text. */
-export const words = (about: string): Given<string> => ({ type: 'note', about });
+export const words = (about: string): Parameter<string> => ({ type: 'note', about });
 /** A secret for another service. `conclave people` reads it from a file, because other users can see command lines. */
-export const secretInFile = (about: string): Given<string> => ({ type: 'secret', usual: '', about });
+export const secretInFile = (about: string): Parameter<string> => ({ type: 'secret', usual: '', about });
 /** A whole number from 1 to `most`. */
-export const number = (most: number, usual: number, about: string): Given<number> => ({
+export const number = (most: number, usual: number, about: string): Parameter<number> => ({
   type: 'number',
   most,
   usual,
   about,
 });
 /** A date or time, in milliseconds of the displayed clock. Defaults to 0. */
-export const time = (about: string): Given<number> => ({ type: 'time', usual: 0, about });
+export const time = (about: string): Parameter<number> => ({ type: 'time', usual: 0, about });
 export const oneOfWords = <const Word extends string>(
   words: readonly Word[],
   about: string,
-): Given<Word> => ({ type: 'word', words, about });
+): Parameter<Word> => ({ type: 'word', words, about });
 
-type Givens = Readonly<Record<string, Given<never> | Given<unknown>>>;
+type OrderParameters = Readonly<Record<string, Parameter<never> | Parameter<unknown>>>;
 
 /** The parameter names in a path such as `/people/:name/ban`. */
 type PartsOf<Path extends string> = Path extends `${string}:${infer Part}/${infer Rest}`
@@ -60,11 +60,11 @@ type PartsOf<Path extends string> = Path extends `${string}:${infer Part}/${infe
     ? Part
     : never;
 
-type GivenTo<Path extends string, G> = { readonly [Part in PartsOf<Path>]: string } & {
-  readonly [Name in keyof G]: G[Name] extends Given<infer Value> ? Value : never;
+type ArgumentsOf<Path extends string, G> = { readonly [Part in PartsOf<Path>]: string } & {
+  readonly [Name in keyof G]: G[Name] extends Parameter<infer Value> ? Value : never;
 };
 
-interface Declared<F extends Codecs, Path extends string, G extends Givens> {
+interface Declared<F extends Codecs, Path extends string, G extends OrderParameters> {
   /** The fields in the log, in their order there. */
   readonly fields: F;
   readonly decide: (
@@ -93,7 +93,7 @@ interface Declared<F extends Codecs, Path extends string, G extends Givens> {
   /** Checks the order before the node submits it, for input that released rules wrongly accept. Returns the reason as the end of a sentence, or null. */
   readonly validate?: (order: ValuesOf<F>, views: PeopleViews) => string | null;
   /** Builds the log fields from the parameters. `stored` is the hash of the secret. */
-  readonly from: (given: GivenTo<Path, G>, stored: string) => ValuesOf<F>;
+  readonly from: (given: ArgumentsOf<Path, G>, stored: string) => ValuesOf<F>;
   /** Builds the message for the operator. `page` is the web page's URL, if there is one. */
   readonly says: (
     done: {
@@ -106,7 +106,7 @@ interface Declared<F extends Codecs, Path extends string, G extends Givens> {
       /** Webhooks that the subject has made. */
       readonly webhooks: readonly { readonly room: string; readonly name: string }[];
     },
-    given: GivenTo<Path, G>,
+    given: ArgumentsOf<Path, G>,
   ) => string;
 }
 
@@ -115,7 +115,7 @@ const FIRST_SINCE = 3;
 /** An order that operators may give. */
 export interface OrderKind<Kind extends AuditKind = AuditKind, F extends Codecs = Codecs> extends Omit<
   Declared<F, string, OrderParameters>,
-  'decide' | 'from' | 'says' | 'fields' | 'validate' | 'since'
+  'decide' | 'from' | 'says' | 'fields' | 'objection' | 'since'
 > {
   readonly kind: Kind;
   readonly since: number;
@@ -136,7 +136,7 @@ export const order = <
   const Kind extends AuditKind,
   F extends Codecs,
   const Path extends string,
-  G extends Givens,
+  G extends OrderParameters,
 >(
   kind: Kind,
   declared: Declared<F, Path, G>,
@@ -167,7 +167,7 @@ export const ofDecision = (
   result.kind === 'done' ? { subject, changes, note } : changeNothing(result);
 
 /** A reminder about the webhooks of a person who leaves but still knows their codes. */
-export const toReplace = (
+export const webhookReminder = (
   subject: string,
   webhooks: readonly { readonly room: string; readonly name: string }[],
 ): string =>
@@ -177,7 +177,7 @@ export const toReplace = (
       webhooks.map(({ room, name }) => `\n  npx --no conclave people hook ${room.slice(1)} ${name}`).join('');
 
 /** The instructions for using a one-time password. */
-export const howToChoose = (name: string, secret: string, days: number): string =>
+export const passwordInstructions = (name: string, secret: string, days: number): string =>
   `One-time password for ${name}, valid for ${days} days: ${secret}. With nc: 0|${name}123|${secret}|NEW PASSWORD`;
 
 /** How many days a one-time password is valid. */

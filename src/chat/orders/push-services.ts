@@ -1,12 +1,12 @@
 import { refuse } from '../decide/command.ts';
 import { text } from '../declare/field.ts';
 import { PUSH_SERVICES } from '../state/settings-and-hooks.ts';
-import { order, type Given } from './order.ts';
+import { order, type Parameter } from './order.ts';
 
 const MAX_SERVICES = 10;
 const SERVICE = /^([a-z0-9.-]{1,253}|\[[0-9a-f:.]{2,45}\]):[1-9][0-9]{0,4}$/;
 
-const servicesGiven: Given<string> = {
+const servicesGiven: Parameter<string> = {
   type: 'note',
   about: "up to ten, such as 'push.example.org:443'; '' for none",
 };

@@ -1,7 +1,7 @@
 import { endLogins } from '../decide/logins.ts';
 import { refuseHookBot } from '../decide/rooms.ts';
 import { text, whole } from '../declare/field.ts';
-import { aboutAccount, DAY_MS, howToChoose, order, passwordDays } from './order.ts';
+import { aboutAccount, DAY_MS, passwordInstructions, order, passwordDays } from './order.ts';
 
 export const reset = order('reset', {
   fields: { name: text, passwordHash: text, forMs: whole },
@@ -29,5 +29,5 @@ export const reset = order('reset', {
   secret: 'password',
   from: ({ name, days }, passwordHash) => ({ name, passwordHash, forMs: days * DAY_MS }),
   says: ({ subject, secret }, { days }) =>
-    `${subject} is logged out everywhere. ${howToChoose(subject, secret, days)}`,
+    `${subject} is logged out everywhere. ${passwordInstructions(subject, secret, days)}`,
 });

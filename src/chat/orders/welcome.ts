@@ -1,11 +1,11 @@
 import { refuse } from '../decide/command.ts';
 import { text } from '../declare/field.ts';
 import { MAX_WELCOME_ROOMS, WELCOME } from '../state/settings-and-hooks.ts';
-import { order, type Given } from './order.ts';
+import { order, type Parameter } from './order.ts';
 
 const ROOM = /^#[A-Za-z0-9_.-]{1,32}$/;
 
-const roomsGiven: Given<string> = {
+const roomsGiven: Parameter<string> = {
   type: 'note',
   about: "up to five, such as '#general #help'; '' for none",
 };

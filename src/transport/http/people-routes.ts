@@ -21,7 +21,7 @@ import type { TaskDone } from '../pipe/submissions.ts';
 import { admits } from './admin-guard.ts';
 import { NEWEST } from '../../chat/newest-rules.ts';
 import { ORDERS, type Order } from '../../chat/orders/index.ts';
-import type { Given, OrderKind } from '../../chat/orders/order.ts';
+import type { Parameter, OrderKind } from '../../chat/orders/order.ts';
 import { timeOf as timeIn } from '../../chat/text/search-terms.ts';
 import { nameFault } from '../../chat/text/visible-text.ts';
 import { hookKeyOf, invitationKeyOf } from '../pipe/client-identity.ts';
@@ -191,7 +191,7 @@ async function storedOf(secret: string, as: OrderKind['secret']): Promise<string
   }
 }
 
-const bodyOf = (given: Readonly<Record<string, Given<unknown>>>): z.ZodType =>
+const bodyOf = (given: Readonly<Record<string, Parameter<unknown>>>): z.ZodType =>
   z.strictObject(Object.fromEntries(Object.entries(given).map(([name, it]) => [name, valueOf(it)])));
 
 const NOTE = z
@@ -202,7 +202,7 @@ const SECRET = z
   .string({ error: 'must be a string' })
   .max(1_000, { error: 'must be at most 1,000 characters long' });
 
-function valueOf({ type, most = 0, usual, words = [] }: Given<unknown>): z.ZodType {
+function valueOf({ type, most = 0, usual, words = [] }: Parameter<unknown>): z.ZodType {
   switch (type) {
     case 'new-name':
       return z.string({ error: 'must be the name of an account' }).superRefine((name, context) => {
