@@ -10,14 +10,14 @@ const ISSUER = /^https:\/\/[^\s/?#@]+(?:\/[^\s?#]*)?$/;
 const MAX_DAYS = 365;
 const MAIL = ['verified', 'trusted'] as const;
 
-const issuerGiven: Parameter<string> = {
+const issuerParameter: Parameter<string> = {
   type: 'note',
   about:
     "the provider's issuer URL, such as https://login.example.com/realms/staff; or off; or on, to reuse the previous settings",
 };
 
 /** The provider's name on the sign-in button and in refusals. Defaults to the issuer's host. */
-const calledAs = ({ issuer, name }: { readonly issuer: string; readonly name: string }): string =>
+const providerName = ({ issuer, name }: { readonly issuer: string; readonly name: string }): string =>
   name.trim() || (/^https:\/\/([^/:]+)/.exec(issuer)?.[1] ?? '');
 
 /** Turns single sign-on on or off. The client secret is stored in the replicated state, like the secrets for push notifications. */
@@ -51,7 +51,7 @@ export const login = order('login', {
   words: 'login <issuer>',
   help: 'set up single sign-on (OpenID Connect), or turn it off',
   given: {
-    issuer: { ...issuerGiven, called: 'issuer-or-off' },
+    issuer: { ...issuerParameter, called: 'issuer-or-off' },
     client: note('the client ID from the provider'),
     secret: secretInFile('a file that contains the client secret'),
     name: note('the provider\'s name on the sign-in button, such as "Example Ltd"'),
@@ -64,14 +64,14 @@ export const login = order('login', {
   },
   from: ({ issuer, ...given }) => ({
     ...given,
-    name: calledAs({ issuer, ...given }),
+    name: providerName({ issuer, ...given }),
     login: issuer === 'off' ? ('off' as const) : ('on' as const),
     issuer: issuer === 'off' || issuer === 'on' ? '' : issuer.replace(/(?<!\/)\/+$/, ''),
   }),
   says: ({ pages }, { issuer, name }) =>
     issuer === 'off'
       ? 'Single sign-on is off. People who are signed in stay signed in.'
-      : `People can sign in with ${calledAs({ issuer, name }) || 'their company'} now.` +
+      : `People can sign in with ${providerName({ issuer, name }) || 'their company'} now.` +
         (pages.length === 0
           ? ''
           : ` At the provider, allow exactly ${pages.length === 1 ? 'this redirect URL' : 'these redirect URLs'}:\n${pages.map((page) => `  ${page}/login/done`).join('\n')}`) +
@@ -80,7 +80,7 @@ export const login = order('login', {
 
 const SERVER = /^smtps?:\/\/[^\s/?#@]+$/;
 
-const serverGiven: Parameter<string> = {
+const serverParameter: Parameter<string> = {
   type: 'note',
   about:
     'the SMTP server, such as smtp://mail.example.com:587; or off; or on, to reuse the previous settings',
@@ -108,7 +108,7 @@ export const mail = order('mail', {
   words: 'mail <server>',
   help: 'set up the mail server, or turn email off',
   given: {
-    server: { ...serverGiven, called: 'server-or-off' },
+    server: { ...serverParameter, called: 'server-or-off' },
     from: note("the sender's email address"),
     user: note('the SMTP user name, if the server requires one'),
     password: secretInFile('a file that contains the SMTP password'),
