@@ -2,7 +2,7 @@ import { word } from '../declare/field.ts';
 import { REGISTRATIONS } from '../state/people.ts';
 import { oneOfWords, order } from './order.ts';
 
-const WHO_MAY_COME = {
+const MESSAGES = {
   open: 'Anybody can create an account now.',
   invited: 'Only people with an invitation can create an account now.',
   closed: 'Only operators can create accounts now.',
@@ -29,5 +29,5 @@ export const registration = order('registration', {
     },
   },
   from: ({ registration }) => ({ registration }),
-  says: (_done, { registration }) => WHO_MAY_COME[registration],
+  says: (_done, { registration }) => MESSAGES[registration],
 });
