@@ -8,10 +8,10 @@ import type { KeptMail } from '../state/change-mail.ts';
 export const UNREAD_MAIL = ['kept', 'sent'] as const;
 export type UnreadMail = (typeof UNREAD_MAIL)[number];
 
-/** The most messages that one command removes. Repeat the order to remove more. `MAX_LOOKS` limits the lines that it scans. */
+/** The most messages that one command removes. Repeat the order to remove more. `MAX_SCANNED` limits the lines that it scans. */
 export const MAX_CLEARED = 5_000;
 const MAX_CLEARED_IN_STEPS = 500;
-const MAX_LOOKS = 50_000;
+const MAX_SCANNED = 50_000;
 const LINES_AT_A_TIME = 256;
 
 /** Finds undelivered messages to the account (`kept`), or from it (`sent`, oldest conversation first). */
@@ -28,7 +28,7 @@ export function unreadOf(
   // Sorted, so that all replicas agree.
   for (const index of state.conversations.of(account.index).toSorted((a, b) => a - b)) {
     looks += 1 + gather(state, account, index, mail);
-    if (mail.length >= max || looks >= MAX_LOOKS) break;
+    if (mail.length >= max || looks >= MAX_SCANNED) break;
   }
   return mail.slice(0, max);
 }
