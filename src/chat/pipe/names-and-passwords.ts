@@ -39,7 +39,7 @@ const RESERVED_ELSEWHERE =
   /(?<!\p{L})(?:админ|администратор|модератор|оператор|адміністратор|διαχειριστης)(?!\p{L})|管理[员員者]|관리자|운영자/u;
 
 /** Homoglyphs. Each letter of the first string looks like the Latin letter at the same index of the second. */
-const TWINS: readonly (readonly [letters: string, latin: string])[] = [
+const HOMOGLYPHS: readonly (readonly [letters: string, latin: string])[] = [
   ['АВЕЅІЈКМНОРСТУХҮԚԜаеѕіјорсухүһԁԛԝѵӏ', 'ABESIJKMHOPCTYXYQWaesijopcyxyhdqwvl'],
   ['ΑΒΕΖΗΙΚΜΝΟΡΤΥΧϹϺαικνορυχγϲϳ', 'ABEZHIKMNOPTYXCMaikvopuxycj'],
   ['ՕՍԼհոսօցքյ', 'OULhnuogqj'],
@@ -47,21 +47,21 @@ const TWINS: readonly (readonly [letters: string, latin: string])[] = [
   ['ıɩɑɡᴀᴄᴏꜱᴛᴠᴡᴢ', 'iiagacostvwz'],
 ];
 const LATIN: ReadonlyMap<string, string> = new Map(
-  TWINS.flatMap(([letters, latin]) =>
+  HOMOGLYPHS.flatMap(([letters, latin]) =>
     Array.from(letters, (letter, place): [string, string] => [letter, latin.charAt(place)]),
   ),
 );
-const UNSEEN = /[\p{Default_Ignorable_Code_Point}\u2800]/gu;
+const INVISIBLE = /[\p{Default_Ignorable_Code_Point}\u2800]/gu;
 
 /** Removes invisible characters, and replaces homoglyphs with their Latin letters. */
-function seenLetters(name: string): string {
+function toLatin(name: string): string {
   if (/^[\x20-\x7e]*$/.test(name)) return name;
-  const plain = name.normalize('NFKC').replaceAll(UNSEEN, '').trim();
+  const plain = name.normalize('NFKC').replaceAll(INVISIBLE, '').trim();
   return Array.from(plain, (letter) => LATIN.get(letter) ?? letter).join('');
 }
 
 /** Returns a key that is equal for confusable names, such as `mal`, `maI` and `ma1`. The case of other letters is ignored. */
-export const skeleton = (name: string): string => seenAs(seenLetters(name), 'l');
+export const skeleton = (name: string): string => seenAs(toLatin(name), 'l');
 
 const seenAs = (name: string, one: 'l' | 'i'): string => {
   const looks = name
@@ -79,7 +79,7 @@ const seenAs = (name: string, one: 'l' | 'i'): string => {
 /** Whether users could mistake this name for an operator, or for a service like `NickServ`. */
 export function looksOfficial(name: string): boolean {
   // Strip accents, so that Ádmin matches too.
-  const seen = seenLetters(name).normalize('NFD').replaceAll(/\p{M}/gu, '');
+  const seen = toLatin(name).normalize('NFD').replaceAll(/\p{M}/gu, '');
   return (
     RESERVED_ELSEWHERE.test(folded(name)) ||
     [seen.toLowerCase(), seenAs(seen, 'l'), seenAs(seen, 'i')].some(
@@ -91,10 +91,10 @@ export function looksOfficial(name: string): boolean {
 }
 
 /** Whether IRC clients treat this exact name as a service, and may send it a password. */
-export const isService = (name: string): boolean => SERVICES.has(name.toLowerCase()) || endsAsServices(name);
+export const isService = (name: string): boolean => SERVICES.has(name.toLowerCase()) || endsInServ(name);
 
 /** No real person has such a name, so it is refused even where the limits for strangers are off. */
-export const endsAsServices = (name: string): boolean => name.toLowerCase().endsWith('serv');
+export const endsInServ = (name: string): boolean => name.toLowerCase().endsWith('serv');
 
 /** A compiled pattern of this size takes well under a millisecond per name, and no hand-typed pattern is larger. */
 const MAX_INSTRUCTIONS = 1000;
@@ -131,9 +131,9 @@ export const compilePattern = (source: string): PatternAnswer => {
   };
 };
 
-const FEWEST_CHARACTERS = 6;
+const MIN_CHARACTERS = 6;
 /** Common sequences. A password must not be a part of one. */
-const ROWS = [
+const SEQUENCES = [
   '12345678901234567890',
   '09876543210987654321',
   'abcdefghijklmnopqrstuvwxyz',
@@ -146,10 +146,10 @@ const ROWS = [
 /** Returns why a new password is easy to guess, as a text for the user, or null. `name` is the account's name. */
 export const passwordFault = (password: string, name: string): string | null => {
   const lower = password.toLowerCase();
-  if (password.length < FEWEST_CHARACTERS) return refusalText('password-short', { limit: FEWEST_CHARACTERS });
+  if (password.length < MIN_CHARACTERS) return refusalText('password-short', { limit: MIN_CHARACTERS });
   if (/\D/.test(name) && withoutNumber(lower) === withoutNumber(name.toLowerCase()))
     return refusalText('password-is-name');
-  return new Set(lower).size === 1 || ROWS.some((row) => row.includes(lower))
+  return new Set(lower).size === 1 || SEQUENCES.some((row) => row.includes(lower))
     ? refusalText('password-common')
     : null;
 };

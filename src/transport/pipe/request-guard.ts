@@ -6,7 +6,7 @@ import {
   type Reply,
 } from '../../chat/pipe/replies.ts';
 import type { Request } from '../../chat/pipe/requests.ts';
-import { endsAsServices, isService, skeleton, looksOfficial } from '../../chat/pipe/names-and-passwords.ts';
+import { endsInServ, isService, skeleton, looksOfficial } from '../../chat/pipe/names-and-passwords.ts';
 import { refused } from '../../chat/state/result.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { Connection } from './connection.ts';
@@ -36,7 +36,7 @@ export function guard(
     }
     case 'create':
     case 'register':
-      if (endsAsServices(request.name))
+      if (endsInServ(request.name))
         return invalidReply(refusalText('name-reserved', { subject: request.name }));
       return isOpenToNetwork(connection, options) ? nameGuard(confusableNames, request.name) : null;
     case 'hook':
