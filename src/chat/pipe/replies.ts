@@ -175,7 +175,7 @@ export function* collectedLines(id: string, messages: Iterable<Message>): Iterab
 }
 
 /** The reply text for each outcome of a successful command. */
-const SAYS: ReadonlyMap<string, string> = new Map(
+const OUTCOME_TEXTS: ReadonlyMap<string, string> = new Map(
   COMMANDS.flatMap(({ spoken }) => Object.entries(spoken.says)),
 );
 
@@ -195,7 +195,7 @@ export function conversationReply(result: Done | Refused): Reply {
   return {
     code: 'ok',
     before: NO_LINES,
-    text: inBrackets(filled(SAYS.get(deed) ?? 'done', { subject, name, id })),
+    text: inBrackets(filled(OUTCOME_TEXTS.get(deed) ?? 'done', { subject, name, id })),
     facts: deed === 'talking' || deed === 'founded-as' ? { room: subject } : sent,
   };
 }
@@ -211,10 +211,10 @@ export const invalidReply = (why: string): Reply => oneLine('invalid', BEFORE_RE
 export const nothingDone = (why: string): Reply => nothingDoneAs('unavailable', why);
 
 /** The reply to a command that was certainly not executed, and whose sender should slow down. */
-export const tooMuch = (why: string): Reply => nothingDoneAs('busy', why);
+export const busyReply = (why: string): Reply => nothingDoneAs('busy', why);
 
 /** The reply to a command that is in doubt. It may still take effect. */
-export const mayStillHappen = (why: string): Reply => oneLine('unknown', BEFORE_REASON.unknown + why);
+export const inDoubtReply = (why: string): Reply => oneLine('unknown', BEFORE_REASON.unknown + why);
 
 const nothingDoneAs = (code: ReplyCode, why: string): Reply => oneLine(code, BEFORE_REASON.unavailable + why);
 

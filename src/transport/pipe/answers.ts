@@ -9,7 +9,7 @@ import {
   nothingDone,
   oneLine,
   textOf,
-  tooMuch,
+  busyReply,
   type Pieces,
   type Reply,
 } from '../../chat/pipe/replies.ts';
@@ -114,7 +114,7 @@ export class Answers {
     const isAsked =
       progress.kind === 'preparing' && request.kind === 'question' && request.question.kind !== 'upload';
     if (progress.kind !== 'listing' && !isAsked) return 'not-here';
-    item.answer(tooMuch(isAsked ? answerTookTooLong(commandTimeoutMs) : listTookTooLong(commandTimeoutMs)));
+    item.answer(busyReply(isAsked ? answerTookTooLong(commandTimeoutMs) : listTookTooLong(commandTimeoutMs)));
     return 'answered';
   }
 

@@ -3,7 +3,7 @@ import {
   conversationReply,
   invalidReply,
   oneLine,
-  tooMuch,
+  busyReply,
   nothingDone,
   replyTo,
   type Reply,
@@ -209,7 +209,7 @@ export class PasswordRequests {
       this.#service.problems.note('wrong-password', this.#service.context.clock.nowMs());
     if (item.isSettled) return null;
     this.resetDeadline(connection, item);
-    if (answer.kind === 'refused') item.answer(tooMuch(answer.why));
+    if (answer.kind === 'refused') item.answer(busyReply(answer.why));
     else question.onAnswer(answer);
     return connection;
   }

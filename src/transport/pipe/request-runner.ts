@@ -4,12 +4,12 @@ import {
   GOODBYE,
   collectedLines,
   formatReply,
-  mayStillHappen,
+  inDoubtReply,
   notIrc,
   nothingDone,
   replyTo,
   textOf,
-  tooMuch,
+  busyReply,
   type Reply,
 } from '../../chat/pipe/replies.ts';
 import { commandNumber, type Request } from '../../chat/pipe/requests.ts';
@@ -293,7 +293,7 @@ export class RequestRunner {
     const answer = this.#service.submissions.submit({ connection: connection.number, request, body }, item);
     if (answer.kind === 'refused') {
       // With most disks full, every node can only be read, so going to another one would not help.
-      const refused = answer.reason === 'no-room' ? tooMuch : nothingDone;
+      const refused = answer.reason === 'no-room' ? busyReply : nothingDone;
       this.#settle(connection, item, refused(refusedBecause(answer)));
       return;
     }
@@ -357,7 +357,7 @@ export class RequestRunner {
   lost(connection: Connection, item: PendingRequest): void {
     this.#inDoubt.end(item);
     const result = this.recalled(connection, item);
-    if (result === undefined) this.#settle(connection, item, mayStillHappen(NOT_SEEN));
+    if (result === undefined) this.#settle(connection, item, inDoubtReply(NOT_SEEN));
     else this.applied(connection, item, result);
   }
 
@@ -387,7 +387,7 @@ export class RequestRunner {
     const why = because ?? noAnswerIn(context.options.commandTimeoutMs, context.log);
     if (this.#takeBack(connection, item) === 'in-doubt') {
       this.#inDoubt.begin(connection, item);
-      this.#settle(connection, item, mayStillHappen(why));
+      this.#settle(connection, item, inDoubtReply(why));
       return;
     }
     this.#settle(connection, item, nothingDone(why));
@@ -398,7 +398,7 @@ export class RequestRunner {
   putOff(connection: Connection, item: PendingRequest, why: string): void {
     this.#service.passwords.resetDeadline(connection, item);
     this.#takeBack(connection, item);
-    this.#settle(connection, item, tooMuch(why));
+    this.#settle(connection, item, busyReply(why));
     this.#giveBackRest(connection);
   }
 
@@ -441,7 +441,7 @@ export class RequestRunner {
     if (item.isSettled) return;
     const isOpen =
       (reply.code === 'unavailable' || reply.code === 'busy') && this.#inDoubt.has(connection, item);
-    item.answer(isOpen ? mayStillHappen(SENT_BEFORE) : reply);
+    item.answer(isOpen ? inDoubtReply(SENT_BEFORE) : reply);
     if (item.request.kind === 'hello') connection.role = roleAfterHello(connection.role, item.request, reply);
   }
 }

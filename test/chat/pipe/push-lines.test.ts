@@ -10,13 +10,13 @@ import {
   formatReply,
   invalidReply,
   loggedOutNotice,
-  mayStillHappen,
+  inDoubtReply,
   noMatchReply,
   nothingDone,
   pushLine,
   replyTo,
   textOf,
-  tooMuch,
+  busyReply,
   type ShortResult,
 } from '../../../src/chat/pipe/replies.ts';
 import { LIST_ALL_PREFIX, LIST_MATCHED_PREFIX } from '../../../src/chat/text/read-replies.ts';
@@ -79,7 +79,7 @@ const serverLines = (who: string, other: string, body: string): string[] => {
   ];
   const replies = [
     ...requests.flatMap((request) => results.map((result) => replyTo(request, result))),
-    ...[invalidReply, nothingDone, tooMuch, mayStillHappen, noMatchReply].map((make) => make(body)),
+    ...[invalidReply, nothingDone, busyReply, inDoubtReply, noMatchReply].map((make) => make(body)),
   ];
   return [
     GREETING,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { conversationReply, invalidReply, mayStillHappen, tooMuch } from '../../../src/chat/pipe/replies.ts';
+import { conversationReply, invalidReply, inDoubtReply, busyReply } from '../../../src/chat/pipe/replies.ts';
 import { refused } from '../../../src/chat/state/result.ts';
 import { REFUSALS, refusalIn, refusalText, type Refusal } from '../../../src/chat/text/refusals.ts';
 import { nameFault } from '../../../src/chat/text/visible-text.ts';
@@ -22,9 +22,12 @@ it('every refusal of the rules is read back with its reason, subject and limit',
 
 it.each([
   [invalidReply(nameFault('büro', 'bad-room-name') ?? '').text, { reason: 'bad-room-name', subject: 'büro' }],
-  [tooMuch(refusalText('guessed-too-often', { limit: 8 })).text, { reason: 'guessed-too-often', limit: '8' }],
   [
-    `127.0.0.1:8001: ${mayStillHappen(refusalText('no-majority', { limit: 5 })).text}`,
+    busyReply(refusalText('guessed-too-often', { limit: 8 })).text,
+    { reason: 'guessed-too-often', limit: '8' },
+  ],
+  [
+    `127.0.0.1:8001: ${inDoubtReply(refusalText('no-majority', { limit: 5 })).text}`,
     { reason: 'no-majority' },
   ],
   [

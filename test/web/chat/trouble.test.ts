@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { mayStillHappen, nothingDone, tooMuch } from '../../../src/chat/pipe/replies.ts';
+import { inDoubtReply, nothingDone, busyReply } from '../../../src/chat/pipe/replies.ts';
 import type { OrderedLog } from '../../../src/base/ordered-log.ts';
 import {
   guessedTooOften,
@@ -18,7 +18,7 @@ const log = (leader: string | null) => ({ leader: () => leader }) as unknown as 
 it.each([
   ['a leader was lost a moment ago', nothingDone(NODE_CUT_OFF), { kind: 'electing' }],
   ['there has been no leader for long', nothingDone(noAnswerIn(5_000, log(null))), { kind: 'too-few' }],
-  ['the leader finds no majority', mayStillHappen(noAnswerIn(5_000, log('n1'))), { kind: 'too-few' }],
+  ['the leader finds no majority', inDoubtReply(noAnswerIn(5_000, log('n1'))), { kind: 'too-few' }],
   [
     'disks are full',
     nothingDone(refusedBecause({ kind: 'refused', reason: 'no-room' })),
@@ -29,7 +29,7 @@ it.each([
   ],
   [
     'somebody guesses passwords',
-    tooMuch(guessedTooOften(8_000)),
+    busyReply(guessedTooOften(8_000)),
     {
       kind: 'other',
       why: 'Too many wrong passwords came from your address. Sign-in is paused for 8 seconds. Trying again…',
