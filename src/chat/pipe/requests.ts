@@ -187,7 +187,7 @@ const invalid = (why: string, asked: 'hello' | 'other' = 'other'): Invalid => ({
 });
 
 /** The minimum width of the command column in `help`. */
-const TYPED = 20;
+const MIN_COLUMN_WIDTH = 20;
 
 const HELP = new Map<number, Reply>();
 
@@ -203,7 +203,7 @@ function writeHelp(version: number): Reply {
     ...(since <= version && typeof help === 'string' ? [{ line, help }] : []),
     ...('newer' in it ? it.newer.flatMap((newer) => (newer.since <= version ? (newer.row ?? []) : [])) : []),
   ]);
-  const width = Math.max(TYPED, ...rows.map(({ line }) => line.length + 2));
+  const width = Math.max(MIN_COLUMN_WIDTH, ...rows.map(({ line }) => line.length + 2));
   return {
     code: 'ok',
     before: rows.map(({ line, help }) => `${line.padEnd(width)}${help}`),
