@@ -4,12 +4,12 @@ const WORD = /[\p{L}\p{M}\p{N}]/u;
 /** Scripts that write no spaces between words, so that a word may begin and end at any letter. In Korean, particles follow a word without a space. */
 const UNSPACED =
   /[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Hangul}\p{Script=Thai}\p{Script=Lao}\p{Script=Khmer}\p{Script=Myanmar}\p{Script=Tibetan}ー]/u;
-const UNSEEN = /[\p{Cf}\p{Variation_Selector}]/u;
+const INVISIBLE = /[\p{Cf}\p{Variation_Selector}]/u;
 /** The most invisible characters in a row that are skipped. Real text has no more. */
-const MAX_UNSEEN = 8;
+const MAX_INVISIBLE = 8;
 
 /** Whether it is a letter or digit of a script that writes spaces between words. */
-export const isOfWord = (char: string): boolean => WORD.test(char) && !UNSPACED.test(char);
+export const isWordChar = (char: string): boolean => WORD.test(char) && !UNSPACED.test(char);
 
 export const isUnspaced = (char: string): boolean => UNSPACED.test(char);
 
@@ -20,10 +20,10 @@ export const charAt = (text: string, at: number): string => {
 };
 
 /** Returns the first visible character at or after `at`, or an empty string. */
-export function seenAfter(text: string, at: number): string {
+export function visibleAfter(text: string, at: number): string {
   let next = at;
   let char = charAt(text, next);
-  for (let passed = 0; passed < MAX_UNSEEN && UNSEEN.test(char); passed += 1) {
+  for (let passed = 0; passed < MAX_INVISIBLE && INVISIBLE.test(char); passed += 1) {
     next += char.length;
     char = charAt(text, next);
   }
@@ -31,12 +31,12 @@ export function seenAfter(text: string, at: number): string {
 }
 
 /** Returns the last visible character before `at`, or an empty string. */
-export function seenBefore(text: string, at: number): string {
+export function visibleBefore(text: string, at: number): string {
   let end = at;
-  for (let passed = 0; passed <= MAX_UNSEEN; passed += 1) {
+  for (let passed = 0; passed <= MAX_INVISIBLE; passed += 1) {
     const isPair = end > 1 && /[\udc00-\udfff]/.test(text.charAt(end - 1));
     const char = text.slice(Math.max(0, end - (isPair ? 2 : 1)), end);
-    if (!UNSEEN.test(char)) return char;
+    if (!INVISIBLE.test(char)) return char;
     end -= char.length;
   }
   return '';
@@ -68,8 +68,8 @@ const MAX_TYPED = 24;
  */
 const EMOJI =
   /(?:\p{Extended_Pictographic}[\u{fe0e}\u{fe0f}]?(?:\p{Emoji_Modifier}\u{fe0f}?)?(?:[\u{e0020}-\u{e007e}]{3,6}\u{e007f})?(?:\u{200d}\p{Extended_Pictographic}[\u{fe0e}\u{fe0f}]?(?:\p{Emoji_Modifier}\u{fe0f}?)?(?:[\u{e0020}-\u{e007e}]{3,6}\u{e007f})?)*|(?:\p{Regional_Indicator}\u{fe0f}?){2}|[0-9#*]\u{fe0f}?\u{20e3}\u{fe0f}?)/uy;
-const SIGN_OF_PICTURE = '\u{fe0f}';
-const SIGNS = /[\u{fe0e}\u{fe0f}]/gu;
+const EMOJI_SELECTOR = '\u{fe0f}';
+const SELECTORS = /[\u{fe0e}\u{fe0f}]/gu;
 /** Characters that may be shown as text, and so need the emoji variation selector unless they have a skin tone. */
 const MAY_BE_LETTER = /(?!\p{Emoji_Presentation})\p{Extended_Pictographic}(?!\p{Emoji_Modifier})|[0-9#*]/gu;
 
@@ -82,7 +82,7 @@ function endOfEmoji(text: string, start: number): number {
 /** Normalizes a single emoji, so that all keyboards give the same string. Returns undefined for anything else. */
 export function emojiOf(typed: string): string | undefined {
   if (typed.length > MAX_TYPED || endOfEmoji(typed, 0) !== typed.length) return undefined;
-  const emoji = typed.replaceAll(SIGNS, '').replaceAll(MAY_BE_LETTER, (it) => it + SIGN_OF_PICTURE);
+  const emoji = typed.replaceAll(SELECTORS, '').replaceAll(MAY_BE_LETTER, (it) => it + EMOJI_SELECTOR);
   return emoji.length > LONGEST_EMOJI ? undefined : emoji;
 }
 

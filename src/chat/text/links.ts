@@ -1,4 +1,4 @@
-import { charAt, isOfWord, isUnspaced, seenBefore } from './letters.ts';
+import { charAt, isWordChar, isUnspaced, visibleBefore } from './letters.ts';
 
 /*
  * Finds URLs, email addresses and phone numbers in a text, and decides where they end. It runs in linear time, because a failed match is abandoned
@@ -99,7 +99,7 @@ function pathEnd(text: string, start: number, ends: readonly string[]): number {
     else if (sign in BRACKETS) {
       if (opened.at(-1)?.sign !== BRACKETS[sign]) break;
       opened.pop();
-    } else if (sign === '’' && !isOfWord(charAt(text, at + 1))) break;
+    } else if (sign === '’' && !isWordChar(charAt(text, at + 1))) break;
     else if (ends.some((end) => text.startsWith(end, at) && !goesOn(text, at + end.length))) break;
   }
   return opened[0]?.at ?? at;
@@ -107,7 +107,7 @@ function pathEnd(text: string, start: number, ends: readonly string[]): number {
 
 /** Whether the character at `at` continues a URL after punctuation that could have ended it. */
 const goesOn = (text: string, at: number): boolean =>
-  isOfWord(charAt(text, at)) || /[(/=&%#+@$-]/.test(text.charAt(at));
+  isWordChar(charAt(text, at)) || /[(/=&%#+@$-]/.test(text.charAt(at));
 
 const OF_MAILBOX = /[\p{L}\p{M}\p{N}.+_%-]/u;
 const MAX_OF_MAILBOX = 64;
@@ -128,7 +128,7 @@ export function mailAddressAround(text: string, sign: number, from: number): Spa
   }
   const before = text.charAt(start - 1);
   const isCut = OF_MAILBOX.test(before) && !isUnspaced(before);
-  while (start < sign && !isOfWord(text.charAt(start))) start += 1;
+  while (start < sign && !isWordChar(text.charAt(start))) start += 1;
   const end = serverEnd(text, sign + 1);
   const server = text.slice(sign + 1, end);
   // Not `icon@2x.png`, `git@example.com:team/tool` or `@ann@example.com`.
@@ -270,7 +270,7 @@ function runsIn(text: string): readonly Run[] {
 function lineBetween(text: string, run: Run, end: Run): Code | null {
   const from = run.start + run.length;
   const code = text.slice(from, end.start);
-  const isInWord = isOfWord(seenBefore(text, run.start));
+  const isInWord = isWordChar(visibleBefore(text, run.start));
   return run.line !== end.line || isInWord || code.trim() === ''
     ? null
     : { start: run.start, end: end.start + end.length, text: code, kind: 'code' };
@@ -313,7 +313,7 @@ export function splitSaid(text: string): readonly string[] {
       next += 1;
     }
     const isQuiet = index < (quiet.at(-1)?.end ?? 0) || index > (codes[next]?.start ?? Infinity);
-    if (isQuiet || isOfWord(seenBefore(text, index))) continue;
+    if (isQuiet || isWordChar(visibleBefore(text, index))) continue;
     const address = webAddressAt(text, index);
     if (address !== null) quiet.push({ start: index, end: address.end });
   }

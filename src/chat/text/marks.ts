@@ -1,4 +1,4 @@
-import { charAt, isOfWord, isUnspaced, seenAfter, seenBefore } from './letters.ts';
+import { charAt, isWordChar, isUnspaced, visibleAfter, visibleBefore } from './letters.ts';
 import { mailAddressAround, phoneAt, webAddressAt, type Span } from './links.ts';
 
 /** A node of a parsed message. User input appears only in `text`, and never becomes HTML. */
@@ -52,7 +52,7 @@ const BEFORE_SPACE = /[\p{So}\u2190-\u21ff]/u;
 const MAX_BESIDE = 4;
 
 const isWords = (char: string): boolean =>
-  char === CODE || isOfWord(char) || isUnspaced(char) || PICTURE.test(char);
+  char === CODE || isWordChar(char) || isUnspaced(char) || PICTURE.test(char);
 const isFree = (char: string): boolean =>
   char.trim() === '' || isUnspaced(char) || WIDE.test(char) || PICTURE.test(char);
 
@@ -69,7 +69,7 @@ function besideMarks(text: string, from: number, step: 1 | -1): number {
 /** Whether the marks from `start` to `end` can open a span. */
 function mayOpen(text: string, start: number, end: number): boolean {
   const edge = besideMarks(text, start, -1);
-  const before = seenBefore(text, edge);
+  const before = visibleBefore(text, edge);
   const two = text.slice(Math.max(0, edge - 2), edge);
   const isEdge = isFree(before) || OPENS.test(before) || /^(?:[*_~]\/|[\s([{]?["'])$/.test(two);
   return isEdge && beginsWords(text, end);
@@ -78,7 +78,7 @@ function mayOpen(text: string, start: number, end: number): boolean {
 function beginsWords(text: string, start: number): boolean {
   let at = start;
   for (let passed = 0; passed <= MAX_BESIDE; passed += 1) {
-    const char = seenAfter(text, at);
+    const char = visibleAfter(text, at);
     if (isWords(char)) return true;
     at = text.indexOf(char, at) + char.length;
     if (BEFORE_SPACE.test(char)) at += text.charAt(at) === ' ' ? 1 : 0;
@@ -89,10 +89,10 @@ function beginsWords(text: string, start: number): boolean {
 
 /** Whether the marks from `start` to `end` can close a span. */
 function mayClose(text: string, start: number, end: number): boolean {
-  const before = seenBefore(text, besideMarks(text, start, -1));
+  const before = visibleBefore(text, besideMarks(text, start, -1));
   if (!isWords(before) && !ENDS_WORDS.test(before) && !WIDE.test(before)) return false;
   const edge = besideMarks(text, end, 1);
-  const after = seenAfter(text, edge);
+  const after = visibleAfter(text, edge);
   if (isFree(after) || CLOSES.test(after)) return true;
   // `_config_.yml` and `_posts_/2026` do not close. `**E-mail**-address` does, because file names have no doubled marks.
   if (after === '-' && end - start > 1) return true;
@@ -296,7 +296,7 @@ class Marks {
   }
 
   #takeAddress(char: string): boolean {
-    if (!/[hw]/i.test(char) || isOfWord(seenBefore(this.#text, this.#at))) return false;
+    if (!/[hw]/i.test(char) || isWordChar(visibleBefore(this.#text, this.#at))) return false;
     const marks = [...this.#open.keys()].filter((kind) => MARK.test(kind));
     const found = webAddressAt(this.#text, this.#at, marks);
     return found !== null && this.#takeLink(found.end, found.url);
@@ -305,8 +305,8 @@ class Marks {
   #takePhone(): boolean {
     if (!/[\d+(]/.test(this.#text.charAt(this.#at))) return false;
     const two = this.#text.slice(Math.max(0, this.#at - 2), this.#at);
-    const before = seenBefore(this.#text, this.#at);
-    if (isOfWord(before) || /[.,/#@=&\\_-]/.test(before) || /\d[\s:]$/.test(two)) return false;
+    const before = visibleBefore(this.#text, this.#at);
+    if (isWordChar(before) || /[.,/#@=&\\_-]/.test(before) || /\d[\s:]$/.test(two)) return false;
     const found = phoneAt(this.#text, this.#at);
     return found !== null && this.#takeLink(found.end, `tel:${found.number}`);
   }

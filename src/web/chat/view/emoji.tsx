@@ -6,7 +6,7 @@ import { hasKeyboard } from './elements.tsx';
 import { Popup, moveInGrid } from './dialog-parts.tsx';
 import { jsonFromAny } from '../../shared/connections/open-connection.ts';
 import { splitSaid } from '../../../chat/text/links.ts';
-import { isOfWord, seenAfter, seenBefore } from '../../../chat/text/letters.ts';
+import { isWordChar, visibleAfter, visibleBefore } from '../../../chat/text/letters.ts';
 import { say } from '../words/all.ts';
 import { answer, language, type LanguageCode } from '../words/say.ts';
 
@@ -193,8 +193,8 @@ export function withEmoji(text: string, categories: readonly EmojiCategory[]): s
   );
   const written = (said: string): string =>
     said.replaceAll(NAMED, (typed, at: number) => {
-      const [before, after] = [seenBefore(said, at), seenAfter(said, at + typed.length)];
-      const isInWord = [before, after].some((char) => char === ':' || isOfWord(char));
+      const [before, after] = [visibleBefore(said, at), visibleAfter(said, at + typed.length)];
+      const isInWord = [before, after].some((char) => char === ':' || isWordChar(char));
       return isInWord
         ? typed
         : typed.replaceAll(/:([^:]+):/g, (one, name: string) => byName.get(name.toLowerCase()) ?? one);
