@@ -11,9 +11,9 @@ const USER = /[\w.~%+-]{1,64}(?::[\w.~%+!$&*=-]{0,64})?@/y;
 const IPV6 = /\[[\da-f:.]{2,45}\]/iy;
 const PORT = /:\d{1,5}/y;
 /** The characters of a host name, in any script. Persian and Indic words have joiners. */
-const OF_SERVER = /[\p{L}\p{M}\p{N}\p{Join_Control}_-]/u;
+const HOST_CHAR = /[\p{L}\p{M}\p{N}\p{Join_Control}_-]/u;
 /** The longest host name, with some allowance for how non-ASCII letters are counted. */
-const MAX_OF_SERVER = 255;
+const MAX_HOST_LENGTH = 255;
 
 /**
  * Characters that always end a URL: spaces, invisible characters, quotation marks, dashes, and Chinese and Japanese punctuation, which no space
@@ -22,7 +22,7 @@ const MAX_OF_SERVER = 255;
 const ENDS =
   /[\s\p{Cc}\u00ad\u061c\u200b\u200e\u200f\u202a-\u202e\u2060-\u206f\ufeff<>"`“”„‟«»‹›…—―\u3001-\u3003\u3008-\u3011\u3014-\u301f\uff01-\uff0f\uff1a-\uff20\uff3b-\uff40\uff5b-\uff64]/u;
 /** Punctuation, in any script, that belongs to the sentence if it is at the end of a URL. */
-const OF_SENTENCE = /(?![/%&#@\\])[\p{Po}\p{Pi}\p{Pf}|]/u;
+const TRAILING_PUNCTUATION = /(?![/%&#@\\])[\p{Po}\p{Pi}\p{Pf}|]/u;
 const BRACKETS: Readonly<Record<string, string>> = { ')': '(', ']': '[', '}': '{' };
 /** Characters that never interrupt a URL's path. */
 const PLAIN = /[a-z\d%./?&=+#:!$@-]+/iy;
@@ -51,7 +51,7 @@ export function webAddressAt(text: string, start: number, open: readonly string[
   const isBare = scheme.endsWith('.');
   if (scheme === '' || (isBare && /[.-]/.test(text.charAt(start - 1)))) return null;
   const from = start + (isBare ? 0 : scheme.length);
-  const server = serverEnd(text, lengthOf(USER, text, from) + from);
+  const server = hostEnd(text, lengthOf(USER, text, from) + from);
   const after = server + lengthOf(PORT, text, server);
   const name = text.slice(from, after);
   // Only the host is validated, because the rest cannot make a URL invalid.
@@ -60,12 +60,12 @@ export function webAddressAt(text: string, start: number, open: readonly string[
   const ends = AROUND.test(around) ? [...open, around === '‘' ? '’' : around] : open;
   const endInBrackets = /[/?#]/.test(text.charAt(after)) ? pathEnd(text, after, ends) : after;
   let end = endInBrackets;
-  while (end > after && OF_SENTENCE.test(text.charAt(end - 1))) end -= 1;
+  while (end > after && TRAILING_PUNCTUATION.test(text.charAt(end - 1))) end -= 1;
   return { end, endInBrackets, url: `${isBare ? 'http://' : ''}${text.slice(start, end)}` };
 }
 
 /** Returns the end of a host name such as `example.com`, or `start` if there is none. */
-function serverEnd(text: string, start: number): number {
+function hostEnd(text: string, start: number): number {
   const numbers = lengthOf(IPV6, text, start);
   if (numbers > 0) return start + numbers;
   let end = start;
@@ -73,8 +73,8 @@ function serverEnd(text: string, start: number): number {
   let last = start;
   let plain = start;
   for (let char = charAt(text, end); ; char = charAt(text, end)) {
-    if (char !== '.' && !OF_SERVER.test(char)) break;
-    if (end - start > MAX_OF_SERVER) return start;
+    if (char !== '.' && !HOST_CHAR.test(char)) break;
+    if (end - start > MAX_HOST_LENGTH) return start;
     // The last label never mixes scripts, so `example.comを見て` ends after `com`. `bücher.de` continues.
     if (plain === end && /[a-z0-9-]/i.test(char)) plain += 1;
     end += char.length;
@@ -109,8 +109,8 @@ function pathEnd(text: string, start: number, ends: readonly string[]): number {
 const goesOn = (text: string, at: number): boolean =>
   isWordChar(charAt(text, at)) || /[(/=&%#+@$-]/.test(text.charAt(at));
 
-const OF_MAILBOX = /[\p{L}\p{M}\p{N}.+_%-]/u;
-const MAX_OF_MAILBOX = 64;
+const LOCAL_PART_CHAR = /[\p{L}\p{M}\p{N}.+_%-]/u;
+const MAX_LOCAL_PART = 64;
 
 /** A range in a text. */
 export interface Span {
@@ -121,15 +121,15 @@ export interface Span {
 /** Finds the email address whose `@` is at the index `sign`, or returns null. The address does not begin before `from`. */
 export function mailAddressAround(text: string, sign: number, from: number): Span | null {
   let start = sign;
-  while (start > from && sign - start < MAX_OF_MAILBOX) {
+  while (start > from && sign - start < MAX_LOCAL_PART) {
     const before = text.charAt(start - 1);
-    if (!OF_MAILBOX.test(before) || isUnspaced(before)) break;
+    if (!LOCAL_PART_CHAR.test(before) || isUnspaced(before)) break;
     start -= 1;
   }
   const before = text.charAt(start - 1);
-  const isCut = OF_MAILBOX.test(before) && !isUnspaced(before);
+  const isCut = LOCAL_PART_CHAR.test(before) && !isUnspaced(before);
   while (start < sign && !isWordChar(text.charAt(start))) start += 1;
-  const end = serverEnd(text, sign + 1);
+  const end = hostEnd(text, sign + 1);
   const server = text.slice(sign + 1, end);
   // Not `icon@2x.png`, `git@example.com:team/tool` or `@ann@example.com`.
   const isOther =
@@ -283,12 +283,12 @@ function blockBetween(text: string, run: Run, end: Run): Code | null {
   const whole = { start: run.start, end: end.start + run.length };
   const isAlone = /^\n?$/.test(text.charAt(whole.start - 1)) && /^\n?$/.test(text.charAt(whole.end));
   if (!isAlone && !typed.includes('\n')) return { ...whole, text: typed, kind: 'code' };
-  const code = withoutBeginnings(text, run, typed.replace(LANGUAGE, ''));
+  const code = withoutPrefixes(text, run, typed.replace(LANGUAGE, ''));
   return { ...whole, text: code.replace(/\n$/, ''), kind: 'block' };
 }
 
 /** Strips the quote marker or list indentation from each line of a code block. */
-function withoutBeginnings(text: string, run: Run, code: string): string {
+function withoutPrefixes(text: string, run: Run, code: string): string {
   if (run.quote !== 0) return code.replaceAll(/^> ?/gm, '');
   const before = run.column > MAX_INDENT ? '' : text.slice(run.start - run.column, run.start);
   const indent = INDENT.test(before) ? before.length : 0;
@@ -303,7 +303,7 @@ function withoutBeginnings(text: string, run: Run, code: string): string {
 const ADDRESS = /https?:\/\/|www\./gi;
 
 /** Splits a text into parts that concatenate to it. Prose is at even indexes, and code and URLs are at odd ones. */
-export function splitSaid(text: string): readonly string[] {
+export function splitProse(text: string): readonly string[] {
   const codes = codeIn(text);
   const quiet: { readonly start: number; readonly end: number }[] = [];
   let next = 0;
@@ -327,14 +327,14 @@ export function splitSaid(text: string): readonly string[] {
 }
 
 /** Matches a possible name after an `@`. */
-const CALLED = /(?:^|[^\w.-])@([\w.-]+)/g;
+const MENTION = /(?:^|[^\w.-])@([\w.-]+)/g;
 
 const LONGEST_NAME = 32;
 
 /** Yields every name that a text may mention, in lower case. Trailing dots and dashes may be part of a name, so each variant is yielded. */
 export function* namesIn(text: string): Iterable<string> {
   if (!text.includes('@')) return;
-  for (const [, typed = ''] of text.matchAll(CALLED)) {
+  for (const [, typed = ''] of text.matchAll(MENTION)) {
     let name = typed.slice(0, LONGEST_NAME).toLowerCase();
     yield name;
     for (; name.endsWith('.') || name.endsWith('-'); yield name) name = name.slice(0, -1);
@@ -345,10 +345,10 @@ export function* namesIn(text: string): Iterable<string> {
  * Returns a test for whether a text mentions this account, by `@name`, or by `@all` unless it is a bot. A name continues through letters, digits and
  * `_`, and through `.` and `-` between those. Mentions in code and URLs do not count.
  */
-export function callsOf(name: string, isBot = false): (text: string) => boolean {
+export function mentionMatcher(name: string, isBot = false): (text: string) => boolean {
   const names = [name.toLowerCase(), ...(isBot ? [] : ['all'])];
   const isCalled = (text: string): boolean => {
-    for (const [, typed = ''] of text.matchAll(CALLED)) {
+    for (const [, typed = ''] of text.matchAll(MENTION)) {
       const word = typed.toLowerCase();
       if (names.some((one) => word.startsWith(one) && !/\w/.test(word.slice(one.length)))) return true;
     }
@@ -358,13 +358,13 @@ export function callsOf(name: string, isBot = false): (text: string) => boolean 
     if (!text.includes('@') || !isCalled(text)) return false;
     // Fast path, because nearly every text has no code or URL.
     if (!/`|:\/\/|www\./i.test(text)) return true;
-    return splitSaid(text).some((part, place) => place % 2 === 0 && isCalled(part));
+    return splitProse(text).some((part, place) => place % 2 === 0 && isCalled(part));
   };
 }
 
 /** Whether the text mentions this account, or everyone. `@all` does not include bots, which pass `{ all: false }`. */
 export const mentions = (text: string, name: string, { all = true }: MentionOptions = {}): boolean =>
-  callsOf(name, !all)(text);
+  mentionMatcher(name, !all)(text);
 
 export interface MentionOptions {
   /** Whether `@all` counts. */

@@ -4,7 +4,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import type { IdList } from '../state/containers/message-lists.ts';
 import { FLAG } from '../state/message-codec.ts';
 import { activityMarksOf } from '../state/personal.ts';
-import { callsOf } from '../text/links.ts';
+import { mentionMatcher } from '../text/links.ts';
 import { loadWithSubjects, looksFor, type ActivityIndex } from './activity-index.ts';
 import type { ChatSummary, Line } from './conversation-types.ts';
 import { idsFrom, inOrder, type Remembered } from './history-views.ts';
@@ -110,7 +110,10 @@ class ActivityReader {
     this.#edits = edits;
     this.#index = index;
     this.#account = account;
-    this.#isCalled = callsOf(state.accounts.get(account)?.name ?? '', state.people.personOf(account).isBot);
+    this.#isCalled = mentionMatcher(
+      state.accounts.get(account)?.name ?? '',
+      state.people.personOf(account).isBot,
+    );
   }
 
   /** The work since the last call; at least 1. */

@@ -22,7 +22,7 @@ import { nameFor } from '../state/conversation-tables.ts';
 import { plainText } from '../text/markup.ts';
 import { endOfQuietHours } from '../text/quiet-hours.ts';
 import { FLAG } from '../state/message-codec.ts';
-import { callsOf } from '../text/links.ts';
+import { mentionMatcher } from '../text/links.ts';
 import type { Line } from './conversation-types.ts';
 import { activityMarksOf, fileWithId } from '../state/personal.ts';
 import { saidLines } from '../text/visible-text.ts';
@@ -169,7 +169,10 @@ function levelForLine(
   const { muted } = activityMarksOf(state, account);
   for (let up = about, depth = 0; up !== 0 && muted.length > 0 && depth < MAX_DEPTH; depth += 1) {
     if (muted.includes(up)) {
-      const calls = callsOf(state.accounts.get(account)?.name ?? '', state.people.personOf(account).isBot);
+      const calls = mentionMatcher(
+        state.accounts.get(account)?.name ?? '',
+        state.people.personOf(account).isBot,
+      );
       return calls(text) ? 'mentions' : 'none';
     }
     up = state.messages.lineHead(up)?.about ?? 0;

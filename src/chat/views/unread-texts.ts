@@ -4,7 +4,7 @@ import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import { isText, isWrittenFor, sees, seesText, type Viewer } from './who-sees.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { activityMarksOf } from '../state/personal.ts';
-import { callsOf } from '../text/links.ts';
+import { mentionMatcher } from '../text/links.ts';
 
 /** Unread texts are counted up to this number. */
 export const COUNTED = 100;
@@ -223,7 +223,7 @@ export function countMentions(state: ChatState, account: AccountIndex, texts: re
   const { accounts, people, messages } = state;
   const name = accounts.get(account)?.name;
   if (name === undefined || texts.length === 0) return 0;
-  const calls = callsOf(name, people.personOf(account).isBot);
+  const calls = mentionMatcher(name, people.personOf(account).isBot);
   const { muted } = activityMarksOf(state, account);
   const callsIt = (id: MessageId): boolean => {
     const line = messages.line(id);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { callsOf, mentions } from '../../../src/chat/text/links.ts';
+import { mentionMatcher, mentions } from '../../../src/chat/text/links.ts';
 
 describe('a mention', () => {
   it.each([
@@ -50,7 +50,7 @@ describe('a mention', () => {
   });
 
   it('does not mean bots where it means all', () => {
-    expect(callsOf('robot', true)('@all')).toBe(false);
-    expect(callsOf('robot', true)('@robot')).toBe(true);
+    expect(mentionMatcher('robot', true)('@all')).toBe(false);
+    expect(mentionMatcher('robot', true)('@robot')).toBe(true);
   });
 });

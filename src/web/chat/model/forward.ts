@@ -1,5 +1,5 @@
 import { fileIn, textWithFile } from '../../../chat/text/file-address.ts';
-import { splitSaid } from '../../../chat/text/links.ts';
+import { splitProse } from '../../../chat/text/links.ts';
 import { ME } from '../../../chat/text/markup.ts';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
@@ -16,7 +16,7 @@ const WHEN = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: '
 
 /** A word joiner after `@` is invisible, and keeps a quoted mention from notifying anybody again. */
 const withoutMentions = (text: string): string =>
-  splitSaid(text)
+  splitProse(text)
     .map((part, at) => (at % 2 === 1 ? part : part.replaceAll(/(?<![\w.-])@(?=\w)/g, '@\u2060')))
     .join('');
 

@@ -6,7 +6,7 @@ import { Avatar } from './elements.tsx';
 import { NamesContext } from './text.tsx';
 import { folded } from '../../../chat/text/search-terms.ts';
 import { markup } from '../../../chat/text/markup.ts';
-import { splitSaid } from '../../../chat/text/links.ts';
+import { splitProse } from '../../../chat/text/links.ts';
 import type { Room } from '../../../client/rooms.ts';
 import { SLASH_COMMANDS } from '../model/slash-commands.ts';
 import { isRoom } from '../model/conversation.ts';
@@ -293,9 +293,9 @@ export function linkOver(text: string, start: number, end: number, pasted: strin
   const selected = text.slice(start, end);
   const words = selected.trim();
   if (words === '' || !/^https?:\/\/\S+$/.test(pasted.trim())) return null;
-  // The selection must lie within one part of `splitSaid`.
+  // The selection must lie within one part of `splitProse`.
   let partEnd = 0;
-  const part = splitSaid(text).findIndex(({ length }) => (partEnd += length) > start);
+  const part = splitProse(text).findIndex(({ length }) => (partEnd += length) > start);
   const isLabel = /^[^[\n]*\]\(http/.test(text.slice(end));
   if (part % 2 === 1 || partEnd < end || isLabel) return null;
   const link = `[${words}](${pasted.trim().replaceAll('(', '%28').replaceAll(')', '%29')})`;

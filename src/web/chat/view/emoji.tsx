@@ -5,7 +5,7 @@ import type { RecentEmoji } from '../session/device-storage.ts';
 import { hasKeyboard } from './elements.tsx';
 import { Popup, moveInGrid } from './dialog-parts.tsx';
 import { jsonFromAny } from '../../shared/connections/open-connection.ts';
-import { splitSaid } from '../../../chat/text/links.ts';
+import { splitProse } from '../../../chat/text/links.ts';
 import { isWordChar, visibleAfter, visibleBefore } from '../../../chat/text/letters.ts';
 import { say } from '../words/all.ts';
 import { answer, language, type LanguageCode } from '../words/say.ts';
@@ -199,7 +199,7 @@ export function withEmoji(text: string, categories: readonly EmojiCategory[]): s
         ? typed
         : typed.replaceAll(/:([^:]+):/g, (one, name: string) => byName.get(name.toLowerCase()) ?? one);
     });
-  return splitSaid(text)
+  return splitProse(text)
     .map((part, place) => (place % 2 === 1 ? part : written(part)))
     .join('');
 }

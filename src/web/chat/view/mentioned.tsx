@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
-import { mentions, namesIn, splitSaid } from '../../../chat/text/links.ts';
+import { mentions, namesIn, splitProse } from '../../../chat/text/links.ts';
 import type { Member, Room } from '../../../client/rooms.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, keyOf } from '../model/conversation.ts';
@@ -14,7 +14,7 @@ const FOR_ALL: ReadonlySet<string> = new Set(['here', 'channel', 'everyone']);
 
 /** Replaces mentions outside code and addresses. `replace` gets the name in lower case; undefined leaves it as typed. */
 const withMentions = (text: string, replace: (name: string) => string | undefined): string =>
-  (text.includes('@') ? splitSaid(text) : [text])
+  (text.includes('@') ? splitProse(text) : [text])
     .map((part, at) =>
       at % 2 === 1 ? part : part.replaceAll(MENTION, (typed, name: string) => replace(keyOf(name)) ?? typed),
     )
