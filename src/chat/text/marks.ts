@@ -120,10 +120,10 @@ const ESCAPED = /[*_~`[]/;
 
 /** Parses inline markup: marks, links and mentions. `takeCode` returns the code for the next placeholder. */
 export const readMarks = (text: string, takeCode: () => Markup): readonly Markup[] =>
-  new Marks(text, takeCode).read();
+  new InlineParser(text, takeCode).read();
 
 /** A single-pass parser for inline markup. */
-class Marks {
+class InlineParser {
   readonly #text: string;
   readonly #takeCode: () => Markup;
   readonly #parts: Markup[] = [];
@@ -174,10 +174,10 @@ class Marks {
       case '[':
         return this.#text.charAt(this.#at - 1) !== '!' && this.#begin(char, 1);
       case ')':
-        if (this.#open.has('(')) this.#end(this.#back(['(']));
+        if (this.#open.has('(')) this.#pop(this.#unwindTo(['(']));
         return false;
       case ']':
-        return this.#open.has('[') && this.#takeNamedLink(this.#back(['[']));
+        return this.#open.has('[') && this.#takeNamedLink(this.#unwindTo(['[']));
       case '@':
         return this.#takeName('mention', MENTION, /[\w.-]/);
       case '#':
@@ -208,7 +208,7 @@ class Marks {
       const fitting = left === 3 ? [1, 2, 3] : [left, 3];
       const kinds = fitting.map((many) => sign.repeat(many)).filter((kind) => this.#open.has(kind));
       if (left === 0 || kinds.length === 0) return left;
-      const opener = this.#back(kinds);
+      const opener = this.#unwindTo(kinds);
       const used = opener.count === 3 && left === 3 ? 1 : Math.min(opener.count, left);
       const { type, bit } = MARKS[sign.repeat(used)] ?? { type: 'italic', bit: 0 };
       // `(*o*)` is a face.
@@ -217,13 +217,13 @@ class Marks {
         this.#text.charAt(opener.end - 2) === '(' &&
         this.#text.charAt(this.#at + 1) === ')';
       if ((opener.within & bit) !== 0 || isFace) {
-        this.#end(opener);
+        this.#pop(opener);
         continue;
       }
       this.#takeWords();
       const content = joined(this.#parts.splice(opener.place + 1));
       const rest = opener.count - used;
-      this.#end(opener);
+      this.#pop(opener);
       this.#parts.pop();
       if (rest > 0) this.#reopen(opener, rest);
       this.#parts.push({ type, content });
@@ -252,17 +252,17 @@ class Marks {
   }
 
   /** Returns the last opener of these kinds, which must exist. Later openers are dropped and stay plain text. */
-  #back(kinds: readonly string[]): Opener {
+  #unwindTo(kinds: readonly string[]): Opener {
     for (;;) {
       const last = this.#openers.at(-1);
       if (last === undefined) throw new Error(`nothing was opened by ${kinds.join(' or ')}`);
       if (kinds.includes(last.sign.repeat(last.count))) return last;
-      this.#end(last);
+      this.#pop(last);
     }
   }
 
   /** Pops the last opener. */
-  #end({ sign, count, within }: Opener): void {
+  #pop({ sign, count, within }: Opener): void {
     const kind = sign.repeat(count);
     const others = (this.#open.get(kind) ?? 0) - 1;
     if (others > 0) this.#open.set(kind, others);
@@ -284,15 +284,15 @@ class Marks {
     const address = text.startsWith('(http', this.#at + 1) ? webAddressAt(text, start) : null;
     const isLink = address !== null && text.charAt(address.endInBrackets) === ')' && words.trim() !== '';
     if (!isLink) {
-      this.#end(opener);
+      this.#pop(opener);
       return false;
     }
     this.#takeWords();
     const content = withoutLinks(joined(this.#parts.splice(opener.place + 1)));
-    this.#end(opener);
+    this.#pop(opener);
     this.#parts.pop();
     const url = text.slice(start, address.endInBrackets);
-    return this.#takeLink(address.endInBrackets + 1, url, [...content, ...honestly(words, url)]);
+    return this.#takeLink(address.endInBrackets + 1, url, [...content, ...hostSuffix(words, url)]);
   }
 
   #takeAddress(char: string): boolean {
@@ -373,7 +373,7 @@ const withoutLinks = (parts: readonly Markup[]): readonly Markup[] =>
   });
 
 /** Returns the real host as a suffix for a link whose label names another site. */
-function honestly(words: string, url: string): readonly Markup[] {
+function hostSuffix(words: string, url: string): readonly Markup[] {
   const names = words.toLowerCase().split(/[^\p{L}\p{N}.-]+|\.(?![\p{L}\p{N}])/u);
   const isOther = names.some((name) => /\.\p{L}{2}/u.test(name) && !url.toLowerCase().includes(name));
   return isOther ? [{ type: 'words', text: ` (${new URL(url).host})` }] : [];
