@@ -24,27 +24,27 @@ function read(text: string): readonly Markup[] {
   let plain = '';
   let from = 0;
   for (const { start, end } of codes) {
-    plain += withoutPlaces(text.slice(from, start)) + CODE;
+    plain += withoutPlaceholders(text.slice(from, start)) + CODE;
     from = end;
   }
-  return new Lines(codes).read(plain + withoutPlaces(text.slice(from)), 0);
+  return new BlockParser(codes).read(plain + withoutPlaceholders(text.slice(from)), 0);
 }
 
 /** A text without any of these characters has no markup. */
 const SIGNS = /[*_~`@#[•>:+(|\d]|www\.|^ {0,3}-/im;
-const withoutPlaces = (text: string): string => text.replaceAll(CODE, '\ufffd');
+const withoutPlaceholders = (text: string): string => text.replaceAll(CODE, '\ufffd');
 
 /** The deepest nesting of quotes and lists. Deeper markers are plain text. */
 const MAX_DEPTH = 6;
 const QUOTED = /^>(?: |$)/;
 const HEADING = /^(#{1,6}) +(?=\S)/;
 const ITEM = /^( {0,3})(?:[-*•]|(\d{1,9})[.)]) +(?=\S)/;
-const GOES_ON = /^ {2,}\S/;
+const CONTINUATION = /^ {2,}\S/;
 const DELIMITER = /^:?-+:?$/;
 const BAR = /(?<!\\)\|/;
 
 /** Reads quotes, lists, headings and tables, and what is in them. */
-class Lines {
+class BlockParser {
   readonly #codes: Iterator<Code>;
 
   constructor(codes: readonly Code[]) {
@@ -158,7 +158,7 @@ function listAt(lines: readonly string[], at: number, leastItems: number): Block
     // One empty line may stand between two items.
     const isGap = line === '' && ITEM.test(lines[end + 1] ?? '');
     if (ITEM.test(line)) items += 1;
-    else if (!isGap && !GOES_ON.test(line)) break;
+    else if (!isGap && !CONTINUATION.test(line)) break;
   }
   return items < leastItems ? null : { type: 'list', lines: lines.slice(at, end) };
 }
@@ -189,9 +189,9 @@ export const ME = '/me ';
 
 /** Returns a message as one line without markup, for previews and notifications. A file is shown as its name, and an action begins with `*`. */
 export const plainText = (text: string): string =>
-  text.startsWith(ME) ? `* ${withoutSigns(text.slice(ME.length))}` : withoutSigns(text);
+  text.startsWith(ME) ? `* ${withoutMarkup(text.slice(ME.length))}` : withoutMarkup(text);
 
-function withoutSigns(text: string): string {
+function withoutMarkup(text: string): string {
   const imported = fileIn(text);
   if (imported === null) return inOneLine(plain(markup(text)));
   const { caption, file } = imported;
