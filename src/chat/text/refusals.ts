@@ -214,16 +214,16 @@ const NODE_REFUSALS = {
 
 export type Reason = Refusal | keyof typeof NODE_REFUSALS;
 
-interface Places {
+interface Placeholders {
   readonly subject?: string;
   readonly limit?: number | string;
 }
 
-const PLACE = /\{(subject|limit)\}/g;
+const PLACEHOLDER = /\{(subject|limit)\}/g;
 
 /** Returns the text for a node's refusal. The caller must make `subject` safe to show. */
-export const refusalText = (reason: keyof typeof NODE_REFUSALS, places: Places = {}): string =>
-  NODE_REFUSALS[reason].replaceAll(PLACE, (_, name: keyof Places) => `${places[name] ?? ''}`);
+export const refusalText = (reason: keyof typeof NODE_REFUSALS, places: Placeholders = {}): string =>
+  NODE_REFUSALS[reason].replaceAll(PLACEHOLDER, (_, name: keyof Placeholders) => `${places[name] ?? ''}`);
 
 /** The standard prefix of replies with these codes. */
 export const BEFORE_REASON = {
@@ -255,20 +255,23 @@ export function refusalIn(text: string): ReadRefusal | null {
     ...Object.entries(REFUSALS).flatMap(([reason, [, ...texts]]) => texts.map((it) => [reason, it] as const)),
     ...Object.entries(NODE_REFUSALS),
   ]
-    .map(([reason, sentence]) => [reason, sentence.split(PLACE)] as const)
+    .map(([reason, sentence]) => [reason, sentence.split(PLACEHOLDER)] as const)
     .sort(
       ([, a], [, b]) => (b[0]?.length ?? 0) - (a[0]?.length ?? 0) || b.join('').length - a.join('').length,
     );
   const why = reasonText(text);
   for (const [reason, parts] of sentences) {
-    const places = placesIn(parts, why);
+    const places = matchTemplate(parts, why);
     if (places !== null) return { reason: reason as Reason, subject: '', limit: '', ...places };
   }
   return null;
 }
 
 /** @param parts alternating literal text and placeholder names. @returns null if the text does not match. */
-function placesIn([start = '', ...others]: readonly string[], text: string): Record<string, string> | null {
+function matchTemplate(
+  [start = '', ...others]: readonly string[],
+  text: string,
+): Record<string, string> | null {
   if (!text.startsWith(start)) return null;
   const places: Record<string, string> = {};
   let at = start.length;
