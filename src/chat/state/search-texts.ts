@@ -4,7 +4,7 @@
  */
 
 import { fileIn, withFileGone } from '../text/file-address.ts';
-import { soughtIn } from '../text/search-terms.ts';
+import { searchableText } from '../text/search-terms.ts';
 import { decodeText } from './message-codec.ts';
 import { newSlabRecord, readRecord } from './message-slab.ts';
 
@@ -38,7 +38,7 @@ export function searchTextsOf(slab: Uint8Array): Uint8Array {
 /** A text with a file reads differently once the file is removed, so both forms are included. No word contains a line break. */
 function searchTextOf(text: string): string {
   const found = fileIn(text);
-  return `${soughtIn(text)}\n${found === null ? '' : `${soughtIn(withFileGone(text, found.file))}\n`}`;
+  return `${searchableText(text)}\n${found === null ? '' : `${searchableText(withFileGone(text, found.file))}\n`}`;
 }
 
 /** The slab offsets of the messages whose texts contain the word. The word must not be empty. */

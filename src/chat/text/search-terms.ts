@@ -39,25 +39,25 @@ const SAME: ReadonlyMap<string, string> = new Map(
 const DIFFERENT = /[‘’‚‛ʼ′“”„‟″«»‐‑‒–—−يىكςłøđðþæœ]/g;
 
 /** A cache of folded pieces, because the same few letters recur. */
-const known = new Map<string, string>();
-const MAX_KNOWN = 4_096;
+const foldCache = new Map<string, string>();
+const MAX_CACHED = 4_096;
 /** Longer pieces are rare, and would fill the memory. */
-const LONGEST_KNOWN = 16;
+const LONGEST_CACHED = 16;
 
 /** Normalizes a text for search, so that case, accents and Unicode composition do not matter. */
 export function folded(text: string): string {
   const small = text.toLowerCase();
   if (PLAIN.test(small)) return small;
-  return ATTACHED.test(small) ? fold(small) : small.replace(OTHERS, foldKnown);
+  return ATTACHED.test(small) ? fold(small) : small.replace(OTHERS, foldCached);
 }
 
-function foldKnown(part: string): string {
-  if (part.length > LONGEST_KNOWN) return fold(part);
-  const before = known.get(part);
+function foldCached(part: string): string {
+  if (part.length > LONGEST_CACHED) return fold(part);
+  const before = foldCache.get(part);
   if (before !== undefined) return before;
-  if (known.size >= MAX_KNOWN) known.clear();
+  if (foldCache.size >= MAX_CACHED) foldCache.clear();
   const made = fold(part);
-  known.set(part, made);
+  foldCache.set(part, made);
   return made;
 }
 
@@ -76,7 +76,7 @@ const fold = (text: string): string =>
 const CODED = /(?:%[0-9a-f]{2})+/gi;
 
 /** Returns the folded text that a search scans. If it has percent-encoding, as file names do, a decoded copy is appended. */
-export function soughtIn(text: string): string {
+export function searchableText(text: string): string {
   const read = text.includes('%') ? text.replaceAll(CODED, decoded) : text;
   return folded(read === text ? text : `${text}\n${read}`);
 }

@@ -7,7 +7,7 @@ import { decodeLineHead, decodeText } from '../state/message-codec.ts';
 import { accountCalled } from '../state/people.ts';
 import type { Refusal } from '../state/result.ts';
 import { fileIn } from '../text/file-address.ts';
-import { folded, soughtIn, type SearchTerms } from '../text/search-terms.ts';
+import { folded, searchableText, type SearchTerms } from '../text/search-terms.ts';
 import type { Line } from './conversation-types.ts';
 import { merged, type Remembered, type Span, type Spans } from './history-views.ts';
 import { conversationFor } from './room-views.ts';
@@ -122,7 +122,7 @@ export function searchStep(
     const head = bytes === undefined ? null : decodeLineHead(bytes);
     const viewer = head === null ? null : viewerAt(head.conversation);
     if (bytes !== undefined && head !== null && viewer !== null && seesText(viewer, id, head)) {
-      const text = soughtIn(withFate(state, decodeText(bytes)));
+      const text = searchableText(withFate(state, decodeText(bytes)));
       // Stop at the first missing word. Only the words tried count as work.
       const missing = words.findIndex((word) => !text.includes(word));
       // Most lines lack a word, and for those only the text is decoded.

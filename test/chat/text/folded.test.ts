@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { folded, soughtIn } from '../../../src/chat/text/search-terms.ts';
+import { folded, searchableText } from '../../../src/chat/text/search-terms.ts';
 
 describe('a text as searches compare it', () => {
   it.each([
@@ -42,5 +42,5 @@ it.each([
   ['https://de.wikipedia.org/wiki/M%C3%BCnchen', 'München'],
   ['100% of %E0%A4%A and %zz', '%zz'],
 ])('%s is found by %s', (text, words) => {
-  expect(soughtIn(text)).toContain(folded(words));
+  expect(searchableText(text)).toContain(folded(words));
 });
