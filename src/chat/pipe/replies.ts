@@ -5,7 +5,7 @@ import type { ConversationViews } from '../views/conversation-views.ts';
 import { type ChatResult, type Done, type Message, type Refused } from '../state/result.ts';
 import { plainText } from '../bytes/byte-writer.ts';
 import type { Request } from './requests.ts';
-import { saidText, visibleText } from '../text/visible-text.ts';
+import { safeLine, visibleText } from '../text/visible-text.ts';
 import { COMMANDS } from '../commands/index.ts';
 import type { ConversationLimits } from '../state/conversation.ts';
 import type { ChatSummary, MessageReactions, PinnedMessages } from '../views/conversation-types.ts';
@@ -162,7 +162,7 @@ const sentReply = (request: Request, result: Extract<ChatResult, { kind: 'sent' 
     before: NO_LINES,
     text:
       state === 'pushed'
-        ? `Sender ${sender} sends a new message ${saidText(textIn(request))} to ${recipient}`
+        ? `Sender ${sender} sends a new message ${safeLine(textIn(request))} to ${recipient}`
         : `message from ${sender} has been delivered to ${recipient}'s mailbox`,
     facts: result,
   };
@@ -202,7 +202,7 @@ export function conversationReply(result: Done | Refused): Reply {
 
 /** Fills placeholders such as `{subject}` with values. */
 const filled = (words: string, values: Readonly<Record<string, string | number>>): string =>
-  words.replaceAll(/\{(\w+)\}/g, (_, key: string) => saidText(`${values[key] ?? ''}`));
+  words.replaceAll(/\{(\w+)\}/g, (_, key: string) => safeLine(`${values[key] ?? ''}`));
 
 /** The reply to a line that is malformed or has invalid values. */
 export const invalidReply = (why: string): Reply => oneLine('invalid', BEFORE_REASON.invalid + why);
@@ -222,15 +222,15 @@ const PLAIN = /^[^\n]*$/;
 
 /** Formats a pushed message for a person: `mason: hello`. Every line of a multi-line message gets the prefix. */
 export const pushLine = ({ from, text }: Message): string =>
-  PLAIN.test(text) ? `${from}: ${saidText(text)}\n` : `${linesOf(`${from}: `, text).join('\n')}\n`;
+  PLAIN.test(text) ? `${from}: ${safeLine(text)}\n` : `${linesOf(`${from}: `, text).join('\n')}\n`;
 
 /** Prefixes each line of a text, so that none can be mistaken for a reply or another sender's message. */
 const linesOf = (before: string, text: string): readonly string[] =>
-  text.split('\n').map((line) => before + saidText(line));
+  text.split('\n').map((line) => before + safeLine(line));
 
 /** Formats a pushed message for a client: `@17|mason|2026-01-31T12:00:00.000Z|hello`. */
 export const clientPushLine = (message: Message): string =>
-  `@${message.id}|${message.from}|${new Date(message.wallTimeMs).toISOString()}|${saidText(message.text)}\n`;
+  `@${message.id}|${message.from}|${new Date(message.wallTimeMs).toISOString()}|${safeLine(message.text)}\n`;
 
 /** Formats a reply for the wire, with newlines. Every line of a tagged reply carries the tag, and the last one the code. */
 export const formatReply = (tag: string | null, reply: Reply): string => {

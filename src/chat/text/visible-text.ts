@@ -29,18 +29,18 @@ const HARMLESS = /[\u{34f}\u{ad}\u{61c}\u{180e}\u{200b}\u{200e}\u{200f}\u{2060}-
 const DIRECTIONS = /[\u{202a}-\u{202e}\u{2066}-\u{2069}]/gu;
 
 /** Escapes one line of a message, including newlines. Harmless invisible characters are kept. */
-export const saidText = (line: string): string => said(line, '');
+export const safeLine = (line: string): string => escapeLine(line, '');
 
-/** Escapes a message like `saidText`, but keeps its newlines and tabs. */
-export const saidLines = (text: string): string =>
+/** Escapes a message like `safeLine`, but keeps its newlines and tabs. */
+export const safeLines = (text: string): string =>
   PLAIN.test(text)
     ? text
     : text
         .split('\n')
-        .map((line) => said(line, '\t'))
+        .map((line) => escapeLine(line, '\t'))
         .join('\n');
 
-function said(line: string, kept: string): string {
+function escapeLine(line: string, kept: string): string {
   if (PLAIN.test(line)) return line;
   const directions = harmlessDirections(line);
   return line.replace(FLAG_OR_UNPRINTABLE, (it, at: number) =>
@@ -48,11 +48,11 @@ function said(line: string, kept: string): string {
   );
 }
 
-const TO_RIGHT = '\u{202a}\u{2066}';
-const TURNS_LETTERS_RIGHT = '\u{202d}';
-const TURNS_LETTERS_LEFT = '\u{202e}';
-const ENDS_LAST = '\u{202c}';
-const ENDS_ISOLATE = '\u{2069}';
+const LTR_EMBEDDINGS = '\u{202a}\u{2066}';
+const LTR_OVERRIDE = '\u{202d}';
+const RTL_OVERRIDE = '\u{202e}';
+const POP_FORMATTING = '\u{202c}';
+const POP_ISOLATE = '\u{2069}';
 const ISOLATES = '\u{2066}\u{2067}\u{2068}';
 
 /**
@@ -70,23 +70,22 @@ function harmlessDirections(line: string): ReadonlySet<number> {
   const end = (count: number, how: 'ended' | 'open'): void => {
     for (const { sign, at } of open.splice(open.length - count)) {
       if (ISOLATES.includes(sign)) isolates -= 1;
-      const isHarmless =
-        sign === TURNS_LETTERS_RIGHT ? letters <= at : sign !== TURNS_LETTERS_LEFT && how === 'ended';
-      if (isHarmless || TO_RIGHT.includes(sign)) harmless.add(at);
+      const isHarmless = sign === LTR_OVERRIDE ? letters <= at : sign !== RTL_OVERRIDE && how === 'ended';
+      if (isHarmless || LTR_EMBEDDINGS.includes(sign)) harmless.add(at);
     }
   };
   for (const { index, 0: sign } of line.matchAll(DIRECTIONS)) {
     if (/\p{L}/u.test(line.slice(from, index))) letters = index;
     from = index;
-    if (sign === ENDS_LAST || sign === ENDS_ISOLATE) harmless.add(index);
+    if (sign === POP_FORMATTING || sign === POP_ISOLATE) harmless.add(index);
     else {
       open.push({ sign, at: index });
       if (ISOLATES.includes(sign)) isolates += 1;
     }
     const last = open.at(-1);
-    if (sign === ENDS_LAST && last !== undefined && !ISOLATES.includes(last.sign)) end(1, 'ended');
+    if (sign === POP_FORMATTING && last !== undefined && !ISOLATES.includes(last.sign)) end(1, 'ended');
     // The end of an isolate also ends everything that began inside it.
-    if (sign === ENDS_ISOLATE && isolates > 0)
+    if (sign === POP_ISOLATE && isolates > 0)
       end(open.length - open.findLastIndex((it) => ISOLATES.includes(it.sign)), 'ended');
   }
   if (/\p{L}/u.test(line.slice(from))) letters = line.length;
@@ -119,7 +118,7 @@ const UNESCAPED: Readonly<Record<string, string>> = { '\\': '\\', n: '\n', t: '\
 export const escapeText = (text: string): string => text.replace(ESCAPED, (it) => ESCAPES[it] ?? it);
 
 /** Encodes a text that is sent to a device. Characters that could control a terminal are escaped too. */
-export const toDevice = (text: string): string => escapeText(saidLines(text));
+export const toDevice = (text: string): string => escapeText(safeLines(text));
 
 /** Decodes a text that a device sent. */
 export const fromDevice = (text: string): string =>
@@ -139,8 +138,8 @@ export const nameFault = (name: string, wrong: 'bad-name' | 'bad-room-name' = 'b
 };
 
 /** The most characters in each profile field. */
-const MOST = { name: 64, status: 100, away: 100 } as const;
-type ProfileText = keyof typeof MOST;
+const MAX_LENGTHS = { name: 64, status: 100, away: 100 } as const;
+type ProfileText = keyof typeof MAX_LENGTHS;
 
 /** Normalizes a text to NFC, trims it, and collapses its whitespace. */
 export const normalText = (text: string): string =>
@@ -151,9 +150,9 @@ export const normalText = (text: string): string =>
  * does, because versions of Node differ in what counts as a letter.
  */
 export function profileFault(what: ProfileText, text: string): string | null {
-  const most = MOST[what];
+  const most = MAX_LENGTHS[what];
   if (text.includes('|')) return refusalText('profile-bar', { subject: what });
-  if ((what === 'name' ? visibleText : saidText)(text) !== text)
+  if ((what === 'name' ? visibleText : safeLine)(text) !== text)
     return refusalText('profile-invisible', { subject: what });
   return Array.from(text).length > most ? refusalText('too-long', { subject: what, limit: most }) : null;
 }

@@ -9,11 +9,11 @@ import type {
 import { FLAG } from '../state/message-codec.ts';
 import type { AppPassword } from '../state/people.ts';
 import type { OwnFacts, PersonCard } from './people-views.ts';
-import { saidText, toDevice } from '../text/visible-text.ts';
+import { safeLine, toDevice } from '../text/visible-text.ts';
 
 const iso = (timeMs: number): string => new Date(timeMs).toISOString();
 /** Formats a text as one line for a person. */
-const shown = (text: string): string => saidText(text.replaceAll('\n', ' / ').replaceAll('\t', '  '));
+const shown = (text: string): string => safeLine(text.replaceAll('\n', ' / ').replaceAll('\t', '  '));
 
 const isSaid = ({ kind }: Line): boolean => kind === 'text' || kind === 'edited' || kind === 'notice';
 

@@ -25,7 +25,7 @@ import { FLAG } from '../state/message-codec.ts';
 import { mentionMatcher } from '../text/links.ts';
 import type { Line } from './conversation-types.ts';
 import { activityMarksOf, fileWithId } from '../state/personal.ts';
-import { saidLines } from '../text/visible-text.ts';
+import { safeLines } from '../text/visible-text.ts';
 import { NO_CONCERN, type Concern } from './activity.ts';
 import { countMentions } from './unread-texts.ts';
 import { isText, seen, viewerOf } from './who-sees.ts';
@@ -150,7 +150,7 @@ function noticeOf(
   const isWanted = level === 'all' || (level === 'mentions' && isCall());
   if (!isWanted || hasRead(state, conversation, account, line, concern)) return null;
   const { from } = line;
-  const text = plainText(saidLines(line.text));
+  const text = plainText(safeLines(line.text));
   return { account: person.name, conversation: nameFor(state, account, conversation), from, id, text };
 }
 

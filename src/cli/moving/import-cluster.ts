@@ -8,7 +8,7 @@ import type { Archive, ArchiveFile, ArchivePerson } from '../../archives/archive
 import type { Batch, BatchAnswer, ImportTarget, UploadedFile } from '../../archives/import-run.ts';
 import type { Revocation, RightsTarget } from '../../archives/lost-rights.ts';
 import { originOf, type PlannedPerson } from '../../archives/plan.ts';
-import { profileFault, saidText, visibleText } from '../../chat/text/visible-text.ts';
+import { profileFault, safeLine, visibleText } from '../../chat/text/visible-text.ts';
 import type { ImportFacts, ImportedLines } from '../../chat/views/whole-views.ts';
 import type { Credentials } from '../../keys/cluster-keys.ts';
 import type { ImportAnswer } from '../../transport/http/import-routes.ts';
@@ -263,7 +263,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
 
 /** Returns a cleaned display name, or an empty one if it would be invalid. */
 function displayNameOf({ displayName }: ArchivePerson): string {
-  const name = saidText(displayName.replaceAll('|', ' ').replaceAll(/\s+/g, ' ').trim()).slice(0, 64);
+  const name = safeLine(displayName.replaceAll('|', ' ').replaceAll(/\s+/g, ' ').trim()).slice(0, 64);
   return profileFault('name', name) === null ? name : '';
 }
 

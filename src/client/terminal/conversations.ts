@@ -1,6 +1,6 @@
 import { mentions } from '../../chat/text/links.ts';
 import { refusalIn } from '../../chat/text/refusals.ts';
-import { saidText } from '../../chat/text/visible-text.ts';
+import { safeLine } from '../../chat/text/visible-text.ts';
 import { bareName } from './typed-line.ts';
 import type { ClientReply } from '../client-types.ts';
 import { readReactions, type Reaction } from '../messages.ts';
@@ -212,10 +212,10 @@ export function formatReply(reply: ClientReply, talks: Conversations): string {
   if (reply.code !== 'ok') return text;
   // Only this client knows the secret that it generated.
   if (word === 'hook')
-    return saidText(
+    return safeLine(
       `To post to ${first} as ${second}, send a request to /hooks/${third} at a node's http address`,
     );
-  if (word === 'app') return saidText(`App password for ${first}: ${second}`);
+  if (word === 'app') return safeLine(`App password for ${first}: ${second}`);
   return text.replace(/\bmessage (\d+)/, (whole, id: string) => {
     const about = talks.textOf(Number(id));
     return about === undefined ? whole : quoted(about);

@@ -1,6 +1,6 @@
 import { plainFileText } from '../../chat/text/file-address.ts';
 import { withoutBrackets } from '../../chat/text/read-replies.ts';
-import { saidLines, saidText } from '../../chat/text/visible-text.ts';
+import { safeLines, safeLine } from '../../chat/text/visible-text.ts';
 import type { ClientReply } from '../client-types.ts';
 import {
   clearingIn,
@@ -21,7 +21,7 @@ const SEND_FACTS = /^id=(\d+);at=[^;|]*;state=(pushed|kept|said)$/;
 export function presentReply(reply: ClientReply): string {
   const lines = reply.lines.filter((line) => !isFacts(reply, line));
   const text = withoutBrackets(reply.text);
-  return [...lines, text].map(saidText).join('\n');
+  return [...lines, text].map(safeLine).join('\n');
 }
 
 /** Formats a short delivery status for a sent message. A refusal is shown in full. */
@@ -42,7 +42,7 @@ export const sentId = (reply: ClientReply): number =>
 
 /** Formats a message as the original protocol pushes it. */
 export function presentMessage({ from, text }: PushedMessage): string {
-  return saidText(`${from}: ${plainFileText(text)}`);
+  return safeLine(`${from}: ${plainFileText(text)}`);
 }
 
 /** Formats a message's time in the local zone: `14:05` for today, otherwise `Sat 19 Dec 14:05`. Empty if the time is invalid. */
@@ -117,7 +117,7 @@ const ROLES: Readonly<Record<Room['rank'], string>> = {
 const PRESENTERS: Readonly<Record<string, (fields: string, known: LineContext) => string>> = {
   rooms: (fields) => {
     const { name, members, entry, rank, topic } = readRoom(fields);
-    const about = topic === '' ? '' : `: ${saidText(topic)}`;
+    const about = topic === '' ? '' : `: ${safeLine(topic)}`;
     return `${name}  ${members} ${members === 1 ? 'member' : 'members'}${entry === 'open' ? '' : ', private'}${ROLES[rank]}${about}`;
   },
   members: (fields) => {
@@ -134,7 +134,7 @@ const PRESENTERS: Readonly<Record<string, (fields: string, known: LineContext) =
   },
   apps: (fields) => {
     const { name, created } = readAppPassword(fields);
-    return `${saidText(name)}, since ${presentWhen(created)}`;
+    return `${safeLine(name)}, since ${presentWhen(created)}`;
   },
   chats: (fields) => {
     const { name, unread, mentions, notify, time } = readChat(fields);
@@ -145,7 +145,7 @@ const PRESENTERS: Readonly<Record<string, (fields: string, known: LineContext) =
   people: (fields) => {
     const { name, displayName, status, away, isOnline, isBot } = readPerson(fields);
     const facts = [isBot ? 'bot' : '', isOnline ? 'online' : '', away === '' ? '' : `away: ${away}`, status];
-    const words = facts.filter((it) => it !== '').map(saidText);
+    const words = facts.filter((it) => it !== '').map(safeLine);
     return [withDisplayName(name, displayName), ...words].join(', ');
   },
   who: (name) => name,
@@ -162,7 +162,7 @@ const PRESENTERS: Readonly<Record<string, (fields: string, known: LineContext) =
 
 /** The account's name comes first, because anyone can choose any display name. */
 export const withDisplayName = (name: string, displayName: string): string =>
-  displayName === '' || displayName === name ? name : `${name} (${saidText(displayName)})`;
+  displayName === '' || displayName === name ? name : `${name} (${safeLine(displayName)})`;
 
 /** `👍 ann, bob and 3 others  🎉 ann` */
 const presentReactions = (reactions: readonly Reaction[]): string =>
@@ -195,7 +195,7 @@ function presentLine(
   { textOf, reactionsTo, numbers, look }: LineContext,
 ): string {
   const line = parseConversationLine(fields);
-  if (line === undefined) return saidText(fields);
+  if (line === undefined) return safeLine(fields);
   const { id, about } = line;
   return `${numbers === 'shown' ? `${id}  ` : ''}${presentSaid(line, where, textOf(about), look)}${reactionsTo(id)}`;
 }
@@ -229,12 +229,12 @@ const answering = ({ about }: ConversationLine, before: string | undefined): str
 
 /** Formats a message's text. Continuation lines are indented, so that none can pass for a separate message. */
 const shownText = (text: string, { paint }: Look): string =>
-  (paint === undefined ? saidLines(plainFileText(text)) : styledText(text, paint)).replaceAll('\n', '\n  ');
+  (paint === undefined ? safeLines(plainFileText(text)) : styledText(text, paint)).replaceAll('\n', '\n  ');
 
 /** Quotes the first words of a message. */
 export function quoted(text: string): string {
   const beginning = beginningOf(text.split('\n', 1)[0] ?? '', MAX_QUOTED);
-  return `"${saidText(beginning)}${beginning === text ? '' : '…'}"`;
+  return `"${safeLine(beginning)}${beginning === text ? '' : '…'}"`;
 }
 
 const HAS_MARKUP: ReadonlySet<string> = new Set(['text', 'edited', 'notice', 'edit']);

@@ -1,7 +1,7 @@
 import { fileIn, plainFileText } from '../../chat/text/file-address.ts';
 import type { Markup } from '../../chat/text/marks.ts';
 import { markup } from '../../chat/text/markup.ts';
-import { saidLines, saidText } from '../../chat/text/visible-text.ts';
+import { safeLines, safeLine } from '../../chat/text/visible-text.ts';
 
 export type TextStyle = 'bold' | 'dim' | 'italic' | 'strikethrough' | 'underline' | 'cyan' | 'yellow';
 
@@ -17,10 +17,10 @@ const STYLES = { bold: 'bold', italic: 'italic', struck: 'strikethrough' } as co
 export function styledText(text: string, paint: Paint): string {
   // The name and address of a file are not markup.
   const { caption = text } = fileIn(text) ?? {};
-  const parts = markup(saidLines(caption));
+  const parts = markup(safeLines(caption));
   const [first] = parts;
   const start = first !== undefined && isBlock(first) ? '\n' : '';
-  return start + render(parts, [], paint) + saidLines(plainFileText(text).slice(caption.length));
+  return start + render(parts, [], paint) + safeLines(plainFileText(text).slice(caption.length));
 }
 
 const isBlock = ({ type }: Markup): boolean => ['block', 'quote', 'list', 'heading', 'table'].includes(type);
@@ -83,7 +83,7 @@ function render(parts: readonly Markup[], styles: readonly TextStyle[], paint: P
         const isBare = [label, `http://${label}`].includes(part.url) || !part.url.startsWith('http');
         return isBare
           ? inside(part.content, 'underline')
-          : `${inside(part.content)} (${run(saidText(part.url), 'underline')})`;
+          : `${inside(part.content)} (${run(safeLine(part.url), 'underline')})`;
       }
       default:
         return part satisfies never;

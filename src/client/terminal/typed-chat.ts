@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { nameInLogin, namesInList } from '../../chat/text/read-replies.ts';
-import { escapeText, saidText } from '../../chat/text/visible-text.ts';
+import { escapeText, safeLine } from '../../chat/text/visible-text.ts';
 import type { ClientReply } from '../client-types.ts';
 import type { CommandClient } from '../create-client.ts';
 import { ClientError, assertDone } from '../requests.ts';
@@ -349,7 +349,7 @@ export class TypedChat {
     if (reply?.code !== 'ok') return this.#answered(reply, 'reply');
     this.talks.said(sentId(reply));
     this.talks.last = text === null || last === null ? null : { ...last, text };
-    this.#audience.whisper(`${text === null ? 'deleted' : 'changed'}: "${saidText(last?.text ?? '')}"`);
+    this.#audience.whisper(`${text === null ? 'deleted' : 'changed'}: "${safeLine(last?.text ?? '')}"`);
     return 'answered';
   }
 

@@ -1,6 +1,6 @@
 import { LineSplitter, type SplitLine } from '../../base/line-splitter.ts';
 import { ME } from '../../chat/text/markup.ts';
-import { saidLines, saidText, visibleText } from '../../chat/text/visible-text.ts';
+import { safeLines, safeLine, visibleText } from '../../chat/text/visible-text.ts';
 
 /** A line of IRC: `@tags :source COMMAND param :last param`. */
 export interface IrcLine {
@@ -154,7 +154,7 @@ function shownIn(command: string, text: string): string {
     text.length > 1 &&
     text.startsWith(CTCP) &&
     text.endsWith(CTCP);
-  return isCtcp ? `${CTCP}${saidText(text.slice(1, -1))}${CTCP}` : saidText(text);
+  return isCtcp ? `${CTCP}${safeLine(text.slice(1, -1))}${CTCP}` : safeLine(text);
 }
 
 const tagValue = (value: string): string => value.replace(/[; \\\r\n\0]/g, (it) => ESCAPED[it] ?? '');
@@ -280,7 +280,7 @@ const BREAK = ' ⏎ ';
 
 /** Splits a text into pieces, and keeps empty lines. */
 function piecesOf(text: string, bytes: number): readonly Piece[] {
-  const lines = saidLines(text).replaceAll('\t', '  ').split('\n');
+  const lines = safeLines(text).replaceAll('\t', '  ').split('\n');
   const shown = lines.length > MAX_LINES ? [lines.filter(Boolean).join(BREAK)] : lines;
   return shown.flatMap((line) =>
     split(line, bytes).map((piece, place) => ({ text: piece, goesOn: place > 0 })),

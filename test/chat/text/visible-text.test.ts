@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { stepsOf } from '../../support/steps.ts';
 import { HIDDEN_SIGNS } from './typed-texts.ts';
-import { saidText, visibleText } from '../../../src/chat/text/visible-text.ts';
+import { safeLine, visibleText } from '../../../src/chat/text/visible-text.ts';
 
 /** Every character there is. */
 function* everyCharacter(): Generator<string> {
@@ -33,14 +33,14 @@ describe('a text that others read', () => {
 
 describe('what others wrote', () => {
   it.each(HIDDEN_SIGNS)('keeps what telephones and web pages add: %j', (text) => {
-    expect(saidText(text)).toBe(text);
+    expect(safeLine(text)).toBe(text);
   });
 
   it('keeps single signs only if nothing moves, whatever follows them', () => {
     const harmful =
       /[\p{Cc}\u{2028}\u{2029}\u{202b}\u{202d}\u{202e}\u{2067}\u{2068}\u{3164}\u{ffa0}\u{e0001}-\u{e007f}]/u;
     for (const character of everyCharacter())
-      if (harmful.test(character)) expect(saidText(`${character}a`)).toBe(`${visibleText(character)}a`);
+      if (harmful.test(character)) expect(safeLine(`${character}a`)).toBe(`${visibleText(character)}a`);
   });
 
   it.each([
@@ -55,8 +55,8 @@ describe('what others wrote', () => {
     'a\u{2028}b',
     'a\u{1b}[2Jb',
   ])('writes out what turns letters around, or hides: %j', (text) => {
-    expect(saidText(text)).toContain('\\u{');
-    expect(saidText(text)).not.toMatch(/[\p{Cc}\u{2028}\u{202e}]/u);
+    expect(safeLine(text)).toContain('\\u{');
+    expect(safeLine(text)).not.toMatch(/[\p{Cc}\u{2028}\u{202e}]/u);
   });
 
   it('takes a bounded number of steps for each character', async () => {
