@@ -8,11 +8,11 @@ import { namesIn } from '../text/links.ts';
 import { isText } from './who-sees.ts';
 
 /** A text costs one unit of work, plus one for each this many characters. */
-const CHARACTERS_OF_LOOK = 200;
-export const looksFor = (text: string): number => 1 + Math.floor(text.length / CHARACTERS_OF_LOOK);
+const CHARACTERS_PER_UNIT = 200;
+export const scanCost = (text: string): number => 1 + Math.floor(text.length / CHARACTERS_PER_UNIT);
 
 /** Lines read in one turn. */
-const LOOKS = 250;
+const LINES_PER_TURN = 250;
 /** An index begins this many lines before the newest one, which bounds its memory and the time to build it. */
 const INDEXED_LINES = 1_000_000;
 /** For an account in more threads, all replies are scanned, because merging that many lists would take too long. */
@@ -91,7 +91,7 @@ function lastBefore({ messages }: ChatState, lines: number): number {
 
 function idsAfter({ messages }: ChatState, after: number): readonly MessageId[] {
   const ids: MessageId[] = [];
-  for (let id = after; id < messages.length && ids.length < LOOKS; ids.push(messageId(id)))
+  for (let id = after; id < messages.length && ids.length < LINES_PER_TURN; ids.push(messageId(id)))
     // After a restore, IDs continue hundreds of millions higher.
     id = Math.min(messages.passGone(messageId(id + 1)), messages.length);
   return ids;
@@ -116,7 +116,7 @@ export class ActivityIndex {
   upTo: number;
   /** How many room lines were indexed, including those removed since. */
   taken = 0;
-  readonly #naming = new Map<AccountIndex | 'all', IdList>();
+  readonly #mentions = new Map<AccountIndex | 'all', IdList>();
   readonly #rooms = new Map<ConversationIndex, RoomIndex>();
   /** The replies of all threads. */
   readonly #answers = new IdList();
@@ -136,15 +136,15 @@ export class ActivityIndex {
       const head = state.messages.lineHead(id);
       const isInRoom =
         head !== undefined && state.conversations.table.get(head.conversation)?.kind === 'room';
-      looked += isInRoom ? this.#take(state, id, head) : 1;
+      looked += isInRoom ? this.#indexLine(state, id, head) : 1;
       this.upTo = id;
-      if (looked >= LOOKS) return;
+      if (looked >= LINES_PER_TURN) return;
     }
   }
 
   /** Lists of candidates for the account's Activity. They may include other lines. */
   listsFor(account: AccountIndex): readonly IdList[] {
-    const lists = [this.#naming.get(account), this.#naming.get('all'), ...this.answersFor(account)];
+    const lists = [this.#mentions.get(account), this.#mentions.get('all'), ...this.answersFor(account)];
     return lists.filter((it) => it !== undefined);
   }
 
@@ -168,12 +168,13 @@ export class ActivityIndex {
   concerns(account: AccountIndex, id: MessageId): 'answer' | 'naming' | 'no' {
     const own = this.threadOf(id)?.writers.get(account);
     if (own !== undefined && own < id) return 'answer';
-    const isNamed = this.#naming.get(account)?.has(id) === true || this.#naming.get('all')?.has(id) === true;
+    const isNamed =
+      this.#mentions.get(account)?.has(id) === true || this.#mentions.get('all')?.has(id) === true;
     return isNamed ? 'naming' : 'no';
   }
 
   /** Indexes one line. @returns the units of work that it took. */
-  #take(state: ChatState, id: MessageId, { kind, about, sender, conversation }: LineHead): number {
+  #indexLine(state: ChatState, id: MessageId, { kind, about, sender, conversation }: LineHead): number {
     this.taken += 1;
     const room = this.#room(conversation);
     // An edit may add mentions.
@@ -184,7 +185,7 @@ export class ActivityIndex {
       this.#put(id, thread);
       thread.answers.add(id);
       this.#answers.add(id);
-      this.#takesPart(sender, thread, id);
+      this.#addWriter(sender, thread, id);
       const answered = state.messages.lineHead(about)?.sender;
       if (answered !== undefined) addTo(room.calls, answered, id);
     } else if (isText(kind) || kind === 'deleted') room.wrote.set(sender, id);
@@ -211,11 +212,11 @@ export class ActivityIndex {
     const thread = { first, answers: new IdList(), writers: new Map<AccountIndex, MessageId>() };
     this.#put(first, thread);
     const author = state.messages.lineHead(first)?.sender;
-    if (author !== undefined) this.#takesPart(author, thread, first);
+    if (author !== undefined) this.#addWriter(author, thread, first);
     return thread;
   }
 
-  #takesPart(account: AccountIndex, thread: Thread, by: MessageId): void {
+  #addWriter(account: AccountIndex, thread: Thread, by: MessageId): void {
     if (thread.writers.has(account)) return;
     thread.writers.set(account, by);
     const threads = this.#threadsBy.get(account) ?? [];
@@ -228,10 +229,10 @@ export class ActivityIndex {
     for (const name of namesIn(text)) {
       const named = name === 'all' ? name : state.accountByNameKey.get(nameKey(name));
       if (named === undefined) continue;
-      addTo(this.#naming, named, id);
+      addTo(this.#mentions, named, id);
       addTo(room.calls, named, id);
     }
-    return looksFor(text);
+    return scanCost(text);
   }
 }
 

@@ -5,7 +5,7 @@ import type { IdList } from '../state/containers/message-lists.ts';
 import { FLAG } from '../state/message-codec.ts';
 import { activityMarksOf } from '../state/personal.ts';
 import { mentionMatcher } from '../text/links.ts';
-import { loadWithSubjects, looksFor, type ActivityIndex } from './activity-index.ts';
+import { loadWithSubjects, scanCost, type ActivityIndex } from './activity-index.ts';
 import type { ChatSummary, Line } from './conversation-types.ts';
 import { idsFrom, inOrder, type Remembered } from './history-views.ts';
 import { COUNTED, countMentions } from './unread-texts.ts';
@@ -156,7 +156,7 @@ class ActivityReader {
   /** The line, if it is a text that the account sees, and not a further file of a message. */
   #text(id: MessageId, thread: MessageId | 0): readonly ActivityEntry[] {
     const line = textSeenBy(this.#state, this.#edits, this.#account, id);
-    this.#looks += looksFor(line?.text ?? '');
+    this.#looks += scanCost(line?.text ?? '');
     return line === null || ((line.flags ?? 0) & FLAG.continued) !== 0 ? [] : [{ ...line, thread }];
   }
 }
@@ -203,7 +203,7 @@ export function* withOlderMentions(
         state.messages.lineHead(id)?.sender === account ? null : textSeenBy(state, edits, account, id);
       // Comments and further files do not count in their room.
       if (line !== null && (line.flags ?? 0) === 0) mentions += countMentions(state, account, [id]);
-      looked += looksFor(line?.text ?? '');
+      looked += scanCost(line?.text ?? '');
       if (looked < LOOKS) continue;
       looked = 0;
       yield;
