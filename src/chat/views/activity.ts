@@ -12,9 +12,9 @@ import { COUNTED, countMentions } from './unread-texts.ts';
 import { seen, seesText, viewerIn, type LastEdits } from './who-sees.ts';
 
 /** Lines checked in one turn. Finding code and URLs in a long text takes a millisecond. */
-const LOOKS = 50;
+const LINES_PER_TURN = 50;
 /** After this many lines, the scan stops and returns a cursor to continue from. */
-const MAX_LOOKS = 100_000;
+const MAX_SCANNED = 100_000;
 const MAX_LINES = 50;
 /** Replies that are listed with each thread, and how many are checked to find them. */
 const LAST_REPLIES = 3;
@@ -54,7 +54,7 @@ export function* activityOf(
   if (index === null) return { lines: [], below: Math.min(below, state.messages.length + 1) };
   const reader = new ActivityReader(state, edits, index, account);
   const lines: ActivityEntry[] = [];
-  let [looked, turn] = [0, LOOKS];
+  let [looked, turn] = [0, LINES_PER_TURN];
   for (const ids of batches(of === 'entries' ? index.listsFor(account) : index.answersFor(account), below)) {
     if (of === 'entries')
       yield* state.messages.cold.load(ids.filter((id) => index.concerns(account, id) !== 'no'));
@@ -62,10 +62,10 @@ export function* activityOf(
       const found = of === 'entries' ? reader.entry(id) : yield* reader.threadEndingWith(id);
       lines.push(...found);
       looked += reader.takeLooks();
-      if (lines.length >= MAX_LINES || looked >= MAX_LOOKS) return { lines, below: id };
+      if (lines.length >= MAX_LINES || looked >= MAX_SCANNED) return { lines, below: id };
       if (looked < turn) continue;
       if (isLate?.() === true) return { lines, below: id };
-      turn = looked + LOOKS;
+      turn = looked + LINES_PER_TURN;
       yield;
     }
   }
@@ -102,7 +102,7 @@ class ActivityReader {
   readonly #edits: LastEdits;
   readonly #index: ActivityIndex;
   readonly #account: AccountIndex;
-  readonly #isCalled: (text: string) => boolean;
+  readonly #isMentioned: (text: string) => boolean;
   #looks = 0;
 
   constructor(state: ChatState, edits: LastEdits, index: ActivityIndex, account: AccountIndex) {
@@ -110,7 +110,7 @@ class ActivityReader {
     this.#edits = edits;
     this.#index = index;
     this.#account = account;
-    this.#isCalled = mentionMatcher(
+    this.#isMentioned = mentionMatcher(
       state.accounts.get(account)?.name ?? '',
       state.people.personOf(account).isBot,
     );
@@ -138,7 +138,7 @@ class ActivityReader {
     const why = this.#index.concerns(this.#account, id);
     const isOfOther = why !== 'no' && this.#state.messages.lineHead(id)?.sender !== this.#account;
     return (isOfOther ? this.#text(id, this.threadOf(id)) : []).filter(
-      ({ thread, text }) => (why === 'answer' && !this.#isMuted(thread)) || this.#isCalled(text),
+      ({ thread, text }) => (why === 'answer' && !this.#isMuted(thread)) || this.#isMentioned(text),
     );
   }
 
@@ -171,7 +171,7 @@ function* batches(lists: readonly IdList[], below: number): Generator<readonly M
   )) {
     if (id !== last) ids.push(id);
     last = id;
-    if (ids.length < LOOKS) continue;
+    if (ids.length < LINES_PER_TURN) continue;
     yield ids;
     ids = [];
   }
@@ -204,7 +204,7 @@ export function* withOlderMentions(
       // Comments and further files do not count in their room.
       if (line !== null && (line.flags ?? 0) === 0) mentions += countMentions(state, account, [id]);
       looked += scanCost(line?.text ?? '');
-      if (looked < LOOKS) continue;
+      if (looked < LINES_PER_TURN) continue;
       looked = 0;
       yield;
     }
