@@ -7,7 +7,7 @@ import { activityMarksOf } from '../state/personal.ts';
 import { mentionMatcher } from '../text/links.ts';
 import { loadWithSubjects, scanCost, type ActivityIndex } from './activity-index.ts';
 import type { ChatSummary, Line } from './conversation-types.ts';
-import { idsFrom, inOrder, type Remembered } from './history-views.ts';
+import { idsFrom, inOrder, type ViewCaches } from './history-views.ts';
 import { COUNTED, countMentions } from './unread-texts.ts';
 import { seen, seesText, viewerIn, type LastEdits } from './who-sees.ts';
 
@@ -46,7 +46,7 @@ export interface ActivityQuery {
 /** Lists an account's Activity in all its rooms, newest first. Each `yield` lets others change the state. */
 export function* activityOf(
   state: ChatState,
-  { edits, activity }: Remembered,
+  { edits, activity }: ViewCaches,
   account: AccountIndex,
   { of, below, isLate }: ActivityQuery,
 ): Generator<Pause, Activity> {
@@ -83,7 +83,7 @@ export const NO_CONCERN: Concern = { isEntry: false, thread: 0 };
 /** Returns the `Concern` of one line. Does not yield if the index is up to date. */
 export function* concernOf(
   state: ChatState,
-  { edits, activity }: Remembered,
+  { edits, activity }: ViewCaches,
   account: AccountIndex,
   id: MessageId,
 ): Generator<Pause, Concern> {
@@ -181,7 +181,7 @@ function* batches(lists: readonly IdList[], below: number): Generator<readonly M
 /** Adds older mentions to the summary of a room that has more than `COUNTED` unread texts. */
 export function* withOlderMentions(
   state: ChatState,
-  { edits, activity }: Remembered,
+  { edits, activity }: ViewCaches,
   account: AccountIndex,
   room: ConversationIndex,
   chat: ChatSummary,

@@ -27,7 +27,7 @@ import {
   type PeopleQuery,
 } from './people-views.ts';
 import {
-  Remembered,
+  ViewCaches,
   firstSince,
   loadPage,
   pageOf,
@@ -78,7 +78,7 @@ import {
 /** Read-only access to the current conversations. Everything here is derived from the state. */
 export class ConversationViews {
   readonly #state: ChatState;
-  readonly #remembered = new Remembered();
+  readonly #caches = new ViewCaches();
 
   constructor(state: ChatState) {
     this.#state = state;
@@ -155,7 +155,7 @@ export class ConversationViews {
 
   /** Returns a page of history. `looks` is roughly the most hidden lines to skip. */
   page(account: AccountIndex, conversation: string, query: PageQuery, looks?: number): Page | Refusal {
-    return pageOf(this.#state, this.#remembered, account, conversation, query, looks);
+    return pageOf(this.#state, this.#caches, account, conversation, query, looks);
   }
 
   /** Reads the lines of a page from the disk, so that `page` does not block. */
@@ -177,7 +177,7 @@ export class ConversationViews {
 
   chat(account: AccountIndex, conversation: ConversationIndex): ChatSummary | null {
     const it = this.#state.conversations.table.get(conversation);
-    return it === undefined ? null : summaryOf(this.#state, this.#remembered, account, it);
+    return it === undefined ? null : summaryOf(this.#state, this.#caches, account, it);
   }
 
   /** Like `chat`, but it also counts mentions before the newest 100 unread texts. Yields about every millisecond. */
@@ -189,15 +189,15 @@ export class ConversationViews {
     const summarize = counts === 'unread' ? summaryOf : unseenSummaryOf;
     const chat = yield* this.read(() => {
       const it = this.#state.conversations.table.get(conversation);
-      return it === undefined ? null : summarize(this.#state, this.#remembered, account, it);
+      return it === undefined ? null : summarize(this.#state, this.#caches, account, it);
     });
-    return chat && (yield* withOlderMentions(this.#state, this.#remembered, account, conversation, chat));
+    return chat && (yield* withOlderMentions(this.#state, this.#caches, account, conversation, chat));
   }
 
   /** The summary of one conversation, by the account's name for it. */
   chatCalled(account: AccountIndex, conversation: string): ChatSummary | null {
     const it = conversationCalled(this.#state, account, conversation);
-    return typeof it === 'string' ? null : summaryOf(this.#state, this.#remembered, account, it);
+    return typeof it === 'string' ? null : summaryOf(this.#state, this.#caches, account, it);
   }
 
   /** Returns the conversation's first message at or after this time, even if the account may not see it. If there is none, the result is above all IDs. */
@@ -270,17 +270,17 @@ export class ConversationViews {
 
   /** A message and its replies. Null if the account does not see it. Yields about every millisecond. */
   thread(account: AccountIndex, query: ThreadQuery): Generator<Pause, Thread | null> {
-    return threadOf(this.#state, this.#remembered.edits, account, query);
+    return threadOf(this.#state, this.#caches.edits, account, query);
   }
 
   /** The account's Activity in all its rooms. Yields about every millisecond. */
   activity(account: AccountIndex, query: ActivityQuery): Generator<Pause, Activity> {
-    return activityOf(this.#state, this.#remembered, account, query);
+    return activityOf(this.#state, this.#caches, account, query);
   }
 
   /** Whether one line belongs to the account's Activity. Yields only if the node has to read other lines first. */
   concern(account: AccountIndex, id: MessageId): Generator<Pause, Concern> {
-    return concernOf(this.#state, this.#remembered, account, id);
+    return concernOf(this.#state, this.#caches, account, id);
   }
 
   activityMarks(account: AccountIndex): ActivityMarks {
@@ -303,7 +303,7 @@ export class ConversationViews {
 
   /** Scans at most `looks` lines, newest first, and fewer if they are long. */
   search(account: AccountIndex, query: SearchQuery, looks: number): SearchStep | Refusal {
-    return searchStep(this.#state, this.#remembered, account, query, looks);
+    return searchStep(this.#state, this.#caches, account, query, looks);
   }
 
   /** Whether the room exists and is visible to the account. Invitation-only rooms are hidden from accounts that have no entry in their `places`. */
@@ -315,14 +315,14 @@ export class ConversationViews {
   seesLine(account: AccountIndex, id: MessageId): boolean {
     const head = this.#state.messages.lineHead(id);
     const viewer =
-      head === undefined ? null : viewerIn(this.#state, this.#remembered.edits, account, head.conversation);
+      head === undefined ? null : viewerIn(this.#state, this.#caches.edits, account, head.conversation);
     return head !== undefined && viewer !== null && sees(viewer, id, head);
   }
 
   /** The line with this ID as the account sees it, or null. */
   line(account: AccountIndex, id: MessageId): Line | null {
     const index = this.#state.messages.lineHead(id)?.conversation;
-    const viewer = index === undefined ? null : viewerIn(this.#state, this.#remembered.edits, account, index);
+    const viewer = index === undefined ? null : viewerIn(this.#state, this.#caches.edits, account, index);
     return viewer === null ? null : seen(viewer, id);
   }
 
@@ -339,7 +339,7 @@ export class ConversationViews {
 
   /** Null if the account does not see the message. */
   reactionsTo(account: AccountIndex, message: MessageId): MessageReactions | null {
-    return reactionsTo(this.#state, this.#remembered.edits, account, message);
+    return reactionsTo(this.#state, this.#caches.edits, account, message);
   }
 
   /** Reactions to messages between two numbers, or to the newest ones. */
@@ -349,16 +349,16 @@ export class ConversationViews {
     between: { readonly first: number; readonly last: number } | null,
     step?: ReactionStep,
   ): ReactionPage | Refusal {
-    return reactionsIn(this.#state, this.#remembered.edits, account, conversation, between, step);
+    return reactionsIn(this.#state, this.#caches.edits, account, conversation, between, step);
   }
 
   pins(account: AccountIndex, conversation: string): readonly Line[] | Refusal {
-    return pinnedLines(this.#state, this.#remembered.edits, account, conversation);
+    return pinnedLines(this.#state, this.#caches.edits, account, conversation);
   }
 
   /** Null if the account does not take part in the conversation. */
   pinnedIn(account: AccountIndex, conversation: ConversationIndex): PinnedMessages | null {
-    return pinnedIn(this.#state, this.#remembered.edits, account, conversation);
+    return pinnedIn(this.#state, this.#caches.edits, account, conversation);
   }
 
   blocked(account: AccountIndex): readonly string[] {
@@ -387,6 +387,6 @@ export class ConversationViews {
   }
 
   #linesOf(account: AccountIndex): AccountLines {
-    return new AccountLines(this.#state, this.#remembered.edits, account);
+    return new AccountLines(this.#state, this.#caches.edits, account);
   }
 }

@@ -15,7 +15,7 @@ import { unreceivedBy } from '../state/presence.ts';
 import type { LineHead } from '../state/message-codec.ts';
 
 /** A node's caches of lookups. No decision depends on them. */
-export class Remembered {
+export class ViewCaches {
   readonly edits = new LastEdits();
   readonly unread = new UnreadTexts();
   readonly activity = new ActivityIndexer();
@@ -24,7 +24,7 @@ export class Remembered {
 /** A page of a conversation, next to a message. */
 export function pageOf(
   state: ChatState,
-  { edits }: Remembered,
+  { edits }: ViewCaches,
   account: AccountIndex,
   name: string,
   { direction, from, max }: PageQuery,
@@ -79,7 +79,7 @@ export function firstSince(
 /** A conversation in a list; null if the account does not take part in it. */
 export function summaryOf(
   state: ChatState,
-  { edits, unread: counts }: Remembered,
+  { edits, unread: counts }: ViewCaches,
   account: AccountIndex,
   conversation: Readonly<Conversation>,
   marks = marksIn(conversation, account),
@@ -110,7 +110,7 @@ export function summaryOf(
 /** The summary without the messages that the account has seen and marked as unread. */
 export function unseenSummaryOf(
   state: ChatState,
-  remembered: Remembered,
+  remembered: ViewCaches,
   account: AccountIndex,
   conversation: Readonly<Conversation>,
 ): ChatSummary | null {
@@ -153,8 +153,8 @@ export function readOldMail(state: ChatState, id: MessageId): Line | null {
 /** Up to this many new messages per conversation, scanning all messages is faster than merging the conversations. */
 const FEW = 2;
 /** The first and the largest batch of IDs read from a conversation. */
-const FIRST = 4;
-const SOME = 32;
+const FIRST_BATCH = 4;
+const MAX_BATCH = 32;
 
 /** Yields candidate IDs above `after` for the account's conversations, in order. The caller must check that the account may read each. */
 export function* idsAfter(
@@ -215,11 +215,11 @@ export function* inOrder(
     const next = source.rest.next();
     if (next.done !== true) {
       source.next = sign * next.value;
-      sink(sources, source);
+      siftDown(sources, source);
       continue;
     }
     const last = sources.pop();
-    if (last !== undefined && last !== source) sink(sources, last);
+    if (last !== undefined && last !== source) siftDown(sources, last);
   }
 }
 
@@ -247,7 +247,7 @@ interface Source {
 }
 
 /** Replaces the top of the heap with `source`, and sifts it down. */
-function sink(heap: Source[], source: Source): void {
+function siftDown(heap: Source[], source: Source): void {
   let at = 0;
   for (;;) {
     const left = heap[2 * at + 1];
@@ -268,7 +268,7 @@ export function* idsFrom(
   direction: 'after' | 'before',
 ): Generator<MessageId, undefined> {
   let last = from;
-  for (let asked = FIRST; ; asked = Math.min(2 * asked, SOME)) {
+  for (let asked = FIRST_BATCH; ; asked = Math.min(2 * asked, MAX_BATCH)) {
     const some = lines[direction](last, asked);
     yield* some;
     if (some.length < asked) return;
@@ -277,9 +277,9 @@ export function* idsFrom(
 }
 
 /** Lines scanned in one turn. */
-const LOOKS = 250;
+const LINES_PER_TURN = 250;
 /** After this many lines, the scan stops and returns a cursor to continue from. */
-const MAX_LOOKS = 100_000;
+const MAX_SCANNED = 100_000;
 const MAX_LINES = 100;
 
 export interface ThreadQuery {
@@ -315,10 +315,10 @@ export function* threadOf(
   const first = viewer === null ? null : seen(viewer, message);
   if (index === undefined || first === null) return null;
   const lines: Line[] = after < message ? [first] : [];
-  const belongs = new Membership(state, message);
+  const belongs = new ThreadMembership(state, message);
   let at = Math.max(after, message);
-  for (let looked = 0; looked < MAX_LOOKS; looked += LOOKS) {
-    const ids = state.conversations.lines.of(index).after(at, LOOKS);
+  for (let looked = 0; looked < MAX_SCANNED; looked += LINES_PER_TURN) {
+    const ids = state.conversations.lines.of(index).after(at, LINES_PER_TURN);
     if (yield* cold.load(ids)) viewer = viewerNow();
     if (viewer === null) return null;
     for (const id of ids) {
@@ -333,7 +333,7 @@ export function* threadOf(
       at = id;
       if (lines.length === MAX_LINES) return { lines, upTo: at };
     }
-    if (ids.length < LOOKS) return { lines, upTo: 0 };
+    if (ids.length < LINES_PER_TURN) return { lines, upTo: 0 };
     if (isLate?.() === true) break;
     yield;
     viewer = viewerNow();
@@ -343,7 +343,7 @@ export function* threadOf(
 }
 
 /** Which messages belong to a thread. */
-class Membership {
+class ThreadMembership {
   readonly #state: ChatState;
   readonly #first: MessageId;
   readonly #known = new Map<MessageId, boolean>();
@@ -360,10 +360,10 @@ class Membership {
     return this.#known.get(id) === true;
   }
 
-  /** Follows a message's reply chain for at most `LOOKS` steps. Returns false if it must be called again. */
+  /** Follows a message's reply chain for at most `LINES_PER_TURN` steps. Returns false if it must be called again. */
   isKnown(id: MessageId): boolean {
     if (this.#path.length === 0) this.#path.push(id);
-    for (let steps = 0; steps < LOOKS; steps += 1) {
+    for (let steps = 0; steps < LINES_PER_TURN; steps += 1) {
       const top = this.#path.at(-1) ?? id;
       const about = answeredBy(this.#state.messages.lineHead(top));
       const known = about < this.#first ? false : this.#known.get(about as MessageId);

@@ -9,7 +9,7 @@ import type { Refusal } from '../state/result.ts';
 import { fileIn } from '../text/file-address.ts';
 import { folded, searchableText, type SearchTerms } from '../text/search-terms.ts';
 import type { Line } from './conversation-types.ts';
-import { merged, type Remembered, type Span, type Spans } from './history-views.ts';
+import { merged, type ViewCaches, type Span, type Spans } from './history-views.ts';
 import { conversationFor } from './room-views.ts';
 import { seen, seesText, viewerIn, withFate, type Viewer } from './who-sees.ts';
 
@@ -99,7 +99,7 @@ const CHARACTERS_OF_LOOK = 200;
 /** Looks for lines with all words, from the newest on. */
 export function searchStep(
   state: ChatState,
-  { edits }: Remembered,
+  { edits }: ViewCaches,
   account: AccountIndex,
   query: SearchQuery,
   looks: number,
