@@ -32,17 +32,17 @@ export const devicePushLine = (it: Line, withFlags = false): string => `@${field
  * and everything else here with a bracket.
  */
 export const roomPushLine = (it: Line): string =>
-  isSaid(it) ? `${it.from} in ${it.conversation}: ${shown(it.text)}\n` : `[${happened(it)}]\n`;
+  isSaid(it) ? `${it.from} in ${it.conversation}: ${shown(it.text)}\n` : `[${eventText(it)}]\n`;
 
 /** Formats a line of history for a person. With `where`, it names the conversation. */
 export const historyLine = (it: Line, where: boolean): string => {
   const head = `${it.id} ${iso(it.wallTimeMs).slice(0, 16).replace('T', ' ')}`;
-  const text = isSaid(it) ? `${it.from}: ${shown(it.text)}` : happened(it);
+  const text = isSaid(it) ? `${it.from}: ${shown(it.text)}` : eventText(it);
   return `[${head}${where ? ` ${it.conversation}` : ''} ${text}]`;
 };
 
 /** Describes an event line for a person. */
-function happened({ kind, from, conversation, about, text }: Line): string {
+function eventText({ kind, from, conversation, about, text }: Line): string {
   switch (kind) {
     case 'text':
     case 'edited':
@@ -96,7 +96,7 @@ export const reactionLine = ({ id, reactions }: MessageReactions): string =>
 export const chatLine = (it: ChatSummary, reader: 'program' | 'person'): string =>
   reader === 'program'
     ? `${it.name}|last=${it.last};at=${iso(it.lastMs)};unread=${it.unread};read=${it.readUpTo};received=${it.receivedUpTo}${notificationsOf(it)}${marksOf(it)}${writersOf(it)}${talkersOf(it)}${displayOf(it)}`
-    : `[${alsoCalled(it.name, it.displayName)}, ${unreadWords(it)}, ${iso(it.lastMs).slice(0, 16).replace('T', ' ')}]`;
+    : `[${withDisplayName(it.name, it.displayName)}, ${unreadWords(it)}, ${iso(it.lastMs).slice(0, 16).replace('T', ' ')}]`;
 
 const notificationsOf = ({ notifications }: ChatSummary): string =>
   notifications === null ? '' : `;mentions=${notifications.mentions};notify=${notifications.notify}`;
@@ -145,7 +145,7 @@ export const roomLine = (it: RoomSummary, reader: 'program' | 'person'): string 
   const writers = writes === 'operators' && speaks ? `${WRITERS.operators}, and you` : WRITERS[writes];
   const entered = entry === 'open' ? 'open' : 'by invitation';
   const words = `${it.talk === null ? entered : 'a talk'}, ${members} in it${own}${it.invitedBy === undefined ? '' : ` by ${it.invitedBy}`}${writers}`;
-  return `[${alsoCalled(name, it.displayName)} ${words}${topic === '' ? '' : `: ${shown(topic)}`}]`;
+  return `[${withDisplayName(name, it.displayName)} ${words}${topic === '' ? '' : `: ${shown(topic)}`}]`;
 };
 
 export const memberLine = (it: MemberSummary, reader: 'program' | 'person'): string => {
@@ -154,7 +154,7 @@ export const memberLine = (it: MemberSummary, reader: 'program' | 'person'): str
     let rank = speaks ? ', speaker' : '';
     if (role === 'owner') rank = ', owner';
     else if (isOperator) rank = ', operator';
-    return `[${alsoCalled(name, displayName)}${rank}${isOnline ? ', online' : ''}]`;
+    return `[${withDisplayName(name, displayName)}${rank}${isOnline ? ', online' : ''}]`;
   }
   const facts = `role=${role};online=${isOnline ? 'yes' : 'no'}${isOperator ? ';rank=operator' : ''}${speaks ? ';speaks=yes' : ''}`;
   return `${name}|${facts}${fieldIf('picture', it.picture)}${displayName === '' ? '' : `|${shown(displayName)}`}`;
@@ -200,7 +200,7 @@ export const personLine = (
     mail === '' ? '' : `mail goes to ${mail}`,
     lapsesMs === 0 ? '' : `logged in until ${iso(lapsesMs)}`,
   ];
-  const words = [alsoCalled(name, displayName), ...facts.filter((fact) => fact !== '').map(shown)];
+  const words = [withDisplayName(name, displayName), ...facts.filter((fact) => fact !== '').map(shown)];
   return `[${words.join(', ')}]`;
 };
 
@@ -218,5 +218,5 @@ export const appLine = ({ name, createdMs }: AppPassword, reader: 'program' | 'p
     ? `${shown(name)}|created=${iso(createdMs)}`
     : `[${shown(name)}, since ${iso(createdMs).slice(0, 16).replace('T', ' ')}]`;
 
-const alsoCalled = (name: string, displayName = ''): string =>
+const withDisplayName = (name: string, displayName = ''): string =>
   displayName === '' ? name : `${name} (${shown(displayName)})`;
