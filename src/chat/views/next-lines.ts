@@ -24,7 +24,7 @@ export interface NextLines {
 
 const LOOKS_FOR_A_LINE = 5;
 /** Lines that are read from the disk together. */
-const LOADED = 256;
+const LOAD_BATCH = 256;
 
 /** Reads the lines that are pushed to an account, over all its conversations. */
 export class AccountLines {
@@ -56,7 +56,7 @@ export class AccountLines {
   load(after: number, query: LinesQuery): Generator<Pause, NextLines> {
     return this.#state.messages.cold.read(
       () => this.after(after, query),
-      () => this.#idsAfter(after, query.of, Math.min(query.max, LOADED)),
+      () => this.#idsAfter(after, query.of, Math.min(query.max, LOAD_BATCH)),
     );
   }
 
@@ -67,8 +67,8 @@ export class AccountLines {
     const ids = this.#idsAfter(after, 'all', LOOKS_FOR_A_LINE * max + 1);
     if (ids.length <= max || ids.length > LOOKS_FOR_A_LINE * max) return ids.length > max;
     let shown = 0;
-    for (let at = 0; at < ids.length && shown <= max; at += LOADED) {
-      const some = ids.slice(at, at + LOADED);
+    for (let at = 0; at < ids.length && shown <= max; at += LOAD_BATCH) {
+      const some = ids.slice(at, at + LOAD_BATCH);
       yield* messages.cold.load(some);
       shown += some.filter((id) => this.#isShown(id)).length;
     }
