@@ -117,7 +117,7 @@ export interface PushNotice {
 }
 
 /** How many lines after a message are scanned for the account's own response. */
-const LOOKED_THROUGH = 64;
+const RESPONSE_WINDOW = 64;
 
 /** A cheap preselection of the accounts whose browsers may need a push notification about a message. */
 function reachable(state: ChatState, subscribers: Subscribers, id: MessageId): readonly AccountIndex[] {
@@ -193,7 +193,7 @@ function hasRead(
   const isInRoom = (flags & FLAG.thread) === 0;
   const mark = conversation.kind === 'pair' ? sideOf(conversation, account) : memberOf(conversation, account);
   if (isInRoom && (mark?.readUpTo ?? 0) >= id) return true;
-  const later = state.conversations.lines.of(conversation.index).after(id, LOOKED_THROUGH);
+  const later = state.conversations.lines.of(conversation.index).after(id, RESPONSE_WINDOW);
   return later.some((it) => {
     const head = state.messages.lineHead(it);
     if (head?.sender !== account || !isText(head.kind)) return false;
@@ -202,7 +202,7 @@ function hasRead(
 }
 
 /** The cached subscribers of a room. */
-interface Known {
+interface CachedSubscribers {
   /** The version of all subscriptions when these accounts were found. */
   readonly version: number;
   readonly accounts: AccountIndex[];
@@ -215,7 +215,7 @@ const MAX_LINES = 64;
 
 /** Caches the members of each room who have push subscriptions, so that a message needs no scan of all members. Some may have left since. */
 class Subscribers {
-  readonly #known = new Map<ConversationIndex, Known>();
+  readonly #known = new Map<ConversationIndex, CachedSubscribers>();
 
   in(state: ChatState, { index, places }: Readonly<Room>): readonly AccountIndex[] {
     const { subscriptionsOf, conversations, messages } = state;
