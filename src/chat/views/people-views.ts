@@ -289,9 +289,9 @@ export interface FoundPeople {
 
 const MAX_FOUND = 100;
 /** The most accounts that one answer scans. The next question continues from there. */
-const MAX_LOOKS = 10_000;
+const MAX_SCANNED = 10_000;
 /** Accounts scanned in one turn. */
-const SOME_ACCOUNTS = 250;
+const ACCOUNTS_PER_TURN = 250;
 
 /** People with these words in one of their names, in the order in which their accounts were created. */
 export function* findPeople(
@@ -304,9 +304,9 @@ export function* findPeople(
     return { people: one === null ? [] : [one], next: 0 };
   }
   const found: PersonCard[] = [];
-  const end = Math.min(nameList.length, after + MAX_LOOKS);
+  const end = Math.min(nameList.length, after + MAX_SCANNED);
   for (let at = after + 1; at <= end; at += 1) {
-    if (at % SOME_ACCOUNTS === 0) yield;
+    if (at % ACCOUNTS_PER_TURN === 0) yield;
     const account = accounts.get(accountIndex(at));
     if (account === undefined) continue;
     const card = cardOf(state, account);
@@ -339,7 +339,7 @@ function cardOf(state: ChatState, { index, name }: Readonly<Account>): PersonCar
 }
 
 /** Lines scanned in one turn. */
-const LOOKS = 1_000;
+const LINES_PER_TURN = 1_000;
 
 /** The stored lines that one account wrote in one conversation. */
 export interface Written {
@@ -387,7 +387,7 @@ export function* writtenBy(
         if (isText(head.kind)) texts += 1;
       }
       looks += some.length;
-      if (looks >= LOOKS) {
+      if (looks >= LINES_PER_TURN) {
         looks = 0;
         yield;
       }
@@ -401,4 +401,4 @@ export function* writtenBy(
 }
 
 const linesAfter = ({ conversations }: ChatState, index: ConversationIndex, after: number) =>
-  conversations.lines.of(index).after(after, LOOKS);
+  conversations.lines.of(index).after(after, LINES_PER_TURN);
