@@ -55,7 +55,7 @@ import {
   roomsFor,
   roomNamesOf,
   shareRoom,
-  writtenBelow,
+  storedEmoji,
 } from './room-views.ts';
 import type { SearchTerms } from '../text/search-terms.ts';
 import { seen, sees, viewerIn } from './who-sees.ts';
@@ -334,7 +334,7 @@ export class ConversationViews {
 
   /** Returns the encoding with which an emoji is stored in a message's reactions. `account` is the user who reacts. */
   writtenBelow(account: AccountIndex | null, message: MessageId, emoji: string): string {
-    return writtenBelow(this.#state, account, message, emoji);
+    return storedEmoji(this.#state, account, message, emoji);
   }
 
   /** Null if the account does not see the message. */

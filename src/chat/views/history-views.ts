@@ -7,7 +7,7 @@ import type { ChatSummary, Line, Page, PageQuery } from './conversation-types.ts
 import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { LastEdits, isText, seen, viewerIn, viewerOf } from './who-sees.ts';
-import { conversationFor, talkersIn } from './room-views.ts';
+import { conversationFor, participantsIn } from './room-views.ts';
 import { ActivityIndexer } from './activity-index.ts';
 import { UnreadTexts } from './unread-texts.ts';
 import type { IdList } from '../state/containers/message-lists.ts';
@@ -102,7 +102,7 @@ export function summaryOf(
     notifications,
     isStarred: isStarred(state, conversation.index, account),
     writes: conversation.kind === 'room' ? conversation.writes : 'all',
-    talk: conversation.kind === 'room' ? talkersIn(state, conversation, account) : null,
+    talk: conversation.kind === 'room' ? participantsIn(state, conversation, account) : null,
     receivedUpTo: conversation.kind === 'pair' ? receivedUpTo(state, account, conversation) : last,
   };
 }

@@ -99,7 +99,7 @@ function summaryFor(state: ChatState, room: Readonly<Room>, account: AccountInde
     speaks,
     // Computed on demand: it is most of the cost of a long list, whose lines are written in portions.
     get talk() {
-      return talkersIn(state, room, account);
+      return participantsIn(state, room, account);
     },
   };
 }
@@ -108,7 +108,7 @@ const inviterOf = ({ accounts }: ChatState, place: Place | undefined): string | 
   place?.kind === 'invited' && place.by !== undefined ? accounts.get(place.by)?.name : undefined;
 
 /** The other participants of a group conversation who still have an account. Null for an ordinary room. */
-export const talkersIn = (
+export const participantsIn = (
   { accounts }: ChatState,
   { talk }: Readonly<Room>,
   account: AccountIndex,
@@ -239,7 +239,7 @@ function rankIn(room: Readonly<Room>, account: AccountIndex): RoomSummary['rank'
 /** How many names are listed for one emoji, except where a single message is asked for. */
 const MAX_NAMES = 5;
 /** The most lines scanned by default. */
-const MAX_LOOKS = 1_000;
+const MAX_SCANNED = 1_000;
 /** How many of the newest lines are scanned if no range is given. */
 const NEWEST = 100;
 
@@ -262,7 +262,7 @@ export function reactionsIn(
   account: AccountIndex,
   name: string,
   between: { readonly first: number; readonly last: number } | null,
-  { from = 0, looks = MAX_LOOKS }: ReactionStep = {},
+  { from = 0, looks = MAX_SCANNED }: ReactionStep = {},
 ): ReactionPage | Refusal {
   const conversation = conversationFor(state, account, name);
   if (typeof conversation === 'string') return conversation;
@@ -321,7 +321,7 @@ function ofLivingAccounts(
   const deleted = nameList.length - accounts.size;
   const known = living.get(stored);
   if (known?.deleted === deleted) return known.reactions;
-  const reactions = together(stored).map(({ emoji, by }) => ({
+  const reactions = mergeEncodings(stored).map(({ emoji, by }) => ({
     emoji,
     by: by.filter((it) => it === WITHOUT_ACCOUNT || accounts.get(it) !== undefined),
   }));
@@ -330,7 +330,7 @@ function ofLivingAccounts(
 }
 
 /** Merges different encodings of one emoji, which versions up to 0.4.0 stored separately. */
-function together(reactions: readonly Reaction[]): readonly Reaction[] {
+function mergeEncodings(reactions: readonly Reaction[]): readonly Reaction[] {
   const known = new Map<string, readonly AccountIndex[]>();
   for (const { emoji: written, by } of reactions) {
     const emoji = emojiOf(written) ?? written;
@@ -342,7 +342,7 @@ function together(reactions: readonly Reaction[]): readonly Reaction[] {
 }
 
 /** Returns the encoding with which an emoji is stored on a message, so that the rules find it. The account's own reaction is preferred. */
-export function writtenBelow(
+export function storedEmoji(
   state: ChatState,
   account: AccountIndex | null,
   message: MessageId,
