@@ -37,7 +37,7 @@ export interface SearchStep {
 }
 
 /** How many conversations have their time range resolved in one turn. */
-const SOME_CONVERSATIONS = 25;
+const CONVERSATIONS_PER_TURN = 25;
 
 /** Builds a search query from parsed terms. Times are resolved once, to a range of IDs in each conversation. */
 export function* queryFor(
@@ -59,7 +59,7 @@ export function* queryFor(
     const first = sinceMs === 0 ? 0 : firstLineSince(state, index, sinceMs);
     const below = untilMs === Infinity ? Infinity : firstLineSince(state, index, untilMs);
     spans.set(index, { first, below });
-    if (at % SOME_CONVERSATIONS === SOME_CONVERSATIONS - 1) yield;
+    if (at % CONVERSATIONS_PER_TURN === CONVERSATIONS_PER_TURN - 1) yield;
   }
   return { ...query, spans };
 }
@@ -94,7 +94,7 @@ export function* shortlistFor(
 }
 
 /** Each this many characters, for each word tried, cost as much as one more line. */
-const CHARACTERS_OF_LOOK = 200;
+const CHARACTERS_PER_UNIT = 200;
 
 /** Looks for lines with all words, from the newest on. */
 export function searchStep(
@@ -132,7 +132,7 @@ export function searchStep(
       if (isWanted) found.push(line);
       // Each text is scanned at least once, and once more for each `from:` name.
       const tried = Math.max(1, missing === -1 ? words.length : missing + 1) + (from?.size ?? 0);
-      looked += Math.floor((text.length * tried) / CHARACTERS_OF_LOOK);
+      looked += Math.floor((text.length * tried) / CHARACTERS_PER_UNIT);
     }
     looked += 1;
     if (looked >= looks) return { found, below: id };
