@@ -8,7 +8,7 @@ import { mentionMatcher } from '../text/links.ts';
 import { loadWithSubjects, scanCost, type ActivityIndex } from './activity-index.ts';
 import type { ChatSummary, Line } from './conversation-types.ts';
 import { idsFrom, inOrder, type ViewCaches } from './history-views.ts';
-import { COUNTED, countMentions } from './unread-texts.ts';
+import { MAX_UNREAD_COUNT, countMentions } from './unread-texts.ts';
 import { seen, seesText, viewerIn, type LastEdits } from './who-sees.ts';
 
 /** Lines checked in one turn. Finding code and URLs in a long text takes a millisecond. */
@@ -178,7 +178,7 @@ function* batches(lists: readonly IdList[], below: number): Generator<readonly M
   yield ids;
 }
 
-/** Adds older mentions to the summary of a room that has more than `COUNTED` unread texts. */
+/** Adds older mentions to the summary of a room that has more than `MAX_UNREAD_COUNT` unread texts. */
 export function* withOlderMentions(
   state: ChatState,
   { edits, activity }: ViewCaches,
@@ -187,7 +187,8 @@ export function* withOlderMentions(
   chat: ChatSummary,
 ): Generator<Pause, ChatSummary> {
   const { notifications, unread, unreadFrom, readUpTo } = chat;
-  if (notifications === null || unread < COUNTED || notifications.mentions >= COUNTED) return chat;
+  if (notifications === null || unread < MAX_UNREAD_COUNT || notifications.mentions >= MAX_UNREAD_COUNT)
+    return chat;
   if (state.conversations.table.get(room)?.kind !== 'room') return chat;
   let turns = 0;
   const index = yield* activity.current(state, { isLate: () => (turns += 1) > MAX_INDEX_TURNS });
@@ -209,13 +210,13 @@ export function* withOlderMentions(
       yield;
     }
     checked += ids.length;
-    if (ids.length < batch.length || mentions >= COUNTED || checked >= MAX_CANDIDATES) break;
+    if (ids.length < batch.length || mentions >= MAX_UNREAD_COUNT || checked >= MAX_CANDIDATES) break;
   }
   return {
     ...chat,
     notifications: {
       ...notifications,
-      mentions: Math.max(Math.min(mentions, COUNTED), notifications.mentions),
+      mentions: Math.max(Math.min(mentions, MAX_UNREAD_COUNT), notifications.mentions),
     },
   };
 }

@@ -7,11 +7,11 @@ import { activityMarksOf } from '../state/personal.ts';
 import { mentionMatcher } from '../text/links.ts';
 
 /** Unread texts are counted up to this number. */
-export const COUNTED = 100;
+export const MAX_UNREAD_COUNT = 100;
 /** Lines read from a conversation in one batch. */
-const SOME = 32;
+const BATCH = 32;
 /** The most cached counts, one per account and conversation, each with up to 100 texts. Evicted ones are counted again. */
-const MAX_REMEMBERED = 100_000;
+const MAX_CACHED = 100_000;
 
 /** What an account has not read of a conversation. */
 interface Unread {
@@ -42,7 +42,7 @@ interface Basis {
 }
 
 /** The cached count of one account in one conversation. */
-interface Counted {
+interface CachedCount {
   readonly basis: Basis;
   readonly unread: Unread;
   /** Blocks hide lines permanently, so a change of blocks invalidates the count. */
@@ -53,7 +53,7 @@ interface Counted {
   readonly texts: readonly MessageId[];
   /** `more`: there may be further ones below the last of them. */
   readonly below: 'more' | 'nothing';
-  /** The account's own last text. While it exists, nothing below it is unread. 0 if the scan stopped at the read mark or at `COUNTED`. */
+  /** The account's own last text. While it exists, nothing below it is unread. 0 if the scan stopped at the read mark or at `MAX_UNREAD_COUNT`. */
   readonly answer: MessageId | 0;
 }
 
@@ -63,11 +63,11 @@ interface Counted {
  */
 export class UnreadTexts {
   /** In least-recently-used order, with the most recent account last. */
-  readonly #known = new Map<AccountIndex, Map<ConversationIndex, Counted>>();
+  readonly #known = new Map<AccountIndex, Map<ConversationIndex, CachedCount>>();
   readonly #most: number;
   #remembered = 0;
 
-  constructor(most = MAX_REMEMBERED) {
+  constructor(most = MAX_CACHED) {
     this.#most = most;
   }
 
@@ -79,7 +79,7 @@ export class UnreadTexts {
     const { state, account, conversation, blocks } = viewer;
     const ofAccount = this.#of(account);
     const remembered = ofAccount.get(conversation.index);
-    const before = remembered !== undefined && isGood(remembered, viewer) ? remembered : undefined;
+    const before = remembered !== undefined && isReusable(remembered, viewer) ? remembered : undefined;
     const basis = basisOf(viewer, marks);
     if (before !== undefined && isSame(before.basis, basis)) return before.unread;
     // A scan for another unread mark cannot be reused.
@@ -95,8 +95,8 @@ export class UnreadTexts {
     return unread;
   }
 
-  #of(account: AccountIndex): Map<ConversationIndex, Counted> {
-    const known = this.#known.get(account) ?? new Map<ConversationIndex, Counted>();
+  #of(account: AccountIndex): Map<ConversationIndex, CachedCount> {
+    const known = this.#known.get(account) ?? new Map<ConversationIndex, CachedCount>();
     this.#known.delete(account);
     this.#known.set(account, known);
     for (const [oldest, its] of this.#known) {
@@ -137,15 +137,15 @@ const isSame = (one: Basis, other: Basis): boolean =>
   one.muted === other.muted &&
   one.hasMentions === other.hasMentions;
 
-const isGood = ({ blocks, answer }: Counted, viewer: Viewer): boolean =>
+const isReusable = ({ blocks, answer }: CachedCount, viewer: Viewer): boolean =>
   blocks === viewer.blocks && (answer === 0 || viewer.state.messages.has(answer));
 
-/** Scans down from the newest line until the rest is read, or `COUNTED` is reached. Lines that were counted before are not scanned again. */
+/** Scans down from the newest line until the rest is read, or `MAX_UNREAD_COUNT` is reached. Lines that were counted before are not scanned again. */
 function count(
   viewer: Viewer,
   { readUpTo: mark, unreadFrom }: Marks,
-  before: Counted | undefined,
-): Pick<Counted, 'upTo' | 'texts' | 'below' | 'answer'> & { readonly unread: readonly MessageId[] } {
+  before: CachedCount | undefined,
+): Pick<CachedCount, 'upTo' | 'texts' | 'below' | 'answer'> & { readonly unread: readonly MessageId[] } {
   const { state, conversation, account } = viewer;
   const readUpTo = unreadFrom === 0 ? mark : unreadFrom - 1;
   const texts: MessageId[] = [];
@@ -155,7 +155,7 @@ function count(
     texts.push(id);
     if (seesText(viewer, id, head)) unread.push(id);
   };
-  const look = (from: number, downTo: number): Counted['below'] => {
+  const look = (from: number, downTo: number): CachedCount['below'] => {
     for (const id of linesBelow(viewer, from, Math.max(downTo, readUpTo))) {
       const head = state.messages.lineHead(id);
       if (head === undefined || !isWritten(head)) continue;
@@ -168,19 +168,19 @@ function count(
       // A comment stays in its thread, and several files count once.
       if (head.flags !== 0) continue;
       if (head.kind !== 'deleted' && isWrittenFor(viewer, id, head.sender)) take(id, head);
-      if (unread.length === COUNTED) return 'more';
+      if (unread.length === MAX_UNREAD_COUNT) return 'more';
     }
     return downTo > readUpTo ? 'more' : 'nothing';
   };
   let below = look(Infinity, before?.upTo ?? 0);
-  if (before !== undefined && below === 'more' && unread.length < COUNTED) {
+  if (before !== undefined && below === 'more' && unread.length < MAX_UNREAD_COUNT) {
     for (const id of before.texts) {
       const head = id > readUpTo ? state.messages.lineHead(id) : undefined;
       if (head !== undefined) take(id, head);
-      if (unread.length === COUNTED) break;
+      if (unread.length === MAX_UNREAD_COUNT) break;
     }
     const lowest = before.texts.at(-1) ?? 0;
-    if (unread.length < COUNTED) {
+    if (unread.length < MAX_UNREAD_COUNT) {
       answer = before.answer;
       below = before.below === 'more' ? look(lowest, 0) : 'nothing';
     }
@@ -189,7 +189,7 @@ function count(
   return { upTo, texts, below, answer, unread };
 }
 
-function lastSeen(viewer: Viewer, before: Counted | undefined): MessageId | 0 {
+function lastSeen(viewer: Viewer, before: CachedCount | undefined): MessageId | 0 {
   const isSeen = (id: MessageId): boolean => {
     const head = viewer.state.messages.lineHead(id);
     return head !== undefined && sees(viewer, id, head);
@@ -207,7 +207,7 @@ const isWritten = ({ kind }: LineHead): boolean => isText(kind) || kind === 'del
 function* linesBelow({ state, conversation }: Viewer, from: number, downTo: number): Generator<MessageId> {
   const lines = state.conversations.lines.of(conversation.index);
   for (let at = from; ;) {
-    const some = lines.before(at, SOME);
+    const some = lines.before(at, BATCH);
     for (const id of some) {
       if (id <= downTo) return;
       yield id;
