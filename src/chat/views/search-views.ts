@@ -11,7 +11,7 @@ import { folded, searchableText, type SearchTerms } from '../text/search-terms.t
 import type { Line } from './conversation-types.ts';
 import { merged, type ViewCaches, type Span, type Spans } from './history-views.ts';
 import { conversationFor } from './room-views.ts';
-import { seen, seesText, viewerIn, withFate, type Viewer } from './who-sees.ts';
+import { seen, seesText, viewerIn, withFileStatus, type Viewer } from './who-sees.ts';
 
 export interface SearchQuery {
   /** A conversation, or null for all of the account's. */
@@ -122,7 +122,7 @@ export function searchStep(
     const head = bytes === undefined ? null : decodeLineHead(bytes);
     const viewer = head === null ? null : viewerAt(head.conversation);
     if (bytes !== undefined && head !== null && viewer !== null && seesText(viewer, id, head)) {
-      const text = searchableText(withFate(state, decodeText(bytes)));
+      const text = searchableText(withFileStatus(state, decodeText(bytes)));
       // Stop at the first missing word. Only the words tried count as work.
       const missing = words.findIndex((word) => !text.includes(word));
       // Most lines lack a word, and for those only the text is decoded.

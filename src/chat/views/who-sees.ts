@@ -73,10 +73,10 @@ export function viewerIn(
 }
 
 /** `taken-back` means that the message was edited while its author was blocked, so it appears as deleted. */
-type Sight = 'whole' | 'taken-back' | 'unseen';
+type Visibility = 'whole' | 'taken-back' | 'unseen';
 
 /** Returns how much the viewer sees of a message's current text. */
-function sightOf(viewer: Viewer, message: MessageId, sender: AccountIndex): Sight {
+function visibilityOf(viewer: Viewer, message: MessageId, sender: AccountIndex): Visibility {
   const { blocks } = viewer;
   if (!isWrittenFor(viewer, message, sender)) return 'unseen';
   // Without blocks, the time of an edit does not matter. That is the usual case.
@@ -121,7 +121,7 @@ export const isSaidBy = (head: LineHead, by: AccountIndex): boolean =>
 
 /** Whether the viewer can see the current text of this message. */
 export const seesText = (viewer: Viewer, id: MessageId, { kind, sender }: LineHead): boolean =>
-  isText(kind) && sightOf(viewer, id, sender) === 'whole';
+  isText(kind) && visibilityOf(viewer, id, sender) === 'whole';
 
 /** Whether the viewer can see any of the line. */
 export function sees(viewer: Viewer, id: MessageId, { kind, sender, about }: LineHead): boolean {
@@ -153,13 +153,13 @@ export function seen(viewer: Viewer, id: MessageId): Line | null {
     case 'text':
     case 'edited':
     case 'notice':
-      return sightOf(viewer, id, sender) === 'whole'
-        ? as(line.kind, withFate(state, line.text))
+      return visibilityOf(viewer, id, sender) === 'whole'
+        ? as(line.kind, withFileStatus(state, line.text))
         : as('deleted', '');
     case 'edit': {
       if (about === 0) return null;
       if (isHidden(blocks, sender, id)) return as('deletion', '');
-      const now = sightOf(viewer, about, sender) === 'whole' ? state.messages.line(about)?.text : '';
+      const now = visibilityOf(viewer, about, sender) === 'whole' ? state.messages.line(about)?.text : '';
       return as('edit', now ?? '');
     }
     default:
@@ -168,7 +168,7 @@ export function seen(viewer: Viewer, id: MessageId): Line | null {
 }
 
 /** Marks the file address in a text as gone if the file was removed to free space. */
-export function withFate(state: ChatState, text: string): string {
+export function withFileStatus(state: ChatState, text: string): string {
   // Few texts have a file.
   if (!text.includes('/files/')) return text;
   const found = fileIn(text);
@@ -200,10 +200,10 @@ export class LastEdits {
 
   /** Returns the line of the message's last edit, or 0 if it is unedited. */
   of(state: ChatState, conversation: ConversationIndex, message: MessageId): MessageId | 0 {
-    return this.#lookedThrough(state, conversation).edits.get(message) ?? 0;
+    return this.#scan(state, conversation).edits.get(message) ?? 0;
   }
 
-  #lookedThrough(state: ChatState, conversation: ConversationIndex): Known {
+  #scan(state: ChatState, conversation: ConversationIndex): Known {
     const lines = state.conversations.lines.of(conversation);
     const known = this.#known.get(conversation) ?? this.#begin(conversation);
     const { marginsFrom } = state.conversations;
