@@ -11,7 +11,7 @@ import { EVICTED, NO_PROXY_HEADER, SHUTTING_DOWN } from './failure-reasons.ts';
 /** Accepts sockets: finds the client behind a proxy, refuses connections above the limits, and registers the others. */
 export class ConnectionLimits {
   readonly #service: PipeService;
-  readonly #places: Places;
+  readonly #slots: ConnectionSlots;
   readonly #idle: IdleConnections;
   readonly #proxied: Proxied;
   readonly #quotas: AddressQuotas;
@@ -26,8 +26,8 @@ export class ConnectionLimits {
     this.#rules = rulesBy(options);
     this.#proxied = new Proxied(options);
     this.#quotas = new AddressQuotas(options);
-    this.#places = new Places(options);
-    this.#idle = new IdleConnections(this.#places);
+    this.#slots = new ConnectionSlots(options);
+    this.#idle = new IdleConnections(this.#slots);
   }
 
   /** Refuses all further connections with a shutdown message. */
@@ -55,24 +55,24 @@ export class ConnectionLimits {
   }
 
   leave({ place }: Connection): void {
-    this.#places.leave(place);
+    this.#slots.leave(place);
   }
 
   /** Recomputes the connection's client address and quota after the trusted proxies have changed. */
   lookAgain(connection: Connection): void {
     const address = connection.listener.from?.();
     if (address === undefined || address === connection.address) return;
-    this.#places.leave(connection.place);
+    this.#slots.leave(connection.place);
     const place = rateLimitKey(address);
     connection.comesFrom(address, this.#quotas.of(place, this.#service.context.clock.nowMs()));
-    this.#places.count(place);
+    this.#slots.count(place);
   }
 
   #enter(socket: SocketId, listener: PipeListener, address: string): void {
     const { context, reports } = this.#service;
     const nowMs = context.clock.nowMs();
     const place = rateLimitKey(address);
-    const refusal = this.#state === 'open' ? this.#takePlace(place, nowMs) : SHUTTING_DOWN;
+    const refusal = this.#state === 'open' ? this.#takeSlot(place, nowMs) : SHUTTING_DOWN;
     if (refusal !== null) {
       if (refusal !== SHUTTING_DOWN) reports.connectionRefused(address, refusal, nowMs);
       this.#refuse(socket, refusal);
@@ -85,14 +85,14 @@ export class ConnectionLimits {
   }
 
   /** Counts a connection and returns null, or returns why it is refused. May evict an idle connection to make room. */
-  #takePlace(address: string, nowMs: number): string | null {
-    const refusal = this.#places.enter(address);
+  #takeSlot(address: string, nowMs: number): string | null {
+    const refusal = this.#slots.enter(address);
     if (refusal === null) return null;
     this.#service.turnedAway();
     const idle = this.#idle.whoMakesWay(address, refusal.where, this.#service.all, nowMs);
     if (idle === undefined) return refusal.why;
     this.#service.signOff.begin(idle, formatReply(null, nothingDone(EVICTED)));
-    return this.#places.enter(address)?.why ?? null;
+    return this.#slots.enter(address)?.why ?? null;
   }
 
   #refuse(socket: SocketId, why: string): void {
@@ -129,8 +129,8 @@ export const rulesBy = (options: PipeOptions): ConnectionRules => ({
 });
 
 /** Extra slots reserved for addresses without a connection: this many, or this share of the limit if that is less. */
-const KEPT_PLACES = 64;
-const KEPT_SHARE = 1 / 16;
+const RESERVED_SLOTS = 64;
+const RESERVED_SHARE = 1 / 16;
 
 /** Why a connection is refused. */
 interface Refusal {
@@ -140,11 +140,11 @@ interface Refusal {
 }
 
 /** The total number of connection slots, including the reserved ones. */
-export const placesFor = (maxConnections: number): number =>
-  maxConnections + Math.min(KEPT_PLACES, Math.floor(maxConnections * KEPT_SHARE));
+export const slotsFor = (maxConnections: number): number =>
+  maxConnections + Math.min(RESERVED_SLOTS, Math.floor(maxConnections * RESERVED_SHARE));
 
 /** Counts connections, in total and by address, and refuses those above a limit. */
-class Places {
+class ConnectionSlots {
   readonly #options: PipeOptions;
   readonly #byAddress = new Map<string, number>();
   #connections = 0;
@@ -161,7 +161,7 @@ class Places {
   enter(address: string): Refusal | null {
     const { maxConnections, connectionsPerAddress: maxConnectionsPerAddress, ownMachine } = this.#options;
     const fromAddress = this.countOf(address);
-    const places = fromAddress === 0 ? placesFor(maxConnections) : maxConnections;
+    const places = fromAddress === 0 ? slotsFor(maxConnections) : maxConnections;
     if (this.#connections >= places) {
       return {
         where: 'node',
@@ -203,13 +203,13 @@ const POLL_EVERY_MS = 1_000;
  * connections goes first, and its oldest connection.
  */
 class IdleConnections {
-  readonly #places: Places;
+  readonly #slots: ConnectionSlots;
   /** Cached candidates, in eviction order. */
   #known: Connection[] = [];
   #lookedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(places: Places) {
-    this.#places = places;
+  constructor(places: ConnectionSlots) {
+    this.#slots = places;
   }
 
   /** Returns the connection to close for a newcomer from `address`. `where`: which limit is reached. */
@@ -221,7 +221,7 @@ class IdleConnections {
   ): Connection | undefined {
     const mayGo = (idle: Connection): boolean =>
       idle.place === address ||
-      (where === 'node' && this.#places.countOf(idle.place) > this.#places.countOf(address));
+      (where === 'node' && this.#slots.countOf(idle.place) > this.#slots.countOf(address));
     const known = this.#known.find((idle) => isIdle(idle, nowMs) && mayGo(idle));
     if (known !== undefined || nowMs - this.#lookedAtMs < POLL_EVERY_MS) return known;
     this.#lookedAtMs = nowMs;
@@ -229,7 +229,7 @@ class IdleConnections {
       .filter((connection) => isIdle(connection, nowMs))
       .toSorted(
         (one, other) =>
-          this.#places.countOf(other.place) - this.#places.countOf(one.place) ||
+          this.#slots.countOf(other.place) - this.#slots.countOf(one.place) ||
           one.openedAtMs - other.openedAtMs,
       );
     return this.#known.find(mayGo);

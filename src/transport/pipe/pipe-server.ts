@@ -2,7 +2,7 @@ import { createServer, type AddressInfo, type Server, type Socket } from 'node:n
 import type { Duplex, Writable } from 'node:stream';
 import { formatAddress } from '../../config/address.ts';
 import { ListenError } from '../listen-error.ts';
-import { placesFor } from './admission.ts';
+import { slotsFor } from './admission.ts';
 import { Arrivals } from './arrivals.ts';
 import { PasswordHasher } from './password-hasher.ts';
 import {
@@ -279,7 +279,7 @@ export class PipeServer implements PipeOutput {
 
   /** The socket limit. It exceeds the service's limit, so that refused clients can be sent a reason. */
   get #mostSockets(): number {
-    return placesFor(this.#options.maxConnections) + TOLD_AT_ONCE;
+    return slotsFor(this.#options.maxConnections) + TOLD_AT_ONCE;
   }
 }
 
