@@ -194,7 +194,7 @@ class ConnectionSlots {
 }
 
 /** How long a new connection cannot be evicted, so that a person can read the greeting and begin to type. */
-const LEFT_ALONE_MS = 60_000;
+const EVICTION_GRACE_MS = 60_000;
 /** The shortest interval between searches through all connections, which take some milliseconds if there are many. */
 const POLL_EVERY_MS = 1_000;
 
@@ -237,10 +237,10 @@ class IdleConnections {
 }
 
 const isIdle = ({ phase, isLoggedIn, openedAtMs }: Connection, nowMs: number): boolean =>
-  phase.kind === 'open' && !isLoggedIn && nowMs - openedAtMs >= LEFT_ALONE_MS;
+  phase.kind === 'open' && !isLoggedIn && nowMs - openedAtMs >= EVICTION_GRACE_MS;
 
 /** A proxy connection whose PROXY header is incomplete. */
-interface Announced {
+interface PendingProxy {
   readonly listener: PipeListener;
   /** The proxy's own address. */
   readonly address: string;
@@ -248,7 +248,7 @@ interface Announced {
 }
 
 /** The client for which a proxy has opened a connection, and the bytes after the header. */
-interface Introduced {
+interface ProxiedClient {
   readonly listener: PipeListener;
   readonly address: string;
   readonly rest: Uint8Array;
@@ -257,7 +257,7 @@ interface Introduced {
 /** Connections of trusted proxies whose header is not complete yet. */
 class Proxied {
   readonly #proxies: Networks;
-  readonly #waiting = new Map<SocketId, Announced>();
+  readonly #waiting = new Map<SocketId, PendingProxy>();
 
   constructor(options: Pick<PipeOptions, 'clientLimits'>) {
     this.#proxies = new Networks(() => options.clientLimits.trustedProxies);
@@ -273,7 +273,7 @@ class Proxied {
   }
 
   /** Returns the client of the connection; `none` if the header is invalid; null if it is incomplete, or if the socket was refused or has ended. */
-  received(socket: SocketId, bytes: Uint8Array): Introduced | 'none' | null {
+  received(socket: SocketId, bytes: Uint8Array): ProxiedClient | 'none' | null {
     const waiting = this.#waiting.get(socket);
     if (waiting === undefined) return null;
     waiting.bytes = Buffer.concat([waiting.bytes, bytes]);
