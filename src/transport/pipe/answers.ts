@@ -92,7 +92,7 @@ export class Answers {
   begin(connection: Connection, item: PendingRequest, pieces: Pieces): void {
     item.progress = { kind: 'streaming' };
     const job = { connection, item, pieces };
-    if (this.#step(job) === 'more') this.#goOn(job);
+    if (this.#step(job) === 'more') this.#enqueue(job);
   }
 
   /** Resumes a paused job after the socket has accepted bytes. */
@@ -100,7 +100,7 @@ export class Answers {
     const job = this.#heldBack.get(connection);
     if (job === undefined || this.#isFull(connection)) return;
     this.#heldBack.delete(connection);
-    this.#goOn(job);
+    this.#enqueue(job);
   }
 
   forget(connection: Connection): void {
@@ -134,7 +134,7 @@ export class Answers {
   /** Runs the job at once if no other is queued and the turn has time left. Otherwise queues it. */
   #start(job: Job): void {
     if (this.#runnable.length === 0 && this.#turn.isLeft) this.#slice(job);
-    else this.#goOn(job);
+    else this.#enqueue(job);
   }
 
   #slice(job: Job): void {
@@ -143,7 +143,7 @@ export class Answers {
       outcome = this.#turn.spend(() => this.#step(job));
       tookMs += this.#turn.lastMs;
     }
-    if (outcome === 'more') this.#goOn(job);
+    if (outcome === 'more') this.#enqueue(job);
   }
 
   /** Produces and writes one piece. */
@@ -167,7 +167,7 @@ export class Answers {
       return 'over';
     }
     if (this.#awaited !== null) {
-      this.#awaited.whenDone(() => this.#goOn(job));
+      this.#awaited.whenDone(() => this.#enqueue(job));
       this.#awaited = null;
       return 'held-back';
     }
@@ -175,7 +175,7 @@ export class Answers {
     if (value === '' || !this.#isFull(connection)) return 'more';
     // Only questions are buffered. Lists and mailboxes read the rest from the state when they resume.
     const isKept = item.request.kind === 'question' && connection.answerCharacters === 0;
-    this.#heldBack.set(connection, isKept ? { ...job, pieces: keptFor(connection, pieces) } : job);
+    this.#heldBack.set(connection, isKept ? { ...job, pieces: bufferRest(connection, pieces) } : job);
     return 'held-back';
   }
 
@@ -185,7 +185,7 @@ export class Answers {
     this.#service.flow.advance(connection);
   }
 
-  #goOn(job: Job): void {
+  #enqueue(job: Job): void {
     this.#runnable.push(job);
     this.#service.writes.wake();
   }
@@ -322,22 +322,22 @@ export class Answers {
     this.#service.reads.start(connection, item, () => {
       item.progress = { kind: 'listing' };
       const names = this.#context.views.freezeNames();
-      this.#goOn({ connection, item, pieces: namesIn(names, item, pattern) });
+      this.#enqueue({ connection, item, pieces: namesIn(names, item, pattern) });
     });
   }
 }
 
 /** Buffers the rest of an answer as text, which counts towards the connection's memory. */
-function keptFor(connection: Connection, pieces: Pieces): Pieces {
+function bufferRest(connection: Connection, pieces: Pieces): Pieces {
   let text = '';
   let next = pieces.next();
   for (; next.done !== true; next = pieces.next()) text += next.value;
   if (typeof next.value === 'string') text += next.value;
   connection.answerCharacters = text.length;
-  return given(connection, text);
+  return piecesOfText(connection, text);
 }
 
-function* given(connection: Connection, text: string): Generator<string, string> {
+function* piecesOfText(connection: Connection, text: string): Generator<string, string> {
   for (let at = 0; at < text.length; at += PIECE_CHARACTERS) {
     connection.answerCharacters = Math.max(0, text.length - at - PIECE_CHARACTERS);
     yield text.slice(at, at + PIECE_CHARACTERS);
