@@ -174,7 +174,7 @@ export class Attachments {
 const TAGGED = /^#([A-Za-z0-9_-]{1,64})\|(.*)$/s;
 
 /** Parses commands that only services of the node itself may send; null for everything else. */
-export function parseDoorLine(text: string, { role }: Connection): ParsedLine | null {
+export function parseInternalLine(text: string, { role }: Connection): ParsedLine | null {
   const [, tag = null, command = text] = TAGGED.exec(text) ?? [];
   const [word, ...fields] = command.split('|');
   if (word === 'attach') {

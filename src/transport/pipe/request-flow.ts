@@ -1,7 +1,7 @@
 import { formatAsNotice, formatReply } from '../../chat/pipe/replies.ts';
 import type { FramedLine } from '../../chat/pipe/line-framer.ts';
 import { parseLine, unreadableLine, type ParsedLine } from '../../chat/pipe/requests.ts';
-import { parseDoorLine } from './client-identity.ts';
+import { parseInternalLine } from './client-identity.ts';
 import { PendingRequest, type Connection } from './connection.ts';
 import type { PipeClock } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
@@ -149,8 +149,8 @@ export class RequestFlow {
     const { options } = this.#service.context;
     switch (line.kind) {
       case 'line': {
-        const ofDoor = listener.by === 'irc' ? parseDoorLine(line.text, connection) : null;
-        const parsed = ofDoor ?? parseLine(line.text, options);
+        const internal = listener.by === 'irc' ? parseInternalLine(line.text, connection) : null;
+        const parsed = internal ?? parseLine(line.text, options);
         // Programs always send the newline, so this line was truncated. Its prefix could be a different command.
         const isCut = line.endedBy === 'end-of-input' && parsed.tag !== null;
         return isCut ? unreadableLine(line.text, 'the line was cut off, its newline is missing') : parsed;
