@@ -55,7 +55,7 @@ export function guestOf(chat: ChatViews, nick: string, account: AccountIndex): C
 }
 
 /** Device slots for simultaneous clients of one account that give no device name. */
-const NAMELESS_PLACES = ['/1', '/2', '/3', '/4'] as const;
+const UNNAMED_SLOTS = ['/1', '/2', '/3', '/4'] as const;
 /** A forgotten device may come back under a new key. This many keys are tried. */
 const MAX_LIVES = 16;
 
@@ -88,17 +88,17 @@ interface AppProof {
 export class Attachments {
   readonly #service: PipeService;
   /** Slots reserved for requests that are not answered yet. */
-  readonly #beingGiven = new Map<PendingRequest, ClientKey>();
+  readonly #reserved = new Map<PendingRequest, ClientKey>();
   /** This node's own slots come first, because two nodes may assign a slot to the same user at the same time. */
-  readonly #namelessPlaces: readonly string[];
+  readonly #unnamedSlots: readonly string[];
 
   constructor(service: PipeService) {
     this.#service = service;
     const { nodes = [], node } = service.context;
     const isOwn = (place: number): boolean => nodes[place % nodes.length]?.id === node;
-    this.#namelessPlaces = [
-      ...NAMELESS_PLACES.filter((_, place) => isOwn(place)),
-      ...NAMELESS_PLACES.filter((_, place) => !isOwn(place)),
+    this.#unnamedSlots = [
+      ...UNNAMED_SLOTS.filter((_, place) => isOwn(place)),
+      ...UNNAMED_SLOTS.filter((_, place) => !isOwn(place)),
     ];
   }
 
@@ -115,8 +115,8 @@ export class Attachments {
     if (account === undefined || (proof.kind === 'checked' && !proof.passwordMatches))
       return replyTo(request, { kind: 'not-recognized', id });
     const device =
-      request.device === '' ? this.#freePlace(account, id) : this.#deviceOf(account, request.device);
-    this.#beingGiven.set(item, device.key);
+      request.device === '' ? this.#freeSlot(account, id) : this.#deviceOf(account, request.device);
+    this.#reserved.set(item, device.key);
     const hello = { kind: 'hello-device', client: device.key, floor: device.next } as const;
     const greeted = yield* runner.submitted(item, hello, null);
     if (greeted.kind !== 'hello') return replyTo(request, greeted as ShortResult);
@@ -140,18 +140,18 @@ export class Attachments {
       : { kind: 'attach', id, proof, after };
   }
 
-  #freePlace(account: AccountIndex, id: string): Device {
-    const all = this.#namelessPlaces.map((name) => this.#deviceOf(account, name));
+  #freeSlot(account: AccountIndex, id: string): Device {
+    const all = this.#unnamedSlots.map((name) => this.#deviceOf(account, name));
     const { views } = this.#service.context;
-    for (const item of this.#beingGiven.keys()) if (item.isSettled) this.#beingGiven.delete(item);
+    for (const item of this.#reserved.keys()) if (item.isSettled) this.#reserved.delete(item);
     // A user's clients may connect at the same moment, as after a node failure. They need different slots, or one would disconnect the other.
-    const given = new Set(this.#beingGiven.values());
+    const given = new Set(this.#reserved.values());
     const places = all.filter(({ key }) => !given.has(key));
     const free = places.find(({ key }) => views.client(key)?.isConnected !== true);
     const [oldest] = places.toSorted(
       (one, other) => (views.client(one.key)?.lastUse ?? 0) - (views.client(other.key)?.lastUse ?? 0),
     );
-    const device = free ?? oldest ?? this.#deviceOf(account, NAMELESS_PLACES[0]);
+    const device = free ?? oldest ?? this.#deviceOf(account, UNNAMED_SLOTS[0]);
     const marks = all.map(({ after }) => after);
     // An account that began as a guest inherits the guest's read position.
     const guest = marks.some((it) => it > 0) ? null : guestOf(views, id.slice(0, -'123'.length), account);
