@@ -36,7 +36,7 @@ export class Deliveries {
   /** Schedules a report if messages have arrived at the client since the last one. */
   gather(connection: Connection): void {
     const upTo = connection.outbox.arrivedOrdinal;
-    if (!isNews(connection, upTo)) return;
+    if (!isUnreported(connection, upTo)) return;
     const { clock, options } = this.#service.context;
     const nowMs = clock.nowMs();
     const dueAtMs = this.#gathered.get(connection)?.dueAtMs ?? nowMs + options.deliveredAfterMs;
@@ -90,7 +90,7 @@ export class Deliveries {
   }
 
   #submit(connection: Connection, upTo: number): void {
-    if (!isNews(connection, upTo)) {
+    if (!isUnreported(connection, upTo)) {
       this.#gathered.delete(connection);
       return;
     }
@@ -117,5 +117,5 @@ export class Deliveries {
 }
 
 /** Whether there is a delivery to report. On a broken connection, it is unknown whether the latest messages were read. */
-const isNews = ({ deliveredOrdinal, outbox, role }: Connection, upTo: number): boolean =>
+const isUnreported = ({ deliveredOrdinal, outbox, role }: Connection, upTo: number): boolean =>
   upTo > deliveredOrdinal && !outbox.isAbandoned && role.kind !== 'client';
