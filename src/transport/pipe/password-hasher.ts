@@ -35,16 +35,16 @@ type Answer = (answer: PasswordAnswer) => void;
 
 /** Hashes passwords off the event loop. Each job occupies a thread of the pool, so callers should limit concurrency. */
 export class PasswordHasher {
-  readonly #proven: ProvenPasswords;
+  readonly #proven: PasswordCache;
   readonly #pool: ScryptPool;
   readonly #nowMs: () => number;
   /** When the last check against a stored hash began, unless it succeeded. */
-  readonly #guessedAtMs = new RecentMap<string, number>(MOST);
+  readonly #guessedAtMs = new RecentMap<string, number>(CACHE_SIZE);
 
   constructor(nowMs: () => number = () => performance.now(), pool = new ScryptPool()) {
     this.#pool = pool;
     this.#nowMs = nowMs;
-    this.#proven = new ProvenPasswords(nowMs);
+    this.#proven = new PasswordCache(nowMs);
   }
 
   /** Calls back with `$scrypt$ln=15,r=8,p=3$salt$hash`, using a fresh salt. Never throws, and never calls back synchronously. */
@@ -128,8 +128,8 @@ const parseStored = (text: string): StoredHash | null => {
 const base64 = (bytes: Buffer): string => bytes.toString('base64').replaceAll('=', '');
 
 /** How many verified passwords are cached, and for how long after the last full check. */
-const MOST = 10_000;
-const FOR_MS = 12 * 60 * 60_000;
+const CACHE_SIZE = 10_000;
+const CACHE_TTL_MS = 12 * 60 * 60_000;
 
 /** A cache entry. It holds a digest of a verified password, never the password itself. */
 interface Proof {
@@ -141,10 +141,10 @@ interface Proof {
  * Caches verified passwords, so that users can reconnect without a slow hash. Each entry is an HMAC whose key exists only in this process's memory,
  * and reveals nothing without that key. Wrong passwords are never cached, so guessing gets no cheaper.
  */
-class ProvenPasswords {
+class PasswordCache {
   readonly #key = randomBytes(32);
   /** Keyed by the stored hash, so an entry stops matching when the password changes. */
-  readonly #proofs = new RecentMap<string, Proof>(MOST);
+  readonly #proofs = new RecentMap<string, Proof>(CACHE_SIZE);
   readonly #nowMs: () => number;
 
   constructor(nowMs: () => number) {
@@ -158,7 +158,7 @@ class ProvenPasswords {
   has(password: string, passwordHash: string): boolean {
     const proof = this.#proofs.get(passwordHash);
     if (proof === undefined) return false;
-    if (this.#nowMs() - proof.atMs < FOR_MS)
+    if (this.#nowMs() - proof.atMs < CACHE_TTL_MS)
       return timingSafeEqual(proof.tag, this.#tagOf(password, passwordHash));
     this.#proofs.delete(passwordHash);
     return false;
