@@ -5,7 +5,7 @@ import { passwordJobId, type PasswordAnswer, type PasswordJobId } from './pipe-c
 import type { PipeService } from './pipe-service.ts';
 
 /** How often waiting clients are sent their queue position. The notices also show them that the node is alive. */
-const TELL_EVERY_MS = 2_000;
+const POSITION_EVERY_MS = 2_000;
 /** The initial estimate of one hash's duration, and the weight of each measurement in the moving average. */
 const FIRST_GUESS_MS = 250;
 const SHARE_OF_LAST = 1 / 8;
@@ -24,7 +24,7 @@ export interface PasswordQuestion {
 export class PasswordJobs {
   readonly #service: PipeService;
   readonly #open = new Map<PasswordJobId, PasswordQuestion>();
-  readonly #turns = new PasswordTurns();
+  readonly #turns = new PasswordScheduler();
   /** Running jobs and their start times. */
   readonly #running = new Map<PasswordJobId, number>();
   #last = 0;
@@ -54,23 +54,23 @@ export class PasswordJobs {
     this.#startNext();
     question.item.connection.toldPlace = Infinity;
     if (!this.#running.has(job))
-      this.#tellPlace(question.item.connection, this.#open.size - this.#running.size);
+      this.#sendPosition(question.item.connection, this.#open.size - this.#running.size);
   }
 
   /** Periodically sends queue positions to the clients that asked for them. */
   tick(nowMs: number): void {
-    if (nowMs - this.#toldAtMs < TELL_EVERY_MS || this.#open.size === this.#running.size) return;
+    if (nowMs - this.#toldAtMs < POSITION_EVERY_MS || this.#open.size === this.#running.size) return;
     this.#toldAtMs = nowMs;
     let place = 0;
     for (const job of this.#turns.inOrder()) {
       place += 1;
       const question = this.#open.get(job);
-      if (question !== undefined) this.#tellPlace(question.item.connection, place);
+      if (question !== undefined) this.#sendPosition(question.item.connection, place);
     }
   }
 
   /** Sends the queue position. The reported position never gets worse, even if a job from another address moves ahead. */
-  #tellPlace(connection: Connection, place: number): void {
+  #sendPosition(connection: Connection, place: number): void {
     if (!connection.wantsPlace || connection.phase.kind !== 'open' || connection.isMidReply) return;
     connection.toldPlace = Math.min(connection.toldPlace, place);
     const seconds = Math.ceil((place * this.#takesMs) / this.#threads / 1_000);
@@ -187,7 +187,7 @@ class RoundRobin {
  * was right, and those whose last password was wrong or that have closed. Within a class it rotates among addresses, and then among their
  * connections. So attackers do not delay other users, even at the same address.
  */
-class PasswordTurns {
+class PasswordScheduler {
   /** The newest first. Under overload the oldest would time out anyway, and newcomers are served. */
   readonly #newcomers = new RoundRobin('newest');
   /** These clients do not time out, so the oldest goes first. */
