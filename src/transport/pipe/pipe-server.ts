@@ -25,7 +25,7 @@ const LOOK_FOR_VANISHED_EVERY_MS = 10_000;
 /** How long an ended socket may go on sending before it is destroyed. */
 const LINGER_MS = 2_000;
 /** How many refused connections may stay open at a time, so that they can read the reason. */
-const TOLD_AT_ONCE = 64;
+const MAX_REFUSED_SOCKETS = 64;
 
 interface PipeServerOptions {
   /** The longest time that `close` waits for commands in doubt and for stalled sockets. */
@@ -279,7 +279,7 @@ export class PipeServer implements PipeOutput {
 
   /** The socket limit. It exceeds the service's limit, so that refused clients can be sent a reason. */
   get #mostSockets(): number {
-    return slotsFor(this.#options.maxConnections) + TOLD_AT_ONCE;
+    return slotsFor(this.#options.maxConnections) + MAX_REFUSED_SOCKETS;
   }
 }
 
