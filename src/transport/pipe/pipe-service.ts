@@ -237,19 +237,19 @@ export class PipeService implements LogListener<ChatResult> {
   /** Refuses new connections and commands, finishes the accepted commands, and closes all connections. Complete when `isIdle` is true. */
   shutdown(): void {
     this.#connectionLimits.close();
-    this.#sendClientsOn();
+    this.#redirectClients();
     for (const connection of this.#byNumber.values()) {
-      this.#takeNoMore(connection);
+      this.#stopInput(connection);
       this.flow.advance(connection);
     }
   }
 
   /** Sends clients the shutdown notice, which makes them reconnect to another node. */
-  #sendClientsOn(): void {
+  #redirectClients(): void {
     for (const connection of this.#byNumber.values()) {
       if (connection.role.kind !== 'client' || connection.phase.kind !== 'open') continue;
       if (!connection.isMidReply) this.writes.write(connection, SHUTDOWN_NOTICE);
-      this.#takeNoMore(connection);
+      this.#stopInput(connection);
       this.flow.advance(connection);
     }
   }
@@ -338,7 +338,7 @@ export class PipeService implements LogListener<ChatResult> {
     this.logouts.incarnationEnded();
     for (const connection of this.#byNumber.values()) {
       connection.isBound = false;
-      this.#takeNoMore(connection);
+      this.#stopInput(connection);
       for (const item of connection.queue.unsettled()) this.runner.cutOff(connection, item);
       this.flow.advance(connection);
       this.signOff.proceed(connection);
@@ -365,17 +365,17 @@ export class PipeService implements LogListener<ChatResult> {
     if (leader === null || leader === this.#leader) return;
     this.#leader = leader;
     this.nodeCommands.leaderChanged();
-    this.#tellClients(() => leaderNotice(leader));
+    this.#notifyClients(() => leaderNotice(leader));
   }
 
   /** Sends clients the new membership, so that they can find the cluster after all their initial nodes are gone. */
   nodesChanged(nodes: readonly ReachableNode[]): void {
     if (this.knownNodes.change(nodes) === 'nothing-new') return;
-    this.#tellClients(({ listener }) => this.knownNodes.noticeFor(listener) ?? '');
-    if (this.redirect.members(nodes.map(({ id }) => id)) === 'left') this.#sendClientsOn();
+    this.#notifyClients(({ listener }) => this.knownNodes.noticeFor(listener) ?? '');
+    if (this.redirect.members(nodes.map(({ id }) => id)) === 'left') this.#redirectClients();
   }
 
-  #tellClients(noticeFor: (connection: Connection) => string): void {
+  #notifyClients(noticeFor: (connection: Connection) => string): void {
     for (const connection of this.#byNumber.values()) {
       if (connection.role.kind === 'client' && !connection.isMidReply)
         this.writes.write(connection, noticeFor(connection));
@@ -384,7 +384,7 @@ export class PipeService implements LogListener<ChatResult> {
 
   // ---- closing connections ----
 
-  #takeNoMore(connection: Connection): void {
+  #stopInput(connection: Connection): void {
     if (connection.phase.kind === 'open') connection.phase = { kind: 'finishing', by: 'node' };
     connection.framer.discard();
   }
