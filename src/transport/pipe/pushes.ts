@@ -213,7 +213,7 @@ const MAX_MISSED = 100;
  */
 export class ChangeNotices {
   readonly #service: PipeService;
-  readonly #untold = new WeakMap<Connection, Untold>();
+  readonly #pending = new WeakMap<Connection, PendingNotices>();
   /** Connections with pending notices that can be written now. A reply must not be interrupted. */
   readonly #ready = new Set<Connection>();
   readonly #turn: TimeBudget;
@@ -255,41 +255,41 @@ export class ChangeNotices {
 
   /** Sends one batch of the connection's pending notices, unless a reply is being written. Schedules the rest for later. */
   tellMissed(connection: Connection): void {
-    const untold = this.#untold.get(connection);
-    if (untold === undefined || connection.phase.kind !== 'open' || connection.isMidReply) return;
+    const pending = this.#pending.get(connection);
+    if (pending === undefined || connection.phase.kind !== 'open' || connection.isMidReply) return;
     // `roomAgain` resumes this once the buffer has space.
     if (connection.outbox.bufferedBytes >= this.#service.context.options.outputBytesPerConnection) return;
     let text = '';
     for (let told = 0; told < BATCH;) {
-      const news = untold.notices === null ? untold.news.shift() : undefined;
-      if (news !== undefined) untold.notices = this.#noticesOf(connection, news);
-      const notice = untold.notices?.next();
+      const news = pending.notices === null ? pending.news.shift() : undefined;
+      if (news !== undefined) pending.notices = this.#noticesOf(connection, news);
+      const notice = pending.notices?.next();
       if (notice === undefined) {
-        this.#untold.delete(connection);
+        this.#pending.delete(connection);
         break;
       }
-      if (notice.done === true) untold.notices = null;
+      if (notice.done === true) pending.notices = null;
       else text += notice.value;
       told += notice.done === true ? 0 : 1;
     }
     if (text !== '') this.#service.writes.write(connection, text);
-    if (!this.#untold.has(connection)) return;
+    if (!this.#pending.has(connection)) return;
     this.#ready.add(connection);
     this.#service.writes.wake();
   }
 
   /** The socket has taken bytes. */
   roomAgain(connection: Connection): void {
-    if (!this.#untold.has(connection)) return;
+    if (!this.#pending.has(connection)) return;
     this.#ready.add(connection);
     this.#service.writes.wake();
   }
 
   #add(connection: Connection, news: ChangeSet): void {
-    const untold = this.#untold.get(connection);
-    if (untold === undefined) this.#untold.set(connection, { news: [news], notices: null });
-    else if (untold.news.length < MAX_MISSED) untold.news.push(news);
-    else untold.news.splice(0, untold.news.length, { ...news, everything: true });
+    const pending = this.#pending.get(connection);
+    if (pending === undefined) this.#pending.set(connection, { news: [news], notices: null });
+    else if (pending.news.length < MAX_MISSED) pending.news.push(news);
+    else pending.news.splice(0, pending.news.length, { ...news, everything: true });
   }
 
   *#noticesOf(connection: Connection, news: ChangeSet): Generator<string> {
@@ -333,7 +333,7 @@ export class ChangeNotices {
 }
 
 /** The changes that have not been sent to a connection yet. */
-interface Untold {
+interface PendingNotices {
   readonly news: ChangeSet[];
   /** The remaining notices of the change set that is being sent. */
   notices: Generator<string> | null;
