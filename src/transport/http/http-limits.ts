@@ -2,7 +2,7 @@ import { RecentMap } from '../../base/memory.ts';
 import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
 import type { FastifyInstance } from 'fastify';
-import { TokenBucket, type Pace } from '../pipe/rate-limits.ts';
+import { TokenBucket, type RateLimit } from '../pipe/rate-limits.ts';
 
 /** After an early response, how long the client has to read it, and how much more of its body is read. */
 const GRACE_MS = 2_000;
@@ -118,7 +118,7 @@ const MAX_KNOWN = 10_000;
 
 /** A rate limiter with one token bucket per key, such as an address. It keeps a bounded number of keys. */
 export class KeyedRateLimiter {
-  readonly #pace: Pace;
+  readonly #pace: RateLimit;
   /** The most recently used key is last. */
   readonly #known = new RecentMap<string, TokenBucket>(MAX_KNOWN);
 

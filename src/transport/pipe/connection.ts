@@ -9,7 +9,7 @@ import type { ReadId, SubmissionId } from '../../base/ordered-log.ts';
 import { Outbox } from './outbox.ts';
 import type { PasswordJobId, PipeListener, SocketId } from './pipe-context.ts';
 import type { Feed } from './feeds.ts';
-import { TokenBucket, rateLimitKey, type Pace, type Quota } from './rate-limits.ts';
+import { TokenBucket, rateLimitKey, type RateLimit, type Quota } from './rate-limits.ts';
 import { isCostly } from './request-traits.ts';
 
 /** The identity of a connection, as far as its own commands have shown it. */
@@ -39,7 +39,7 @@ export interface ConnectionRules {
   readonly lines: FramerOptions;
   readonly guesses: FramerOptions;
   /** The command rate limit of each connection. */
-  readonly pace: Pace;
+  readonly pace: RateLimit;
 }
 
 /** The state of one client connection. The components of `PipeService` modify it. */

@@ -24,19 +24,19 @@ export function rateLimitKey(address: string): string {
 export const isOwnMachine = (place: string): boolean => place === '127.0.0.1' || place === '::1';
 
 /** A rate limit with a sustained rate (`perSecond`) and a burst (`atOnce`). Changes take effect immediately, also for clients that are being throttled. */
-export interface Pace {
+export interface RateLimit {
   readonly perSecond: number;
   readonly atOnce: number;
 }
 
 /** Tracks one client's use of a rate limit. */
 export class TokenBucket {
-  readonly #pace: Pace;
+  readonly #pace: RateLimit;
   /** Tokens used. The number decays at the sustained rate. */
   #taken = 0;
   #lookedAtMs: number;
 
-  constructor(pace: Pace, nowMs: number) {
+  constructor(pace: RateLimit, nowMs: number) {
     this.#pace = pace;
     this.#lookedAtMs = nowMs;
   }
@@ -67,8 +67,8 @@ export interface Quota {
 
 /** Keeps one quota per address. A quota outlives its connections, so reconnecting does not reset it. */
 export class AddressQuotas {
-  readonly #commands: Pace;
-  readonly #accounts: Pace;
+  readonly #commands: RateLimit;
+  readonly #accounts: RateLimit;
   readonly #known = new RecentMap<string, Quota>(MAX_ADDRESSES);
 
   constructor(options: PipeOptions) {
@@ -166,7 +166,7 @@ export type Problem =
   | 'wrong-password';
 
 /** How many occurrences within one to two minutes trigger a warning. */
-const WORTH_A_WORD: Readonly<Record<Problem, number>> = {
+const WARNING_THRESHOLDS: Readonly<Record<Problem, number>> = {
   crowded: 1,
   'slow-readers': 1,
   'wrong-password': 100,
@@ -186,7 +186,7 @@ export class Problems {
 
   has(problem: Problem, nowMs: number): boolean {
     this.#moveOn(nowMs);
-    return (this.#before.get(problem) ?? 0) + (this.#now.get(problem) ?? 0) >= WORTH_A_WORD[problem];
+    return (this.#before.get(problem) ?? 0) + (this.#now.get(problem) ?? 0) >= WARNING_THRESHOLDS[problem];
   }
 
   #moveOn(nowMs: number): void {
@@ -216,7 +216,7 @@ export type Report =
 export type Reporter = (report: Report, unwritten: number) => void;
 
 /** Above this rate, reports are counted but not written, so that attackers cannot fill the disk. */
-const A_SECOND = 20;
+const REPORTS_PER_SECOND = 20;
 
 /** Passes reports on, at a limited rate. */
 export class Reports {
@@ -241,7 +241,7 @@ export class Reports {
     const second = Math.floor(nowMs / 1_000);
     if (second !== this.#second) this.#told = 0;
     this.#second = second;
-    if (this.#told >= A_SECOND) {
+    if (this.#told >= REPORTS_PER_SECOND) {
       this.#unwritten += 1;
       return;
     }
