@@ -14,7 +14,7 @@ const PIPELINED_COSTLY = 32;
 /** Parses a connection's lines into requests, and writes the replies in the same order. */
 export class RequestFlow {
   readonly #service: PipeService;
-  readonly #turns = new LineTurns();
+  readonly #turns = new LineScheduler();
   /** Connections that have reached their rate limit. Their sockets are not read for the moment. */
   readonly #tooFast = new Set<Connection>();
   /** Connections with an unterminated line, which may become a command after a pause. */
@@ -40,7 +40,7 @@ export class RequestFlow {
     this.#readUpToMs = this.#lastTickMs;
     this.#lastTickMs = nowMs;
     for (const connection of this.#tooFast) {
-      if (isTalking(connection) && connection.isTooFast(nowMs)) continue;
+      if (isActive(connection) && connection.isTooFast(nowMs)) continue;
       this.#tooFast.delete(connection);
       this.advance(connection, nowMs);
     }
@@ -83,13 +83,13 @@ export class RequestFlow {
   advance(connection: Connection, readMs: number | null = null): void {
     let outcome: 'again' | 'waits' = 'again';
     let share = this.#turns.shareOf(connection);
-    while (outcome === 'again' && isTalking(connection)) {
+    while (outcome === 'again' && isActive(connection)) {
       if (share > 0 && connection.framer.mayHaveLine)
         share -= this.#pullLines(connection, share, readMs ?? this.#service.context.clock.nowMs());
       this.#service.runner.startNext(connection);
       outcome = this.#writeReplies(connection);
     }
-    if (share <= 0 && isTalking(connection) && connection.framer.hasBacklog && this.#hasRoom(connection))
+    if (share <= 0 && isActive(connection) && connection.framer.hasBacklog && this.#hasRoom(connection))
       this.#waitForTurn(connection);
     if (
       connection.phase.kind === 'finishing' &&
@@ -101,7 +101,7 @@ export class RequestFlow {
       this.#turns.spend(END_WEIGHT + (connection.outbox.bufferedBytes - bufferedBytes) / LAST_BYTES_PER_LINE);
       this.#service.signOff.begin(connection, '');
     }
-    this.#steerReading(connection);
+    this.#applyBackpressure(connection);
     if (connection.phase.kind === 'open' && connection.framer.pauseEndsAtMs() !== null)
       this.#pausing.add(connection);
   }
@@ -203,8 +203,8 @@ export class RequestFlow {
   }
 
   /** Applies backpressure by pausing the socket while unprocessed lines are waiting. */
-  #steerReading(connection: Connection): void {
-    const wanted = isTalking(connection) && connection.framer.hasBacklog ? 'paused' : 'on';
+  #applyBackpressure(connection: Connection): void {
+    const wanted = isActive(connection) && connection.framer.hasBacklog ? 'paused' : 'on';
     if (
       wanted === connection.socketReading ||
       connection.phase.kind === 'gone' ||
@@ -223,7 +223,7 @@ function asksByName({ role }: Connection, { request }: PendingRequest): 'hello' 
   return request.kind === 'queue' && role.kind !== 'plain' ? 'queue' : null;
 }
 
-const isTalking = (connection: Connection): boolean =>
+const isActive = (connection: Connection): boolean =>
   connection.phase.kind === 'open' || connection.phase.kind === 'finishing';
 
 /** Limits one kind of work in a turn of the event loop, by both time and number of steps. The step limit is needed because a simulated clock stands still. */
@@ -285,7 +285,7 @@ const lineWeight = (characters: number): number => 1 + Math.floor(characters / C
  * Decides whose lines are processed next. Bursts are processed in small portions, one connection after the other, with other work in between. So a burst
  * delays no other connection, and no heartbeat.
  */
-class LineTurns {
+class LineScheduler {
   /** Connections with more lines to process. The next one is first. */
   readonly #waiting = new Set<Connection>();
   #left = LINES_PER_TURN;
