@@ -53,7 +53,7 @@ import {
 } from './failure-reasons.ts';
 
 /** Results after which the cluster stores something about the connection. */
-const KNOWN_BY: ReadonlySet<ChatResult['kind']> = new Set([
+const BINDING_RESULTS: ReadonlySet<ChatResult['kind']> = new Set([
   'created',
   'logged-in',
   'hello',
@@ -385,33 +385,33 @@ export class RequestRunner {
       return;
     }
     const why = because ?? noAnswerIn(context.options.commandTimeoutMs, context.log);
-    if (this.#takeBack(connection, item) === 'in-doubt') {
+    if (this.#withdraw(connection, item) === 'in-doubt') {
       this.#inDoubt.begin(connection, item);
       this.#settle(connection, item, inDoubtReply(why));
       return;
     }
     this.#settle(connection, item, nothingDone(why));
-    if (connection.role.kind === 'client' && isDeduplicated(item.request)) this.#giveBackRest(connection);
+    if (connection.role.kind === 'client' && isDeduplicated(item.request)) this.#refuseRest(connection);
   }
 
   /** The password cannot be checked now. Refuses this request and those sent after it. */
   putOff(connection: Connection, item: PendingRequest, why: string): void {
     this.#service.passwords.resetDeadline(connection, item);
-    this.#takeBack(connection, item);
+    this.#withdraw(connection, item);
     this.#settle(connection, item, busyReply(why));
-    this.#giveBackRest(connection);
+    this.#refuseRest(connection);
   }
 
   /**
    * Refuses the requests that follow a refused one. A client retries refused commands, and later ones must not overtake them. On a plain connection,
    * the commands between two logins are meant for the first login's account.
    */
-  #giveBackRest(connection: Connection): void {
+  #refuseRest(connection: Connection): void {
     for (const item of connection.queue.unsettled()) {
       // A partly written reply means that the request was executed.
       if (item.progress.kind === 'streaming') continue;
       if (connection.role.kind !== 'client' && endsLogin(item.request)) return;
-      if (isDeduplicated(item.request) && this.#takeBack(connection, item) === 'withdrawn')
+      if (isDeduplicated(item.request) && this.#withdraw(connection, item) === 'withdrawn')
         this.#settle(connection, item, nothingDone(BEHIND_ANOTHER));
     }
   }
@@ -419,11 +419,11 @@ export class RequestRunner {
   /** The other nodes have ended this node's incarnation. Commands that are not in doubt were certainly not executed. */
   cutOff(connection: Connection, item: PendingRequest): void {
     if (item.progress.kind === 'streaming' || item.progress.kind === 'listing') return;
-    if (this.#takeBack(connection, item) === 'withdrawn')
+    if (this.#withdraw(connection, item) === 'withdrawn')
       this.#settle(connection, item, nothingDone(NODE_CUT_OFF));
   }
 
-  #takeBack(connection: Connection, item: PendingRequest): 'withdrawn' | 'in-doubt' {
+  #withdraw(connection: Connection, item: PendingRequest): 'withdrawn' | 'in-doubt' {
     if (item.progress.kind === 'hashing') this.#service.passwords.drop(item.progress.job);
     if (item.progress.kind !== 'submitted') return 'withdrawn';
     const answer = this.#service.submissions.withdraw(item.progress.id);
@@ -433,7 +433,7 @@ export class RequestRunner {
 
   #bindingApplied(connection: Connection, result: ChatResult): void {
     connection.openBindings -= 1;
-    if (KNOWN_BY.has(result.kind)) connection.isBound = true;
+    if (BINDING_RESULTS.has(result.kind)) connection.isBound = true;
     if (result.kind === 'created' || result.kind === 'logged-in') connection.loggedOutBecause = null;
   }
 
