@@ -182,12 +182,12 @@ export const historyCommands: Commands = {
 const LOOKS_AT_A_LINE = 10;
 
 /** A position in a conversation, as exclusive message ID bounds for paging backwards (`before`) and forwards (`after`). */
-type Place = { readonly before: number; readonly after: number };
+type HistoryPosition = { readonly before: number; readonly after: number };
 
 type Found = Generator<Pause, readonly MessageId[], undefined>;
 
 /** Reads the history of one conversation, as the session's user sees it. */
-class Shelf {
+class HistoryReader {
   readonly #session: IrcSession;
   readonly #name: string;
 
@@ -234,7 +234,7 @@ class Shelf {
     return ordered(found, direction);
   }
 
-  positionAt(timeMs: number): Place {
+  positionAt(timeMs: number): HistoryPosition {
     const { views, account } = this.#session;
     const first = views.firstSince(account, this.#name, timeMs);
     const after = views.firstSince(account, this.#name, timeMs + 1) - 1;
@@ -245,10 +245,10 @@ class Shelf {
 const ordered = (ids: readonly MessageId[], direction: PageQuery['direction']): readonly MessageId[] =>
   direction === 'after' ? ids : ids.toReversed();
 
-const END: Place = { before: Number.MAX_SAFE_INTEGER, after: 0 };
+const END: HistoryPosition = { before: Number.MAX_SAFE_INTEGER, after: 0 };
 
 /** Parses a CHATHISTORY reference: `msgid=18`, `timestamp=2026-…`, or `*`. */
-function parsePosition(shelf: Shelf, text: string): Place | null {
+function parsePosition(reader: HistoryReader, text: string): HistoryPosition | null {
   if (text === '*') return END;
   const [kind, value = ''] = text.split('=');
   if (kind === 'msgid' && /^\d+(\.\d+)?$/.test(value)) {
@@ -256,7 +256,7 @@ function parsePosition(shelf: Shelf, text: string): Place | null {
     return { before: id, after: id };
   }
   const timeMs = kind === 'timestamp' ? Date.parse(value) : Number.NaN;
-  return Number.isNaN(timeMs) ? null : shelf.positionAt(timeMs);
+  return Number.isNaN(timeMs) ? null : reader.positionAt(timeMs);
 }
 
 function* history(session: IrcSession, params: readonly string[]): Steps {
@@ -276,16 +276,16 @@ function* history(session: IrcSession, params: readonly string[]): Steps {
     );
     return;
   }
-  const shelf = new Shelf(session, target);
+  const reader = new HistoryReader(session, target);
   // A direct conversation without messages has an empty history, which is not an error.
   if (
-    !(yield* read(session, () => shelf.exists)) &&
+    !(yield* read(session, () => reader.exists)) &&
     (target.startsWith('#') || cardOf(session, target) === null)
   ) {
     session.fail('CHATHISTORY', 'INVALID_TARGET', word, target, 'There is no such conversation');
     return;
   }
-  const places = yield* read(session, () => rest.slice(0, -1).map((it) => parsePosition(shelf, it)));
+  const places = yield* read(session, () => rest.slice(0, -1).map((it) => parsePosition(reader, it)));
   const [first, second] = places;
   if (first === undefined || places.includes(null) || first === null) {
     session.fail('CHATHISTORY', 'INVALID_MSGREFTYPE', word, target, 'Use msgid=NUMBER or timestamp=TIME');
@@ -293,7 +293,7 @@ function* history(session: IrcSession, params: readonly string[]): Steps {
   }
   const isWanted = wantedBy(session);
   const take = (credential: PageQuery['direction'], from: number, upTo: number, max = limit): Found =>
-    shelf.take(credential, from, upTo, max, isWanted);
+    reader.take(credential, from, upTo, max, isWanted);
   let ids: readonly MessageId[];
   switch (direction) {
     case 'LATEST':
@@ -370,7 +370,7 @@ function* lastSaid(session: IrcSession, name: string, last: MessageId): Generato
   session.chargeWork(1);
   yield;
   if (line !== null && isWanted(line)) return line.wallTimeMs;
-  const [said] = yield* new Shelf(session, name).take('before', last, 0, 1, isWanted);
+  const [said] = yield* new HistoryReader(session, name).take('before', last, 0, 1, isWanted);
   return said === undefined ? 0 : (session.views.line(account, said)?.wallTimeMs ?? 0);
 }
 
@@ -404,8 +404,8 @@ function markRead(session: IrcSession, [target, mark]: readonly string[]): void 
     session.fail('MARKREAD', 'NEED_MORE_PARAMS', 'Expected a conversation');
     return;
   }
-  const shelf = new Shelf(session, target);
-  const exists = shelf.exists || (!target.startsWith('#') && cardOf(session, target) !== null);
+  const reader = new HistoryReader(session, target);
+  const exists = reader.exists || (!target.startsWith('#') && cardOf(session, target) !== null);
   if (mark === undefined || !exists) {
     session.rooms.mark(target);
     return;
@@ -419,7 +419,7 @@ function markRead(session: IrcSession, [target, mark]: readonly string[]): void 
   const read = { account: nick, conversation: target, timeMs };
   context.readMarks.raise(nick, target, timeMs);
   const chat = views.chatCalled(account, target);
-  const after = chat === null ? 0 : shelf.positionAt(timeMs).after;
+  const after = chat === null ? 0 : reader.positionAt(timeMs).after;
   if (chat !== null && after > chat.readUpTo) {
     // The chat notifies the user's other devices.
     session.ask(`read|${target}|${after}`, () => session.rooms.mark(target));
