@@ -55,7 +55,7 @@ function say(
     else tellAnyService(session, command, all[0] ?? '', words ?? '');
     return;
   }
-  if (words === null && command === 'PRIVMSG') answerForPrograms(session, targets, text);
+  if (words === null && command === 'PRIVMSG') answerCtcp(session, targets, text);
   if (text === '' || words === '') refuse('412', 'No text to send');
   if (words === null || words === '') return;
   // Older rules have no notices. Sent as normal messages, they could make two bots reply to each other forever.
@@ -73,7 +73,7 @@ function tellAnyService(session: IrcSession, command: Command, target: string, t
 }
 
 /** Answers CTCP requests, such as PING and VERSION, on the recipient's behalf. They are not forwarded, because a user may have several clients or none. */
-function answerForPrograms(session: IrcSession, targets: string, text: string): void {
+function answerCtcp(session: IrcSession, targets: string, text: string): void {
   const [word = '', ...rest] = text.split('\u{1}').join('').split(' ');
   const { version, clock } = session.context;
   const answers: Readonly<Record<string, string>> = {
@@ -116,7 +116,7 @@ function sayTo(
     return;
   }
   const written = escapeText(text);
-  const about = command === 'PRIVMSG' ? answered(session, target, tags) : null;
+  const about = command === 'PRIVMSG' ? replyTargetOf(session, target, tags) : null;
   let order = about === null ? `3|${target}` : `reply|${about}`;
   if (command === 'NOTICE') order = `notice|${target}`;
   session.act(
@@ -130,7 +130,7 @@ function sayTo(
 }
 
 /** Returns the ID in the reply tag if that is a message of this conversation, and otherwise null. */
-function answered(session: IrcSession, target: string, tags: Tags): number | null {
+function replyTargetOf(session: IrcSession, target: string, tags: Tags): number | null {
   const id = Number.parseInt(tags.get('+reply') ?? tags.get('+draft/reply') ?? '', 10);
   if (id > 0) session.hasReplied = true;
   if (!(id > 0) || session.context.chat.rulesVersion < SINCE) return null;
@@ -148,7 +148,7 @@ function react(session: IrcSession, [target = '']: readonly string[], tags: Tags
     else session.reply('401', target, 'No such nick');
     return;
   }
-  const about = answered(session, target, tags);
+  const about = replyTargetOf(session, target, tags);
   const given = tags.get('+draft/react');
   const taken = tags.get('+draft/unreact');
   if (about === null || (given === undefined && taken === undefined)) return;
