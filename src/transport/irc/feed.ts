@@ -17,7 +17,7 @@ const FEWEST_OF_ONE = 50;
 /** Missed messages are searched for only among this many of the chat's latest IDs. */
 const MAX_LOOKED_AT = 100_000;
 /** The work charged for examining one line, which includes reading its text. */
-const LOOKS_AT_A_LINE = 10;
+const WORK_PER_LINE = 10;
 /** The most characters buffered while the feed is held. */
 const MAX_HELD = 64 * 1_024;
 
@@ -280,7 +280,7 @@ export class Feed {
     }
     for (let from = start; from < upTo; yield) {
       const { lines } = yield* views.loadLines(account, from, { max: PAGE, of: 'all', looks: Infinity });
-      session.chargeWork(LOOKS_AT_A_LINE * lines.length);
+      session.chargeWork(WORK_PER_LINE * lines.length);
       for (const { id, conversation, kind, about } of lines)
         if (id <= upTo && kind === 'invitation') invitations.push(id);
         // A message in the range already has its edited text, so only edits of older messages are shown.

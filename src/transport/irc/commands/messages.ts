@@ -179,7 +179,7 @@ export const historyCommands: Commands = {
 };
 
 /** The work charged for examining one line, which includes reading its text. */
-const LOOKS_AT_A_LINE = 10;
+const WORK_PER_LINE = 10;
 
 /** A position in a conversation, as exclusive message ID bounds for paging backwards (`before`) and forwards (`after`). */
 type HistoryPosition = { readonly before: number; readonly after: number };
@@ -220,7 +220,7 @@ class HistoryReader {
       yield* this.#session.views.loadPage(account, this.#name, query);
       const page = yield* read(this.#session, (views) => views.page(account, this.#name, query));
       if (typeof page === 'string' || page.lines.length === 0) break;
-      this.#session.chargeWork(LOOKS_AT_A_LINE * page.lines.length);
+      this.#session.chargeWork(WORK_PER_LINE * page.lines.length);
       const inOrder = direction === 'after' ? page.lines : page.lines.toReversed();
       for (const line of inOrder) {
         const isBeyond = direction === 'after' ? line.id >= upTo : line.id <= upTo;

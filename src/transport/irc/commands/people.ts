@@ -9,7 +9,7 @@ import { isThisServer, listOf, matcherOf, refuse, type Steps, type Commands } fr
 import type { IrcSession } from '../session.ts';
 
 /** Each this many characters of a mask add one unit to the work charged for a comparison. */
-const CHARACTERS_A_LOOK = 10;
+const CHARACTERS_PER_WORK_UNIT = 10;
 /** The most people in the answer to one `WHO`. */
 const MAX_FOUND = 500;
 const AWAY_CHARACTERS = 100;
@@ -117,7 +117,7 @@ function* matching(session: IrcSession, mask: string): Iterable<PersonCard | nul
   const matches = matcherOf(mask === '0' ? '*' : mask);
   let found = 0;
   for (const name of session.views.online()) {
-    session.chargeWork(1 + mask.length / CHARACTERS_A_LOOK);
+    session.chargeWork(1 + mask.length / CHARACTERS_PER_WORK_UNIT);
     const card = cardOf(session, name);
     const isFound =
       card !== null &&

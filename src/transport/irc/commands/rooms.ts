@@ -361,7 +361,7 @@ function ofPerson(session: IrcSession, name: string, wishes: readonly ModeChange
 }
 
 /** Each this many characters of a mask add one unit to the work charged for a comparison. */
-const CHARACTERS_A_LOOK = 10;
+const CHARACTERS_PER_WORK_UNIT = 10;
 
 type Filter = (room: { readonly name: string; readonly members: number }) => boolean;
 
@@ -373,7 +373,7 @@ function* list(session: IrcSession, [text = '']: readonly string[]): Steps {
   session.reply('321', 'Channel', 'Users  Name');
   const rooms = session.views.rooms(session.account);
   // Each room is compared with everything that was asked for.
-  const looks = 1 + text.length / CHARACTERS_A_LOOK;
+  const looks = 1 + text.length / CHARACTERS_PER_WORK_UNIT;
   for (const { name, members, topic, entry, role } of rooms) {
     session.chargeWork(looks);
     yield;
