@@ -218,32 +218,32 @@ const modesOf = ({ entry, writes, topics }: RoomSummary): string =>
   `+${entry === 'invited' ? 'i' : ''}${writes === 'all' ? '' : 'm'}n${topics === 'all' ? '' : 't'}`;
 
 export function mode(session: IrcSession, [target = '', modes = '', ...values]: readonly string[]): void {
-  const wishes = wishesIn(modes, values);
+  const wishes = parseModeChanges(modes, values);
   if (!target.startsWith('#')) {
-    ofPerson(session, target, wishes);
+    userMode(session, target, wishes);
     return;
   }
   const room = session.rooms.find(target);
   if (room === null) session.reply('403', target, 'No such channel');
   else if (wishes.length === 0) session.reply('324', room.name, modesOf(room));
   else
-    for (const wish of wishes.slice(0, MAX_MODES))
-      if (wish.letter === 'b' && wish.value === undefined) bans(session, room.name);
-      else if (INSTEAD[wish.letter] !== undefined)
+    for (const change of wishes.slice(0, MAX_MODES))
+      if (change.letter === 'b' && change.value === undefined) bans(session, room.name);
+      else if (INSTEAD[change.letter] !== undefined)
         // The key is a password, so it is not echoed.
-        session.reply('696', room.name, wish.letter, '*', INSTEAD[wish.letter] ?? '');
-      else if (!/[obinsmtv]/.test(wish.letter))
-        session.reply('472', wish.letter, 'is unknown mode char to me');
-      else if (SINCE_5.test(wish.letter) && session.context.chat.rulesVersion < 5)
-        session.reply('696', room.name, wish.letter, '*', 'This mode needs a cluster upgrade');
+        session.reply('696', room.name, change.letter, '*', INSTEAD[change.letter] ?? '');
+      else if (!/[obinsmtv]/.test(change.letter))
+        session.reply('472', change.letter, 'is unknown mode char to me');
+      else if (SINCE_5.test(change.letter) && session.context.chat.rulesVersion < 5)
+        session.reply('696', room.name, change.letter, '*', 'This mode needs a cluster upgrade');
       else if (!isOperator(room)) {
         session.reply('482', room.name, "You're not channel operator");
         return;
-      } else ofRoom(session, room.name, wish);
+      } else setRoomMode(session, room.name, change);
 }
 
 /** Parses mode changes such as `+o-b ann bob!*@*`. */
-function wishesIn(modes: string, values: readonly string[]): readonly ModeChange[] {
+function parseModeChanges(modes: string, values: readonly string[]): readonly ModeChange[] {
   const left = [...values];
   let sign: ModeChange['sign'] = '+';
   const wishes: ModeChange[] = [];
@@ -253,7 +253,7 @@ function wishesIn(modes: string, values: readonly string[]): readonly ModeChange
   return wishes;
 }
 
-function ofRoom(session: IrcSession, room: string, { sign, letter, value }: ModeChange): void {
+function setRoomMode(session: IrcSession, room: string, { sign, letter, value }: ModeChange): void {
   const isOn = sign === '+';
   switch (letter) {
     case 'o':
@@ -268,7 +268,7 @@ function ofRoom(session: IrcSession, room: string, { sign, letter, value }: Mode
         });
       return;
     case 'v':
-      letSpeak(session, room, sign, value ?? '');
+      setVoice(session, room, sign, value ?? '');
       return;
     case 'm':
     case 't': {
@@ -296,7 +296,7 @@ function ofRoom(session: IrcSession, room: string, { sign, letter, value }: Mode
 }
 
 /** Sets mode `v`, which lets a member post in a moderated room. Operators can post anyway, and keep their rank. */
-function letSpeak(session: IrcSession, room: string, sign: ModeChange['sign'], name: string): void {
+function setVoice(session: IrcSession, room: string, sign: ModeChange['sign'], name: string): void {
   const member = session.views.member(session.account, room, name);
   if (name === '') session.reply('461', 'MODE', 'Not enough parameters');
   else if (cardOf(session, name) === null) session.reply('401', name, 'No such nick');
@@ -340,7 +340,7 @@ function bans(session: IrcSession, room: string): void {
 }
 
 /** Handles user modes. `i` is accepted and has no effect, because all addresses are hidden. `B` marks the account as a bot. */
-function ofPerson(session: IrcSession, name: string, wishes: readonly ModeChange[]): void {
+function userMode(session: IrcSession, name: string, wishes: readonly ModeChange[]): void {
   const card = cardOf(session, name);
   if (card === null) session.reply('401', name, 'No such nick');
   else if (!session.isMe(name)) session.reply('502', "Can't change mode for other users");
