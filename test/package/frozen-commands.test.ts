@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { SLASH_WORDS } from '../../src/client/terminal/slash-commands.ts';
 import { COMMANDS } from '../../src/transport/irc/commands/index.ts';
-import { DEEDS } from '../../src/transport/irc/commands/services.ts';
+import { SERVICE_COMMANDS } from '../../src/transport/irc/commands/services.ts';
 
 const words = (text: string): readonly string[] => text.trim().split(/\s+/);
 
@@ -30,13 +30,13 @@ it("IRC's commands are frozen", () => {
 });
 
 it('the commands of NickServ and ChanServ are frozen', () => {
-  expect(DEEDS.NickServ.flatMap((command) => command.words).toSorted()).toEqual(
+  expect(SERVICE_COMMANDS.NickServ.flatMap((command) => command.words).toSorted()).toEqual(
     words(`
       ACC ACCESS AUTH CERT DROP GHOST GROUP ID IDENTIFY INFO LINK LOGIN LOGOUT RECOVER REGAIN REGISTER
       RELEASE SET STATUS UNGROUP
     `),
   );
-  expect(DEEDS.ChanServ.flatMap((command) => command.words).toSorted()).toEqual(
+  expect(SERVICE_COMMANDS.ChanServ.flatMap((command) => command.words).toSorted()).toEqual(
     words(`
       ACCESS AKICK BAN DEOP DEVOICE DROP FLAGS INFO INVITE KICK LIST OP REGISTER SET STATUS TALK TOPIC
       UNBAN VOICE

@@ -8,7 +8,7 @@ import { fromIrc, type ServerLine } from '../irc-line.ts';
 import { errorText } from '../chat-link.ts';
 import type { IrcSession } from '../session.ts';
 import { MAX_HISTORY, MAX_TARGETS } from './server.ts';
-import { serviceCalled, tellService } from './services.ts';
+import { serviceCalled, runService } from './services.ts';
 import { read, listOf, type Commands, type Steps } from './command.ts';
 import type { Line, PageQuery } from '../../../chat/views/conversation-types.ts';
 import type { MessageId } from '../../../chat/ids.ts';
@@ -69,7 +69,7 @@ function tellAnyService(session: IrcSession, command: Command, target: string, t
   if (command === 'NOTICE') return;
   const service = serviceCalled(target);
   if (service === null) session.reply('401', target, 'No such service (services: NickServ, ChanServ)');
-  else tellService(session, service, text);
+  else runService(session, service, text);
 }
 
 /** Answers CTCP requests, such as PING and VERSION, on the recipient's behalf. They are not forwarded, because a user may have several clients or none. */

@@ -31,7 +31,7 @@ export const isForService = ({ command, params: [target = ''] }: IrcLine): boole
 const aliasOf = (service: Service): Commands[string] => ({
   when: 'open',
   params: 0,
-  run: (session, params) => tellService(session, service, params.join(' ')),
+  run: (session, params) => runService(session, service, params.join(' ')),
 });
 
 /** `/ns identify secret`, and the like. */
@@ -43,15 +43,15 @@ export const serviceCommands: Commands = {
   IDENTIFY: {
     when: 'open',
     params: 1,
-    run: (session, params) => tellService(session, 'NickServ', `IDENTIFY ${params.join(' ')}`),
+    run: (session, params) => runService(session, 'NickServ', `IDENTIFY ${params.join(' ')}`),
   },
 };
 
 /** Runs a command that a client has sent to a service. */
-export function tellService(session: IrcSession, service: Service, text: string): void {
+export function runService(session: IrcSession, service: Service, text: string): void {
   const [typed = '', ...words] = text.trim().split(' ');
   const rest = text.trim().slice(typed.length).trim();
-  const deed = DEEDS[service].find((it) => it.words.includes(typed.toUpperCase()));
+  const command = SERVICE_COMMANDS[service].find((it) => it.words.includes(typed.toUpperCase()));
   // Keep the current nick for the replies. A login may change it, but the client gets the NICK line later.
   const { nick } = session;
   const say = (...lines: readonly string[]): void => {
@@ -59,10 +59,10 @@ export function tellService(session: IrcSession, service: Service, text: string)
       session.answer({ source: session.maskOf(service), command: 'NOTICE', params: [nick, line] });
   };
   if (/^(HELP|SHOWCOMMANDS)?$/i.test(typed)) help(session, service, say);
-  else if (deed === undefined) say(`Unknown command. Type /msg ${service} HELP`);
-  else if (session.person === null && deed.for === undefined)
+  else if (command === undefined) say(`Unknown command. Type /msg ${service} HELP`);
+  else if (session.person === null && command.for === undefined)
     say('Log in first: IDENTIFY [account] password');
-  else deed.run({ session, say, rest, words: words.filter((it) => it !== '') });
+  else command.run({ session, say, rest, words: words.filter((it) => it !== '') });
 }
 
 /** One call of a service command. */
@@ -95,7 +95,7 @@ function help({ context }: IrcSession, service: Service, say: ServiceCall['say']
     typed,
     does = '',
     since = 0,
-  } of DEEDS[service])
+  } of SERVICE_COMMANDS[service])
     if (typed !== null && since <= context.chat.rulesVersion) say(`${word} ${typed}: ${does}`);
 }
 
@@ -369,4 +369,7 @@ const CHAN: readonly ServiceCommand[] = [
   instead(['DROP'], 'A room is deleted when its last member leaves'),
 ];
 
-export const DEEDS: Readonly<Record<Service, readonly ServiceCommand[]>> = { NickServ: NICK, ChanServ: CHAN };
+export const SERVICE_COMMANDS: Readonly<Record<Service, readonly ServiceCommand[]>> = {
+  NickServ: NICK,
+  ChanServ: CHAN,
+};
