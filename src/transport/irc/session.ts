@@ -5,7 +5,7 @@ import { noteGone } from './accounts.ts';
 import { Reactions } from './conversation-lines.ts';
 import { Capabilities, MultilineInput, Responses } from './ircv3.ts';
 import { ChatLinks, factsOf, takePush, type ChatReply, type OpenChat } from './chat-link.ts';
-import { carryOut } from './commands/index.ts';
+import { dispatch } from './commands/index.ts';
 import { Feed } from './feed.ts';
 import { HOST, isSameName, type IrcContext } from './irc-context.ts';
 import type { IrcNews } from './irc-news.ts';
@@ -487,7 +487,7 @@ export class IrcSession {
     // Only the client's last confirmation matters now.
     if (line === undefined || (this.#farewell !== null && line.command !== 'PONG')) return;
     this.responses.begin(this.labelOf(line.tags));
-    const rest = carryOut(this, line);
+    const rest = dispatch(this, line);
     if (rest !== undefined) this.begin(rest);
   }
 

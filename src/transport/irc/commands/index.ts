@@ -21,7 +21,7 @@ export const COMMANDS: ReadonlyMap<string, IrcCommand> = new Map(
 );
 
 /** Dispatches a command. @returns the remaining steps of a long reply. */
-export function carryOut(session: IrcSession, line: IrcLine): Steps | void {
+export function dispatch(session: IrcSession, line: IrcLine): Steps | void {
   const { command: word, params, tags } = line;
   const command = COMMANDS.get(word);
   if (session.state === 'unauthenticated' && command?.when === 'open' && !isForService(line)) {
