@@ -55,7 +55,7 @@ export class ChatLink implements ChatListener {
   /** For a `client`, the service stores each command's result until the link acknowledges it. */
   #as: 'stranger' | 'client' = 'stranger';
   /** Text received from the service. The unprocessed part starts at `#from`. */
-  #heard = '';
+  #buffer = '';
   #from = 0;
   /** `ended`: the service has closed the connection. `cut-off`: the pending commands have been failed, too. `over`: closed from this side. */
   #state: 'open' | 'ended' | 'cut-off' | 'over' = 'open';
@@ -92,24 +92,24 @@ export class ChatLink implements ChatListener {
 
   received(text: string): void {
     if (this.#isOver) return;
-    this.#heard = this.#heard.slice(this.#from) + text;
+    this.#buffer = this.#buffer.slice(this.#from) + text;
     this.#from = 0;
   }
 
   /** The number of received characters that are not processed yet. */
   get heldCharacters(): number {
-    return this.#heard.length - this.#from;
+    return this.#buffer.length - this.#from;
   }
 
   get hasLine(): boolean {
-    return this.#heard.includes('\n', this.#from);
+    return this.#buffer.includes('\n', this.#from);
   }
 
   /** Processes the next complete line, if there is one. */
   takeLine(): void {
-    const end = this.#heard.indexOf('\n', this.#from);
+    const end = this.#buffer.indexOf('\n', this.#from);
     if (end === -1) return;
-    const line = this.#heard.slice(this.#from, end);
+    const line = this.#buffer.slice(this.#from, end);
     this.#from = end + 1;
     this.#line(line);
   }
@@ -269,7 +269,7 @@ const cut = (text: string): readonly [string, string] => {
 };
 
 /** Parses key-value pairs such as `id=17;at=…;state=said`. */
-export const factsOf = (text: string): ReadonlyMap<string, string> =>
+export const parseFields = (text: string): ReadonlyMap<string, string> =>
   new Map(
     text.split(';').map((fact) => {
       const equals = fact.indexOf('=');

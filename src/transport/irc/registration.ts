@@ -1,5 +1,5 @@
 import { wait } from '../pipe/connection.ts';
-import { factsOf, errorText, type ChatReply } from './chat-link.ts';
+import { parseFields, errorText, type ChatReply } from './chat-link.ts';
 import { abort, ask, askWithRetries, run, untilCurrent, type Flow } from './flow.ts';
 import { isSameName } from './irc-context.ts';
 import type { Guest } from './guest-list.ts';
@@ -253,7 +253,7 @@ export class Registration {
     const reply = yield* askWithRetries(session, `attach|${account}123|${device}|${password}`);
     session.context.counts.login(reply.code);
     if (reply.code !== 'ok') return reply;
-    const facts = factsOf(reply.lines[0] ?? '');
+    const facts = parseFields(reply.lines[0] ?? '');
     const index = session.context.chat.credentialById(`${account}123`)?.account;
     const name = facts.get('name');
     if (index === undefined || name === undefined) return DELETED;

@@ -4,7 +4,7 @@ import { TokenBucket } from '../pipe/rate-limits.ts';
 import { noteGone } from './accounts.ts';
 import { Reactions } from './conversation-lines.ts';
 import { Capabilities, MultilineInput, Responses } from './ircv3.ts';
-import { ChatLinks, factsOf, takePush, type ChatReply, type OpenChat } from './chat-link.ts';
+import { ChatLinks, parseFields, takePush, type ChatReply, type OpenChat } from './chat-link.ts';
 import { dispatch } from './commands/index.ts';
 import { Feed } from './feed.ts';
 import { HOST, isSameName, type IrcContext } from './irc-context.ts';
@@ -320,7 +320,7 @@ export class IrcSession {
     this.feed.hold();
     this.ask(command, (reply) => {
       if (reply.code === 'ok') {
-        this.feed.showOwn(Number(factsOf(reply.lines[0] ?? '').get('id') ?? 0));
+        this.feed.showOwn(Number(parseFields(reply.lines[0] ?? '').get('id') ?? 0));
         done();
       } else refused(reply);
       this.feed.release();

@@ -1,6 +1,6 @@
 import { isMailAddress } from '../../../chat/state/login-and-mail.ts';
 import { createAccount, logIn, loginOf, NEW_NICK, NEW_NICK_FORM } from '../accounts.ts';
-import { factsOf, errorText } from '../chat-link.ts';
+import { parseFields, errorText } from '../chat-link.ts';
 import { accountOf, awayText, cardOf, realNameOf } from '../conversation-lines.ts';
 import { run } from '../flow.ts';
 import { inLines, type IrcLine } from '../irc-line.ts';
@@ -309,7 +309,7 @@ function talk({ session, say, words }: ServiceCall): void {
     say(`A group conversation needs at least three people. For one, type /msg ${words[0] ?? ''}`);
   else
     session.ask(`talk|${words.join(',')}`, (reply) => {
-      const name = factsOf(reply.lines[0] ?? '').get('room');
+      const name = parseFields(reply.lines[0] ?? '').get('room');
       if (reply.code !== 'ok' || name === undefined) say(sentence(errorText(reply)));
       else {
         session.rooms.joined(name);
