@@ -39,12 +39,12 @@ export function conversationLines(session: IrcSession, line: Line): readonly Ser
   switch (kind) {
     case 'text':
     case 'edited':
-      return said(session, line, 'PRIVMSG', text);
+      return textLines(session, line, 'PRIVMSG', text);
     case 'notice':
-      return said(session, line, 'NOTICE', text);
+      return textLines(session, line, 'NOTICE', text);
     case 'edit': {
       const wasNotice = session.views.line(session.account, about as Line['id'])?.kind === 'notice';
-      return said(session, line, wasNotice ? 'NOTICE' : 'PRIVMSG', `(changed) ${text}`);
+      return textLines(session, line, wasNotice ? 'NOTICE' : 'PRIVMSG', `(changed) ${text}`);
     }
     case 'joined': {
       const card = capabilities.has('extended-join') ? cardOf(session, from) : null;
@@ -80,7 +80,7 @@ export function conversationLines(session: IrcSession, line: Line): readonly Ser
       return [
         // An archived room.
         ...(done?.kind === 'writes-nobody' ? event('MODE', conversation, '+m') : []),
-        ...said(session, line, 'NOTICE', text),
+        ...textLines(session, line, 'NOTICE', text),
       ];
     }
     case 'clearing':
@@ -115,7 +115,7 @@ const targetOf = (session: IrcSession, { conversation, from }: Line): string =>
 const MAX_QUOTED = 40;
 
 /** Returns a prefix such as `(on "lunch at 12?") ` for clients that cannot display replies. Empty if none is needed. */
-function answering(session: IrcSession, { about, kind, from, conversation, text }: Line): string {
+function replyPrefix(session: IrcSession, { about, kind, from, conversation, text }: Line): string {
   // Clients that support redaction, or have sent a reply, also display replies.
   const isShown = session.hasReplied || session.capabilities.has('draft/message-redaction');
   if (about === 0 || kind === 'edit' || isShown || session.isMe(from) || text.startsWith('/me ')) return '';
@@ -140,7 +140,7 @@ function withoutFences(text: string): string {
 }
 
 /** Converts a text into as many IRC messages as it needs. */
-function said(
+function textLines(
   session: IrcSession,
   line: Line,
   command: 'PRIVMSG' | 'NOTICE',
@@ -148,7 +148,7 @@ function said(
 ): readonly ServerLine[] {
   const source = session.maskOf(line.from);
   const target = targetOf(session, line);
-  const words = `${answering(session, line)}${plainFileText(completeFileText(text, session.context.site))}`;
+  const words = `${replyPrefix(session, line)}${plainFileText(completeFileText(text, session.context.site))}`;
   const isOld = session.context.clock.wallTimeMs() - line.wallTimeMs > OLD_AFTER_MS;
   const dated =
     isOld && !session.capabilities.has('server-time')
@@ -255,11 +255,11 @@ export class Reactions {
     const before = this.#known.get(id) ?? this.#beforeFirst(now);
     this.#known.set(id, now);
     if (line !== null) {
-      for (const it of now) if (!before.has(it)) this.#say(it, line);
+      for (const it of now) if (!before.has(it)) this.#sendNotice(it, line);
       return;
     }
-    for (const it of now) if (!before.has(it)) this.#tell('+draft/react', it, conversation, id);
-    for (const it of before) if (!now.has(it)) this.#tell('+draft/unreact', it, conversation, id);
+    for (const it of now) if (!before.has(it)) this.#sendTagmsg('+draft/react', it, conversation, id);
+    for (const it of before) if (!now.has(it)) this.#sendTagmsg('+draft/unreact', it, conversation, id);
   }
 
   /** Guesses the previous reactions of a message that is not cached. Only a lone reaction is known to be new. */
@@ -268,7 +268,7 @@ export class Reactions {
   }
 
   /** Sends a reaction as a NOTICE, which bots do not reply to. */
-  #say(given: string, { conversation, text }: Line): void {
+  #sendNotice(given: string, { conversation, text }: Line): void {
     const session = this.#session;
     const [emoji = '', name = ''] = given.split(' ');
     if (isSameName(name, session.nick)) return;
@@ -279,7 +279,7 @@ export class Reactions {
     });
   }
 
-  #tell(tag: string, given: string, conversation: string, id: number): void {
+  #sendTagmsg(tag: string, given: string, conversation: string, id: number): void {
     const session = this.#session;
     const space = given.indexOf(' ');
     const name = given.slice(space + 1);
