@@ -112,16 +112,16 @@ export function formatIrcLine({ tags = {}, source, command, params }: ServerLine
   }
   const from = UNSOURCED.has(command) ? '' : `:${source ?? server} `;
   const line = `${command}${middle.join('')}${end}`;
-  const most = SAID.has(command) ? SAID_BYTES : LINE_BYTES - 2 - Buffer.byteLength(from);
-  return `${head}${from}${isShort(line, most) ? line : firstLetters(line, most)}\r\n`;
+  const most = MESSAGE_COMMANDS.has(command) ? MESSAGE_BYTES : LINE_BYTES - 2 - Buffer.byteLength(from);
+  return `${head}${from}${isShort(line, most) ? line : truncateBytes(line, most)}\r\n`;
 }
 
-const SAID: ReadonlySet<string> = new Set(['PRIVMSG', 'NOTICE']);
+const MESSAGE_COMMANDS: ReadonlySet<string> = new Set(['PRIVMSG', 'NOTICE']);
 /**
  * The length limit of a relayed message, chosen so that one line from the sender stays one line. It excludes the source prefix, because clients
  * accept longer lines than they may send. It allows for a colon that the sender may have omitted.
  */
-const SAID_BYTES = LINE_BYTES - 1;
+const MESSAGE_BYTES = LINE_BYTES - 1;
 
 /** Returns the bytes available for text. `line` excludes the source prefix from the limit. `piece` includes it, and applies to split texts. */
 export function roomForText(
@@ -129,7 +129,7 @@ export function roomForText(
   target: string,
   source: string,
 ): Record<'line' | 'piece', number> {
-  const line = SAID_BYTES - Buffer.byteLength(`${command} ${target} :`);
+  const line = MESSAGE_BYTES - Buffer.byteLength(`${command} ${target} :`);
   return { line, piece: line - Buffer.byteLength(`:${source} `) - 1 };
 }
 
@@ -299,20 +299,20 @@ export function inLines(words: readonly string[], between: string, characters: n
 }
 
 /** The beginning of a text, of at most `bytes` bytes. */
-const firstLetters = (text: string, bytes: number): string =>
-  text.slice(0, new Letters(text).endOf(0, bytes));
+const truncateBytes = (text: string, bytes: number): string =>
+  text.slice(0, new Graphemes(text).endOf(0, bytes));
 
 /** Truncates a text to at most `most` code points, at a grapheme boundary. */
 export function firstCharacters(text: string, most: number): string {
   const { length } = Array.from(text.slice(0, 2 * most))
     .slice(0, most)
     .join('');
-  return text.slice(0, new Letters(text).borderAt(0, length));
+  return text.slice(0, new Graphemes(text).borderAt(0, length));
 }
 
 function split(line: string, bytes: number): readonly string[] {
   if (Buffer.byteLength(line) <= bytes) return [line];
-  const letters = new Letters(line);
+  const letters = new Graphemes(line);
   const pieces: string[] = [];
   for (let from = 0; from < line.length;) {
     const end = letters.endOf(from, bytes);
@@ -327,7 +327,7 @@ function split(line: string, bytes: number): readonly string[] {
 const graphemes = new Intl.Segmenter(undefined, { granularity: 'grapheme' });
 
 /** Finds grapheme boundaries at which to cut a text. Segments only around each cut, because segmenting the whole text takes a thousand times as long. */
-class Letters {
+class Graphemes {
   readonly #text: string;
   readonly #segments: Intl.Segments;
   /** The grapheme at the last cut. It is cached because it can have any number of combining marks. */
