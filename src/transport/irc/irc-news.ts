@@ -4,7 +4,7 @@ import type { IrcContext } from './irc-context.ts';
 /* IRC-only events that the chat does not store, such as the reason for a kick. Nodes exchange them outside the log, so they may get lost. */
 
 const text = z.string().max(1_000);
-const oneOfThem = z.discriminatedUnion('kind', [
+const IrcNewsSchema = z.discriminatedUnion('kind', [
   /** The reason for an action that is about to happen. Empty if there is none. */
   z.object({ kind: z.literal('why'), deed: text, why: text }),
   /** A guest has connected (`guest`) or left (`gone`). */
@@ -19,7 +19,7 @@ const oneOfThem = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('read'), account: text, conversation: text, timeMs: z.number() }),
 ]);
 
-export type IrcNews = Readonly<z.infer<typeof oneOfThem>>;
+export type IrcNews = Readonly<z.infer<typeof IrcNewsSchema>>;
 
 /** Applies events from another node. Unknown events from newer releases are ignored. */
 export function takeNews({ guestList, localClients, readMarks, clock }: IrcContext, body: string): void {
@@ -58,7 +58,7 @@ export function takeNews({ guestList, localClients, readMarks, clock }: IrcConte
 function newsIn(body: string): readonly IrcNews[] {
   try {
     const all: unknown = JSON.parse(body);
-    return Array.isArray(all) ? all.flatMap((it) => oneOfThem.safeParse(it).data ?? []) : [];
+    return Array.isArray(all) ? all.flatMap((it) => IrcNewsSchema.safeParse(it).data ?? []) : [];
   } catch {
     return [];
   }
