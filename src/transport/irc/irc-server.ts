@@ -243,14 +243,14 @@ class IrcConnection implements SessionOutput {
     const { session } = this;
     stream.on('data', (bytes: Buffer) => {
       session.received(bytes);
-      this.#steer();
+      this.#applyBackpressure();
     });
-    stream.on('drain', () => this.#steer());
+    stream.on('drain', () => this.#applyBackpressure());
     // An error is followed by `close`.
     stream.on('error', () => undefined);
     stream.on('end', () => {
       session.inputEnded();
-      this.#steer();
+      this.#applyBackpressure();
     });
     stream.on('close', () => session.clientEnded());
   }
@@ -262,7 +262,7 @@ class IrcConnection implements SessionOutput {
       do done += this.session.work(1);
       while (done < lines && this.session.hasWork && hasTime());
     });
-    this.#steer();
+    this.#applyBackpressure();
     return done;
   }
 
@@ -282,7 +282,7 @@ class IrcConnection implements SessionOutput {
     if (untaken === 0 || untaken < this.#untakenBytes) this.#stalledSinceMs = nowMs;
     this.#untakenBytes = untaken;
     if (nowMs - this.#stalledSinceMs > STALLED_AFTER_MS) this.cut();
-    else this.#steer();
+    else this.#applyBackpressure();
   }
 
   /** The bytes of input and output buffered for this client. */
@@ -297,7 +297,7 @@ class IrcConnection implements SessionOutput {
   // ---- calls from the session ----
 
   wake(): void {
-    this.#steer();
+    this.#applyBackpressure();
   }
 
   get isFull(): boolean {
@@ -324,7 +324,7 @@ class IrcConnection implements SessionOutput {
   readonly openChat: OpenChat = (listener) => {
     const ended = (): void => {
       listener.ended();
-      this.#steer();
+      this.#applyBackpressure();
     };
     const toChat = this.#connectToChat(ended);
     this.#toChat.set(toChat, listener);
@@ -332,7 +332,7 @@ class IrcConnection implements SessionOutput {
     toChat.on('error', () => undefined);
     toChat.on('data', (text: string) => {
       listener.received(text);
-      this.#steer();
+      this.#applyBackpressure();
     });
     toChat.on('end', ended);
     return {
@@ -354,16 +354,16 @@ class IrcConnection implements SessionOutput {
   }
 
   /** Applies backpressure to the client and the pipe service, and schedules pending work. */
-  #steer(): void {
+  #applyBackpressure(): void {
     const { session } = this;
     if (session.state === 'ended') return;
-    steer(this.#stream, session.isBusyWith('client'));
-    for (const [toChat, listener] of this.#toChat) steer(toChat, listener.isBusy);
+    pauseIfBusy(this.#stream, session.isBusyWith('client'));
+    for (const [toChat, listener] of this.#toChat) pauseIfBusy(toChat, listener.isBusy);
     if (session.hasWork) this.#onWork();
   }
 }
 
-function steer(side: Duplex, isBusy: boolean): void {
+function pauseIfBusy(side: Duplex, isBusy: boolean): void {
   if (isBusy && !side.isPaused()) side.pause();
   else if (!isBusy && side.isPaused()) side.resume();
 }
