@@ -8,7 +8,7 @@ import { ListenError } from '../listen-error.ts';
 import type { PipeServer } from '../pipe/pipe-server.ts';
 import type { ChatListener, OpenChat } from './chat-link.ts';
 import type { IrcContext } from './irc-context.ts';
-import { POLL_EVERY_MS, LeftGuests } from './left-guests.ts';
+import { POLL_EVERY_MS, AbandonedGuests } from './abandoned-guests.ts';
 import { LOGIN_TIMEOUT_MS } from './registration.ts';
 import { IrcSession, type SessionOutput } from './session.ts';
 
@@ -60,12 +60,12 @@ export class IrcServer {
   #areTurnsDue = false;
   readonly #servers: Server[] = [];
   #timer: NodeJS.Timeout | null = null;
-  readonly #leftGuests: LeftGuests;
+  readonly #abandonedGuests: AbandonedGuests;
   readonly #lookAtGuests: NodeJS.Timeout;
 
   constructor(parts: IrcServerParts) {
     this.#parts = parts;
-    this.#leftGuests = new LeftGuests(parts.context.chat);
+    this.#abandonedGuests = new AbandonedGuests(parts.context.chat);
     this.#lookAtGuests = setInterval(() => this.endLeftGuests(), POLL_EVERY_MS).unref();
   }
 
@@ -159,7 +159,7 @@ export class IrcServer {
   endLeftGuests(): void {
     const { context, pipe, isLeader } = this.#parts;
     if (!isLeader() || !context.isCurrent()) return;
-    const names = this.#leftGuests.look(context.clock.nowMs());
+    const names = this.#abandonedGuests.look(context.clock.nowMs());
     if (names.length === 0) return;
     const [toChat, ofChat] = duplexPair();
     const listener = { reach: 'loopback', framing: 'lines', by: 'irc' } as const;

@@ -4,7 +4,7 @@ import { abort, ask, askWithRetries, run, untilCurrent, type Flow } from './flow
 import { isSameName } from './irc-context.ts';
 import type { Guest } from './guest-list.ts';
 import { firstCharacters, fromIrc } from './irc-line.ts';
-import { guestId } from './left-guests.ts';
+import { guestId } from './abandoned-guests.ts';
 import { NEW_NICK, NEW_NICK_FORM, changeNick, logIn, loginOf, whyNoLogin, type Login } from './accounts.ts';
 import { askForPassword } from './commands/services.ts';
 import { REAL_NAME_CHARACTERS, greet, welcome } from './commands/server.ts';

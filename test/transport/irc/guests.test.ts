@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { RULES } from '../../../src/chat/rules.ts';
 import { ChatLinks, type ChatListener } from '../../../src/transport/irc/chat-link.ts';
-import { LeftGuests, guestId } from '../../../src/transport/irc/left-guests.ts';
+import { AbandonedGuests, guestId } from '../../../src/transport/irc/abandoned-guests.ts';
 import { LineClient } from '../../support/line-client.ts';
 import { until } from '../../support/until.ts';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
@@ -109,7 +109,7 @@ test('the account of a guest is found whose node has died, also while it was mad
     harness.person('mason').vanishes();
     harness.connect().says('1|ann|secret', 'bye');
     const { machine } = harness.cluster;
-    const left = new LeftGuests(machine);
+    const left = new AbandonedGuests(machine);
     const client = new IrcMachine(harness);
     client.guests = 'welcome';
     client.says('NICK flora', 'USER flora 0 * :flora');

@@ -25,7 +25,7 @@ const MAX_WITHOUT_PASSWORD = 8;
 const MAX_AT_ONCE = 50;
 
 /** Finds accounts of guests who are gone. */
-export class LeftGuests {
+export class AbandonedGuests {
   readonly #chat: ChatViews;
   /** When each of them was first seen without a connection. */
   readonly #since = new Map<string, number>();
