@@ -4,7 +4,7 @@ import type { IrcNews } from './irc-news.ts';
 /** The longest time that a client waits for the other nodes to be notified. */
 const WAIT_MS = 300;
 /** An unreachable node is skipped for this long, because it may be down. */
-const REST_MS = 10_000;
+const BACKOFF_MS = 10_000;
 const MAX_WAITING = 500;
 const MAX_AT_ONCE = 100;
 
@@ -71,7 +71,7 @@ class NodeQueue {
   readonly #parts: OtherNodesParts;
   #waiting: Item[] = [];
   #isUnderWay = false;
-  #restsUntilMs = Number.NEGATIVE_INFINITY;
+  #backoffUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(to: NodeId, parts: OtherNodesParts) {
     this.#to = to;
@@ -79,22 +79,22 @@ class NodeQueue {
   }
 
   get isOpen(): boolean {
-    return this.#parts.nowMs() >= this.#restsUntilMs && this.#waiting.length < MAX_WAITING;
+    return this.#parts.nowMs() >= this.#backoffUntilMs && this.#waiting.length < MAX_WAITING;
   }
 
   add(news: IrcNews, told: () => void): void {
     this.#waiting.push({ news, told });
-    if (!this.#isUnderWay) void this.#go();
+    if (!this.#isUnderWay) void this.#drain();
   }
 
-  async #go(): Promise<void> {
+  async #drain(): Promise<void> {
     this.#isUnderWay = true;
     while (this.#waiting.length > 0) {
       const items = this.#waiting.splice(0, MAX_AT_ONCE);
       try {
         await this.#parts.send(this.#to, JSON.stringify(items.map(({ news }) => news)));
       } catch {
-        this.#restsUntilMs = this.#parts.nowMs() + REST_MS;
+        this.#backoffUntilMs = this.#parts.nowMs() + BACKOFF_MS;
         items.push(...this.#waiting.splice(0));
       }
       for (const { told } of items) told();
