@@ -5,7 +5,7 @@ const ASK_EVERY_MS = 300;
 /** The PING interval for clients that throttle their output, such as irssi and HexChat. Frequent PONGs would delay their user's messages. */
 const ASK_RARELY_MS = 3_000;
 /** After a quiet period, even throttling clients get this many PINGs at the short interval. */
-const QUICK_QUESTIONS = 3;
+const PING_BURST = 3;
 const REST_MS = 30_000;
 /** A slower PONG indicates that the client throttles its output. */
 const PROMPT_MS = 1_000;
@@ -101,14 +101,14 @@ export class Receipts {
   get #dueAtMs(): number {
     const [last = Number.NEGATIVE_INFINITY] = this.#askedAtMs;
     if (this.#othersUpTo <= this.#confirmedUpTo) return this.#unconfirmedSinceMs + ASK_RARELY_MS;
-    const oldest = this.#askedAtMs[QUICK_QUESTIONS - 1] ?? Number.NEGATIVE_INFINITY;
-    const isTired = this.#answers === 'limited' && last - oldest < REST_MS;
-    return last + (isTired ? ASK_RARELY_MS : ASK_EVERY_MS);
+    const oldest = this.#askedAtMs[PING_BURST - 1] ?? Number.NEGATIVE_INFINITY;
+    const isThrottled = this.#answers === 'limited' && last - oldest < REST_MS;
+    return last + (isThrottled ? ASK_RARELY_MS : ASK_EVERY_MS);
   }
 
   ask(nowMs: number): void {
     this.#asking = this.#shownUpTo;
-    this.#askedAtMs = [nowMs, ...this.#askedAtMs].slice(0, QUICK_QUESTIONS);
+    this.#askedAtMs = [nowMs, ...this.#askedAtMs].slice(0, PING_BURST);
     this.#session.write({ command: 'PING', params: [`${MARK}${this.#asking}`] });
   }
 
