@@ -283,7 +283,7 @@ export class Watch {
   readonly #names = new Map<string, string>();
   /** The monitored users that were last reported as online. */
   readonly #here = new Set<string>();
-  #isTold = false;
+  #isSubscribed = false;
 
   constructor(session: IrcSession) {
     this.#session = session;
@@ -322,15 +322,15 @@ export class Watch {
 
   /** Subscribes again after the client has switched to another account and connection. */
   beginAnew(): void {
-    this.#isTold = false;
+    this.#isSubscribed = false;
     if (this.#names.size > 0) this.begin();
     else this.beginIfWanted();
   }
 
   /** Subscribes to the chat's presence notices. */
   begin(): void {
-    if (this.#isTold || this.#session.person === null) return;
-    this.#isTold = true;
+    if (this.#isSubscribed || this.#session.person === null) return;
+    this.#isSubscribed = true;
     this.#session.tell('who|on');
   }
 
