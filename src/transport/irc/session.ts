@@ -91,15 +91,15 @@ export class IrcSession {
   /** Lines written or examined in the current step. */
   #spent = 0;
   /** How many pending operations the current command waits for. */
-  #asked = 0;
+  #pending = 0;
   /** How many chat commands the current command has sent. */
-  #questions = 0;
+  #chatCommands = 0;
   #farewell: { readonly why: string; readonly told: string; readonly untilMs: number } | null = null;
   #input: 'open' | 'ended' = 'open';
   /** Commands received before the login, to run after it. */
   #postponed: IrcLine[] = [];
   #later: { readonly atMs: number; readonly run: () => void }[] = [];
-  #heardAtMs: number;
+  #lastInputAtMs: number;
   /** The login deadline. Time spent waiting for the chat does not count. */
   #loginDueAtMs: number;
   #silence: 'none' | 'asked' = 'none';
@@ -108,7 +108,7 @@ export class IrcSession {
     this.context = context;
     this.#output = output;
     this.openedAtMs = context.clock.nowMs();
-    this.#heardAtMs = this.openedAtMs;
+    this.#lastInputAtMs = this.openedAtMs;
     this.#loginDueAtMs = this.openedAtMs + REGISTER_WITHIN_MS;
     this.#bucket = new TokenBucket(PACE, this.openedAtMs);
     this.links = new ChatLinks(output.openChat, (push) => takePush(this, push));
@@ -125,11 +125,11 @@ export class IrcSession {
   /** Buffers bytes from the client. */
   received(bytes: Buffer): void {
     if (this.state === 'ended') return;
-    this.#heardAtMs = this.context.clock.nowMs();
+    this.#lastInputAtMs = this.context.clock.nowMs();
     this.#silence = 'none';
     this.#reader.push(bytes);
     this.#takeReceipts();
-    if (this.#asked === 0 && this.#bucket.isEmpty(this.#heardAtMs)) this.context.counts.slowed += 1;
+    if (this.#pending === 0 && this.#bucket.isEmpty(this.#lastInputAtMs)) this.context.counts.slowed += 1;
   }
 
   /** Processes a receipt PONG at once, because the connection may end before its other lines are processed. */
@@ -137,7 +137,7 @@ export class IrcSession {
     if (this.state === 'open' && this.feed.receipts.isAsking && this.#reader.begins('PONG ')) {
       const line = this.#reader.next();
       if (line?.kind === 'line')
-        this.feed.receipts.answered(parseIrcLine(line.text)?.params.at(-1) ?? '', this.#heardAtMs);
+        this.feed.receipts.answered(parseIrcLine(line.text)?.params.at(-1) ?? '', this.#lastInputAtMs);
     }
   }
 
@@ -145,15 +145,15 @@ export class IrcSession {
   tick(): void {
     if (this.state === 'ended') return;
     const nowMs = this.context.clock.nowMs();
-    if (this.state !== 'open' && this.#asked === 0 && nowMs > this.#loginDueAtMs) {
+    if (this.state !== 'open' && this.#pending === 0 && nowMs > this.#loginDueAtMs) {
       this.close('login timed out');
       return;
     }
     if (this.#farewell !== null && nowMs >= this.#farewell.untilMs) this.#endFarewell();
     this.#doLater(nowMs);
     // A client whose lines are still queued does not count as silent.
-    if (this.#reader.hasLine) this.#heardAtMs = nowMs;
-    const silentMs = nowMs - this.#heardAtMs;
+    if (this.#reader.hasLine) this.#lastInputAtMs = nowMs;
+    const silentMs = nowMs - this.#lastInputAtMs;
     if (silentMs > 2 * SILENT_AFTER_MS) this.close('ping timeout');
     else if (silentMs > SILENT_AFTER_MS && this.#silence === 'none') {
       this.#silence = 'asked';
@@ -190,7 +190,7 @@ export class IrcSession {
   /** The client has ended its input. Commands already received are still run. */
   inputEnded(): void {
     this.#input = 'ended';
-    if (!this.#reader.hasLine && this.#asked === 0 && this.#jobs.areDone) this.clientEnded();
+    if (!this.#reader.hasLine && this.#pending === 0 && this.#jobs.areDone) this.clientEnded();
   }
 
   /** The client is gone. */
@@ -250,7 +250,7 @@ export class IrcSession {
       if (line === null) return;
       this.context.counts.line('in');
       this.#bucket.take();
-      this.#questions = 0;
+      this.#chatCommands = 0;
       this.#take(line);
     }
   }
@@ -258,12 +258,12 @@ export class IrcSession {
   get #mayTakeCommand(): boolean {
     const isFree = this.#farewell !== null || !this.#bucket.isEmpty(this.context.clock.nowMs());
     const hasCommand = this.#reader.hasLine || (this.state === 'open' && this.#postponed.length > 0);
-    return this.#asked === 0 && hasCommand && isFree;
+    return this.#pending === 0 && hasCommand && isFree;
   }
 
   /** Ends the reply to the current command if nothing is pending. */
   #settle(): void {
-    if (this.#asked === 0 && this.#jobs.areDone) this.responses.end();
+    if (this.#pending === 0 && this.#jobs.areDone) this.responses.end();
   }
 
   // ---- output ----
@@ -293,12 +293,12 @@ export class IrcSession {
 
   /** Sends a command to the chat. The client's next command waits for the answer. */
   ask(command: string, then: (reply: ChatReply) => void): void {
-    this.#asked += 1;
-    this.#questions += 1;
+    this.#pending += 1;
+    this.#chatCommands += 1;
     // `JOIN #a,#b,#c` costs as much as three commands.
-    if (this.#questions > 1) this.#bucket.take();
+    if (this.#chatCommands > 1) this.#bucket.take();
     this.links.first.ask(command, (reply) => {
-      this.#asked -= 1;
+      this.#pending -= 1;
       this.#allowTime();
       if (this.state !== 'ended') then(reply);
     });
@@ -329,7 +329,7 @@ export class IrcSession {
 
   /** Runs a callback after a delay. The client's next command waits for it. */
   later(ms: number, run: () => void): void {
-    this.#asked += 1;
+    this.#pending += 1;
     this.#later.push({ atMs: this.context.clock.nowMs() + ms, run });
   }
 
@@ -338,7 +338,7 @@ export class IrcSession {
     if (due.length === 0) return;
     this.#later = this.#later.filter((it) => !due.includes(it));
     for (const { run } of due) {
-      this.#asked -= 1;
+      this.#pending -= 1;
       run();
     }
     this.#settle();
@@ -390,12 +390,12 @@ export class IrcSession {
 
   /** Deletes the client's former guest account. The client's next command waits for that. */
   endGuest(guest: Person, why: string, then: () => void): void {
-    this.#asked += 1;
+    this.#pending += 1;
     noteGone(this, guest, why, () => {
       // Another guest may have the name a moment later.
       this.leaving = null;
       this.links.endGuest(guest.name, () => {
-        this.#asked -= 1;
+        this.#pending -= 1;
         then();
       });
     });
@@ -422,10 +422,10 @@ export class IrcSession {
   /** Notifies the other nodes, and then calls `then`. The client's next command waits. */
   tellOthers(news: IrcNews, then: () => void): void {
     let isAtOnce = true;
-    this.#asked += 1;
+    this.#pending += 1;
     this.context.otherNodes.tell(news, () => {
       if (isAtOnce) {
-        this.#asked -= 1;
+        this.#pending -= 1;
         then();
       } else this.#later.push({ atMs: 0, run: then });
     });
