@@ -132,7 +132,7 @@ export interface ClientCallbacks {
   readonly onLateReply?: (reply: ClientReply) => void;
 }
 
-export function tellCallbacks(callbacks: ClientCallbacks, event: ClientEvent): void {
+export function runCallbacks(callbacks: ClientCallbacks, event: ClientEvent): void {
   switch (event.kind) {
     case 'reply':
       return callbacks.onLateReply?.(event.reply);
@@ -189,7 +189,7 @@ export class ChatShell implements AccountClient {
     this.#as = options.as ?? 'program';
     const acknowledge = callbacks.onMessage === undefined ? 'when-read' : 'when-shown';
     this.#shell = new ClientShell({ ...options, acknowledge, catchUp: 'all' }, platform, (event) =>
-      this.#told(event),
+      this.#onEvent(event),
     );
     this.#shell.start();
   }
@@ -197,8 +197,8 @@ export class ChatShell implements AccountClient {
   /** Lets the methods in other files send commands through this client. */
   get carrier(): Carrier {
     return {
-      done: (line, options) => this.#done(line, options),
-      written: (text) => this.#written(text),
+      done: (line, options) => this.#run(line, options),
+      written: (text) => this.#escape(text),
     };
   }
 
@@ -213,7 +213,7 @@ export class ChatShell implements AccountClient {
   async createAccount(name: string, password = '', options: CommandOptions = {}): Promise<Account> {
     assertAccount('name', name);
     assertText('password', password);
-    await this.#done(password === '' ? `1|${name}` : `1|${name}|${password}`, options);
+    await this.#run(password === '' ? `1|${name}` : `1|${name}|${password}`, options);
     return { name: name.trim(), id: `${name.trim()}123` };
   }
 
@@ -221,7 +221,7 @@ export class ChatShell implements AccountClient {
     assertAccount('account', account);
     assertText('password', password);
     const id = accountId(account.trim());
-    return readLogin(await this.#done(password === '' ? `0|${id}` : `0|${id}|${password}`, options), id);
+    return readLogin(await this.#run(password === '' ? `0|${id}` : `0|${id}|${password}`, options), id);
   }
 
   send(line: string): Promise<ClientReply>;
@@ -231,7 +231,7 @@ export class ChatShell implements AccountClient {
     if (sent.length === 1) return this.command(to);
     assertAccount('to', to);
     assertText('text', text);
-    return readSent(await this.#done(`3|${to}|${this.#written(text ?? '')}`, options));
+    return readSent(await this.#run(`3|${to}|${this.#escape(text ?? '')}`, options));
   }
 
   async command(line: string, options: CommandOptions = {}): Promise<ClientReply> {
@@ -270,11 +270,11 @@ export class ChatShell implements AccountClient {
   }
 
   async readMail(account?: string, options: CommandOptions = {}): Promise<readonly KeptMessage[]> {
-    return readKept(await this.#done(`4|${this.#idOf(account)}`, options));
+    return readKept(await this.#run(`4|${this.#idOf(account)}`, options));
   }
 
   async deleteAccount(account?: string, options: CommandOptions = {}): Promise<void> {
-    await this.#done(`5|${this.#idOf(account)}`, options);
+    await this.#run(`5|${this.#idOf(account)}`, options);
   }
 
   close(waitMs?: number): Promise<CloseOutcome> {
@@ -287,11 +287,11 @@ export class ChatShell implements AccountClient {
     await this.close();
   }
 
-  async #done(line: string, options: CommandOptions): Promise<ClientReply> {
+  async #run(line: string, options: CommandOptions): Promise<ClientReply> {
     return assertDone(await this.command(line, options), this.#shell.trouble);
   }
 
-  #written(text: string): string {
+  #escape(text: string): string {
     // Devices escape with a backslash, so a backslash itself must be escaped.
     if (this.#shell.as === 'device') return escapeText(text);
     if (/[\r\n]/.test(text))
@@ -304,16 +304,16 @@ export class ChatShell implements AccountClient {
 
   /** Sends the setup commands after a login, ahead of the program's own. Older clusters reject them, which is harmless. */
   #loggedIn(): void {
-    if (this.#marks === 'as-bot') this.#sendAlong('profile|bot|yes');
+    if (this.#marks === 'as-bot') this.#sendInBackground('profile|bot|yes');
     this.#watchPeople();
   }
 
   /** Subscribes to presence. Nodes report it only to connections that have subscribed. */
   #watchPeople(): void {
-    if (this.#callbacks.onChange !== undefined && this.account !== null) this.#sendAlong('who|on');
+    if (this.#callbacks.onChange !== undefined && this.account !== null) this.#sendInBackground('who|on');
   }
 
-  #sendAlong(line: string): void {
+  #sendInBackground(line: string): void {
     this.#shell.request(line).catch(() => undefined);
   }
 
@@ -349,7 +349,7 @@ export class ChatShell implements AccountClient {
     for (const message of left) this.acknowledge(message);
   }
 
-  #told(said: ClientEvent): void {
+  #onEvent(said: ClientEvent): void {
     const event =
       said.kind === 'message' && this.#as === 'device'
         ? { ...said, message: asConversationLine(said.message) }
@@ -380,12 +380,12 @@ export class ChatShell implements AccountClient {
         break;
     }
     if (event.kind === 'message' || event.kind === 'withdrawn') this.#shell.backlog(this.#inbox.size);
-    tellCallbacks(this.#callbacks, event);
+    runCallbacks(this.#callbacks, event);
   }
 
   #isLeftOut(message: PushedMessage): boolean {
     if (this.#notices === 'left-out' && isConversationLine(message) && message.kind === 'notice') return true;
-    return this.#own === 'left-out' && isBy(this.account, message);
+    return this.#own === 'left-out' && isOwnLine(this.account, message);
   }
 
   #loggedOut(why: string): void {
@@ -399,7 +399,7 @@ export class ChatShell implements AccountClient {
  * Whether the account itself caused this line. Such lines are filtered out, or a bot would reply to itself forever. Being removed from a room by
  * another user does not count.
  */
-const isBy = (account: string | null, message: PushedMessage): boolean =>
+const isOwnLine = (account: string | null, message: PushedMessage): boolean =>
   isConversationLine(message) &&
   `${message.from}123`.toLowerCase() === account?.toLowerCase() &&
   (message.kind !== 'left' || message.text === '');

@@ -3,7 +3,7 @@ import { connect as connectTls } from 'node:tls';
 import { existsSync, readFileSync } from 'node:fs';
 import {
   ChatShell,
-  tellCallbacks,
+  runCallbacks,
   type ChatClient,
   type ClientCallbacks,
   type DeviceClient,
@@ -149,7 +149,7 @@ export function createCommandClient(
   const shell = new ClientShell(
     { acknowledge: 'when-shown', ...options, catchUp: 'all' },
     nodePlatform(options.stateFile),
-    (event) => tellCallbacks(options, event),
+    (event) => runCallbacks(options, event),
   );
   shell.start();
   return {
