@@ -53,8 +53,8 @@ export class ClientMachine {
     this.#nowMs = nowMs;
     this.#noteStability();
     this.#accept(input);
-    this.#obey(this.#session.giveUpDue(nowMs));
-    this.#watch();
+    this.#applyAction(this.#session.giveUpDue(nowMs));
+    this.#checkTimeouts();
     this.#send();
     return this.#takeEffects(input);
   }
@@ -109,7 +109,7 @@ export class ClientMachine {
       case 'command':
         return this.#acceptCommand(input);
       case 'give-up':
-        return this.#obey(this.#session.giveUp(input.ticket, this.#nowMs));
+        return this.#applyAction(this.#session.giveUp(input.ticket, this.#nowMs));
       case 'read':
         return this.#session.shown.read(input.id, this.#nowMs);
       case 'backlog':
@@ -122,7 +122,7 @@ export class ClientMachine {
       case 'bytes':
         return this.#receive(input.attempt, input.bytes);
       case 'disconnected':
-        if (attemptOf(this.#link) === input.attempt) this.#leave(input.why, 'closed-already');
+        if (attemptOf(this.#link) === input.attempt) this.#failOver(input.why, 'closed-already');
         return;
       case 'nodes':
         return this.#rotation.learn(input.nodes);
@@ -151,7 +151,7 @@ export class ClientMachine {
     const node = this.#rotation.current;
     const untilMs = this.#nowMs + this.#options.connectTimeoutMs;
     this.#link = { kind: 'connecting', attempt: this.#attempts, node, untilMs };
-    this.#tellStatus({ kind: 'connecting', node });
+    this.#emitStatus({ kind: 'connecting', node });
     this.#actions.push({ kind: 'connect', attempt: this.#attempts, node });
   }
 
@@ -189,7 +189,7 @@ export class ClientMachine {
     if ((link.kind !== 'greeting' && link.kind !== 'ready') || link.attempt !== attempt) return;
     if (link.kind === 'ready') link.heardAtMs = this.#nowMs;
     const split = link.splitter.push(bytes);
-    if (split.kind === 'too-long') return this.#leave('it sent a line above the size limit', 'close');
+    if (split.kind === 'too-long') return this.#failOver('it sent a line above the size limit', 'close');
     for (const line of split.lines) {
       this.#read(parseServerLine(line, this.#as));
       if (attemptOf(this.#link) !== attempt) return;
@@ -200,10 +200,10 @@ export class ClientMachine {
     switch (line.kind) {
       case 'reply-line':
         this.#answered();
-        return this.#obey(this.#session.replyLine(line.number, line.text));
+        return this.#applyAction(this.#session.replyLine(line.number, line.text));
       case 'reply-end':
         this.#answered();
-        return this.#obey(this.#session.replyEnd(line.number, line.code, line.text, this.#nowMs));
+        return this.#applyAction(this.#session.replyEnd(line.number, line.code, line.text, this.#nowMs));
       case 'message':
         this.#credit.received();
         return this.#session.pushed(line.message, this.#nowMs);
@@ -225,7 +225,7 @@ export class ClientMachine {
 
   #helloAnswered(code: string, text: string): void {
     const link = this.#link;
-    if (code === 'expired') return this.#obey({ kind: 'expired' });
+    if (code === 'expired') return this.#applyAction({ kind: 'expired' });
     if (link.kind === 'ready') {
       link.helloPending = 'no';
       // Otherwise a client that only reads would not notice that its node is cut off.
@@ -237,13 +237,13 @@ export class ClientMachine {
       this.#as = instead;
       return this.#sayHello(link.attempt);
     }
-    if (code !== 'ok') return this.#leave(text === '' ? `it answered hello with ${code}` : text, 'close');
+    if (code !== 'ok') return this.#failOver(text === '' ? `it answered hello with ${code}` : text, 'close');
     const { attempt, node, splitter } = link;
     const times = { sinceMs: this.#nowMs, heardAtMs: this.#nowMs, answeredAtMs: this.#nowMs };
     this.#link = { kind: 'ready', attempt, node, splitter, helloPending: 'no', ...times };
     const resent = this.#session.outbox.numbered.filter(({ purpose }) => purpose.kind === 'user').length;
     this.#failed.clear();
-    this.#tellStatus({ kind: 'connected', node, resent });
+    this.#emitStatus({ kind: 'connected', node, resent });
     // An older node rejects `queue` with a line that the client ignores.
     if (this.#options.passwords === 'in-queue')
       this.#actions.push({ kind: 'write', attempt, text: 'queue|on\n' });
@@ -257,11 +257,11 @@ export class ClientMachine {
       case 'nodes':
         return this.#rotation.learn(this.#options.learnNodes === 'never' ? [] : parseNodesNotice(text));
       case 'shutdown':
-        return this.#leave('it is shutting down', 'close');
+        return this.#failOver('it is shutting down', 'close');
       case 'logged-out':
         return this.#session.shown.loggedOut();
       case 'replaced':
-        return this.#obey({ kind: 'replaced' });
+        return this.#applyAction({ kind: 'replaced' });
       case 'place':
         // A queued login takes longer than other commands, so this notice resets the reply timeout.
         return this.#answered();
@@ -270,7 +270,7 @@ export class ClientMachine {
     }
   }
 
-  #obey(demand: Demand): void {
+  #applyAction(demand: Demand): void {
     switch (demand.kind) {
       case 'none':
         return;
@@ -279,7 +279,7 @@ export class ClientMachine {
       case 'expired':
         this.#session.startAgain(this.#nowMs);
         this.#clientId = this.#options.newClientId();
-        return this.#leave("the client's session has expired", 'close');
+        return this.#failOver("the client's session has expired", 'close');
       case 'parted':
         return this.#part();
       case 'replaced':
@@ -287,7 +287,7 @@ export class ClientMachine {
       case 'try-another':
         return this.#tryAnother(demand.why);
       case 'leave':
-        return this.#leave(demand.why, 'close');
+        return this.#failOver(demand.why, 'close');
       default:
         return demand satisfies never;
     }
@@ -298,7 +298,7 @@ export class ClientMachine {
    * cluster is down, and the client stays.
    */
   #tryAnother(why: string): void {
-    if (this.#link.kind === 'ready' && this.#rotation.hasUntried) this.#leave(why, 'close', 'up');
+    if (this.#link.kind === 'ready' && this.#rotation.hasUntried) this.#failOver(why, 'close', 'up');
   }
 
   /** Handles `replaced`. One of our own abandoned attempts may have connected late. If it happens repeatedly, another program uses this identity. */
@@ -306,7 +306,7 @@ export class ClientMachine {
     this.#replaced += 1;
     if (this.#replaced > this.#options.maxReplaced)
       return this.#stop('another program uses the same client state');
-    this.#leave('another connection replaced this one', 'close');
+    this.#failOver('another connection replaced this one', 'close');
   }
 
   #reconnectHere(): void {
@@ -319,23 +319,23 @@ export class ClientMachine {
     this.#hangUp();
     if (this.#session.outbox.unanswered > 0) return this.#connect();
     this.#link = { kind: 'resting' };
-    this.#tellStatus({ kind: 'resting' });
+    this.#emitStatus({ kind: 'resting' });
   }
 
   /** Drops the connection and moves to the next node. */
-  #leave(why: string, socket: 'close' | 'closed-already', node: 'gone' | 'up' = 'gone'): void {
+  #failOver(why: string, socket: 'close' | 'closed-already', node: 'gone' | 'up' = 'gone'): void {
     const link = this.#link;
     if (link.kind !== 'connecting' && link.kind !== 'greeting' && link.kind !== 'ready') return;
     if (socket === 'close') this.#hangUp();
     this.#session.connectionLost();
     if (link.kind === 'ready')
-      this.#tellStatus({ kind: 'lost', node: link.node, why, ...(node === 'up' ? { isUp: true } : {}) });
+      this.#emitStatus({ kind: 'lost', node: link.node, why, ...(node === 'up' ? { isUp: true } : {}) });
     const isRefusal = link.kind === 'greeting' || node === 'up';
     this.#failed.note(link.node, isRefusal ? 'refused' : 'not-reached', why);
     const delayMs = this.#rotation.failed();
     if (delayMs === 0) return this.#connect();
     this.#link = { kind: 'waiting', untilMs: this.#nowMs + delayMs };
-    this.#tellStatus({ kind: 'waiting', delayMs, why: this.#failed.why });
+    this.#emitStatus({ kind: 'waiting', delayMs, why: this.#failed.why });
   }
 
   #stop(why: string): void {
@@ -343,7 +343,7 @@ export class ClientMachine {
     this.#hangUp();
     this.#link = { kind: 'stopped' };
     this.#session.close();
-    this.#tellStatus({ kind: 'stopped', why });
+    this.#emitStatus({ kind: 'stopped', why });
   }
 
   #hangUp(): void {
@@ -354,12 +354,12 @@ export class ClientMachine {
     this.#session.connectionLost();
   }
 
-  #watch(): void {
+  #checkTimeouts(): void {
     if (this.#nowMs < this.#linkDueAtMs()) return;
     const link = this.#link;
     if (link.kind === 'waiting') this.#connect();
-    else if (link.kind !== 'ready') this.#leave('it did not respond', 'close');
-    else if (this.#owesAnswer(link)) this.#leave('it stopped responding', 'close');
+    else if (link.kind !== 'ready') this.#failOver('it did not respond', 'close');
+    else if (this.#awaitsReply(link)) this.#failOver('it stopped responding', 'close');
   }
 
   #noteStability(): void {
@@ -368,7 +368,7 @@ export class ClientMachine {
     this.#replaced = 0;
   }
 
-  #owesAnswer(link: ReadyLink): boolean {
+  #awaitsReply(link: ReadyLink): boolean {
     return link.helloPending === 'yes' || this.#session.outbox.inFlight > 0;
   }
 
@@ -379,7 +379,7 @@ export class ClientMachine {
   #send(): void {
     const link = this.#link;
     if (link.kind !== 'ready') return;
-    if (!this.#owesAnswer(link)) {
+    if (!this.#awaitsReply(link)) {
       link.answeredAtMs = this.#nowMs;
       if (this.#nowMs >= link.heardAtMs + this.#options.pingMs) this.#sayHelloAgain(link);
     }
@@ -400,12 +400,12 @@ export class ClientMachine {
     const link = this.#link;
     return dueAtMs(
       link,
-      link.kind === 'ready' && this.#owesAnswer(link) ? 'an answer' : 'nothing',
+      link.kind === 'ready' && this.#awaitsReply(link) ? 'an answer' : 'nothing',
       this.#options,
     );
   }
 
-  #tellStatus(status: ClientStatus): void {
+  #emitStatus(status: ClientStatus): void {
     this.#events.push({ kind: 'status', status });
   }
 
