@@ -45,7 +45,7 @@ export class ClientMachine {
     this.#rotation = new NodeRotation(options.nodes, { minMs, maxMs, random }, options.begin);
     this.#session = new ClientSession(options, (event) => this.#events.push(event));
     this.#clientId = options.saved?.clientId ?? options.newClientId();
-    this.#as = helloAsAtFirst(options);
+    this.#as = initialKind(options);
   }
 
   /** Handles one input. `nowMs` must never decrease. */
@@ -232,7 +232,7 @@ export class ClientMachine {
       if (isWorthAnother(code)) this.#tryAnother(text);
     }
     if (link.kind !== 'greeting') return;
-    const instead = helloAsInstead(code, this.#as, this.#options.as);
+    const instead = fallbackKind(code, this.#as, this.#options.as);
     if (instead !== null) {
       this.#as = instead;
       return this.#sayHello(link.attempt);
@@ -426,17 +426,17 @@ export class ClientMachine {
   }
 }
 
-type As = 'program' | 'device';
+type ClientKind = 'program' | 'device';
 
 /** A client stays the program or device that it was in an earlier run. */
-const helloAsAtFirst = ({ as = 'program', saved }: ClientMachineOptions): As =>
+const initialKind = ({ as = 'program', saved }: ClientMachineOptions): ClientKind =>
   saved !== null && saved.device !== true ? 'program' : as;
 
 /**
  * The kind of client to try after this reply to hello; null to keep the current kind. A node without device support replies `invalid`. That node may
  * only be lagging. If the cluster knows this client as a device, it replies `conflict` to a program's hello.
  */
-function helloAsInstead(code: string, as: As, wanted: As | undefined): As | null {
+function fallbackKind(code: string, as: ClientKind, wanted: ClientKind | undefined): ClientKind | null {
   if (wanted !== 'device') return null;
   if (as === 'device' && code === 'invalid') return 'program';
   return as === 'program' && code === 'conflict' ? 'device' : null;
