@@ -77,7 +77,7 @@ interface Waiter {
 export class ClientShell {
   readonly #options: ShellOptions;
   readonly #platform: ClientPlatform;
-  readonly #tell: (event: ClientEvent) => void;
+  readonly #emit: (event: ClientEvent) => void;
   readonly #machine: ClientMachine;
   readonly #waiters = new Map<number, Waiter>();
   readonly #inputs: ClientInput[] = [];
@@ -89,11 +89,11 @@ export class ClientShell {
   #whenAnswered: (() => void) | null = null;
   #trouble: string | null = null;
 
-  /** @param tell receives all events except the answers to `request`. An error that it throws becomes an uncaught exception, and does not stop the client. */
-  constructor(options: ShellOptions, platform: ClientPlatform, tell: (event: ClientEvent) => void) {
+  /** @param emit receives all events except the answers to `request`. An error that it throws becomes an uncaught exception, and does not stop the client. */
+  constructor(options: ShellOptions, platform: ClientPlatform, emit: (event: ClientEvent) => void) {
     this.#options = options;
     this.#platform = platform;
-    this.#tell = tell;
+    this.#emit = emit;
     this.#machine = new ClientMachine({
       ...defaultLimits,
       ...options.limits,
@@ -240,7 +240,7 @@ export class ClientShell {
   #carryOut(effect: ClientEffect): void {
     switch (effect.kind) {
       case 'event':
-        return this.#take(effect.event);
+        return this.#onEvent(effect.event);
       case 'save':
         return this.#platform.save?.(this.#machine.savedState());
       case 'connect':
@@ -270,14 +270,14 @@ export class ClientShell {
     this.#connection = null;
   }
 
-  #take(event: ClientEvent): void {
+  #onEvent(event: ClientEvent): void {
     if (event.kind === 'reply' && !isGivenUp(event.reply)) this.#trouble = null;
     if (event.kind === 'reply' && event.reply.ticket !== null)
       return this.#waiter(event.reply.ticket)?.resolve(event.reply);
     if (event.kind === 'refused')
       return this.#waiter(event.ticket)?.reject(new ClientError(REFUSED[event.reason], event.text));
     if (event.kind === 'status') this.#noteTrouble(event.status);
-    this.#tellShielded(event);
+    this.#emitSafely(event);
   }
 
   #noteTrouble(status: ClientStatus): void {
@@ -287,9 +287,9 @@ export class ClientShell {
   }
 
   /** An error in a callback must not stop the client half-way, so it becomes an uncaught exception. */
-  #tellShielded(event: ClientEvent): void {
+  #emitSafely(event: ClientEvent): void {
     try {
-      this.#tell(event);
+      this.#emit(event);
     } catch (error) {
       queueMicrotask(() => {
         throw error;
@@ -310,7 +310,7 @@ export class ClientShell {
     this.#connection?.connection.abandon();
     this.#connection = null;
     for (const ticket of this.#waiters.keys()) this.#waiter(ticket)?.reject(error);
-    this.#tellShielded({ kind: 'status', status: { kind: 'stopped', why: error.message } });
+    this.#emitSafely({ kind: 'status', status: { kind: 'stopped', why: error.message } });
   }
 
   #setTimer(): void {
