@@ -5,7 +5,7 @@ import type {
   ClientMachineOptions,
   ClientStatus,
 } from './client-types.ts';
-import { ClientSession, type Demand } from './client-session.ts';
+import { ClientSession, type LinkAction } from './client-session.ts';
 import { LineCredit } from './line-credit.ts';
 import {
   FailedNodes,
@@ -270,7 +270,7 @@ export class ClientMachine {
     }
   }
 
-  #applyAction(demand: Demand): void {
+  #applyAction(demand: LinkAction): void {
     switch (demand.kind) {
       case 'none':
         return;

@@ -14,7 +14,7 @@ import { isConversationLine, type PushedMessage, verdictOf } from './server-line
 import { ShownMessages, type LoginOutcome } from './shown-messages.ts';
 
 /** What the connection must do after a reply. */
-export type Demand =
+export type LinkAction =
   | { readonly kind: 'none' }
   /** Open a new connection. Messages that are pushed again on it certainly belong to the current login. */
   | { readonly kind: 'reconnect' }
@@ -27,14 +27,14 @@ export type Demand =
   /** Disconnect from this node, because its output cannot be trusted. */
   | { readonly kind: 'leave'; readonly why: string };
 
-const nothing: Demand = { kind: 'none' };
+const nothing: LinkAction = { kind: 'none' };
 const GAVE_UP_NOT_DONE = 'Gave up: the service is unavailable. The command did not run.';
 const GAVE_UP_IN_DOUBT = 'Gave up waiting for the reply. The command may have run.';
 
 /** Manages commands and messages: what is sent when, what each reply means, which messages are shown and acknowledged. */
 export class ClientSession {
   readonly #options: ClientMachineOptions;
-  readonly #tell: (event: ClientEvent) => void;
+  readonly #emit: (event: ClientEvent) => void;
   readonly #outbox: Outbox;
   readonly #shown: ShownMessages;
   /** Lines for a device that arrived while its login was uncertain. */
@@ -45,14 +45,14 @@ export class ClientSession {
   #acknowledgedBefore: WaitingCommand | null = null;
   #repliesSinceHello = 0;
 
-  constructor(options: ClientMachineOptions, tell: (event: ClientEvent) => void) {
+  constructor(options: ClientMachineOptions, emit: (event: ClientEvent) => void) {
     this.#options = options;
-    this.#tell = tell;
+    this.#emit = emit;
     this.#outbox = new Outbox(options.maxWaiting);
     this.#shown = new ShownMessages(
       options.saved?.shown ?? [],
       options.saved?.login ?? null,
-      options.acknowledge === 'when-read' ? (ids) => tell({ kind: 'withdrawn', ids }) : null,
+      options.acknowledge === 'when-read' ? (ids) => emit({ kind: 'withdrawn', ids }) : null,
     );
     if (options.saved !== null) this.#outbox.restore(options.saved);
     if (this.#outbox.loginChanging) this.#shown.loginBecomesUncertain();
@@ -80,12 +80,12 @@ export class ClientSession {
     const { ticket, line } = command;
     const wrong = refuseLine(line, this.#options.maxCommandBytes);
     if (wrong !== undefined) {
-      this.#tell({ kind: 'refused', ticket, reason: 'invalid', text: wrong });
+      this.#emit({ kind: 'refused', ticket, reason: 'invalid', text: wrong });
       return 'refused';
     }
     if (this.#outbox.add(command) === 'full') {
       const text = `Too many pending commands (${this.#options.maxWaiting}). Wait for some replies, then try again.`;
-      this.#tell({ kind: 'refused', ticket, reason: 'outbox-full', text });
+      this.#emit({ kind: 'refused', ticket, reason: 'outbox-full', text });
       return 'refused';
     }
     this.#firstDeadlineMs = Math.min(this.#firstDeadlineMs, command.deadlineMs ?? Infinity);
@@ -103,7 +103,7 @@ export class ClientSession {
     return lines;
   }
 
-  replyLine(number: number, text: string): Demand {
+  replyLine(number: number, text: string): LinkAction {
     const command = this.#outbox.get(number);
     if (command === undefined) return nothing;
     command.gatheredLength += text.length;
@@ -113,7 +113,7 @@ export class ClientSession {
     return nothing;
   }
 
-  replyEnd(number: number, code: string, text: string, nowMs: number): Demand {
+  replyEnd(number: number, code: string, text: string, nowMs: number): LinkAction {
     const command = this.#outbox.get(number);
     if (command === undefined) return nothing;
     const verdict = verdictOf(code);
@@ -123,10 +123,10 @@ export class ClientSession {
       case 'in-doubt':
       case 'not-here':
         if (verdict === 'in-doubt') command.doubt = 'possible';
-        this.#again(command, code, text, nowMs);
+        this.#scheduleRetry(command, code, text, nowMs);
         return { kind: 'try-another', why: text };
       case 'not-now':
-        this.#again(command, code, text, nowMs);
+        this.#scheduleRetry(command, code, text, nowMs);
         return nothing;
       case 'replaced':
       case 'expired':
@@ -145,7 +145,7 @@ export class ClientSession {
     const answer = isConversationLine(message)
       ? this.#shown.pushedToDevice(id, nowMs)
       : this.#shown.pushed(id, nowMs);
-    if (answer === 'new') this.#tell({ kind: 'message', message });
+    if (answer === 'new') this.#emit({ kind: 'message', message });
   }
 
   connectionLost(): void {
@@ -161,11 +161,11 @@ export class ClientSession {
     const text = "The client's session has expired. The command may have run, and will not be retried.";
     for (const command of uncertain) this.#answer(command, 'expired', text);
     this.#settleLogin({ kind: 'changed', login: null }, nowMs);
-    this.#tell({ kind: 'expired', uncertain: uncertain.map(({ line }) => line), wasLoggedInAs });
+    this.#emit({ kind: 'expired', uncertain: uncertain.map(({ line }) => line), wasLoggedInAs });
   }
 
   /** Gives up commands that have reached their deadline. */
-  giveUpDue(nowMs: number): Demand {
+  giveUpDue(nowMs: number): LinkAction {
     if (nowMs < this.#firstDeadlineMs) return nothing;
     const demand = this.#giveUpAll(({ deadlineMs }) => (deadlineMs ?? Infinity) <= nowMs, nowMs);
     this.#firstDeadlineMs = this.#earliestDeadlineMs();
@@ -173,16 +173,16 @@ export class ClientSession {
   }
 
   /** Gives up the command with this ticket, if it is unanswered. */
-  giveUp(ticket: number, nowMs: number): Demand {
+  giveUp(ticket: number, nowMs: number): LinkAction {
     return this.#giveUpAll((command) => command.ticket === ticket, nowMs);
   }
 
   /** Reports the unanswered commands when the client closes. */
   close(): void {
-    if (this.#options.atClose === 'keep') return this.#tellKept();
+    if (this.#options.atClose === 'keep') return this.#emitKept();
     for (const command of this.#outbox.numbered) this.#answer(command, ...gaveUp(command));
     for (const command of this.#outbox.waiting)
-      this.#tellReply(command, null, 'unavailable', [], GAVE_UP_NOT_DONE);
+      this.#emitReply(command, null, 'unavailable', [], GAVE_UP_NOT_DONE);
     this.#outbox.startAgain();
     this.#outbox.dropWaiting(new Set(this.#outbox.waiting));
     this.#firstDeadlineMs = Infinity;
@@ -244,16 +244,16 @@ export class ClientSession {
     return unacknowledged >= this.#options.ackAfterMessages || nowMs >= since + this.#options.ackAfterMs;
   }
 
-  #again(command: NumberedCommand, code: string, text: string, nowMs: number): void {
+  #scheduleRetry(command: NumberedCommand, code: string, text: string, nowMs: number): void {
     const { retryMinMs: minMs, retryMaxMs: maxMs, random } = this.#options;
     this.#outbox.retryAt(command, nowMs + backoffMs({ minMs, maxMs, random }, command.refusedTries + 1));
     // `busy` may mean that the cluster stores too many replies. A hello lets it discard them.
     this.#repliesSinceHello = this.#options.helloAfterReplies;
     if (command.refusedTries === 1 && command.purpose.kind === 'user')
-      this.#tell({ kind: 'status', status: { kind: 'held', code, text } });
+      this.#emit({ kind: 'status', status: { kind: 'held', code, text } });
   }
 
-  #settled(command: NumberedCommand, code: string, text: string, nowMs: number): Demand {
+  #settled(command: NumberedCommand, code: string, text: string, nowMs: number): LinkAction {
     this.#repliesSinceHello += 1;
     this.#outbox.settle(command);
     if (command.purpose.kind === 'acknowledge') {
@@ -266,7 +266,7 @@ export class ClientSession {
     return changesLogin(command.line) ? this.#loginSettled(command.line, code, text, nowMs) : nothing;
   }
 
-  #loginSettled(line: string, code: string, text: string, nowMs: number): Demand {
+  #loginSettled(line: string, code: string, text: string, nowMs: number): LinkAction {
     const meaning = loginMeaning(line);
     const before = this.#shown.login;
     const unchanged =
@@ -292,7 +292,7 @@ export class ClientSession {
     return after;
   }
 
-  #giveUpAll(meant: (command: WaitingCommand) => boolean, nowMs: number): Demand {
+  #giveUpAll(meant: (command: WaitingCommand) => boolean, nowMs: number): LinkAction {
     let demand = nothing;
     for (const command of this.#outbox.numbered) {
       if (command.purpose.kind !== 'user' || !meant(command.purpose.command)) continue;
@@ -300,7 +300,7 @@ export class ClientSession {
     }
     const waiting = this.#outbox.waiting.filter(meant);
     this.#outbox.dropWaiting(new Set(waiting));
-    for (const command of waiting) this.#tellReply(command, null, 'unavailable', [], GAVE_UP_NOT_DONE);
+    for (const command of waiting) this.#emitReply(command, null, 'unavailable', [], GAVE_UP_NOT_DONE);
     return demand;
   }
 
@@ -316,25 +316,25 @@ export class ClientSession {
     return inDoubt ? 'login-in-doubt' : 'done';
   }
 
-  #tellKept(): void {
+  #emitKept(): void {
     const text = 'No reply yet. The command is saved, and will be retried at the next start.';
     for (const command of this.#outbox.numbered) this.#answer(command, 'kept', text);
-    for (const command of this.#outbox.waiting) this.#tellReply(command, null, 'kept', [], text);
+    for (const command of this.#outbox.waiting) this.#emitReply(command, null, 'kept', [], text);
   }
 
   #answer(command: NumberedCommand, code: string, text: string): void {
     if (command.purpose.kind !== 'user') return;
-    this.#tellReply(command.purpose.command, command.number, code, command.gathered, text);
+    this.#emitReply(command.purpose.command, command.number, code, command.gathered, text);
   }
 
-  #tellReply(
+  #emitReply(
     { ticket, line }: WaitingCommand,
     number: ClientReply['number'],
     code: string,
     lines: readonly string[],
     text: string,
   ): void {
-    this.#tell({ kind: 'reply', reply: { ticket, number, line, code, lines, text } });
+    this.#emit({ kind: 'reply', reply: { ticket, number, line, code, lines, text } });
   }
 
   #earliestDeadlineMs(): number {
