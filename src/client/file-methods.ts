@@ -40,7 +40,7 @@ export function fileMethods({ done, written }: Carrier): FileClient {
   const upload = async (file: string | FileContent, options: CommandOptions): Promise<string> => {
     const source = await sourceOf(file);
     let breaks = 0;
-    return again(options, async () => {
+    return withRetries(options, async () => {
       // Get a new ticket for each attempt, because the client may have moved to another node.
       const url = await ticket(source.size, options);
       url.searchParams.set('name', source.name);
@@ -78,7 +78,7 @@ export function fileMethods({ done, written }: Carrier): FileClient {
       await done(`picture|${file === null ? '' : await upload(file, options)}`, options);
     },
     readFile: (file, options = {}) =>
-      again(options, async () => {
+      withRetries(options, async () => {
         const url = new URL(pathOf(file), await ticket(0, options));
         return new Uint8Array(await (await ask(url, options, {})).arrayBuffer());
       }),
@@ -128,7 +128,7 @@ async function ask(url: URL, { signal }: CommandOptions, init: object): Promise<
 }
 
 /** Retries a transfer, so that the next node takes over if one dies. */
-async function again<Value>({ signal }: CommandOptions, work: () => Promise<Value>): Promise<Value> {
+async function withRetries<Value>({ signal }: CommandOptions, work: () => Promise<Value>): Promise<Value> {
   for (let tries = 1; ; tries++) {
     try {
       return await work();
