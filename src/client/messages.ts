@@ -142,7 +142,7 @@ export const linesOf = ({ lines }: ClientReply): readonly ConversationLine[] =>
   lines.flatMap((line) => parseConversationLine(line) ?? []);
 
 /** Fetches pages until it has `limit` lines or there are no more. A page may be empty. `ask` receives the cursor, which is empty at the start. */
-export async function linesInParts(
+export async function fetchPages(
   ask: (from: string) => Promise<ClientReply>,
   from: number | undefined,
   limit: number,
@@ -249,7 +249,7 @@ export function messageMethods({ done, written }: Carrier): MessageClient {
       const { after, limit = THREAD_LIMIT } = options;
       if (after !== undefined) assertWhole('after', after, 1);
       assertWhole('limit', limit, 1);
-      return linesInParts((from) => about('thread', message, `|${from}`, options), after, limit);
+      return fetchPages((from) => about('thread', message, `|${from}`, options), after, limit);
     },
   };
 }

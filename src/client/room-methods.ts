@@ -1,4 +1,4 @@
-import { idOf, linesInParts, linesOf, type MessageRef } from './messages.ts';
+import { idOf, fetchPages, linesOf, type MessageRef } from './messages.ts';
 import {
   assertAccount,
   assertConversation,
@@ -257,7 +257,7 @@ export function roomMethods({ done, written }: Carrier): RoomClient {
       // A `|` would end the field.
       const wanted = words.replaceAll(/[|\r\n]/g, ' ');
       const ask = (below: string) => done(`search|${wanted}|${conversation ?? ''}|${below}`, options);
-      return linesInParts(ask, before, limit);
+      return fetchPages(ask, before, limit);
     },
     async chats(options = {}) {
       return (await done('chats', options)).lines.map(readChat);
