@@ -10,7 +10,7 @@ import {
 } from './chat-client.ts';
 import { ClientError } from './requests.ts';
 import type { ClientLimits, ClientNode, ClientReply } from './client-types.ts';
-import { parseNodeList, refuseMixture } from './nodes.ts';
+import { parseNodeList, assertUniformTls } from './nodes.ts';
 import { explain } from './connection-errors.ts';
 import { fileMethods } from './file-methods.ts';
 import { messageMethods } from './messages.ts';
@@ -80,7 +80,7 @@ function readNodes(nodes: ChatClientOptions['nodes']): readonly ClientNode[] {
     const all = nodes.flatMap((node: string | ClientNode) =>
       typeof node === 'string' ? parseNodeList([node]) : [node],
     );
-    refuseMixture(all);
+    assertUniformTls(all);
     return all;
   } catch (error) {
     throw new ClientError('BAD_ARGUMENT', error instanceof Error ? error.message : String(error), {

@@ -17,12 +17,12 @@ export function parseNodeList(addresses: readonly string[]): readonly ClientNode
     .filter((text) => text !== '')
     .map(parseNode);
   if (nodes.length === 0) throw new RangeError('Name at least one node, as in 127.0.0.1:6666.');
-  refuseMixture(nodes);
+  assertUniformTls(nodes);
   return nodes;
 }
 
 /** Throws if only some nodes use TLS, because an attacker could force the client onto a plain address. */
-export function refuseMixture(nodes: readonly ClientNode[]): void {
+export function assertUniformTls(nodes: readonly ClientNode[]): void {
   const plain = nodes.find(({ secure }) => secure === undefined);
   const secure = nodes.find((node) => node.secure === 'tls');
   if (plain !== undefined && secure !== undefined)
