@@ -31,7 +31,7 @@ import {
   type PushedMessage,
 } from './server-line.ts';
 import { escapeText } from '../chat/text/visible-text.ts';
-import { loginMeaning } from './outbox.ts';
+import { loginEffect } from './outbox.ts';
 import { Inbox } from './inbox.ts';
 
 /**
@@ -242,7 +242,7 @@ export class ChatShell implements AccountClient {
     const reply = await this.#shell.request(line, { signal, answers: answers?.id });
     // After another login, loops over messages can begin again.
     if (reply.code === 'ok' && this.account !== null) this.#inbox.open();
-    if (reply.code === 'ok' && loginMeaning(line).kind === 'login') this.#loggedIn();
+    if (reply.code === 'ok' && loginEffect(line).kind === 'login') this.#loggedIn();
     return reply;
   }
 

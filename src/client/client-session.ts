@@ -4,9 +4,9 @@ import { idInReply } from './requests.ts';
 import {
   Outbox,
   changesLogin,
-  loginMeaning,
+  loginEffect,
   needsFloor,
-  refuseLine,
+  validateLine,
   type NumberedCommand,
   type WaitingCommand,
 } from './outbox.ts';
@@ -78,7 +78,7 @@ export class ClientSession {
 
   take(command: WaitingCommand & { readonly ticket: number }): 'taken' | 'refused' {
     const { ticket, line } = command;
-    const wrong = refuseLine(line, this.#options.maxCommandBytes);
+    const wrong = validateLine(line, this.#options.maxCommandBytes);
     if (wrong !== undefined) {
       this.#emit({ kind: 'refused', ticket, reason: 'invalid', text: wrong });
       return 'refused';
@@ -267,7 +267,7 @@ export class ClientSession {
   }
 
   #loginSettled(line: string, code: string, text: string, nowMs: number): LinkAction {
-    const meaning = loginMeaning(line);
+    const meaning = loginEffect(line);
     const before = this.#shown.login;
     const unchanged =
       code !== 'ok' ||

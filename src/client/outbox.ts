@@ -2,7 +2,7 @@ import type { Acknowledgement } from './shown-messages.ts';
 import type { SavedState } from './saved-state.ts';
 
 /** Why a line cannot be sent as a command, in a sentence for the user; undefined if it can. */
-export function refuseLine(line: string, maxBytes: number): string | undefined {
+export function validateLine(line: string, maxBytes: number): string | undefined {
   if (/[\r\n]/.test(line)) return 'A command cannot contain line breaks.';
   if (line.trim() === '') return 'The command is empty.';
   if (line.startsWith('#')) return 'Remove the tag (#…|). The client numbers commands itself.';
@@ -14,7 +14,7 @@ export function refuseLine(line: string, maxBytes: number): string | undefined {
 }
 
 /** How a command affects the login if it succeeds. */
-export type LoginMeaning =
+export type LoginEffect =
   /** `id` is empty if only the reply identifies the account. */
   | { readonly kind: 'login'; readonly id: string }
   /** `bye` ends the connection. The client is still logged in when it reconnects. */
@@ -23,7 +23,7 @@ export type LoginMeaning =
   | { readonly kind: 'delete'; readonly id: string }
   | { readonly kind: 'none' };
 
-export function loginMeaning(line: string): LoginMeaning {
+export function loginEffect(line: string): LoginEffect {
   const [verb = '', who = '', name = ''] = line.split('|');
   switch (verb.trim()) {
     case '1':
@@ -49,7 +49,7 @@ export function loginMeaning(line: string): LoginMeaning {
  * moment, later ones would be executed for the wrong account.
  */
 export function changesLogin(line: string): boolean {
-  return loginMeaning(line).kind !== 'none';
+  return loginEffect(line).kind !== 'none';
 }
 
 /** Whether a command may contain a password or a login code. Such lines are left out where others could read them. */
@@ -61,7 +61,7 @@ export const holdsPassword = (line: string): boolean =>
  * unread messages cannot be deleted, and after `bye` there may be no other chance.
  */
 export function needsFloor(line: string): boolean {
-  const { kind } = loginMeaning(line);
+  const { kind } = loginEffect(line);
   return kind === 'delete' || kind === 'part';
 }
 
@@ -79,7 +79,7 @@ export interface NumberedCommand {
   readonly number: number;
   readonly line: string;
   readonly purpose: Purpose;
-  standing: Standing;
+  standing: SendState;
   /**
    * Whether the command may have run. `none`: every attempt was definitely refused. `possible`: an attempt got no reply, or `unknown`. A later
    * `unavailable` covers only its own attempt, and does not clear the doubt.
@@ -96,7 +96,7 @@ type Purpose =
   | { readonly kind: 'user'; readonly command: WaitingCommand }
   | { readonly kind: 'acknowledge'; readonly what: Acknowledgement };
 
-export type Standing =
+export type SendState =
   | { readonly kind: 'to-send' }
   | { readonly kind: 'sent' }
   | { readonly kind: 'to-retry'; readonly atMs: number };

@@ -1,4 +1,4 @@
-import { loginMeaning } from '../../src/client/outbox.ts';
+import { loginEffect } from '../../src/client/outbox.ts';
 
 /** How the cluster treats the next numbered commands, one after the other; `carry-out` when the list is at its end. */
 export type Mood = 'carry-out' | 'unavailable' | 'busy' | 'unknown, not done' | 'unknown, done' | 'mute';
@@ -145,7 +145,7 @@ export class FakeCluster {
       case '0':
       case '1':
       case 'register': {
-        const meaning = loginMeaning(command);
+        const meaning = loginEffect(command);
         if (meaning.kind === 'login') this.#login(client, meaning.id);
         return 'ok|logged in';
       }
