@@ -108,7 +108,7 @@ const PEOPLE_LIMIT = 100;
 
 /** The methods for profiles. `account` returns the ID of the client's account, or null. */
 export function peopleMethods({ done }: Carrier, account: () => string | null): PeopleClient {
-  const tell = async (part: string, text: string, options: CommandOptions): Promise<void> => {
+  const setField = async (part: string, text: string, options: CommandOptions): Promise<void> => {
     assertText(part, text);
     // A line break would end the command.
     await done(`profile|${part}|${text.replaceAll(/[\r\n]+/g, ' ')}`, options);
@@ -143,12 +143,12 @@ export function peopleMethods({ done }: Carrier, account: () => string | null): 
       if (line === undefined) throw new ClientError('NOT_FOUND', `there is no account ${called}`);
       return readPerson(line);
     },
-    setName: (name, options = {}) => tell('name', name, options),
-    setStatus: (text, options = {}) => tell('status', text, options),
-    setStatusEnd: (until, options = {}) => tell('until', until, options),
-    setQuietHours: (hours, options = {}) => tell('hours', hours, options),
-    setAway: (text, options = {}) => tell('away', text, options),
-    setQuiet: (until, options = {}) => tell('quiet', until, options),
+    setName: (name, options = {}) => setField('name', name, options),
+    setStatus: (text, options = {}) => setField('status', text, options),
+    setStatusEnd: (until, options = {}) => setField('until', until, options),
+    setQuietHours: (hours, options = {}) => setField('hours', hours, options),
+    setAway: (text, options = {}) => setField('away', text, options),
+    setQuiet: (until, options = {}) => setField('quiet', until, options),
     async setNotify(conversation, level, options = {}) {
       assertConversation(conversation);
       assertOneOf('level', level, ['all', 'mentions', 'none']);
