@@ -15,7 +15,7 @@ import {
   readNames,
   readSent,
   type Account,
-  type Carrier,
+  type CommandSender,
   type CommandOptions,
   type KeptMessage,
   type SentMessage,
@@ -195,7 +195,7 @@ export class ChatShell implements AccountClient {
   }
 
   /** Lets the methods in other files send commands through this client. */
-  get carrier(): Carrier {
+  get carrier(): CommandSender {
     return {
       done: (line, options) => this.#run(line, options),
       written: (text) => this.#escape(text),

@@ -9,7 +9,7 @@ import {
   assertConversation,
   assertMessageRef,
   readSent,
-  type Carrier,
+  type CommandSender,
   type CommandOptions,
   type ClientErrorCode,
 } from './requests.ts';
@@ -30,7 +30,7 @@ interface Source {
 }
 
 /** The methods for files. Their bytes go over HTTP, to the node that the client is connected to. */
-export function fileMethods({ done, written }: Carrier): FileClient {
+export function fileMethods({ done, written }: CommandSender): FileClient {
   const ticket = async (bytes: number, options: CommandOptions): Promise<URL> => {
     const { text } = await done(`upload|${bytes}`, options);
     if (URL.canParse(text)) return new URL(text);

@@ -7,7 +7,7 @@ import {
   assertText,
   assertWhole,
   readSent,
-  type Carrier,
+  type CommandSender,
   type CommandOptions,
   type SentMessage,
 } from './requests.ts';
@@ -159,7 +159,7 @@ export async function fetchPages(
 }
 
 /** The methods for single messages. Each builds a protocol line and parses the reply. */
-export function messageMethods({ done, written }: Carrier): MessageClient {
+export function messageMethods({ done, written }: CommandSender): MessageClient {
   /** Sends a command that takes a message ID and optional further fields. */
   const about = async (
     word: string,

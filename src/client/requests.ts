@@ -24,7 +24,7 @@ export interface CommandOptions {
 }
 
 /** What a client's methods need from the client. */
-export interface Carrier {
+export interface CommandSender {
   /** Carries out a command, and rejects with `ClientError` if it was refused. */
   readonly done: (line: string, options: CommandOptions) => Promise<ClientReply>;
   /**

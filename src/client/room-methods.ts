@@ -8,7 +8,7 @@ import {
   assertRoom,
   assertText,
   assertWhole,
-  type Carrier,
+  type CommandSender,
   type CommandOptions,
 } from './requests.ts';
 import {
@@ -147,7 +147,7 @@ const HISTORY_LIMIT = 20;
 const SEARCH_LIMIT = 50;
 
 /** The methods for rooms and conversations. Each builds protocol lines and parses the replies. */
-export function roomMethods({ done, written }: Carrier): RoomClient {
+export function roomMethods({ done, written }: CommandSender): RoomClient {
   const inRoom = async (word: string, room: string, rest: string, options: CommandOptions): Promise<void> => {
     assertRoom(room);
     await done(`${word}|${room}${rest}`, options);
@@ -285,7 +285,7 @@ export function roomMethods({ done, written }: Carrier): RoomClient {
 }
 
 async function linesBefore(
-  done: Carrier['done'],
+  done: CommandSender['done'],
   conversation: string,
   before: number | undefined,
   limit: number,
@@ -306,7 +306,7 @@ async function linesBefore(
 }
 
 async function linesAfter(
-  done: Carrier['done'],
+  done: CommandSender['done'],
   conversation: string,
   after: number,
   before: number,

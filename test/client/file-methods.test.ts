@@ -4,7 +4,7 @@ import { createServer as createTlsServer } from 'node:https';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import type { Carrier } from '../../src/client/requests.ts';
+import type { CommandSender } from '../../src/client/requests.ts';
 import { fileMethods } from '../../src/client/file-methods.ts';
 
 const FILE = { name: 'photo.jpg', bytes: new Uint8Array(300_000) };
@@ -16,7 +16,7 @@ describe('an upload that the client repeats', () => {
   });
 
   /** Nodes, each on its own port. The client goes on to the next one with each ticket. */
-  const nodes = async (...answers: readonly RequestListener[]): Promise<Carrier> => {
+  const nodes = async (...answers: readonly RequestListener[]): Promise<CommandSender> => {
     const urls: string[] = [];
     for (const answer of answers) {
       const server = createServer(answer).listen(0, '127.0.0.1');
@@ -31,7 +31,7 @@ describe('an upload that the client repeats', () => {
           ? { text: urls[next++ % urls.length] ?? '' }
           : { lines: ['id=17;at=2026-12-21T21:00:00.000Z'] },
       written: (text: string) => text,
-    } as unknown as Carrier;
+    } as unknown as CommandSender;
   };
 
   it('stops when two nodes broke off: the file may be what ended them', async () => {
@@ -56,7 +56,7 @@ describe('an upload that the client repeats', () => {
     servers.push(server);
     await once(server, 'listening');
     const text = `https://127.0.0.1:${(server.address() as AddressInfo).port}/files?ticket=t`;
-    const carrier = { done: async () => ({ text }) } as unknown as Carrier;
+    const carrier = { done: async () => ({ text }) } as unknown as CommandSender;
     await expect(fileMethods(carrier).sendFile('#hall', FILE)).rejects.toMatchObject({
       code: 'NOT_DONE',
       message: expect.stringContaining('unknown authority; set NODE_EXTRA_CA_CERTS'),
