@@ -1,4 +1,4 @@
-import { factsOf, optional, type NotifyLevel } from './rooms.ts';
+import { fieldReader, optional, type NotifyLevel } from './rooms.ts';
 import { newSecretCode } from './saved-state.ts';
 import {
   ClientError,
@@ -84,7 +84,7 @@ export interface Person {
 /** `ann|online=yes;bot=no|Anna Müller|status|away` */
 export function readPerson(fields: string): Person {
   const [name = '', facts = '', displayName = '', status = '', away = ''] = fields.split('|');
-  const fact = factsOf(facts);
+  const fact = fieldReader(facts);
   return {
     name,
     displayName,
@@ -101,7 +101,7 @@ export function readPerson(fields: string): Person {
 /** `irssi|created=2026-01-31T12:00:00.000Z` */
 export function readAppPassword(fields: string): AppPassword {
   const [name = '', facts = ''] = fields.split('|', 2);
-  return { name, created: factsOf(facts)('created') };
+  return { name, created: fieldReader(facts)('created') };
 }
 
 const PEOPLE_LIMIT = 100;

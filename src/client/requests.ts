@@ -5,7 +5,7 @@ import {
   namesInList,
   withoutBrackets,
 } from '../chat/text/read-replies.ts';
-import { factsIn } from './rooms.ts';
+import { parseFields } from './rooms.ts';
 import type { PushedMessage } from './server-line.ts';
 import type { ClientReply } from './client-types.ts';
 
@@ -230,7 +230,7 @@ export const isNewAccount = (text: string): boolean => text.startsWith('Success'
 
 /** Parses `id=17;at=2026-01-31T12:00:00.000Z;state=pushed`, which is followed by a line for people. */
 export function readSent({ lines }: ClientReply): SentMessage {
-  const facts = factsIn(lines[0] ?? '');
+  const facts = parseFields(lines[0] ?? '');
   return {
     id: Number(facts.get('id')),
     time: facts.get('at') ?? '',

@@ -12,7 +12,7 @@ import {
   type CommandOptions,
 } from './requests.ts';
 import {
-  factsIn,
+  parseFields,
   readChat,
   readHook,
   readMember,
@@ -169,7 +169,7 @@ export function roomMethods({ done, written }: CommandSender): RoomClient {
     async talk(names, options = {}) {
       for (const name of names) assertAccount('names', name);
       const { lines } = await done(`talk|${names.join()}`, options);
-      return factsIn(lines[0] ?? '').get('room') ?? '';
+      return parseFields(lines[0] ?? '').get('room') ?? '';
     },
     joinRoom: (room, options = {}) => inRoom('join', room, '', options),
     leaveRoom: (room, options = {}) => inRoom('leave', room, '', options),

@@ -105,7 +105,7 @@ export interface Chat {
 /** `#lobby|entry=open;members=3;role=owner;shows=joining|topic` */
 export function readRoom(fields: string): Room {
   const [name = '', facts = ''] = fields.split('|', 2);
-  const fact = factsOf(facts);
+  const fact = fieldReader(facts);
   const [said, rank] = [fact('role'), fact('rank')];
   const role = said === 'owner' || said === 'member' || said === 'invited' ? said : 'none';
   const writes = writersOf(fact('writes'));
@@ -123,14 +123,14 @@ export function readRoom(fields: string): Room {
     writes,
     mayWrite: writes === 'all' ? role === 'owner' || role === 'member' : writes === 'operators' && isHeard,
     topics: fact('topics') === 'operators' ? 'operators' : 'all',
-    talk: talkersIn(facts),
+    talk: participantsIn(facts),
   };
 }
 
 /** `ann|role=owner;online=yes|Anna Müller` */
 export function readMember(fields: string): Member {
   const [name = '', facts = '', displayName = ''] = fields.split('|', 3);
-  const fact = factsOf(facts);
+  const fact = fieldReader(facts);
   const role = fact('role') === 'owner' ? 'owner' : 'member';
   const rank = fact('rank') === 'operator' ? 'operator' : role;
   const [isOnline, isSpeaker] = [fact('online') === 'yes', fact('speaks') === 'yes'];
@@ -140,7 +140,7 @@ export function readMember(fields: string): Member {
 /** `eve|is=invited` */
 export function readOutsider(fields: string): Outsider {
   const [name = '', facts = ''] = fields.split('|', 2);
-  const fact = factsOf(facts);
+  const fact = fieldReader(facts);
   const is = fact('is');
   return {
     name,
@@ -152,7 +152,7 @@ export function readOutsider(fields: string): Outsider {
 /** `alerts|bot=alerts-bot;by=ann;created=2026-01-31T12:00:00.000Z;used=never` */
 export function readHook(fields: string): Hook {
   const [name = '', facts = ''] = fields.split('|', 2);
-  const fact = factsOf(facts);
+  const fact = fieldReader(facts);
   const used = fact('used');
   return {
     name,
@@ -166,7 +166,7 @@ export function readHook(fields: string): Hook {
 /** `#lobby|last=20;at=2026-01-31T12:00:09.000Z;unread=3;read=17;received=20` */
 export function readChat(fields: string): Chat {
   const [name = '', facts = ''] = fields.split('|', 2);
-  const fact = factsOf(facts);
+  const fact = fieldReader(facts);
   return {
     name,
     ...optional('displayName', decodeURIComponent(fact('display'))),
@@ -180,13 +180,13 @@ export function readChat(fields: string): Chat {
     isStarred: fact('star') === 'yes',
     receivedUpTo: Number(fact('received')),
     writes: writersOf(fact('writes')),
-    talk: talkersIn(facts),
+    talk: participantsIn(facts),
   };
 }
 
 /** The other participants of a group conversation. The list is empty if they have all left. */
-function talkersIn(facts: string): readonly string[] | null {
-  const said = factsIn(facts).get('talk');
+function participantsIn(facts: string): readonly string[] | null {
+  const said = parseFields(facts).get('talk');
   return said === undefined ? null : said.split(',').filter((it) => it !== '');
 }
 
@@ -203,13 +203,13 @@ function levelOf(said: string, conversation: string): NotifyLevel {
 export const optional = <Key extends string>(key: Key, value: string): Partial<Record<Key, string>> =>
   value === '' ? {} : ({ [key]: value } as Record<Key, string>);
 
-export function factsOf(text: string): (name: string) => string {
-  const facts = factsIn(text);
+export function fieldReader(text: string): (name: string) => string {
+  const facts = parseFields(text);
   return (name) => facts.get(name) ?? '';
 }
 
 /** `role=owner;online=yes` */
-export const factsIn = (text: string): ReadonlyMap<string, string> =>
+export const parseFields = (text: string): ReadonlyMap<string, string> =>
   new Map(
     text.split(';').map((fact): [string, string] => {
       const [name = '', value = ''] = fact.split('=');

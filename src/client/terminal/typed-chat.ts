@@ -6,7 +6,7 @@ import type { CommandClient } from '../create-client.ts';
 import { ClientError, assertDone } from '../requests.ts';
 import { fileMethods } from '../file-methods.ts';
 import type { Change } from '../notices.ts';
-import { factsIn, readChat, readRoom, type Chat } from '../rooms.ts';
+import { parseFields, readChat, readRoom, type Chat } from '../rooms.ts';
 import { parseConversationLine } from '../server-line.ts';
 import { Coalescer } from './coalescer.ts';
 import { fileToSend, resolveTypedPaths } from './file-to-send.ts';
@@ -437,7 +437,7 @@ export class TypedChat {
       line.startsWith('reply|') ? 'delivery' : show,
       SHOWS_LINES.test(line) ? await this.#known(reply, 'shown') : undefined,
     );
-    const talk = line.startsWith('talk|') ? factsIn(reply?.lines[0] ?? '').get('room') : undefined;
+    const talk = line.startsWith('talk|') ? parseFields(reply?.lines[0] ?? '').get('room') : undefined;
     if (talk !== undefined)
       return this.#openConversation({ kind: 'partner', name: talk, text: '', first: null });
     if (outcome === 'answered' && line.startsWith('leave|') && isSame(line.slice(6), this.partner))
