@@ -16,7 +16,7 @@ import {
   type Link,
   type ReadyLink,
 } from './nodes.ts';
-import { LineDecoder, isWorthAnother, parseServerLine, type ServerLine } from './server-line.ts';
+import { LineDecoder, shouldFailOver, parseServerLine, type ServerLine } from './server-line.ts';
 import type { SavedState } from './saved-state.ts';
 
 /**
@@ -229,7 +229,7 @@ export class ClientMachine {
     if (link.kind === 'ready') {
       link.helloPending = 'no';
       // Otherwise a client that only reads would not notice that its node is cut off.
-      if (isWorthAnother(code)) this.#tryAnother(text);
+      if (shouldFailOver(code)) this.#tryAnother(text);
     }
     if (link.kind !== 'greeting') return;
     const instead = fallbackKind(code, this.#as, this.#options.as);

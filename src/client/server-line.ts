@@ -227,4 +227,4 @@ export function verdictOf(code: string): Verdict {
 }
 
 /** Whether this reply code suggests trying another node. */
-export const isWorthAnother = (code: string): boolean => ['not-here', 'in-doubt'].includes(verdictOf(code));
+export const shouldFailOver = (code: string): boolean => ['not-here', 'in-doubt'].includes(verdictOf(code));
