@@ -32,7 +32,7 @@ export class ShownMessages {
   #waitingSinceMs: number | null = null;
   #login: string | null;
   /** For a device, the ID of the last line shown for this account. */
-  #place: { readonly login: string | null; readonly last: number };
+  #cursor: { readonly login: string | null; readonly last: number };
   /** The messages that arrived while the login was uncertain; null when it is certain. */
   #uncertain: number[] | null = null;
   /** Shown, and not read yet. */
@@ -52,7 +52,7 @@ export class ShownMessages {
     this.#login = login;
     // With explicit reads, an older message may still be unread, so only the saved IDs count as read.
     const isInOrder = login !== null && withdrawn === null;
-    this.#place = { login, last: isInOrder ? Math.max(0, ...shown) : 0 };
+    this.#cursor = { login, last: isInOrder ? Math.max(0, ...shown) : 0 };
     this.#withdrawn = withdrawn;
   }
 
@@ -62,7 +62,7 @@ export class ShownMessages {
   }
 
   get hasLoggedIn(): boolean {
-    return this.#place.login !== null;
+    return this.#cursor.login !== null;
   }
 
   /** Whether an unanswered command may have changed the login. */
@@ -76,8 +76,8 @@ export class ShownMessages {
 
   /** A device gets lines in order. An older line that arrives after a reconnect was left out on purpose, and is skipped. */
   pushedToDevice(id: number, nowMs: number): 'new' | 'shown-before' {
-    if (id <= this.#place.last) this.#shown.add(id);
-    else this.#place = { ...this.#place, last: id };
+    if (id <= this.#cursor.last) this.#shown.add(id);
+    else this.#cursor = { ...this.#cursor, last: id };
     return this.pushed(id, nowMs);
   }
 
@@ -123,8 +123,8 @@ export class ShownMessages {
     }
     const before = this.#login;
     this.#login = outcome.login;
-    if (outcome.login !== null && outcome.login !== this.#place.login)
-      this.#place = { login: outcome.login, last: 0 };
+    if (outcome.login !== null && outcome.login !== this.#cursor.login)
+      this.#cursor = { login: outcome.login, last: 0 };
     this.#nothingToAcknowledge();
     if (before !== null) {
       const unclear = this.#withdrawUnread() === 'some' || meanwhile.length > 0;
@@ -193,8 +193,8 @@ export class ShownMessages {
     this.#unread.clear();
     for (const id of ids) this.#shown.delete(id);
     // They will be pushed again, and must not be skipped then.
-    const last = ids.reduce((lowest, id) => Math.min(lowest, id - 1), this.#place.last);
-    this.#place = { ...this.#place, last };
+    const last = ids.reduce((lowest, id) => Math.min(lowest, id - 1), this.#cursor.last);
+    this.#cursor = { ...this.#cursor, last };
     this.#withdrawn?.(ids);
     return 'some';
   }
