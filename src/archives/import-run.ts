@@ -1,7 +1,7 @@
 import { accountName } from '../chat/text/visible-text.ts';
 import type { ImportFacts, KnownRoom } from '../chat/views/whole-views.ts';
 import type { Archive, ArchiveFile, ArchiveRoom } from './archive.ts';
-import type { PlacedLine, Stretch, Survey } from './survey.ts';
+import type { PlacedLine, LineRange, Survey } from './survey.ts';
 import {
   BatchMaker,
   type Batch,
@@ -250,7 +250,7 @@ export class ImportRun {
     if (failure !== null) throw failure;
   }
 
-  async #bringStretch({ room, start, end }: Stretch, toSkip: number): Promise<void> {
+  async #bringStretch({ room, start, end }: LineRange, toSkip: number): Promise<void> {
     const progress = this.#rooms[room];
     if (progress === undefined || progress.standing === 'deserted') return;
     const { lines } = this.#found;

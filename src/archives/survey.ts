@@ -10,10 +10,10 @@ import { visibleText } from '../chat/text/visible-text.ts';
 
 /**
  * Opens an export of another chat or of `conclave export`. It can be a zip, a folder or a single file.
- * @param mostBytes the maximum number of bytes read into memory at once.
+ * @param maxBytes the maximum number of bytes read into memory at once.
  * @throws {ArchiveError} if it is none of these.
  */
-export async function openArchive(path: string, mostBytes: number): Promise<Archive> {
+export async function openArchive(path: string, maxBytes: number): Promise<Archive> {
   const files = await openFiles(path);
   try {
     const names = [...files.names];
@@ -22,8 +22,8 @@ export async function openArchive(path: string, mostBytes: number): Promise<Arch
     const [folder, file] = [slackFolder(files), mattermostFile(files)];
     // The shallower match wins. Deeper files are attachments, which may be named like a file of the other format.
     if (folder !== null && (file === null || levelsIn(folder) <= levelsIn(file)))
-      return await openSlack(files, folder, mostBytes);
-    if (file !== null) return await openMattermost(files, file, mostBytes);
+      return await openSlack(files, folder, maxBytes);
+    if (file !== null) return await openMattermost(files, file, maxBytes);
     const [inner] = names.filter((name) => /\.(?:zip|tar|t?gz)$/i.test(name));
     throw new ArchiveError(
       inner === undefined
@@ -46,8 +46,8 @@ const WRITE_BYTES = 1_048_576;
 /** The size of the read buffer. Consecutive lines are often adjacent in the file. */
 const READ_BYTES = 16_384;
 const FIRST_SIZE = 16_384;
-/** The target average size of a `Stretch`, because each one costs at least one command. */
-const FEW_LINES = 250;
+/** The target average size of a `LineRange`, because each one costs at least one command. */
+const TARGET_RANGE_LINES = 250;
 /** Far more text than any cluster holds. */
 const MAX_BYTES = 64 * 2 ** 30;
 
@@ -58,7 +58,7 @@ export interface PlacedLine extends ArchiveLine {
 }
 
 /** The lines of one room in one period, as a range of positions in the sorted order. */
-export interface Stretch {
+export interface LineRange {
   readonly room: number;
   readonly start: number;
   readonly end: number;
@@ -94,8 +94,8 @@ export class LineStore implements LineTaker {
 
   readonly #fewLines: number;
 
-  /** @param fewLines the target for the average number of lines in a `Stretch`. */
-  constructor(fewLines = FEW_LINES) {
+  /** @param fewLines the target for the average number of lines in a `LineRange`. */
+  constructor(fewLines = TARGET_RANGE_LINES) {
     this.#fewLines = fewLines;
     this.#folder = mkdtempSync(join(tmpdir(), 'conclave-import-'));
     this.#file = openSync(join(this.#folder, 'lines'), 'wx+', 0o600);
@@ -167,7 +167,7 @@ export class LineStore implements LineTaker {
   }
 
   /** Yields the lines of each room, period by period. */
-  *stretches(): Generator<Stretch> {
+  *stretches(): Generator<LineRange> {
     let start = 0;
     for (let at = 1; at <= this.#count; at += 1) {
       const room = this.#roomAt(start);
@@ -283,11 +283,15 @@ export interface Survey {
 }
 
 /** The interval between progress reports. */
-const TELL_EACH_MS = 1_000;
+const PROGRESS_INTERVAL_MS = 1_000;
 
-/** Reads all lines of an export. @param tell called about once a second with the number of lines read. */
-export async function survey(archive: Archive, names: Names, tell: (lines: number) => void): Promise<Survey> {
-  const counter = new Counter(archive.rooms.length, tell);
+/** Reads all lines of an export. @param onProgress called about once a second with the number of lines read. */
+export async function survey(
+  archive: Archive,
+  names: Names,
+  onProgress: (lines: number) => void,
+): Promise<Survey> {
+  const counter = new Counter(archive.rooms.length, onProgress);
   try {
     await archive.readLines(counter, names);
     counter.lines.finish();
@@ -300,8 +304,8 @@ export async function survey(archive: Archive, names: Names, tell: (lines: numbe
 
 class Counter implements LineTaker, Survey {
   readonly lines = new LineStore();
-  readonly #tell: (lines: number) => void;
-  #toldMs = performance.now();
+  readonly #onProgress: (lines: number) => void;
+  #reportedMs = performance.now();
   readonly linesOf: number[];
   readonly #files = new Set<string>();
   firstMs = Infinity;
@@ -315,8 +319,8 @@ class Counter implements LineTaker, Survey {
   answers = 0;
   readonly reactions = new Map<string, number>();
 
-  constructor(rooms: number, tell: (lines: number) => void) {
-    this.#tell = tell;
+  constructor(rooms: number, onProgress: (lines: number) => void) {
+    this.#onProgress = onProgress;
     this.linesOf = Array.from({ length: rooms }, () => 0);
   }
 
@@ -342,9 +346,9 @@ class Counter implements LineTaker, Survey {
       if (by !== '') this.largestShare = Math.max(this.largestShare, share);
     }
     const nowMs = performance.now();
-    if (nowMs - this.#toldMs > TELL_EACH_MS) {
-      this.#toldMs = nowMs;
-      this.#tell(this.lines.size);
+    if (nowMs - this.#reportedMs > PROGRESS_INTERVAL_MS) {
+      this.#reportedMs = nowMs;
+      this.#onProgress(this.lines.size);
     }
     return this.lines.add(room, line, answers);
   }
