@@ -36,7 +36,11 @@ export type BatchAnswer =
 export interface ImportTarget {
   facts(): Promise<ImportFacts>;
   /** Creates accounts, and records which person of the export each belongs to. */
-  welcome(people: readonly PlannedPerson[], from: string, tell: (people: number) => void): Promise<void>;
+  welcome(
+    people: readonly PlannedPerson[],
+    from: string,
+    onProgress: (people: number) => void,
+  ): Promise<void>;
   importBatch(batch: Batch): Promise<BatchAnswer>;
   /** Returns null if the file no longer exists. */
   upload(file: ArchiveFile, account: number): Promise<UploadedFile | null>;
@@ -60,7 +64,7 @@ export interface Imported {
 }
 
 /** How many conversations are imported concurrently. */
-const AT_ONCE = 6;
+const CONCURRENCY = 6;
 /** The share of a cluster's capacity that history may use. */
 export const HISTORY_SHARE = 1 / 2;
 
@@ -97,7 +101,7 @@ export class ImportRun {
   readonly #found: Survey;
   readonly #plan: Plan;
   readonly #target: ImportTarget;
-  readonly #tell: (done: Progress) => void;
+  readonly #onProgress: (done: Progress) => void;
   readonly #accounts = new Map<string, number>();
   #authorNames: ReadonlyMap<string, string> = new Map();
   #rooms: readonly RoomProgress[] = [];
@@ -107,25 +111,25 @@ export class ImportRun {
   #leftBehind = 0;
   #missingFiles = 0;
 
-  /** @param tell called with the progress. */
+  /** @param onProgress called with the progress. */
   constructor(
     archive: Archive,
     found: Survey,
     plan: Plan,
     target: ImportTarget,
-    tell: (done: Progress) => void,
+    onProgress: (done: Progress) => void,
   ) {
     this.#archive = archive;
     this.#found = found;
     this.#plan = plan;
     this.#target = target;
-    this.#tell = tell;
+    this.#onProgress = onProgress;
   }
 
   async run(): Promise<Imported> {
     const newcomers = this.#plan.people.filter(({ is }) => is !== 'known');
     if (newcomers.length > 0)
-      await this.#target.welcome(newcomers, this.#archive.origin, (people) => this.#tell({ people }));
+      await this.#target.welcome(newcomers, this.#archive.origin, (people) => this.#onProgress({ people }));
     const facts = await this.#target.facts();
     this.#takesUpdates = facts.takesUpdates === true;
     const byOrigin = new Map(facts.people.map(({ origin, account }) => [origin, account]));
@@ -139,8 +143,8 @@ export class ImportRun {
     const { exposures } = reviewAccess(this.#archive, this.#plan, facts);
     const exposed = new Set(exposures.filter(leaks).map(({ room }) => room.origin));
     for (const progress of this.#rooms) if (exposed.has(progress.origin)) progress.standing = 'exposed';
-    await this.#letIn(newcomers);
-    await this.#bringAll(tooMany(this.#found.lines.size, this.#archive.origin, facts));
+    await this.#addNewcomers(newcomers);
+    await this.#importAll(excessLines(this.#found.lines.size, this.#archive.origin, facts));
     // Add members only after all rooms are complete.
     for (const progress of this.#rooms)
       if (progress.isToOpen)
@@ -217,12 +221,12 @@ export class ImportRun {
   }
 
   /** Adds the people who are new in this export to the rooms of an earlier import. */
-  async #letIn(newcomers: readonly PlannedPerson[]): Promise<void> {
+  async #addNewcomers(newcomers: readonly PlannedPerson[]): Promise<void> {
     const coming = new Set(newcomers.map(({ what }) => what.id));
     for (const progress of this.#rooms) {
       const some = [...progress.members].filter(([, id]) => coming.has(id));
       if (progress.opened !== null && some.length > 0)
-        await letInto(
+        await addMembers(
           this.#target,
           progress.opened,
           some.map(([account]) => ranked(progress, account)),
@@ -231,16 +235,16 @@ export class ImportRun {
   }
 
   /** Imports all lines, period by period and several rooms at a time. @param toSkip how many of the oldest lines do not fit. */
-  async #bringAll(toSkip: number): Promise<void> {
+  async #importAll(toSkip: number): Promise<void> {
     const running = new Set<Promise<void>>();
     const latest = new Map<number, Promise<void>>();
     let failure: unknown = null;
     for (const stretch of this.#found.lines.stretches()) {
-      while (running.size >= AT_ONCE) await Promise.race(running);
+      while (running.size >= CONCURRENCY) await Promise.race(running);
       if (failure !== null) break;
       const before = latest.get(stretch.room) ?? Promise.resolve();
       const work: Promise<void> = before
-        .then(() => (failure === null ? this.#bringStretch(stretch, toSkip) : undefined))
+        .then(() => (failure === null ? this.#importRange(stretch, toSkip) : undefined))
         .catch((error: unknown) => void (failure ??= error))
         .finally(() => running.delete(work));
       running.add(work);
@@ -250,7 +254,7 @@ export class ImportRun {
     if (failure !== null) throw failure;
   }
 
-  async #bringStretch({ room, start, end }: LineRange, toSkip: number): Promise<void> {
+  async #importRange({ room, start, end }: LineRange, toSkip: number): Promise<void> {
     const progress = this.#rooms[room];
     if (progress === undefined || progress.standing === 'deserted') return;
     const { lines } = this.#found;
@@ -258,7 +262,7 @@ export class ImportRun {
     const send = async (): Promise<void> => {
       await this.#send(progress, batch.made(null));
       this.#lines += batch.size;
-      this.#tell({ lines: this.#lines + this.#known + this.#leftBehind });
+      this.#onProgress({ lines: this.#lines + this.#known + this.#leftBehind });
       batch = new BatchMaker(progress);
     };
     for (let at = start; at < end; at += 1) {
@@ -361,7 +365,7 @@ const ranked = ({ planned, members }: RoomProgress, account: number): Opening['m
 });
 
 /** Adds members to an imported room that is in use. The room keeps its settings. */
-export async function letInto(
+export async function addMembers(
   target: ImportTarget,
   room: KnownRoom,
   members: Opening['members'],
@@ -400,7 +404,7 @@ function anotherName({ beginning, planned }: RoomProgress, plan: Plan): Beginnin
 }
 
 /** How many of the oldest lines do not fit beside the cluster's history from other sources. */
-const tooMany = (lines: number, origin: string, facts: ImportFacts): number =>
+const excessLines = (lines: number, origin: string, facts: ImportFacts): number =>
   Math.max(0, lines - Math.floor(facts.limits.storedMessages * HISTORY_SHARE - otherLines(origin, facts)));
 
 /** The number of lines in the cluster's history that did not come from this origin. */

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import type { Exposure } from '../../archives/access.ts';
-import { letInto } from '../../archives/import-run.ts';
+import { addMembers } from '../../archives/import-run.ts';
 import { createClient } from '../../client/create-client.ts';
 import { ClientError } from '../../client/requests.ts';
 import { askCluster, type ClusterOptions } from '../ask-cluster.ts';
@@ -39,7 +39,7 @@ export async function restrictRooms(
     const { account, password } = await cluster.addTemporary(name, `${TEMPORARY} ${name}`);
     await client.command(`0|${name}123|${password}|${randomBytes(18).toString('hex')}`);
     for (const { room, access, isOpen, isWritable, outsiders } of rooms) {
-      await letInto(cluster, room, [{ account, rank: 'operator' }]);
+      await addMembers(cluster, room, [{ account, rank: 'operator' }]);
       if (isOpen) await client.command(`room|${room.name}|entry|invited`);
       for (const it of outsiders)
         await client.command(
