@@ -50,7 +50,7 @@ export interface ArchiveRoom {
 }
 
 /** The default settings of a room. */
-export const USUAL = { ranks: new Map(), writes: 'all', topics: 'all', shows: 'all' } as const;
+export const ROOM_DEFAULTS = { ranks: new Map(), writes: 'all', topics: 'all', shows: 'all' } as const;
 
 /** A file that was sent with a line. */
 export interface ArchiveFile {
@@ -84,7 +84,7 @@ export interface ArchiveLine {
 }
 
 /** Receives the lines of an export, in any order. */
-export interface LineTaker {
+export interface LineSink {
   /**
    * @param room the index of the room.
    * @param answers the number of the line that this one replies to; -1 for none.
@@ -112,7 +112,7 @@ export interface Archive {
   /** The malformed and unsupported content found so far. */
   readonly notes: ArchiveNotes;
   /** Reads all lines, a day or a file at a time. */
-  readLines(into: LineTaker, names: Names): Promise<void>;
+  readLines(into: LineSink, names: Names): Promise<void>;
   /** Opens a file that is in the archive. */
   openFile(file: ArchiveFile): Promise<NodeJS.ReadableStream>;
   close(): Promise<void>;
@@ -148,7 +148,7 @@ export function linesOfMessage({
 
 /** Adds the lines of a message, the first as a reply to line `answers`. @returns the number of the first line; -1 if there are none. */
 export function addMessage(
-  into: LineTaker,
+  into: LineSink,
   room: number,
   lines: readonly ArchiveLine[],
   answers: number,
@@ -239,8 +239,8 @@ const MAX_TEXT_BYTES = 8_000;
 const FENCE = '```';
 
 /** Splits a text that is too long for one line, at a line or word boundary in the last quarter if there is one. A code block continues in the next part. */
-export function* partsOf(text: string): Generator<string> {
-  let rest = text.replaceAll(UNSEEN, '');
+export function* splitText(text: string): Generator<string> {
+  let rest = text.replaceAll(CONTROL_CHARACTERS, '');
   let most = charactersInLine(rest);
   while (most < rest.length) {
     const gaps = [rest.lastIndexOf('\n', most), rest.lastIndexOf(' ', most)];
@@ -256,7 +256,7 @@ export function* partsOf(text: string): Generator<string> {
 }
 
 /** Control characters that some programs leave in their messages. */
-const UNSEEN = /(?![\n\t])\p{Cc}/gu;
+const CONTROL_CHARACTERS = /(?![\n\t])\p{Cc}/gu;
 
 const encoder = new TextEncoder();
 const room = new Uint8Array(MAX_TEXT_BYTES);

@@ -2,7 +2,7 @@ import { visibleText } from '../chat/text/visible-text.ts';
 import {
   ArchiveError,
   ArchiveNotes,
-  USUAL,
+  ROOM_DEFAULTS,
   fieldsOf,
   listOf,
   nameOf,
@@ -262,7 +262,7 @@ class Lists {
       ...(!isTalk && title !== '' && { title }),
       topic: textOf(record['header']) || textOf(record['purpose']),
       members: [],
-      ranks: USUAL.ranks,
+      ranks: ROOM_DEFAULTS.ranks,
       writes: isArchived ? 'nobody' : own['writes'] === 'operators' ? 'operators' : 'all',
       topics: own['topics'] === 'operators' ? 'operators' : 'all',
       shows: own['shows'] === 'joining' ? 'joining' : 'all',
@@ -312,7 +312,7 @@ class Lists {
     if (id === '' || this.#rooms.has(id)) return;
     const all = id.split(' ');
     const kind = all.length > 2 ? 'group' : 'direct';
-    this.#rooms.set(id, { id, kind, name: '', topic: '', members: all, ...USUAL });
+    this.#rooms.set(id, { id, kind, name: '', topic: '', members: all, ...ROOM_DEFAULTS });
   }
 }
 

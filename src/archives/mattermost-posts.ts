@@ -6,7 +6,7 @@ import {
   fieldsOf,
   linesOfMessage,
   listOf,
-  partsOf,
+  splitText,
   rewritten,
   textOf,
   textsOf,
@@ -16,7 +16,7 @@ import {
   type ArchivePerson,
   type ArchiveReaction,
   type Fields,
-  type LineTaker,
+  type LineSink,
   type Names,
 } from './archive.ts';
 import type { ArchiveFiles } from './archive-files.ts';
@@ -73,10 +73,10 @@ export class PostReader {
   readonly #files: ArchiveFiles;
   readonly #source: PostSource;
   readonly #notes: ArchiveNotes;
-  readonly #into: LineTaker;
+  readonly #into: LineSink;
   readonly #names: Names;
 
-  constructor(files: ArchiveFiles, source: PostSource, notes: ArchiveNotes, into: LineTaker, names: Names) {
+  constructor(files: ArchiveFiles, source: PostSource, notes: ArchiveNotes, into: LineSink, names: Names) {
     this.#files = files;
     this.#source = source;
     this.#notes = notes;
@@ -132,7 +132,7 @@ export class PostReader {
     const isNotice = isHook || this.#ours(post)['kind'] === 'notice';
     const kind = isNotice ? 'notice' : Number(post['edit_at'] ?? 0) > 0 ? 'edited' : 'text';
     const files = listOf(post['attachments']).flatMap((it) => this.#fileAt(textOf(fieldsOf(it)['path'])));
-    const texts = [...partsOf(this.#textOf(post, props, team))].filter((text) => text.trim() !== '');
+    const texts = [...splitText(this.#textOf(post, props, team))].filter((text) => text.trim() !== '');
     if (texts.length === 0 && files.length === 0) return [];
     return linesOfMessage({
       atMs,

@@ -9,7 +9,7 @@ import { memberOf, type Pair, type Room } from '../chat/state/conversation.ts';
 import { fileIn } from '../chat/text/file-address.ts';
 import type { WholeLine, WholePerson, WholeViews } from '../chat/views/whole-views.ts';
 import { publishFile } from '../files/durable-files.ts';
-import { ArchiveError, partsOf } from './archive.ts';
+import { ArchiveError, splitText } from './archive.ts';
 import { emojiCalled, nameOfEmoji } from './emoji-names.ts';
 import { GENERATOR, NOWHERE } from './mattermost-export.ts';
 
@@ -116,7 +116,7 @@ const cut = (text: string, characters: number): string => Array.from(text).slice
 
 /** Splits a text into Mattermost messages. NUL is removed, because Mattermost's database rejects it. */
 const messagesOf = (text: string): readonly string[] =>
-  text.length > MAX_MESSAGE ? [...partsOf(text)] : [text.replaceAll('\0', '')];
+  text.length > MAX_MESSAGE ? [...splitText(text)] : [text.replaceAll('\0', '')];
 
 /** Takes a name that is not in `taken` yet. */
 function takeName(wanted: string, taken: Set<string>): string {

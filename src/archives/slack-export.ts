@@ -2,7 +2,7 @@ import { visibleText } from '../chat/text/visible-text.ts';
 import {
   ArchiveError,
   ArchiveNotes,
-  USUAL,
+  ROOM_DEFAULTS,
   fieldsOf,
   listOf,
   textOf,
@@ -164,7 +164,7 @@ function roomIn(
   const creator = members.filter((member) => member === channel['creator']);
   const writers = writersOf(channel, admins);
   return {
-    ...USUAL,
+    ...ROOM_DEFAULTS,
     id,
     kind,
     name: hasName ? name || id : '',

@@ -5,7 +5,7 @@ import {
   fieldsOf,
   linesOfMessage,
   listOf,
-  partsOf,
+  splitText,
   rewritten,
   textOf,
   textsOf,
@@ -15,7 +15,7 @@ import {
   type ArchivePerson,
   type ArchiveReaction,
   type Fields,
-  type LineTaker,
+  type LineSink,
   type Names,
 } from './archive.ts';
 import { readJson, type ArchiveFiles } from './archive-files.ts';
@@ -110,7 +110,7 @@ export class SlackMessages {
     }
   }
 
-  async readRoom(at: number, room: RoomDays, into: LineTaker, names: Names): Promise<void> {
+  async readRoom(at: number, room: RoomDays, into: LineSink, names: Names): Promise<void> {
     /** The line numbers of thread roots by timestamp, and of files by ID. */
     const parents = new Map<string, number>();
     let seen = new Set<string>();
@@ -186,7 +186,7 @@ export class SlackMessages {
       if (typeof file === 'string') links.push(file);
       else files.push(file);
     const words = [this.#textOf(message, names), ...links].filter((text) => text.trim() !== '');
-    const texts = words.length === 0 ? [] : [...partsOf(words.join('\n'))];
+    const texts = words.length === 0 ? [] : [...splitText(words.join('\n'))];
     if (texts.length === 0 && files.length === 0) {
       if (listOf(message['files']).length === 0) this.#notes.odd(where.slice(this.#root.length), 'is empty');
       return [];

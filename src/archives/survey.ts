@@ -1,7 +1,7 @@
 import { closeSync, mkdtempSync, openSync, readSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ArchiveError, type Archive, type ArchiveLine, type LineTaker, type Names } from './archive.ts';
+import { ArchiveError, type Archive, type ArchiveLine, type LineSink, type Names } from './archive.ts';
 import { CONVERT_OTHERS, openFiles, slackdumpArchive } from './archive-files.ts';
 import { mattermostFile, openMattermost } from './mattermost-export.ts';
 import { openSlack, slackFolder } from './slack-export.ts';
@@ -68,7 +68,7 @@ export interface LineRange {
  * Sorts the lines of an export by time. Their texts are kept in a temporary file, so a million lines take about 30 MB of memory. The file is unlinked
  * at once, so nothing is left behind however the program ends.
  */
-export class LineStore implements LineTaker {
+export class LineStore implements LineSink {
   readonly #folder: string;
   readonly #file: number;
   #written = 0;
@@ -302,7 +302,7 @@ export async function survey(
   }
 }
 
-class Counter implements LineTaker, Survey {
+class Counter implements LineSink, Survey {
   readonly lines = new LineStore();
   readonly #onProgress: (lines: number) => void;
   #reportedMs = performance.now();

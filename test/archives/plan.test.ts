@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { USUAL, type ArchivePerson, type ArchiveRoom } from '../../src/archives/archive.ts';
+import { ROOM_DEFAULTS, type ArchivePerson, type ArchiveRoom } from '../../src/archives/archive.ts';
 import { planFor } from '../../src/archives/plan.ts';
 import { accountName } from '../../src/chat/text/visible-text.ts';
 
@@ -17,7 +17,7 @@ const room = (name: string, more: Partial<ArchiveRoom> = {}): ArchiveRoom => ({
   name,
   topic: '',
   members: [],
-  ...USUAL,
+  ...ROOM_DEFAULTS,
   ...more,
 });
 
