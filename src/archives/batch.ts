@@ -28,7 +28,7 @@ export interface BatchLine {
 }
 
 /** What to create if the conversation does not exist yet. */
-export type Beginning =
+export type ConversationSpec =
   | { readonly kind: 'room'; readonly name: string; readonly topic: string; readonly aside: string }
   | { readonly kind: 'pair'; readonly one: number; readonly other: number }
   | { readonly kind: 'talk'; readonly people: number[]; readonly names: string[]; readonly topic: string };
@@ -42,7 +42,7 @@ export interface Opening extends Pick<ArchiveRoom, 'shows' | 'writes' | 'topics'
 /** Some lines of one conversation. */
 export interface Batch {
   readonly origin: string;
-  readonly beginning: Beginning;
+  readonly beginning: ConversationSpec;
   /** The expected time of the conversation's last line. If it differs, the batch is not applied. */
   readonly after: number;
   readonly authors: { account: number; name: string }[];
@@ -58,7 +58,7 @@ const MAX_CHARACTERS = 64 * 1_024;
 /** Where the next batch of a conversation goes. */
 interface Destination {
   readonly origin: string;
-  readonly beginning: Beginning;
+  readonly beginning: ConversationSpec;
   /** The time of its last imported line. */
   readonly lastMs: number;
   /** Whether the lines are appended after posts made in the cluster. They then get the current time. */
@@ -67,7 +67,7 @@ interface Destination {
 }
 
 /** Gathers lines for one command. */
-export class BatchMaker {
+export class BatchBuilder {
   readonly #destination: Destination;
   readonly #authors = new Map<string, number>();
   readonly #people: { account: number; name: string }[] = [];

@@ -3,10 +3,10 @@ import type { ImportFacts, KnownRoom } from '../chat/views/whole-views.ts';
 import type { Archive, ArchiveFile, ArchiveRoom } from './archive.ts';
 import type { PlacedLine, LineRange, Survey } from './survey.ts';
 import {
-  BatchMaker,
+  BatchBuilder,
   type Batch,
   type BatchLine,
-  type Beginning,
+  type ConversationSpec,
   type Opening,
   type UploadedFile,
 } from './batch.ts';
@@ -72,7 +72,7 @@ export const HISTORY_SHARE = 1 / 2;
 interface RoomProgress {
   readonly planned: PlannedRoom;
   readonly origin: string;
-  beginning: Beginning;
+  beginning: ConversationSpec;
   /** Maps the members' accounts to their IDs in the export. */
   readonly members: ReadonlyMap<number, string>;
   /** The room, if an earlier import has already opened it to its members. */
@@ -148,7 +148,7 @@ export class ImportRun {
     // Add members only after all rooms are complete.
     for (const progress of this.#rooms)
       if (progress.isToOpen)
-        await this.#send(progress, new BatchMaker(progress).made(this.#openingOf(progress)));
+        await this.#send(progress, new BatchBuilder(progress).made(this.#openingOf(progress)));
     return {
       lines: this.#lines,
       known: this.#known,
@@ -205,7 +205,7 @@ export class ImportRun {
   }
 
   /** Describes a group conversation, or a direct conversation with somebody who has no account. The topic names the missing participants. */
-  #talkOf(room: ArchiveRoom, members: RoomProgress['members']): Beginning {
+  #talkOf(room: ArchiveRoom, members: RoomProgress['members']): ConversationSpec {
     const there = new Set(members.values());
     const nameOf = (id: string): string =>
       accountName([this.#plan.person(id) ?? '', 'somebody'], () => false);
@@ -258,12 +258,12 @@ export class ImportRun {
     const progress = this.#rooms[room];
     if (progress === undefined || progress.standing === 'deserted') return;
     const { lines } = this.#found;
-    let batch = new BatchMaker(progress);
+    let batch = new BatchBuilder(progress);
     const send = async (): Promise<void> => {
       await this.#send(progress, batch.made(null));
       this.#lines += batch.size;
       this.#onProgress({ lines: this.#lines + this.#known + this.#leftBehind });
-      batch = new BatchMaker(progress);
+      batch = new BatchBuilder(progress);
     };
     for (let at = start; at < end; at += 1) {
       const atMs = lines.timeAt(at);
@@ -396,7 +396,7 @@ const TRIES = 10;
 const MAX_EMOJI = 20;
 const MAX_REACTIONS = 50;
 
-function anotherName({ beginning, planned }: RoomProgress, plan: Plan): Beginning {
+function anotherName({ beginning, planned }: RoomProgress, plan: Plan): ConversationSpec {
   const before = beginning.kind === 'room' ? beginning.name.slice(1) : '';
   const people = planned.what.members.map((id) => plan.person(id) ?? '').join('-');
   const name = accountName([before, people, 'room'], (it) => it === before);
