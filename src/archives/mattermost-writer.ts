@@ -53,7 +53,7 @@ export async function writeMattermost(source: ExportSource, path: string): Promi
   );
   try {
     const into = createWriteStream(part, { mode: 0o600 });
-    const records = Readable.from(gathered(writer.records()), { objectMode: false });
+    const records = Readable.from(toChunks(writer.records()), { objectMode: false });
     records.on('error', (error) => out.destroy(error));
     zip.addReadStream(records, 'import.jsonl');
     // The list of files is known in advance. Mattermost looks for them in `data`.
@@ -68,17 +68,17 @@ export async function writeMattermost(source: ExportSource, path: string): Promi
   }
 }
 
-const GATHERED = 65_536;
+const CHUNK_CHARACTERS = 65_536;
 
 /** Serializes the records as JSON lines, batched into large buffers. */
-function* gathered(records: Iterable<object>): Generator<Buffer> {
+function* toChunks(records: Iterable<object>): Generator<Buffer> {
   let texts: string[] = [];
   let characters = 0;
   for (const record of records) {
     const text = `${JSON.stringify(record)}\n`;
     texts.push(text);
     characters += text.length;
-    if (characters < GATHERED) continue;
+    if (characters < CHUNK_CHARACTERS) continue;
     yield Buffer.from(texts.join(''));
     texts = [];
     characters = 0;
