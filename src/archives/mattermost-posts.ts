@@ -37,7 +37,7 @@ const NAMED =
   /(?<![\w@./])@([a-z0-9._-]{1,64})|(?<![\w~])~([a-z0-9_-]{1,64})(?![\w~])|:([a-z0-9_+-]{1,100}):/gi;
 
 /** Converts the user mentions, channel mentions and emoji codes in a Mattermost text. */
-const wordsOfMattermost = (text: string, names: Names, team: string): string =>
+const convertMattermostText = (text: string, names: Names, team: string): string =>
   rewritten(text, (part) =>
     part.replace(NAMED, (all: string, person = '', room?: string, emoji?: string) => {
       if (emoji !== undefined) return emojiCalled(emoji) ?? all;
@@ -52,7 +52,7 @@ const wordsOfMattermost = (text: string, names: Names, team: string): string =>
   );
 
 /** Converts a text from `conclave export`. Only mentions of people who get another name are changed. */
-const wordsOfOurs = (text: string, names: Names): string =>
+const convertConclaveText = (text: string, names: Names): string =>
   text.replace(NAMED, (all: string, person = '') => {
     const [name, end] = mentioned(person);
     const called = name === '' ? undefined : names.person(name.toLowerCase());
@@ -90,12 +90,12 @@ export class PostReader {
     const known = new Map<unknown, number>();
     const team = textOf(post['team']);
     const first = this.#add(room, post, team, where, -1);
-    known.set(this.#ours(post)['number'], first);
+    known.set(this.#conclaveProps(post)['number'], first);
     for (const [at, it] of listOf(post['replies']).entries()) {
       const reply = fieldsOf(it);
-      const answers = known.get(this.#ours(reply)['answers'] ?? null) ?? first;
+      const answers = known.get(this.#conclaveProps(reply)['answers'] ?? null) ?? first;
       known.set(
-        this.#ours(reply)['number'],
+        this.#conclaveProps(reply)['number'],
         this.#add(room, reply, team, `${where}, reply ${at + 1}`, answers),
       );
     }
@@ -126,10 +126,10 @@ export class PostReader {
       [props['from_webhook'], props['from_bot']].some((it) => it === 'true' || it === true) ||
       person?.standing === 'bot';
     const from =
-      textOf(this.#ours(post)['from']) ||
+      textOf(this.#conclaveProps(post)['from']) ||
       (isHook ? textOf(props['override_username']) || textOf(props['webhook_display_name']) : '') ||
       (person?.name ?? textOf(post['user']));
-    const isNotice = isHook || this.#ours(post)['kind'] === 'notice';
+    const isNotice = isHook || this.#conclaveProps(post)['kind'] === 'notice';
     const kind = isNotice ? 'notice' : Number(post['edit_at'] ?? 0) > 0 ? 'edited' : 'text';
     const files = listOf(post['attachments']).flatMap((it) => this.#fileAt(textOf(fieldsOf(it)['path'])));
     const texts = [...splitText(this.#textOf(post, props, team))].filter((text) => text.trim() !== '');
@@ -142,22 +142,22 @@ export class PostReader {
       fileKind: kind,
       texts,
       files,
-      reactions: reactionsIn(post, this.#ours(post), this.#notes),
-      isPinned: post['is_pinned'] === true || this.#ours(post)['pinned'] === true,
+      reactions: reactionsIn(post, this.#conclaveProps(post), this.#notes),
+      isPinned: post['is_pinned'] === true || this.#conclaveProps(post)['pinned'] === true,
     });
   }
 
   #textOf(post: Fields, props: Fields, team: string): string {
     const message = textOf(post['message']).slice(0, MAX_CHARACTERS);
-    if (this.#source.isOurs) return wordsOfOurs(message, this.#names);
+    if (this.#source.isOurs) return convertConclaveText(message, this.#names);
     const attached = slackText({ attachments: props['attachments'] }, MAX_CHARACTERS);
     const both = [message, attached].filter((it) => it !== '').join('\n');
-    const text = wordsOfMattermost(both, this.#names, team);
+    const text = convertMattermostText(both, this.#names, team);
     return post['type'] === 'me' ? `/me ${text.replace(/^\*([^]*)\*$/, '$1')}` : text;
   }
 
   /** The properties that `conclave export` adds to a post. They are ignored in other exports, because a Mattermost author can set any property. */
-  #ours(post: Fields): Fields {
+  #conclaveProps(post: Fields): Fields {
     return this.#source.isOurs ? fieldsOf(fieldsOf(post['props'])['conclave']) : {};
   }
 
