@@ -14,7 +14,7 @@ import {
   type Fields,
 } from './archive.ts';
 import { otherSpellings, readJson, type ArchiveFiles } from './archive-files.ts';
-import { HIDDEN, SlackMessages, wordsOfSlack, type RoomDays } from './slack-messages.ts';
+import { HIDDEN, SlackMessages, convertSlackText, type RoomDays } from './slack-messages.ts';
 import { SlackHome, adminsAmong, hasFlag, isGuest, teamOf } from './slack-people.ts';
 
 /*
@@ -168,7 +168,7 @@ function roomIn(
     id,
     kind,
     name: hasName ? name || id : '',
-    topic: hasName ? wordsOfSlack(topic, NO_NAMES) : '',
+    topic: hasName ? convertSlackText(topic, NO_NAMES) : '',
     ...(team !== null && { team }),
     members: [...new Set([...creator, ...members])],
     owners: hasName ? [...creator, ...admins] : [],

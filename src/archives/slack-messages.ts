@@ -29,10 +29,10 @@ const STRUCK = /(?<![\w~])~(?=[^\s~])([^~\n]{1,2000})(?<=\S)~(?![\w~])/g;
 const EMOJI = /:([a-z0-9_+'-]{1,100}(?:::skin-tone-[2-6](?:-[2-6])?)?):/g;
 
 /** Converts Slack's markup: `*bold*` becomes `**bold**`, `<https://…|words>` becomes `[words](https://…)`, and IDs become names. */
-export const wordsOfSlack = (text: string, names: Names): string =>
+export const convertSlackText = (text: string, names: Names): string =>
   rewritten(
     text,
-    (part) => marked(part, names),
+    (part) => convertMarkup(part, names),
     // Slack encodes links and a few characters even inside code.
     (code) => unescaped(code.replace(LINK, linkInCode)),
   );
@@ -40,7 +40,7 @@ export const wordsOfSlack = (text: string, names: Names): string =>
 const linkInCode = (_: string, inside: string): string => inside.split('|').at(-1) ?? '';
 
 /** Converts markup outside code. Links are set aside meanwhile, because a URL may contain markup characters. */
-function marked(text: string, names: Names): string {
+function convertMarkup(text: string, names: Names): string {
   const links: string[] = [];
   const held = text.replaceAll('\0', '').replace(LINK, (_, inside: string) => {
     links.push(linkOf(inside, names));
@@ -75,7 +75,7 @@ export interface RoomDays {
 }
 
 /** The subtypes of Slack's system messages, which are not imported. Conclave has its own event lines. */
-const NEWS =
+const SYSTEM_SUBTYPES =
   /^(?:channel_|group_|im_|mpim_|bot_(?:add|remove|enable|disable)|(?:un)?pinned_item|app_conversation|joiner_notification|reminder_(?:add|delete)|sh_room_|huddle_|tombstone$)/;
 /** How many small files are read ahead. */
 const AHEAD = 8;
@@ -174,7 +174,7 @@ export class SlackMessages {
     const { type, subtype, hidden } = message;
     // Until 2018, a message about a file was stored as a comment.
     const user = message['user'] ?? fieldsOf(message['comment'])['user'];
-    if ((type !== undefined && type !== 'message') || NEWS.test(textOf(subtype))) return [];
+    if ((type !== undefined && type !== 'message') || SYSTEM_SUBTYPES.test(textOf(subtype))) return [];
     if (hidden === true || user === HIDDEN) return [];
     if (subtype === 'message_changed' || subtype === 'message_deleted') {
       this.#notes.lose('records of edits and deletions');
@@ -213,7 +213,7 @@ export class SlackMessages {
     const all = listOf(message['attachments']).map(fieldsOf);
     const attachments = text === '' ? all : all.filter((it) => !isLinkPreview(it));
     this.#notes.lose('link previews', all.length - attachments.length);
-    const context = { convert: (it: string) => wordsOfSlack(it, names) };
+    const context = { convert: (it: string) => convertSlackText(it, names) };
     const words = slackText({ ...message, text, attachments }, MAX_CHARACTERS, context);
     return message['subtype'] === 'me_message' && words !== '' ? `/me ${words}` : words;
   }
