@@ -54,7 +54,10 @@ export function reportOn(
     ...section('needs', diskSpace(found)),
     ...section('changes', whatChanges(archive, found, plan)),
     ...lossesIn(archive, found, plan),
-    ...section('over the limit', facts === null ? [] : tooMuch(archive, found, plan, facts, nowMs, cluster)),
+    ...section(
+      'over the limit',
+      facts === null ? [] : exceededLimits(archive, found, plan, facts, nowMs, cluster),
+    ),
     ...section('conflicts', toDecide(plan)),
   ];
 }
@@ -62,7 +65,7 @@ export function reportOn(
 /** The part of the report that is repeated after an import. */
 export const lossesIn = (archive: Archive, found: Survey, plan: Plan): readonly string[] => [
   ...section('not imported', whatIsLost(archive, found, plan)),
-  ...section('unreadable', whatIsOdd(archive)),
+  ...section('unreadable', malformedRecords(archive)),
 ];
 
 export function section(title: string, sentences: readonly string[]): readonly string[] {
@@ -155,7 +158,7 @@ function whatIsLost(
     .map(([what, count]) => `${what}: ${count.toLocaleString('en')}`);
 }
 
-function whatIsOdd({ notes }: Archive): readonly string[] {
+function malformedRecords({ notes }: Archive): readonly string[] {
   const { oddCount, oddities } = notes;
   if (oddCount === 0) return [];
   const first = oddCount > oddities.length ? ` The first ${oddities.length}:` : '';
@@ -166,7 +169,7 @@ function whatIsOdd({ notes }: Archive): readonly string[] {
 }
 
 /** Lists the cluster limits that the export exceeds, and the commands that raise them. */
-function tooMuch(
+function exceededLimits(
   archive: Archive,
   { lines, linesOf, textBytes, largestFile, largestShare, fileBytes }: Survey,
   plan: Plan,
@@ -246,7 +249,7 @@ function tooMuch(
 const LONG_DAYS = 3_650;
 
 /** The question to the operator about existing accounts that have the same names as people in the export. */
-export const whoIsWho = ({ doubtful, readdressed }: Plan): string =>
+export const sameNameQuestion = ({ doubtful, readdressed }: Plan): string =>
   [
     `Accounts here have the same names as people in the export: ${someOf(doubtful)}.`,
     ...readdressed.map(({ name, here, there }) =>
@@ -259,7 +262,7 @@ function toDecide(plan: Plan): readonly string[] {
   const { doubtful, met, aside } = plan;
   const rooms = met.filter(({ name }) => !aside.has(name));
   return [
-    ...(doubtful.length > 0 ? [whoIsWho(plan)] : []),
+    ...(doubtful.length > 0 ? [sameNameQuestion(plan)] : []),
     ...rooms.map(
       ({ name, lines }) =>
         `${name} exists here, with ${counted(lines, 'message')}. With --take-names, it becomes ${name}.old, and the imported room gets the name.`,

@@ -3,7 +3,7 @@ import { accessReport } from '../../src/archives/access-report.ts';
 import { reviewAccess } from '../../src/archives/access.ts';
 import { withReusedNames } from '../../src/archives/earlier-import.ts';
 import { planFor } from '../../src/archives/plan.ts';
-import { whoIsWho } from '../../src/archives/report.ts';
+import { sameNameQuestion } from '../../src/archives/report.ts';
 import { openArchive } from '../../src/archives/survey.ts';
 import { n1, send, type Chat } from '../chat/harness.ts';
 import { chatOfVersion5, dryRunIn, importInto, type ImportChoices } from './import-target.ts';
@@ -339,7 +339,7 @@ describe('a username that has another email address in a later export', () => {
     await imported(first);
     const facts = chat.machine.whole().facts();
     const archive = withReusedNames(await openArchive(folderWith(second), READ_BYTES), facts, []);
-    expect(whoIsWho(planFor(archive, facts, { same: null, takeNames: false }))).toMatch(
+    expect(sameNameQuestion(planFor(archive, facts, { same: null, takeNames: false }))).toMatch(
       /max has the address max@example.org here, but new@example.org in the export.*--same max\./,
     );
     await imported(second, { same: ['max'] });

@@ -5,7 +5,7 @@ import { findGaps, withEarlierOrigin, withReusedNames, type Gap } from '../../ar
 import { FullError, ImportRun, type Imported } from '../../archives/import-run.ts';
 import { NOTHING_LOST, afterRevoking, findLostRights, revokeLostRights } from '../../archives/lost-rights.ts';
 import { planFor, type Choices, type Plan } from '../../archives/plan.ts';
-import { counted, lossesIn, reportOn, whoIsWho, type Commands } from '../../archives/report.ts';
+import { counted, lossesIn, reportOn, sameNameQuestion, type Commands } from '../../archives/report.ts';
 import { openArchive, survey, type Survey } from '../../archives/survey.ts';
 import type { ImportFacts } from '../../chat/views/whole-views.ts';
 import { ConfigError } from '../../config/config-error.ts';
@@ -149,7 +149,8 @@ const dryRun = (
 async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFacts): Promise<void> {
   const { archive, plan, options, commands } = job;
   const isUndecided = plan.doubtful.length > 0 && options.same === undefined;
-  if (options.yes === true && isUndecided) throw new CliError(`nothing was imported. ${whoIsWho(plan)}`);
+  if (options.yes === true && isUndecided)
+    throw new CliError(`nothing was imported. ${sameNameQuestion(plan)}`);
   await withSurvey(job, async (found) => {
     const lost =
       options.keepAccess === true
@@ -254,7 +255,7 @@ function summaryOf(done: Imported, all: readonly Gap[], accounts: number): reado
 /** `conclave import FILE --restrict ROOMS`: takes away the access that the export does not grant. */
 async function restrict({ archive, plan, options, commands }: Job, cluster: ImportCluster): Promise<number> {
   if (plan.readdressed.length > 0 && options.same === undefined)
-    throw new CliError(`nothing was changed. ${whoIsWho(plan)}`);
+    throw new CliError(`nothing was changed. ${sameNameQuestion(plan)}`);
   // A killed run may have left its temporary account in a room.
   await deleteTemporaryAccounts(cluster);
   const facts = await cluster.facts();
