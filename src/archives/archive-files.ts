@@ -114,7 +114,7 @@ const tooMany = (path: string): ArchiveError =>
   );
 
 /** The fields needed to read a zip entry. Only these are kept, because an export may have hundreds of thousands of entries. */
-type Place = Pick<
+type EntryLocation = Pick<
   Entry,
   | 'relativeOffsetOfLocalHeader'
   | 'compressedSize'
@@ -134,7 +134,7 @@ const METHODS: Readonly<Record<number, string>> = {
 
 async function zipFiles(path: string): Promise<ArchiveFiles> {
   const zip = await openZip(path);
-  const places = new Map<string, Place>();
+  const places = new Map<string, EntryLocation>();
   try {
     for await (const entry of zip.eachEntry()) {
       const name = nameOf(entry);
@@ -181,7 +181,7 @@ const damaged = (path: string, cause: unknown): ArchiveError =>
     { cause },
   );
 
-const locationOf = (entry: Entry): Place => ({
+const locationOf = (entry: Entry): EntryLocation => ({
   relativeOffsetOfLocalHeader: entry.relativeOffsetOfLocalHeader,
   compressedSize: entry.compressedSize,
   uncompressedSize: entry.uncompressedSize,
@@ -228,28 +228,28 @@ export function otherSpellings(name: string): readonly string[] {
 }
 
 /** Reads a whole file. @throws {ArchiveError} if it has more than `most` bytes. */
-export async function readWhole(files: ArchiveFiles, name: string, most: number): Promise<string> {
+export async function readWhole(files: ArchiveFiles, name: string, maxBytes: number): Promise<string> {
   const size = files.sizeOf(name) ?? 0;
-  if (size > most) throw new TooLargeError(size, most);
+  if (size > maxBytes) throw new TooLargeError(size, maxBytes);
   const parts: Uint8Array[] = [];
   let bytes = 0;
   for await (const part of await files.open(name)) {
     bytes += (part as Uint8Array).length;
-    if (bytes > most) throw new TooLargeError(bytes, most);
+    if (bytes > maxBytes) throw new TooLargeError(bytes, maxBytes);
     parts.push(part as Uint8Array);
   }
-  return withoutMark(Buffer.concat(parts, bytes).toString());
+  return withoutBom(Buffer.concat(parts, bytes).toString());
 }
 
 /** Parses a JSON file. Null, with a note, if it cannot be read. */
 export async function readJson(
   files: ArchiveFiles,
   name: string,
-  most: number,
+  maxBytes: number,
   notes: ArchiveNotes,
 ): Promise<unknown> {
   try {
-    const text = await readWhole(files, name, most);
+    const text = await readWhole(files, name, maxBytes);
     return text.trim() === '' ? null : JSON.parse(text);
   } catch (error) {
     const why = error instanceof SyntaxError ? 'is not valid JSON' : (error as Error).message;
@@ -262,34 +262,35 @@ const MEGABYTE = 2 ** 20;
 
 /** A part of an export is too large to read into memory. The message continues a sentence that begins with the part's name. */
 export class TooLargeError extends Error {
-  constructor(bytes: number, most: number) {
+  constructor(bytes: number, maxBytes: number) {
     const needed = Math.ceil(bytes / MEGABYTE);
     super(
-      `is larger than the read limit of ${Math.floor(most / MEGABYTE)} MB: add --read-mb ${needed} to read it`,
+      `is larger than the read limit of ${Math.floor(maxBytes / MEGABYTE)} MB: add --read-mb ${needed} to read it`,
     );
   }
 }
 
 /** Removes the byte order mark that some editors write. */
-const withoutMark = (text: string): string => (text.startsWith('\ufeff') ? text.slice(1) : text);
+const withoutBom = (text: string): string => (text.startsWith('\ufeff') ? text.slice(1) : text);
 
 /** Yields the lines of a file. For a line of more than `most` bytes, it yields an error instead. */
 export async function* linesOf(
   files: ArchiveFiles,
   name: string,
-  most: number,
+  maxBytes: number,
 ): AsyncGenerator<string | TooLargeError> {
   let parts: Uint8Array[] = [];
   let bytes = 0;
   const take = (): string | TooLargeError => {
-    const line = bytes > most ? new TooLargeError(bytes, most) : Buffer.concat(parts, bytes).toString();
+    const line =
+      bytes > maxBytes ? new TooLargeError(bytes, maxBytes) : Buffer.concat(parts, bytes).toString();
     parts = [];
     bytes = 0;
     return line;
   };
   const hold = (part: Uint8Array): void => {
     bytes += part.length;
-    if (bytes > most) parts = [];
+    if (bytes > maxBytes) parts = [];
     else if (part.length > 0) parts.push(part);
   };
   let isFirst = true;
@@ -300,7 +301,7 @@ export async function* linesOf(
       hold(piece.subarray(from, end));
       from = end + 1;
       const line = take();
-      yield isFirst && typeof line === 'string' ? withoutMark(line) : line;
+      yield isFirst && typeof line === 'string' ? withoutBom(line) : line;
       isFirst = false;
     }
     hold(piece.subarray(from));
