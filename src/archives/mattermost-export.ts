@@ -32,15 +32,15 @@ export function mattermostFile(files: ArchiveFiles): string | null {
 /** The generator name that `conclave export` writes in the first record. */
 export const GENERATOR = 'conclave';
 /** The domain of placeholder addresses. Mattermost requires an email address for each person. */
-export const NOWHERE = '@conclave.invalid';
+export const PLACEHOLDER_DOMAIN = '@conclave.invalid';
 
 /** Receives a record's type, its fields and its line number in the file. */
-type Taker = (kind: string, record: Fields, place: number) => void;
+type RecordHandler = (kind: string, record: Fields, place: number) => void;
 
-/** @param most how many bytes a record may have. */
-export async function openMattermost(files: ArchiveFiles, name: string, most: number): Promise<Archive> {
+/** @param maxBytes how many bytes a record may have. */
+export async function openMattermost(files: ArchiveFiles, name: string, maxBytes: number): Promise<Archive> {
   const notes = new ArchiveNotes();
-  const records = new Records(files, name, most, notes);
+  const records = new Records(files, name, maxBytes, notes);
   const lists = new Lists();
   await records.each((kind, record) => lists.take(kind, record), 'lists');
   const [people, rooms] = [lists.people(), lists.rooms()];
@@ -77,20 +77,20 @@ export async function openMattermost(files: ArchiveFiles, name: string, most: nu
 class Records {
   readonly #files: ArchiveFiles;
   readonly #name: string;
-  readonly #most: number;
+  readonly #maxBytes: number;
   readonly #notes: ArchiveNotes;
 
-  constructor(files: ArchiveFiles, name: string, most: number, notes: ArchiveNotes) {
+  constructor(files: ArchiveFiles, name: string, maxBytes: number, notes: ArchiveNotes) {
     this.#files = files;
     this.#name = name;
-    this.#most = most;
+    this.#maxBytes = maxBytes;
     this.#notes = notes;
   }
 
   /** Makes one pass over the file. Malformed lines are noted only in the pass for posts. */
-  async each(take: Taker, what: 'lists' | 'posts'): Promise<void> {
+  async each(take: RecordHandler, what: 'lists' | 'posts'): Promise<void> {
     let place = 0;
-    for await (const line of linesOf(this.#files, this.#name, this.#most)) {
+    for await (const line of linesOf(this.#files, this.#name, this.#maxBytes)) {
       place += 1;
       const note = (why: string): void => {
         if (what === 'posts') this.#notes.odd(`${this.#name}, line ${place}`, why);
@@ -281,7 +281,7 @@ class Lists {
       id,
       name: nameOf(own['name']) || nameOf(name),
       displayName: nameOf(record['nickname']) || whole || nameOf(record['display_name']),
-      mail: mail.endsWith(NOWHERE) ? '' : mail,
+      mail: mail.endsWith(PLACEHOLDER_DOMAIN) ? '' : mail,
       standing: kind === 'bot' || own['bot'] === true ? 'bot' : standingOf(record, teams),
     });
     if (hasRole(record, 'system_admin')) this.#systemAdmins.push(id);

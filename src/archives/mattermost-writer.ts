@@ -11,7 +11,7 @@ import type { WholeLine, WholePerson, WholeViews } from '../chat/views/whole-vie
 import { publishFile } from '../files/durable-files.ts';
 import { ArchiveError, splitText } from './archive.ts';
 import { emojiCalled, nameOfEmoji } from './emoji-names.ts';
-import { GENERATOR, NOWHERE } from './mattermost-export.ts';
+import { GENERATOR, PLACEHOLDER_DOMAIN } from './mattermost-export.ts';
 
 /** What an export holds, and what it lacks. */
 export interface Exported {
@@ -281,7 +281,7 @@ class RecordWriter {
       const mail = person?.givenMail.toLowerCase() ?? '';
       const isUsable = mail !== '' && mail.length <= MAX_MAIL && !STRAY_DOT.test(mail) && !mails.has(mail);
       mails.add(mail);
-      const invented = `${username}${NOWHERE}`;
+      const invented = `${username}${PLACEHOLDER_DOMAIN}`;
       const own = { ...(name !== username && { name }), ...(person?.isWebhook === true && { bot: true }) };
       const memberships = [{ name: DEFAULT_CHANNEL, roles: 'channel_user' }, ...(channels.get(key) ?? [])];
       const user = {
@@ -289,7 +289,7 @@ class RecordWriter {
         email: isUsable
           ? mail
           : STRAY_DOT.test(invented)
-            ? `${username.replaceAll('.', '+')}${NOWHERE}`
+            ? `${username.replaceAll('.', '+')}${PLACEHOLDER_DOMAIN}`
             : invented,
         auth_service: null,
         nickname: cut(person?.displayName ?? '', MAX_NICKNAME),
