@@ -58,11 +58,13 @@ interface SlackRoom extends ArchiveRoom, Pick<RoomDays, 'pinned'> {
   readonly folders: readonly string[];
 }
 
-/** @param most the maximum number of bytes read into memory at once. */
-export async function openSlack(files: ArchiveFiles, root: string, most: number): Promise<Archive> {
+/** @param maxBytes the maximum number of bytes read into memory at once. */
+export async function openSlack(files: ArchiveFiles, root: string, maxBytes: number): Promise<Archive> {
   const notes = new ArchiveNotes();
   const list = async (name: string): Promise<readonly Fields[]> =>
-    files.sizeOf(name) === undefined ? [] : listOf(await readJson(files, name, most, notes)).map(fieldsOf);
+    files.sizeOf(name) === undefined
+      ? []
+      : listOf(await readJson(files, name, maxBytes, notes)).map(fieldsOf);
 
   const [topUsers, orgUsers] = [await list(`${root}users.json`), await list(`${root}org_users.json`)];
   const admins = adminsAmong([...topUsers, ...orgUsers]);
@@ -108,7 +110,7 @@ export async function openSlack(files: ArchiveFiles, root: string, most: number)
   }
 
   const days = daysOfRooms([...rooms.values()], daysByFolder(files, root), root, notes);
-  const messages = new SlackMessages(files, root, most, people, notes);
+  const messages = new SlackMessages(files, root, maxBytes, people, notes);
   const origins = new Set([...users.map(teamOf), ...rooms.keys()].map((id) => `slack ${id}`));
   const [firstRoom = ''] = rooms.keys();
   return {
