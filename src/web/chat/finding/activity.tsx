@@ -8,7 +8,7 @@ import { entriesOf, isNewTo, newActivity, type Entry } from '../model/activity.t
 import type { ChatState } from '../model/chat-state.ts';
 import { shownName, conversationName } from '../model/names.ts';
 import { ACTIVITY_ADDRESS, keyOf, lineAddress, conversationAddress } from '../model/conversation.ts';
-import type { Listed } from '../session/activity-loader.ts';
+import type { EntryPage } from '../session/activity-loader.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Avatar, Icon } from '../view/elements.tsx';
 import { clock, dayName, isSameDay, spokenText } from '../view/text.tsx';
@@ -139,8 +139,8 @@ function useThreads(
   { activity, link }: ChatState,
   session: ChatSession,
   isShown: boolean,
-): Listed & { readonly loadOlder: () => Promise<void> } {
-  const [known, setKnown] = useState<Listed>({ lines: [], downTo: 0 });
+): EntryPage & { readonly loadOlder: () => Promise<void> } {
+  const [known, setKnown] = useState<EntryPage>({ lines: [], downTo: 0 });
   const isFollowing = isShown || known.lines.length === 0;
   useEffect(() => {
     let isWanted = isFollowing;

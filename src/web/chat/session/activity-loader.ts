@@ -23,7 +23,7 @@ import type { Store } from './store.ts';
 const isReady = ({ link, isLoaded }: ChatState): boolean => link.kind === 'connected' && isLoaded;
 
 /** A page of entries or threads. */
-export interface Listed {
+export interface EntryPage {
   readonly lines: readonly Entry[];
   /** Older entries may exist below this message ID; 0 if there are none. */
   readonly downTo: number;
@@ -58,7 +58,7 @@ export class ActivityLoader {
       void this.load();
     });
     // Picks up the marks that another tab has stored.
-    globalThis.addEventListener?.('storage', ({ key }) => isOfMarks(key) && this.#takeMarks());
+    globalThis.addEventListener?.('storage', ({ key }) => isOfMarks(key) && this.#mergeMarks());
   }
 
   /** Resolves when the pending calls of `load` have finished. */
@@ -81,7 +81,7 @@ export class ActivityLoader {
   }
 
   /** The user's threads below a message, or the newest; null if the node does not list them. */
-  async threads(below = 0): Promise<Listed | null> {
+  async threads(below = 0): Promise<EntryPage | null> {
     const listed = await this.#list('threads', below, readEntry);
     return typeof listed === 'string' ? null : listed;
   }
@@ -104,8 +104,8 @@ export class ActivityLoader {
   marked(text: string): void {
     const isUpgrade = !this.#marks.isShared;
     this.#marks.reported(text);
-    this.#takeMarks();
-    if (isUpgrade) this.#keep(() => ({}));
+    this.#mergeMarks();
+    if (isUpgrade) this.#updateMarks(() => ({}));
   }
 
   /** Marks the matching entries as read, because they are on screen in their room or thread. */
@@ -114,14 +114,14 @@ export class ActivityLoader {
     const seen = activity?.lines.filter((line) => isNewTo(activity.done, line) && isSeen(line)) ?? [];
     if (seen.length === 0) return;
     const lines = entriesOf(this.#state.value);
-    this.#keep(({ downTo, done }) => ({
+    this.#updateMarks(({ downTo, done }) => ({
       done: seen.reduce((now, { id }) => withOpened({ lines, downTo, done: now }, id), done),
     }));
   }
 
   /** Mutes or unmutes the thread that starts with this message. */
   mute(thread: number, isMuted: boolean): void {
-    this.#keep(({ muted }) => ({
+    this.#updateMarks(({ muted }) => ({
       muted: [...muted.filter((id) => id !== thread), ...(isMuted ? [thread] : [])].slice(-MAX_MARKS),
     }));
     this.#state.change(withCalls);
@@ -135,7 +135,7 @@ export class ActivityLoader {
   }
 
   finish(): void {
-    this.#keep(({ lines, done }) => ({ done: bothDone(done, { upTo: lines[0]?.id ?? 0, also: [] }) }));
+    this.#updateMarks(({ lines, done }) => ({ done: bothDone(done, { upTo: lines[0]?.id ?? 0, also: [] }) }));
   }
 
   async #load(below: number): Promise<void> {
@@ -163,11 +163,11 @@ export class ActivityLoader {
       return withCalls({ ...state, activity });
     });
     // Otherwise a reload would start from the rooms' read marks again.
-    if (isFirst) this.#keep(() => ({}));
+    if (isFirst) this.#updateMarks(() => ({}));
   }
 
   /** Requests pages until one has lines, because a node that is still scanning the history returns none. On a refusal, returns its code. */
-  async #list(question: string, below: number, read: typeof readEntry): Promise<Listed | string> {
+  async #list(question: string, below: number, read: typeof readEntry): Promise<EntryPage | string> {
     const { code, lines, text } = await this.#ask(below === 0 ? question : `${question}|${below}`);
     if (code !== 'ok') return code;
     const downTo = Number(/^more\|(\d+)/.exec(text)?.[1] ?? 0);
@@ -176,7 +176,7 @@ export class ActivityLoader {
   }
 
   /** Merges the marks that another tab or device has changed. */
-  #takeMarks(): void {
+  #mergeMarks(): void {
     const { done, muted } = this.#marks.load(this.#account);
     const wasMuted = this.#state.value.activity?.muted ?? [];
     this.#change((activity) => ({
@@ -188,7 +188,7 @@ export class ActivityLoader {
     if (wasMuted.some((id) => !muted.includes(id))) void this.load();
   }
 
-  #keep(change: (activity: Activity) => Partial<Marks>): void {
+  #updateMarks(change: (activity: Activity) => Partial<Marks>): void {
     this.#change((activity) => ({ ...activity, ...change(activity) }));
     const { activity } = this.#state.value;
     if (activity !== null && !this.#isForgotten) this.#marks.save(this.#account, activity);
