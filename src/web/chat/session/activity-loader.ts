@@ -15,7 +15,7 @@ import {
 } from '../model/activity.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, isText } from '../model/conversation.ts';
-import { MAX_MARKS, MarkStorage, isOfMarks, type Marks } from './activity-marks.ts';
+import { MAX_MARKS, MarkStorage, isMarksKey, type Marks } from './activity-marks.ts';
 import { browserStorage } from './device-storage.ts';
 import type { Store } from './store.ts';
 
@@ -58,7 +58,7 @@ export class ActivityLoader {
       void this.load();
     });
     // Picks up the marks that another tab has stored.
-    globalThis.addEventListener?.('storage', ({ key }) => isOfMarks(key) && this.#mergeMarks());
+    globalThis.addEventListener?.('storage', ({ key }) => isMarksKey(key) && this.#mergeMarks());
   }
 
   /** Resolves when the pending calls of `load` have finished. */

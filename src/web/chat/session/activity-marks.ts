@@ -82,4 +82,4 @@ export class MarkStorage {
 }
 
 /** Whether a key of the browser's storage holds marks. */
-export const isOfMarks = (key: string | null): boolean => key?.startsWith(KEY) === true;
+export const isMarksKey = (key: string | null): boolean => key?.startsWith(KEY) === true;
