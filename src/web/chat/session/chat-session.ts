@@ -151,7 +151,7 @@ export class ChatSession {
           this.#set({ outgoing: outgoingOf(state, this.#places, this.#fileLines) });
         },
       },
-      (event) => this.#told(event),
+      (event) => this.#onEvent(event),
     );
   }
 
@@ -256,7 +256,7 @@ export class ChatSession {
   send(message: Outgoing): void {
     this.#places = { ...this.#places, ...placesOf([message]) };
     void this.annotations.learn({ kind: 'text', about: message.about, conversation: message.to });
-    void this.ask(sendLine(message)).then((reply) => this.#answered(reply));
+    void this.ask(sendLine(message)).then((reply) => this.#onReply(reply));
   }
 
   /** Removes a refused message that the user has handled. */
@@ -319,17 +319,17 @@ export class ChatSession {
 
   // ---- client events ----
 
-  #told(event: ClientEvent): void {
+  #onEvent(event: ClientEvent): void {
     switch (event.kind) {
       case 'message':
-        return this.#said(asConversationLine(event.message));
+        return this.#onLine(asConversationLine(event.message));
       case 'status':
         return this.#statusChanged(event.status);
       case 'notice':
-        return this.#noticed(event.name, event.text);
+        return this.#onNotice(event.name, event.text);
       case 'reply':
         // The reply is to a command from before the page was loaded.
-        return this.#answered(event.reply);
+        return this.#onReply(event.reply);
       case 'expired':
         return this.#signedOut(say('browserForgotten'));
       case 'refused':
@@ -340,7 +340,7 @@ export class ChatSession {
     }
   }
 
-  #said(line: ConversationLine): void {
+  #onLine(line: ConversationLine): void {
     this.#serves();
     void this.annotations.learn(line);
     const where = this.#events.said(line);
@@ -361,7 +361,7 @@ export class ChatSession {
     void this.lists.load().then(() => this.annotations.reload());
   }
 
-  #noticed(name: string, text: string): void {
+  #onNotice(name: string, text: string): void {
     const notice = readNotice(name, text);
     switch (notice.kind) {
       case 'read':
@@ -434,7 +434,7 @@ export class ChatSession {
   }
 
   /** Handles the final reply to a message. */
-  #answered(reply: ClientReply): void {
+  #onReply(reply: ClientReply): void {
     const refused = refusedBy(reply, this.#places, this.explain);
     if (refused !== null) return this.refuse(refused);
     const message = readSendLine(reply.line, this.#places);
