@@ -115,7 +115,7 @@ export class ChatSession {
   readonly ask = async (line: string, signal?: AbortSignal): Promise<ClientReply> => {
     try {
       const reply = await this.#shell.request(line, { signal });
-      this.#serves();
+      this.#clearWaiting();
       return reply;
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
@@ -168,7 +168,7 @@ export class ChatSession {
     invitation: string,
   ): Promise<SignInOutcome> {
     const account = password === '' ? name : `${name}|${password}`;
-    const reply = await this.#askPatiently(
+    const reply = await this.#askAbortably(
       invitation === '' ? `1|${account}` : `register|${invitation.replaceAll('|', '')}|${account}`,
     );
     if (refusalIn(reply.text)?.reason === 'invitation-needed') return { kind: 'needs-invitation' };
@@ -196,7 +196,7 @@ export class ChatSession {
   /** @param password a one-time password is followed by a bar and the new password. */
   async signIn(name: string, password: string): Promise<SignInOutcome> {
     const id = accountId(name);
-    const reply = await this.#askPatiently(password === '' ? `0|${id}` : `0|${id}|${password}`);
+    const reply = await this.#askAbortably(password === '' ? `0|${id}` : `0|${id}|${password}`);
     if (reply.code === 'not-found')
       return { kind: 'refused', why: say(factOf('mail') === null ? 'wrongPassword' : 'noSuchLogin') };
     if (refusalIn(reply.text)?.reason === 'choose-password') return { kind: 'needs-own-password' };
@@ -205,7 +205,7 @@ export class ChatSession {
 
   /** Signs in with a command whose reply names the account. The command carries a login code from another device, or the result of a single sign-on. */
   async enter(line: string): Promise<SignInOutcome> {
-    const reply = await this.#askPatiently(line);
+    const reply = await this.#askAbortably(line);
     const outcome = this.#signedIn(reply, readLogin(reply, idInReply(reply.text)));
     return isNewAccount(reply.text) ? this.#welcome('') : outcome;
   }
@@ -216,7 +216,7 @@ export class ChatSession {
   }
 
   /** Sends a login request that `giveUp` can abort, because a login may be queued for a long time. */
-  async #askPatiently(line: string): Promise<ClientReply> {
+  async #askAbortably(line: string): Promise<ClientReply> {
     this.#waiting = new AbortController();
     const reply = await this.ask(line, this.#waiting.signal);
     // The texts of refusals are in the lazily loaded code.
@@ -225,9 +225,9 @@ export class ChatSession {
   }
 
   /** Stops saving at once, and disconnects after `lastWords`, which may still send commands. */
-  async signOut(lastWords: () => Promise<unknown>): Promise<void> {
+  async signOut(cleanUp: () => Promise<unknown>): Promise<void> {
     this.#isForgotten = true;
-    await lastWords().catch(() => undefined);
+    await cleanUp().catch(() => undefined);
     await this.#shell.close(0);
   }
 
@@ -341,7 +341,7 @@ export class ChatSession {
   }
 
   #onLine(line: ConversationLine): void {
-    this.#serves();
+    this.#clearWaiting();
     void this.annotations.learn(line);
     const where = this.#events.said(line);
     this.state.change((state) => withNewLine(state, line, where));
@@ -461,7 +461,7 @@ export class ChatSession {
   }
 
   /** Clears the waiting states. A reply or push shows that the cluster is not waiting for a majority. */
-  #serves(): void {
+  #clearWaiting(): void {
     const { link, queue } = this.state.value;
     if (link.kind === 'held') this.#set({ link: { kind: 'connected', node: link.node } });
     if (queue !== null) this.#set({ queue: null });
