@@ -5,7 +5,7 @@ import {
   DeviceStorage,
   MemoryStorage,
   chooseDevice,
-  isUnclear,
+  hasHeldDevice,
 } from '../../../src/web/chat/session/device-storage.ts';
 import { messagesOf } from '../../../src/web/chat/session/connection.ts';
 
@@ -69,7 +69,7 @@ describe('the devices of a browser', () => {
     const storage = new DeviceStorage(new MemoryStorage(), 'tab-1');
     storage.take('d1');
     storage.keep('d1', ann, saved, { 17: '#lobby' });
-    expect(isUnclear(storage.all())).toBe(true);
+    expect(hasHeldDevice(storage.all())).toBe(true);
     expect(chooseDevice(storage.all(), new Set(['tab-1']), 'd1')).toBeNull();
     expect(chooseDevice(storage.all(), none, null)?.name).toBe('d1');
   });

@@ -120,7 +120,7 @@ export const isFree = ({ holder }: Device, open: ReadonlySet<string>): boolean =
   holder === null || holder.leftAtMs !== null || !open.has(holder.tab);
 
 /** Whether the open tabs must be polled, because a tab that crashed has not released its device. */
-export const isUnclear = (devices: readonly Device[]): boolean =>
+export const hasHeldDevice = (devices: readonly Device[]): boolean =>
   devices.some(({ holder }) => holder !== null && holder.leftAtMs === null);
 
 /**

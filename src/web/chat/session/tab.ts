@@ -10,7 +10,7 @@ import {
   RecentEmoji,
   chooseDevice,
   isFree,
-  isUnclear,
+  hasHeldDevice,
   neighbourIn,
   type Device,
   type Neighbour,
@@ -66,7 +66,7 @@ export class Tab {
     const devices = new DeviceStorage(storage, randomName());
     const conversation = new TabChannel(devices.tab);
     const all = devices.all();
-    const open = isUnclear(all) ? await conversation.others() : new Set<string>();
+    const open = hasHeldDevice(all) ? await conversation.others() : new Set<string>();
     // After a sign-out, the tab must not continue as another account whose tab was closed.
     const usable =
       tabStorage.getItem(SIGNED_OUT) === null ? all : all.filter(({ account }) => account === null);
