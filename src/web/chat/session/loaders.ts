@@ -141,7 +141,7 @@ const byKey = (names: readonly string[]): ReadonlyMap<string, string> =>
 /** Lines of history per request. This is the most that a node returns. */
 const MAX_LINES = 100;
 /** Maximum number of requests to reach the first unread line. Beyond that, the conversation opens as an excerpt. */
-const MAX_TURNS = 10;
+const MAX_REQUESTS = 10;
 /** Lines to load on each side of a line that the user jumps to. */
 const AROUND = 50;
 
@@ -170,7 +170,7 @@ export class HistoryLoader {
 
   /** Loads what the account has not read, and the lines before it. @returns the conversation. */
   async loadUnread(name: string): Promise<Conversation> {
-    for (let turn = 0; turn < MAX_TURNS; turn += 1) {
+    for (let turn = 0; turn < MAX_REQUESTS; turn += 1) {
       const conversation = this.#conversation(name);
       // The user has jumped to another line.
       if (this.#wanted.has(keyOf(name))) return conversation;
@@ -204,7 +204,7 @@ export class HistoryLoader {
     const { pages, older } = this.#conversation(name);
     if (older === 'nothing') return;
     const from = older === 'more' ? firstId(pages) : undefined;
-    const load = (): Promise<Piece | null> => this.#piece(name, 'before', from, count);
+    const load = (): Promise<Piece | null> => this.#fetchRange(name, 'before', from, count);
     const outcome = await this.#apply(name, load, (conversation, piece) =>
       withHistory(conversation, piece.lines, piece.beyond),
     );
@@ -219,7 +219,7 @@ export class HistoryLoader {
       const last = lastId(excerpt.pages);
       await this.#apply(
         name,
-        () => this.#piece(name, 'after', last, MAX_LINES),
+        () => this.#fetchRange(name, 'after', last, MAX_LINES),
         (conversation, piece) =>
           lastId(conversation.excerpt?.pages ?? []) === last ? withNewer(conversation, piece) : conversation,
       );
@@ -233,10 +233,10 @@ export class HistoryLoader {
     if (hasLine(pages, id)) return this.leave(name);
     this.#wanted.set(keyOf(name), id);
     const load = async (): Promise<readonly [Piece, Piece] | null> => {
-      const before = await this.#piece(name, 'before', id + 1, AROUND);
+      const before = await this.#fetchRange(name, 'before', id + 1, AROUND);
       // It may have expired, or be in a room that the account has left.
       if (before === null || before.lines.length === 0) return null;
-      const after = await this.#piece(name, 'after', id, AROUND);
+      const after = await this.#fetchRange(name, 'after', id, AROUND);
       return after && [before, after];
     };
     await this.#apply(name, load, (conversation, [before, after]) =>
@@ -259,7 +259,7 @@ export class HistoryLoader {
     const first = firstId(pages);
     await this.#apply(
       name,
-      () => this.#piece(name, 'before', first, MAX_LINES),
+      () => this.#fetchRange(name, 'before', first, MAX_LINES),
       // The user may have opened another excerpt since the request.
       (conversation, piece) =>
         firstId(conversation.excerpt?.pages ?? []) === first ? withOlder(conversation, piece) : conversation,
@@ -288,7 +288,7 @@ export class HistoryLoader {
   }
 
   /** Requests a range of history. Edits and deletions have no row, so it keeps paging until a line has one. Returns null if the request was refused. */
-  async #piece(
+  async #fetchRange(
     name: string,
     direction: 'before' | 'after',
     from: number | undefined,
@@ -301,7 +301,7 @@ export class HistoryLoader {
     const beyond = reply.code === 'ok' && reply.text === 'more' ? 'more' : 'nothing';
     const last = direction === 'before' ? lines[0] : lines.at(-1);
     if (beyond === 'nothing' || last === undefined || lines.some(hasRow)) return { lines, beyond };
-    return this.#piece(name, direction, last.id, count);
+    return this.#fetchRange(name, direction, last.id, count);
   }
 
   #once(name: string, load: () => Promise<void>): Promise<void> {
