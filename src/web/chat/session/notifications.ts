@@ -24,7 +24,7 @@ import { listed } from '../words/say.ts';
 const WANTED = 'conclave.notifications';
 const MAX_CHARACTERS = 200;
 /** How long to wait, as the user may be reading the message in another tab or on another device. */
-const TOLD_AFTER_MS = 500;
+const NOTIFY_DELAY_MS = 500;
 
 /** `unavailable`: browsers show notifications only for pages that came by HTTPS, or from this machine. */
 export type Notifications = 'on' | 'off' | 'blocked' | 'unavailable';
@@ -59,7 +59,7 @@ export class Notifier {
   readonly #board: NoticeBoard;
   readonly #state: Store<ChatState>;
   readonly #loadOwnAccount: () => Promise<void>;
-  readonly #toldAfterMs: number;
+  readonly #delayMs: number;
   #isLooking = false;
   #isOutdated = false;
 
@@ -69,13 +69,13 @@ export class Notifier {
     board: NoticeBoard,
     state: Store<ChatState>,
     loadOwnAccount: () => Promise<void>,
-    toldAfterMs = TOLD_AFTER_MS,
+    delayMs = NOTIFY_DELAY_MS,
   ) {
     this.#loadOwnAccount = loadOwnAccount;
     this.#storage = storage;
     this.#board = board;
     this.#state = state;
-    this.#toldAfterMs = toldAfterMs;
+    this.#delayMs = delayMs;
     let before = state.value;
     state.listen(() => {
       const { account, talks: conversations, isLoaded, activity } = state.value;
@@ -110,7 +110,7 @@ export class Notifier {
     if (kind === 'clearing') return this.#cleared(line);
     if (!isText(line)) return;
     await new Promise((resolve) => {
-      setTimeout(resolve, this.#toldAfterMs);
+      setTimeout(resolve, this.#delayMs);
     });
     const now = this.#lineNow(conversation, id) ?? line;
     const note = this.#noteOf(line);
