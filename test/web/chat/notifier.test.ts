@@ -12,7 +12,7 @@ import { MemoryStorage } from '../../../src/web/chat/session/device-storage.ts';
 import {
   Notifier,
   type Note,
-  type NoticeBoard,
+  type NotificationDisplay,
   type ShownNote,
 } from '../../../src/web/chat/session/notifications.ts';
 import { Store } from '../../../src/web/chat/session/store.ts';
@@ -38,7 +38,7 @@ const line = (id: number, more: Partial<ConversationLine> = {}): ConversationLin
 });
 
 /** A browser that shows notifications to ann, who looks elsewhere. */
-class Desk implements NoticeBoard {
+class Desk implements NotificationDisplay {
   readonly state = new Store<ChatState>(
     ['create|#den', 'notify|#den|all'].reduce(withDone, {
       ...emptyState,

@@ -46,7 +46,7 @@ export interface ShownNote {
 }
 
 /** Where notifications are shown. */
-export interface NoticeBoard {
+export interface NotificationDisplay {
   /** Shows a notification. It replaces any other with the same tag. */
   show(title: string, options: NotificationOptions & { readonly data: Note }): Promise<void>;
   /** Returns the visible notifications of all tabs, including closed ones. */
@@ -56,7 +56,7 @@ export interface NoticeBoard {
 /** Shows browser notifications for messages, if enabled. Updates them when a message is edited, and closes them when it is read. */
 export class Notifier {
   readonly #storage: BrowserStorage;
-  readonly #board: NoticeBoard;
+  readonly #board: NotificationDisplay;
   readonly #state: Store<ChatState>;
   readonly #loadOwnAccount: () => Promise<void>;
   readonly #delayMs: number;
@@ -66,7 +66,7 @@ export class Notifier {
   /** @param loadOwnAccount reloads the do-not-disturb time, because no notice reports a change on another device. */
   constructor(
     storage: BrowserStorage,
-    board: NoticeBoard,
+    board: NotificationDisplay,
     state: Store<ChatState>,
     loadOwnAccount: () => Promise<void>,
     delayMs = NOTIFY_DELAY_MS,
@@ -222,7 +222,7 @@ export function isDue({ account, talks: conversations, isLoaded, activity }: Cha
 }
 
 /** A message from the service worker: a notification was clicked, or the browser has ended the push subscription. */
-interface Said {
+interface WorkerMessage {
   readonly kind: 'show' | 'renew';
   readonly address?: string;
 }
@@ -233,13 +233,13 @@ type Options = NotificationOptions & { readonly data: Note };
  * The browser's notifications. The service worker shows them, so that other tabs can find them, also after a reload. On Android there is no other way.
  * Without a service worker, as in private windows, the page shows them itself.
  */
-export class BrowserNotices implements NoticeBoard {
+export class BrowserNotices implements NotificationDisplay {
   #own: Notification[] = [];
 
   /** @param onRenew called when the push subscription must be renewed. */
   constructor(onRenew: () => void) {
-    void leaveWords();
-    this.#worker?.addEventListener('message', ({ data }: MessageEvent<Said | null>) => {
+    void cacheWorkerTexts();
+    this.#worker?.addEventListener('message', ({ data }: MessageEvent<WorkerMessage | null>) => {
       if (data?.kind === 'show') goTo(data.address ?? '/');
       else if (data?.kind === 'renew') onRenew();
     });
@@ -277,7 +277,7 @@ export class BrowserNotices implements NoticeBoard {
 }
 
 /** Caches the translated texts that the service worker needs for notifications while no page is open. */
-async function leaveWords(): Promise<void> {
+async function cacheWorkerTexts(): Promise<void> {
   const words = {
     aMessage: say('aMessage'),
     openOnce: say('openOnce'),
