@@ -33,7 +33,7 @@ const OPEN = 'conclave.open.';
 /** Delay before sending a closed tab's messages, so that a reloading tab can reclaim its device first. */
 const ADOPT_AFTER_MS = 5_000;
 
-interface Alarms {
+interface Notifiers {
   readonly notifier: Notifier;
   readonly push: PushNotices;
 }
@@ -42,7 +42,7 @@ interface Alarms {
 export class Tab {
   readonly session: ChatSession;
   /** The browser and push notifications; null until their code is loaded. */
-  readonly alarms = new Store<Alarms | null>(null);
+  readonly alarms = new Store<Notifiers | null>(null);
   /** True if the user has enabled push notifications, but the subscription failed. */
   readonly hasPushStopped = new Store(false);
   readonly recentEmoji: RecentEmoji;
@@ -94,7 +94,7 @@ export class Tab {
     this.#lastName = lastName;
     this.neighbour = neighbour;
     this.session = new ChatSession(devices.read(device), devices, {
-      said: (line) => this.#said(line),
+      said: (line) => this.#onLine(line),
       draftsOf: (account) => this.draftsOf(account),
     });
     this.recentEmoji = new RecentEmoji(storage);
@@ -114,11 +114,11 @@ export class Tab {
     addEventListener('pageshow', ({ persisted }) => {
       if (persisted) location.reload();
     });
-    document.addEventListener('visibilitychange', () => this.#look());
+    document.addEventListener('visibilitychange', () => this.#markSeen());
     addEventListener('storage', ({ key, oldValue }) => {
       for (const drafts of this.#drafts.values()) drafts.changedElsewhere(key ?? '', oldValue ?? '');
     });
-    addEventListener('focus', () => this.#look());
+    addEventListener('focus', () => this.#markSeen());
     this.session.start();
     void this.#adopt();
   }
@@ -145,7 +145,7 @@ export class Tab {
     if (open !== null && open !== this.#open) this.#rememberOpen(open);
     this.#open = open;
     this.#seen = seen;
-    this.#look();
+    this.#markSeen();
   }
 
   #rememberOpen(conversation: string): void {
@@ -183,7 +183,7 @@ export class Tab {
     this.#forget(account);
     this.#conversation.signedOut(account);
     await this.session.signOut(async () => {
-      const { notifier, push } = (await this.#loadAlarms()) ?? {};
+      const { notifier, push } = (await this.#loadNotifiers()) ?? {};
       await Promise.allSettled([
         notifier?.forget(account.name),
         push?.forget(account.name),
@@ -249,12 +249,12 @@ export class Tab {
   }
 
   async #renewPush(): Promise<void> {
-    const alarms = await this.#loadAlarms();
+    const alarms = await this.#loadNotifiers();
     await alarms?.push.renew(this.session.state.value.account?.name ?? '');
   }
 
   /** Loads the notification code, and with it all other lazily loaded code. The first view has been rendered by now. */
-  async #loadAlarms(): Promise<Alarms | null> {
+  async #loadNotifiers(): Promise<Notifiers | null> {
     const pieces = await loadPiecesEarly();
     if (pieces === null) return null;
     const { BrowserNotices, Notifier, PushNotices, listenForShortcuts } = pieces;
@@ -273,7 +273,7 @@ export class Tab {
     return alarms;
   }
 
-  #look(): void {
+  #markSeen(): void {
     const open = this.#open;
     if (open === null) return;
     const { marks } = this.session;
@@ -293,14 +293,14 @@ export class Tab {
       );
   }
 
-  /** Whether a new line will appear on the screen. It is not counted as unread then, but only `#look` moves the read mark. */
+  /** Whether a new line will appear on the screen. It is not counted as unread then, but only `#markSeen` moves the read mark. */
   #sees(conversation: string): boolean {
     const isOpen = this.#open !== null && keyOf(this.#open) === keyOf(conversation);
     const { unread } = this.session.state.value.talks.get(keyOf(conversation)) ?? { unread: 0 };
     return isOpen && unread === 0 && this.#seen.isAtEnd && isLookedAt();
   }
 
-  #said(line: ConversationLine): 'seen' | 'elsewhere' {
+  #onLine(line: ConversationLine): 'seen' | 'elsewhere' {
     const isMine = keyOf(line.from) === keyOf(this.session.state.value.account?.name ?? '');
     // The announced message was edited or deleted.
     this.heard.change((heard) => (heard?.id === line.about ? null : heard));
@@ -308,12 +308,12 @@ export class Tab {
       if (!isMine && isText(line)) this.heard.change(() => line);
       return 'seen';
     }
-    if (!isMine) void this.#tell(line);
+    if (!isMine) void this.#notify(line);
     return 'elsewhere';
   }
 
-  async #tell(line: ConversationLine): Promise<void> {
-    const alarms = await this.#loadAlarms();
+  async #notify(line: ConversationLine): Promise<void> {
+    const alarms = await this.#loadNotifiers();
     // It may be in one of the user's threads.
     await this.session.activity.isLoaded;
     await alarms?.notifier.heard(line);
@@ -369,7 +369,7 @@ class TabChannel {
     this.#channel.addEventListener('message', ({ data }: MessageEvent<Message>) => {
       switch (data.kind) {
         case 'who-is-there':
-          return this.#say({ kind: 'here', tab });
+          return this.#broadcast({ kind: 'here', tab });
         case 'here':
           this.#here.add(data.tab);
           return;
@@ -392,7 +392,7 @@ class TabChannel {
   /** The other tabs that are open. */
   async others(): Promise<ReadonlySet<string>> {
     this.#here.clear();
-    this.#say({ kind: 'who-is-there', from: this.#tab });
+    this.#broadcast({ kind: 'who-is-there', from: this.#tab });
     await new Promise((resolve) => {
       setTimeout(resolve, ANSWERS_WITHIN_MS);
     });
@@ -400,16 +400,16 @@ class TabChannel {
   }
 
   leave(): void {
-    this.#say({ kind: 'left' });
+    this.#broadcast({ kind: 'left' });
   }
 
   signedOut(account: Account): void {
-    this.#say({ kind: 'signed-out', account });
+    this.#broadcast({ kind: 'signed-out', account });
   }
 
   /** Asks another tab to activate this login code. Resolves with whether it did. */
   async askForEntry(to: string, code: string): Promise<boolean> {
-    this.#say({ kind: 'let-me-in', to, code });
+    this.#broadcast({ kind: 'let-me-in', to, code });
     const isIn = await new Promise<boolean>((resolve) => {
       this.#entries.set(code, () => resolve(true));
       setTimeout(() => resolve(false), LETS_IN_WITHIN_MS);
@@ -419,10 +419,10 @@ class TabChannel {
   }
 
   async #letIn(code: string): Promise<void> {
-    if (await this.onEntry(code)) this.#say({ kind: 'come-in', code });
+    if (await this.onEntry(code)) this.#broadcast({ kind: 'come-in', code });
   }
 
-  #say(message: Message): void {
+  #broadcast(message: Message): void {
     this.#channel.postMessage(message);
   }
 }
