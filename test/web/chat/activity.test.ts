@@ -3,9 +3,9 @@ import type { ClientReply } from '../../../src/client/client-types.ts';
 import type { ConversationLine } from '../../../src/client/server-line.ts';
 import { groupsOf } from '../../../src/web/chat/model/activity-groups.ts';
 import {
-  doneAtFirst,
+  initialDone,
   newActivity,
-  withCalls,
+  withMentionCounts,
   withOpened,
   type Activity,
   type Entry,
@@ -62,14 +62,14 @@ it('a message is new until it is opened or all are done, whatever was read in it
 });
 
 it('a browser that has not shown it before begins with what is unread in the rooms', () => {
-  expect(doneAtFirst(state, activity.lines)).toEqual({ upTo: 9, also: [] });
+  expect(initialDone(state, activity.lines)).toEqual({ upTo: 9, also: [] });
   const read = withConversation(state, '#g', (talk) => ({ ...talk, readUpTo: 30 }));
-  expect(doneAtFirst(read, activity.lines)).toEqual({ upTo: 19, also: [30] });
+  expect(initialDone(read, activity.lines)).toEqual({ upTo: 19, also: [30] });
 });
 
 it('replies in the threads of the user count in rooms that notify of mentions only', () => {
   expect(waitingIn(state).calls).toBe(0);
-  expect(waitingIn(withCalls(state)).calls).toBe(2);
+  expect(waitingIn(withMentionCounts(state)).calls).toBe(2);
 });
 
 it('a muted thread counts nowhere, but for mentions in it', () => {
@@ -84,7 +84,7 @@ it('a muted thread counts nowhere, but for mentions in it', () => {
     }),
   );
   expect(idsOf(newActivity(muted))).toEqual([40]);
-  expect(waitingIn(withCalls(muted)).calls).toBe(1);
+  expect(waitingIn(withMentionCounts(muted)).calls).toBe(1);
   expect(lines.map((it) => callsMe(muted, it))).toEqual([true, false, false, false]);
 });
 

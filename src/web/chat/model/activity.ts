@@ -39,7 +39,7 @@ export const isNewTo = ({ upTo, also }: Done, { id }: ConversationLine): boolean
   id > upTo && !also.includes(id);
 
 /** Merges two sets of marks, such as those of two devices. */
-export function bothDone(one: Done, other: Done): Done {
+export function mergeDone(one: Done, other: Done): Done {
   const upTo = Math.max(one.upTo, other.upTo);
   return { upTo, also: [...new Set([...one.also, ...other.also])].filter((id) => id > upTo) };
 }
@@ -73,7 +73,7 @@ export function withOpened({ lines, downTo, done }: Omit<Activity, 'muted'>, id:
 }
 
 /** Derives the initial marks from the rooms' read marks, for a browser that has not shown Activity yet. */
-export function doneAtFirst(
+export function initialDone(
   { talks: conversations }: ChatState,
   lines: readonly ConversationLine[],
   downTo = 0,
@@ -114,7 +114,7 @@ export function mayConcern(state: ChatState, line: ConversationLine, isPushed: b
  * Corrects the rooms' mention counts from the Activity entries. The cluster counts only replies to the user's own messages, and ignores muted threads
  * before version 6 of the rules.
  */
-export function withCalls(state: ChatState): ChatState {
+export function withMentionCounts(state: ChatState): ChatState {
   const { lines = [], downTo = 0 } = state.activity ?? {};
   const shown = new Set(entriesOf(state));
   const conversations = new Map(state.talks);

@@ -3,7 +3,7 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import type { Person } from '../../../client/people.ts';
 import type { Chat, NotifyLevel, Room } from '../../../client/rooms.ts';
 import type { Trouble } from '../session/notices.ts';
-import { newActivity, withCalls, type Activity } from './activity.ts';
+import { newActivity, withMentionCounts, type Activity } from './activity.ts';
 import {
   MAX_COUNTED,
   callsMe,
@@ -183,7 +183,7 @@ export function withChats(state: ChatState, chats: readonly Chat[], asked: ChatS
       conversations.set(key, conversation);
   for (const { to } of [...state.outgoing, ...state.refused])
     if (!conversations.has(keyOf(to))) conversations.set(keyOf(to), newConversation(to));
-  return withCalls({ ...state, talks: conversations, isLoaded: true });
+  return withMentionCounts({ ...state, talks: conversations, isLoaded: true });
 }
 
 /** Messages and read marks that arrived since the request are newer than the answer. */

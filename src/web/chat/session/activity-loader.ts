@@ -1,13 +1,13 @@
 import type { ClientReply } from '../../../client/client-types.ts';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
 import {
-  bothDone,
-  doneAtFirst,
+  mergeDone,
+  initialDone,
   entriesOf,
   isNewTo,
   mayConcern,
   readEntry,
-  withCalls,
+  withMentionCounts,
   withChange,
   withOpened,
   type Activity,
@@ -124,7 +124,7 @@ export class ActivityLoader {
     this.#updateMarks(({ muted }) => ({
       muted: [...muted.filter((id) => id !== thread), ...(isMuted ? [thread] : [])].slice(-MAX_MARKS),
     }));
-    this.#state.change(withCalls);
+    this.#state.change(withMentionCounts);
     if (!isMuted) void this.load();
   }
 
@@ -135,7 +135,9 @@ export class ActivityLoader {
   }
 
   finish(): void {
-    this.#updateMarks(({ lines, done }) => ({ done: bothDone(done, { upTo: lines[0]?.id ?? 0, also: [] }) }));
+    this.#updateMarks(({ lines, done }) => ({
+      done: mergeDone(done, { upTo: lines[0]?.id ?? 0, also: [] }),
+    }));
   }
 
   async #load(below: number): Promise<void> {
@@ -159,8 +161,8 @@ export class ActivityLoader {
       const lines = merged(found, [...newer, ...older]);
       const downTo = older.length > 0 ? (known?.downTo ?? 0) : foundDownTo;
       const { done, muted } = known ?? this.#marks.load(this.#account);
-      const activity = { lines, downTo, done: done ?? doneAtFirst(state, lines, downTo), muted };
-      return withCalls({ ...state, activity });
+      const activity = { lines, downTo, done: done ?? initialDone(state, lines, downTo), muted };
+      return withMentionCounts({ ...state, activity });
     });
     // Otherwise a reload would start from the rooms' read marks again.
     if (isFirst) this.#updateMarks(() => ({}));
@@ -181,10 +183,10 @@ export class ActivityLoader {
     const wasMuted = this.#state.value.activity?.muted ?? [];
     this.#change((activity) => ({
       ...activity,
-      done: bothDone(activity.done, done ?? activity.done),
+      done: mergeDone(activity.done, done ?? activity.done),
       muted,
     }));
-    this.#state.change(withCalls);
+    this.#state.change(withMentionCounts);
     if (wasMuted.some((id) => !muted.includes(id))) void this.load();
   }
 
