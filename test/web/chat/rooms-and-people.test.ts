@@ -7,7 +7,7 @@ import { bestFirst } from '../../../src/web/chat/finding/directory.tsx';
 import { nextAccount, ownName } from '../../../src/web/chat/model/names.ts';
 import {
   emptyState,
-  waitingIn,
+  unreadTotals,
   withDone,
   withNewLine,
   withConversation,
@@ -69,9 +69,9 @@ it('only what one wants to be notified of counts in the title', () => {
     (now, one) => withNewLine(now, one, 'elsewhere'),
     state,
   );
-  expect(waitingIn(said)).toEqual({ calls: 2, others: 1 });
-  expect(waitingIn(withDone(said, 'notify|#den|none'))).toEqual({ calls: 1, others: 0 });
-  expect(waitingIn(withDone(said, 'notify|#den|all'))).toEqual({ calls: 3, others: 0 });
+  expect(unreadTotals(said)).toEqual({ calls: 2, others: 1 });
+  expect(unreadTotals(withDone(said, 'notify|#den|none'))).toEqual({ calls: 1, others: 0 });
+  expect(unreadTotals(withDone(said, 'notify|#den|all'))).toEqual({ calls: 3, others: 0 });
 });
 
 it('people are known from the start, and those who speak are asked for', async () => {

@@ -219,14 +219,14 @@ function withChat(known: Conversation = newConversation(''), chat: Chat, me: str
 }
 
 /** Unread messages in all conversations. */
-export interface Waiting {
+export interface UnreadTotals {
   /** Messages that the account is notified of. */
   readonly calls: number;
   /** All other unread messages, except those of muted conversations. */
   readonly others: number;
 }
 
-export function waitingIn(state: ChatState): Waiting {
+export function unreadTotals(state: ChatState): UnreadTotals {
   const heard = [...state.talks.values()].filter(({ notify }) => notify !== 'none');
   const calls = heard.reduce((sum, conversation) => sum + callsIn(conversation), 0);
   // The rooms' unread counts do not include thread-only replies.
@@ -278,7 +278,7 @@ export interface Refused extends Outgoing {
 }
 
 /** The conversations of messages that are being replied to or edited, by message ID. These commands contain only the ID. */
-export type Places = Readonly<Record<number, string>>;
+export type ConversationsById = Readonly<Record<number, string>>;
 
 /** The line of the protocol that sends a text. */
 export function sendLine({ to, text, about, changes }: Outgoing): string {
@@ -289,7 +289,7 @@ export function sendLine({ to, text, about, changes }: Outgoing): string {
 const SENDS = /^(3|reply|edit|file|answer)\|([^|]*)\|(.*)$/s;
 
 /** Parses a command line back into the message that it sends; undefined if it sends none. A file's text is its caption, which may be empty. */
-export function readSendLine(line: string, places: Places): Outgoing | undefined {
+export function readSendLine(line: string, places: ConversationsById): Outgoing | undefined {
   const [, command, target = '', rest = ''] = SENDS.exec(line) ?? [];
   if (command === undefined) return undefined;
   const bringsFile = command === 'file' || command === 'answer';
@@ -306,7 +306,7 @@ export function readSendLine(line: string, places: Places): Outgoing | undefined
  */
 export const outgoingOf = (
   { unanswered, waiting }: SavedState,
-  places: Places,
+  places: ConversationsById,
   exclude: ReadonlySet<string> = new Set(),
 ): readonly Outgoing[] =>
   [...unanswered.map(({ line }) => line), ...waiting].flatMap((line) =>
@@ -314,13 +314,13 @@ export const outgoingOf = (
   );
 
 /** Returns the conversations of the messages that these texts reply to or edit. */
-export const placesOf = (outgoing: readonly Outgoing[]): Places =>
+export const conversationsById = (outgoing: readonly Outgoing[]): ConversationsById =>
   Object.fromEntries(
     outgoing.flatMap(({ to, about, changes = about }) => (changes > 0 ? [[changes, to] as const] : [])),
   );
 
 /** Returns the message that this reply permanently refuses, or null. */
-export function refusedBy(reply: ClientReply, places: Places, explain = sentence): Refused | null {
+export function refusedBy(reply: ClientReply, places: ConversationsById, explain = sentence): Refused | null {
   const message = readSendLine(reply.line, places);
   // `kept` means that the client was closed, and sends the message on its next start.
   if (reply.code === 'ok' || reply.code === 'kept' || message === undefined || message.text === '')

@@ -19,7 +19,7 @@ import type { Answered } from '../files/files.tsx';
 import {
   emptyState,
   outgoingOf,
-  placesOf,
+  conversationsById,
   readSendLine,
   refusedBy,
   sendLine,
@@ -29,7 +29,7 @@ import {
   withConversation,
   type ChatState,
   type Outgoing,
-  type Places,
+  type ConversationsById,
   type Refused,
 } from '../model/chat-state.ts';
 import { findNames, conversationName, type Nameable, type OwnName } from '../model/names.ts';
@@ -99,7 +99,7 @@ export class ChatSession {
   /** Conversations, rooms, and who is online. */
   readonly lists: ListLoader;
   /** The conversations of the messages that are being replied to or edited. */
-  #places: Places;
+  #places: ConversationsById;
   #waiting = new AbortController();
   /** The name of the account that was signed in last. */
   #lastName: string | null = null;
@@ -147,7 +147,7 @@ export class ChatSession {
         save: (state) => {
           if (this.#isForgotten) return;
           const waiting = outgoingOf(state, this.#places);
-          devices.keep(device.name, this.state.value.account, state, placesOf(waiting));
+          devices.keep(device.name, this.state.value.account, state, conversationsById(waiting));
           this.#set({ outgoing: outgoingOf(state, this.#places, this.#fileLines) });
         },
       },
@@ -254,7 +254,7 @@ export class ChatSession {
 
   /** Sends a message. Its outcome appears in the state. */
   send(message: Outgoing): void {
-    this.#places = { ...this.#places, ...placesOf([message]) };
+    this.#places = { ...this.#places, ...conversationsById([message]) };
     void this.annotations.learn({ kind: 'text', about: message.about, conversation: message.to });
     void this.ask(sendLine(message)).then((reply) => this.#onReply(reply));
   }

@@ -1,7 +1,7 @@
 import { ClientError, type Account } from '../../../client/requests.ts';
 import { holdsPassword } from '../../../client/outbox.ts';
 import { parseSavedState, type SavedState } from '../../../client/saved-state.ts';
-import { outgoingOf, type Outgoing, type Places, type Refused } from '../model/chat-state.ts';
+import { outgoingOf, type Outgoing, type ConversationsById, type Refused } from '../model/chat-state.ts';
 import { keyOf } from '../model/conversation.ts';
 import { Store } from './store.ts';
 import { say } from '../words/say.ts';
@@ -18,7 +18,7 @@ export interface Device {
   /** Its unsent messages. */
   readonly outgoing: readonly Outgoing[];
   /** The conversations of the messages that its pending commands reply to or edit. */
-  readonly places: Places;
+  readonly places: ConversationsById;
   /** The tab that uses it, and when that tab was closed; null if it may be open. */
   readonly holder: { readonly tab: string; readonly leftAtMs: number | null } | null;
 }
@@ -48,7 +48,9 @@ export class DeviceStorage {
   }
 
   read(name: string): Device {
-    const kept = this.#json<{ account?: Account | null; state?: string; places?: Places }>(DEVICE + name);
+    const kept = this.#json<{ account?: Account | null; state?: string; places?: ConversationsById }>(
+      DEVICE + name,
+    );
     const { account = null, state = '', places = {} } = kept;
     const saved = parseSavedState(state) ?? null;
     const holder = this.#json<Partial<NonNullable<Device['holder']>>>(HOLDER + name);
@@ -72,7 +74,7 @@ export class DeviceStorage {
    * Saves the client's state, without passwords. A user who closes the tab while signing in, or while changing the password, has to repeat that.
    * @throws {ClientError} if another tab has taken it, or if nothing can be saved: commands must be saved before they are sent.
    */
-  keep(name: string, account: Account | null, saved: SavedState, places: Places): void {
+  keep(name: string, account: Account | null, saved: SavedState, places: ConversationsById): void {
     if (!this.holds(name)) throw new ClientError('STATE_FILE', say('otherTab'));
     const state: SavedState = {
       ...saved,
