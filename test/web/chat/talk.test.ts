@@ -23,7 +23,7 @@ import {
   withNewer,
   withOlder,
   withRead,
-  type Piece,
+  type HistoryRange,
 } from '../../../src/web/chat/model/history.ts';
 import { previewOf, saidAt } from '../../../src/web/chat/view/text.tsx';
 import type { Chat } from '../../../src/client/rooms.ts';
@@ -126,7 +126,7 @@ describe('a conversation', () => {
 });
 
 describe('a conversation that is opened in its middle', () => {
-  const piece = (first: number, last: number, beyond: 'more' | 'nothing' = 'more'): Piece => ({
+  const piece = (first: number, last: number, beyond: 'more' | 'nothing' = 'more'): HistoryRange => ({
     lines: lines(first, last),
     beyond,
   });

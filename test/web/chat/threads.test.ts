@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ConversationLine } from '../../../src/client/server-line.ts';
-import { answersIn, firstOf, threadNow, type Page } from '../../../src/web/chat/model/history.ts';
+import { summarizeReplies, firstOf, threadNow, type Page } from '../../../src/web/chat/model/history.ts';
 
 const line = (id: number, about = 0, kind = 'text'): ConversationLine => ({
   id,
@@ -16,7 +16,7 @@ const pages = (...lines: readonly ConversationLine[]): readonly Page[] =>
 
 it('answers to answers count for the message with which it began', () => {
   const all = pages(line(11), line(12, 11), line(13), line(14, 12), line(15, 14, 'edited'), line(16, 13));
-  expect([...answersIn(all)]).toEqual(
+  expect([...summarizeReplies(all)]).toEqual(
     [[11, { count: 3, time: '2026-12-21T02:00:15.000Z' }]].concat([
       [13, { count: 1, time: '2026-12-21T02:00:16.000Z' }],
     ]),
@@ -26,14 +26,14 @@ it('answers to answers count for the message with which it began', () => {
 });
 
 it('a single answer right below its message needs no sign, and a deleted one is none', () => {
-  expect([...answersIn(pages(line(11), line(12, 11), line(13)))]).toEqual([]);
-  expect([...answersIn(pages(line(11), line(12, 0, 'joined'), line(13, 11)))]).toEqual([]);
-  expect([...answersIn(pages(line(11), line(12), line(13, 11, 'deleted')))]).toEqual([]);
-  expect([...answersIn(pages(line(11), line(12, 11), line(13, 11))).keys()]).toEqual([11]);
+  expect([...summarizeReplies(pages(line(11), line(12, 11), line(13)))]).toEqual([]);
+  expect([...summarizeReplies(pages(line(11), line(12, 0, 'joined'), line(13, 11)))]).toEqual([]);
+  expect([...summarizeReplies(pages(line(11), line(12), line(13, 11, 'deleted')))]).toEqual([]);
+  expect([...summarizeReplies(pages(line(11), line(12, 11), line(13, 11))).keys()]).toEqual([11]);
   const file = { id: 'f', name: 'a.jpg', type: 'image/jpeg', bytes: 1, width: 4, height: 3, isGone: false };
   const picture = (id: number, caption = '') => ({ ...line(id, 11), file: { ...file, caption } });
-  expect([...answersIn(pages(line(11), picture(12, 'look'), picture(13)))]).toEqual([]);
-  expect([...answersIn(pages(line(11), picture(12), line(13), picture(14))).keys()]).toEqual([11]);
+  expect([...summarizeReplies(pages(line(11), picture(12, 'look'), picture(13)))]).toEqual([]);
+  expect([...summarizeReplies(pages(line(11), picture(12), line(13), picture(14))).keys()]).toEqual([11]);
 });
 
 it('a thread has what the cluster said of it, as it reads now, and what was said since', () => {

@@ -16,7 +16,7 @@ import {
   sentence,
   type Conversation,
 } from './conversation.ts';
-import { callsIn, changed, unreadIn, withGap, withLine } from './history.ts';
+import { notifiedCount, changed, unreadIn, withGap, withLine } from './history.ts';
 import { roomEventIn } from '../../../chat/text/room-events.ts';
 import { escapeText, fromDevice } from '../../../chat/text/visible-text.ts';
 import type { ClientReply } from '../../../client/client-types.ts';
@@ -228,7 +228,7 @@ export interface UnreadTotals {
 
 export function unreadTotals(state: ChatState): UnreadTotals {
   const heard = [...state.talks.values()].filter(({ notify }) => notify !== 'none');
-  const calls = heard.reduce((sum, conversation) => sum + callsIn(conversation), 0);
+  const calls = heard.reduce((sum, conversation) => sum + notifiedCount(conversation), 0);
   // The rooms' unread counts do not include thread-only replies.
   const comments = newActivity(state).filter(({ isComment }) => isComment).length;
   return { calls: calls + comments, others: heard.reduce((sum, { unread }) => sum + unread, 0) - calls };

@@ -26,7 +26,7 @@ export function withHistory(
   const before = lines.filter(({ id }) => id < firstLoaded);
   // Other lines arrived during the request, or were known before.
   const pages = lines.filter(({ id }) => id >= firstLoaded).reduce(insert, conversation.pages);
-  return { ...conversation, pages: [...cut(before), ...pages], older };
+  return { ...conversation, pages: [...paginate(before), ...pages], older };
 }
 
 /** The account has read the conversation up to this line, on any device. The notice comes also when nothing has changed. */
@@ -51,7 +51,7 @@ export const unreadIn = (conversation: Conversation, me: string): number | null 
   unreadLines(conversation, me)?.length ?? null;
 
 /** How many unread messages are among those that the account is notified of. */
-export const callsIn = ({ notify, unread, mentions }: Conversation): number =>
+export const notifiedCount = ({ notify, unread, mentions }: Conversation): number =>
   notify === 'all' ? unread : notify === 'mentions' ? mentions : 0;
 
 /** Lines are missing: the loaded ones no longer reach the newest, and must be loaded again. */
@@ -71,34 +71,38 @@ export interface Excerpt {
 }
 
 /** A piece of history, and whether there is more in the direction in which it was asked for. */
-export interface Piece {
+export interface HistoryRange {
   readonly lines: readonly ConversationLine[];
   readonly beyond: 'more' | 'nothing';
 }
 
 /** Opens the conversation in its middle. `before` ends where `after` begins. */
-export function withExcerpt(conversation: Conversation, before: Piece, after: Piece): Conversation {
-  const pages = cut(before.lines);
+export function withExcerpt(
+  conversation: Conversation,
+  before: HistoryRange,
+  after: HistoryRange,
+): Conversation {
+  const pages = paginate(before.lines);
   if (pages.length === 0) return conversation;
   return withNewer({ ...conversation, excerpt: { pages, older: before.beyond } }, after);
 }
 
-export function withOlder(conversation: Conversation, { lines, beyond }: Piece): Conversation {
+export function withOlder(conversation: Conversation, { lines, beyond }: HistoryRange): Conversation {
   const { excerpt } = conversation;
   if (excerpt === null) return conversation;
   const first = firstId(excerpt.pages) ?? 0;
-  const pages = [...cut(lines.filter(({ id }) => id < first)), ...excerpt.pages];
+  const pages = [...paginate(lines.filter(({ id }) => id < first)), ...excerpt.pages];
   return { ...conversation, excerpt: { pages, older: beyond } };
 }
 
 /** Appends newer lines to the excerpt, and merges it with the newest lines once it reaches them. */
-export function withNewer(conversation: Conversation, { lines, beyond }: Piece): Conversation {
+export function withNewer(conversation: Conversation, { lines, beyond }: HistoryRange): Conversation {
   const { excerpt } = conversation;
   if (excerpt === null) return conversation;
   const last = lastId(excerpt.pages) ?? 0;
   const firstNewest = firstId(conversation.pages) ?? Infinity;
   const between = lines.filter(({ id }) => id > last && id < firstNewest);
-  const pages = [...excerpt.pages, ...cut(between)];
+  const pages = [...excerpt.pages, ...paginate(between)];
   const isJoined = beyond === 'nothing' || (lines.at(-1)?.id ?? last) >= firstNewest;
   return isJoined
     ? {
@@ -194,7 +198,7 @@ export function changed(pages: readonly Page[], change: ConversationLine): reado
 }
 
 /** Splits a range of history into pages. */
-function cut(history: readonly ConversationLine[]): readonly Page[] {
+function paginate(history: readonly ConversationLine[]): readonly Page[] {
   const by = new Map(
     history.flatMap(({ kind, about, text }) => (kind === 'deletion' ? [[about, text]] : [])),
   );
@@ -216,7 +220,7 @@ export const firstId = (pages: readonly Page[]): number | undefined => pages[0]?
 export const lastId = (pages: readonly Page[]): number | undefined => pages.at(-1)?.lines.at(-1)?.id;
 
 /** A summary of the replies to a message. */
-export interface Answers {
+export interface ReplySummary {
   /** The number of replies. */
   readonly count: number;
   /** The time of the last reply. */
@@ -224,15 +228,15 @@ export interface Answers {
 }
 
 /** Reply summaries, by the ID of each thread's first message. */
-export type AllAnswers = ReadonlyMap<number, Answers>;
+export type ReplySummaries = ReadonlyMap<number, ReplySummary>;
 
 /**
  * Summarizes the direct and indirect replies among the loaded lines. Omits a single reply directly below its message, even one with several pictures,
  * because it is visible anyway.
  */
-export function answersIn(pages: readonly Page[]): AllAnswers {
+export function summarizeReplies(pages: readonly Page[]): ReplySummaries {
   const begunBy = new Map<number, number>();
-  const all = new Map<number, Answers>();
+  const all = new Map<number, ReplySummary>();
   /** The last line of the only answer, for each message that has it right below. */
   const near = new Map<number, ConversationLine>();
   let before = 0;

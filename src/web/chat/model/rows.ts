@@ -1,7 +1,7 @@
 /* Which lines of a conversation are shown, and which of them are shown as one message. */
 
 import type { ConversationLine } from '../../../client/server-line.ts';
-import type { AllAnswers, Page } from './history.ts';
+import type { ReplySummaries, Page } from './history.ts';
 import { isText, keyOf } from './conversation.ts';
 
 /** Messages of one person within this time are shown under one name. */
@@ -14,7 +14,7 @@ const REMOVAL_SHOWN_MS = 86_400_000;
 /** Whether a line is shown. A deleted message disappears, unless it starts a thread, or it is recent and an operator deleted it. */
 export const hasTrace = (
   { id, kind, text, time }: ConversationLine,
-  answers: AllAnswers,
+  answers: ReplySummaries,
   nowMs = Date.now(),
 ): boolean =>
   kind !== 'deleted' || answers.has(id) || (text !== '' && nowMs - Date.parse(time) < REMOVAL_SHOWN_MS);
@@ -23,7 +23,7 @@ export const hasTrace = (
 export function lineBefore(
   pages: readonly Page[],
   place: number,
-  answers: AllAnswers,
+  answers: ReplySummaries,
 ): ConversationLine | undefined {
   for (let at = place - 1; at >= 0; at -= 1) {
     const line = pages[at]?.lines.findLast((one) => hasTrace(one, answers));

@@ -29,7 +29,7 @@ import {
   withOlder,
   type Excerpt,
   type Page,
-  type Piece,
+  type HistoryRange,
 } from '../model/history.ts';
 import { readTo, textsAfter } from '../model/reading.ts';
 import { readReactions } from '../../../client/messages.ts';
@@ -204,7 +204,7 @@ export class HistoryLoader {
     const { pages, older } = this.#conversation(name);
     if (older === 'nothing') return;
     const from = older === 'more' ? firstId(pages) : undefined;
-    const load = (): Promise<Piece | null> => this.#fetchRange(name, 'before', from, count);
+    const load = (): Promise<HistoryRange | null> => this.#fetchRange(name, 'before', from, count);
     const outcome = await this.#apply(name, load, (conversation, piece) =>
       withHistory(conversation, piece.lines, piece.beyond),
     );
@@ -232,7 +232,7 @@ export class HistoryLoader {
     if (hasLine(excerpt?.pages ?? [], id)) return;
     if (hasLine(pages, id)) return this.leave(name);
     this.#wanted.set(keyOf(name), id);
-    const load = async (): Promise<readonly [Piece, Piece] | null> => {
+    const load = async (): Promise<readonly [HistoryRange, HistoryRange] | null> => {
       const before = await this.#fetchRange(name, 'before', id + 1, AROUND);
       // It may have expired, or be in a room that the account has left.
       if (before === null || before.lines.length === 0) return null;
@@ -293,7 +293,7 @@ export class HistoryLoader {
     direction: 'before' | 'after',
     from: number | undefined,
     count: number,
-  ): Promise<Piece | null> {
+  ): Promise<HistoryRange | null> {
     const where = from === undefined ? '' : `|${direction}|${from}`;
     const reply = await this.#ask(`history|${name}${where}|${count}`);
     if (reply.code !== 'ok' && reply.code !== 'not-found') return null;

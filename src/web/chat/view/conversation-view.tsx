@@ -5,7 +5,7 @@ import type { Room } from '../../../client/rooms.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { useFiles } from '../files/file-field.tsx';
 import { changesIn, waitingFor, type ChatState } from '../model/chat-state.ts';
-import { answersIn } from '../model/history.ts';
+import { summarizeReplies } from '../model/history.ts';
 import { displayName, lettersOf, conversationName } from '../model/names.ts';
 import { NamesContext, spokenText } from './text.tsx';
 import {
@@ -106,7 +106,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     if (place.line !== null) void history.open(name, place.line);
   }, [place]);
   const { pages } = talk.excerpt ?? talk;
-  const answers = useMemo(() => answersIn(pages), [pages]);
+  const answers = useMemo(() => summarizeReplies(pages), [pages]);
   useEffect(() => {
     annotations.load(name);
     void session.people.need(pages.flatMap(({ lines }) => lines.map(({ from }) => from)));

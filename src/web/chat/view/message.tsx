@@ -3,7 +3,7 @@ import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } fro
 import type { Reaction } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState, Outgoing } from '../model/chat-state.ts';
-import type { AllAnswers, Page } from '../model/history.ts';
+import type { ReplySummaries, Page } from '../model/history.ts';
 import {
   isBy,
   isRoom,
@@ -356,7 +356,7 @@ function givers({ by, count }: Reaction, { me, shown }: Names): string {
 }
 
 /** The reply summaries of the messages that are shown. */
-export const AnswersContext = createContext<AllAnswers>(new Map());
+export const AnswersContext = createContext<ReplySummaries>(new Map());
 
 /** The button below a message that opens its replies. */
 function Answered({ id }: Pick<ConversationLine, 'id'>): JSX.Element | null {

@@ -13,7 +13,7 @@ import {
   conversationAddress,
   type Conversation,
 } from '../model/conversation.ts';
-import { callsIn } from '../model/history.ts';
+import { notifiedCount } from '../model/history.ts';
 import { isQuiet, type ChatState } from '../model/chat-state.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Avatar, Icon, hasKeyboard, isOfInputMethod, type IconName } from './elements.tsx';
@@ -262,7 +262,7 @@ function useWaiting(
 ): readonly Conversation[] {
   const before = useRef<ReadonlySet<string>>(new Set());
   const waiting = conversations.filter((conversation) =>
-    isOpen(conversation) ? before.current.has(keyOf(conversation.name)) : callsIn(conversation) > 0,
+    isOpen(conversation) ? before.current.has(keyOf(conversation.name)) : notifiedCount(conversation) > 0,
   );
   useEffect(() => {
     before.current = new Set(waiting.map(({ name }) => keyOf(name)));
@@ -475,7 +475,7 @@ const stateOf = ({ unread, notify }: Conversation): string =>
 
 /** The number of unread messages: coloured for mentions, grey for others. */
 export function Count({ talk: conversation }: { readonly talk: Conversation }): JSX.Element | null {
-  const calls = callsIn(conversation);
+  const calls = notifiedCount(conversation);
   const { unread, notify } = conversation;
   if (unread === 0 || notify === 'none') return null;
   const shown = calls > 0 ? calls : unread;
