@@ -2,7 +2,7 @@ import { describe, expect, it, vi } from 'vitest';
 import type { ConversationLine } from '../../../src/client/server-line.ts';
 import { pasteFiles } from '../../../src/web/chat/files/file-field.tsx';
 import { prepare } from '../../../src/web/chat/files/attachments.ts';
-import { findNames, personMeant } from '../../../src/web/chat/model/names.ts';
+import { findNames, matchPerson } from '../../../src/web/chat/model/names.ts';
 import { withHistory, withLine } from '../../../src/web/chat/model/history.ts';
 import { newConversation } from '../../../src/web/chat/model/conversation.ts';
 import { hasTrace, runsOf, sharesQuote } from '../../../src/web/chat/model/rows.ts';
@@ -29,14 +29,14 @@ describe('a person is found by the names that people read', () => {
     // As it is written first: only one has no umlaut.
     ['Anna Muller', 'anna2'],
   ])('%s is %s', (typed, name) => {
-    expect(personMeant(people, typed)).toEqual({ kind: 'one', name });
+    expect(matchPerson(people, typed)).toEqual({ kind: 'one', name });
   });
 
   it('nobody is chosen where several are called the same, or none', () => {
-    expect(personMeant(people, 'Anna Müller')).toEqual({ kind: 'several', names: ['anna.muller', 'anna3'] });
-    expect(personMeant(people, 'Ben')).toEqual({ kind: 'one', name: 'ben' });
-    expect(personMeant(people, 'Bob')).toEqual({ kind: 'nobody' });
-    expect(personMeant(people, '')).toEqual({ kind: 'nobody' });
+    expect(matchPerson(people, 'Anna Müller')).toEqual({ kind: 'several', names: ['anna.muller', 'anna3'] });
+    expect(matchPerson(people, 'Ben')).toEqual({ kind: 'one', name: 'ben' });
+    expect(matchPerson(people, 'Bob')).toEqual({ kind: 'nobody' });
+    expect(matchPerson(people, '')).toEqual({ kind: 'nobody' });
   });
 
   it('and by any part of one, without its accents', () => {

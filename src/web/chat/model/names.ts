@@ -39,14 +39,14 @@ export const lettersOf = (state: Pick<ChatState, 'people' | 'rooms'>, name: stri
     .join('');
 
 /** A person who can be mentioned. */
-export interface Nameable {
+export interface Mentionable {
   readonly name: string;
   /** The display name; empty if it is the same. */
   readonly displayName: string;
 }
 
 /** Finds people by account name or display name. Prefix matches come first, then word prefixes, then other substrings. */
-export function findNames<Person extends Nameable>(
+export function findNames<Person extends Mentionable>(
   people: readonly Person[],
   typed: string,
   most: number,
@@ -65,12 +65,12 @@ export function findNames<Person extends Nameable>(
 }
 
 /** The result of resolving a typed account name or display name. */
-export type Meant =
+export type PersonMatch =
   | { readonly kind: 'one'; readonly name: string }
   | { readonly kind: 'several'; readonly names: readonly string[] }
   | { readonly kind: 'nobody' };
 
-export function personMeant(people: readonly Nameable[], typed: string): Meant {
+export function matchPerson(people: readonly Mentionable[], typed: string): PersonMatch {
   const wanted = typed.trim().replace(/^@/, '').replaceAll(/\s+/g, ' ');
   // People whose name is in another script are shown as `王芳 (wang.fang)`.
   const typedAccount = (/ \(([\w.-]+)\)$/.exec(wanted)?.[1] ?? wanted).toLowerCase();

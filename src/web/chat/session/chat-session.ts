@@ -32,7 +32,7 @@ import {
   type ConversationsById,
   type Refused,
 } from '../model/chat-state.ts';
-import { findNames, conversationName, type Nameable, type OwnName } from '../model/names.ts';
+import { findNames, conversationName, type Mentionable, type OwnName } from '../model/names.ts';
 import { readMember, readOutsider, type Member, type Outsider } from '../../../client/rooms.ts';
 import { isRoom, isText, keyOf, sentence, type Conversation } from '../model/conversation.ts';
 import { withGap } from '../model/history.ts';
@@ -265,7 +265,7 @@ export class ChatSession {
   }
 
   /** Finds people whose account name or display name contains the text. */
-  async peopleWith(typed: string): Promise<readonly Nameable[]> {
+  async peopleWith(typed: string): Promise<readonly Mentionable[]> {
     // Strips the account name from a label such as `王芳 (wang.fang)`.
     const letters = typed.replace(/ \([\w.-]+\)$/, '');
     if (this.state.value.features === 'all') {
@@ -290,7 +290,7 @@ export class ChatSession {
   }
 
   /** People who can be mentioned in a conversation. */
-  async nameable(conversation: string): Promise<readonly Nameable[]> {
+  async nameable(conversation: string): Promise<readonly Mentionable[]> {
     const me = keyOf(this.state.value.account?.name ?? '');
     if (!isRoom(conversation))
       return [this.state.value.people.get(keyOf(conversation)) ?? { name: conversation, displayName: '' }];

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useContext, useEffect, useLayoutEffect, useState } from 'preact/hooks';
-import { findNames, type Nameable } from '../model/names.ts';
+import { findNames, type Mentionable } from '../model/names.ts';
 import { findEmoji, knownEmoji, loadEmoji, withEmoji, type EmojiCategory } from './emoji.tsx';
 import { Avatar } from './elements.tsx';
 import { NamesContext } from './text.tsx';
@@ -37,7 +37,7 @@ interface CompletionProps {
   readonly text: string;
   readonly caret: number;
   /** Loads the people who can be mentioned here. */
-  readonly people: () => Promise<readonly Nameable[]>;
+  readonly people: () => Promise<readonly Mentionable[]>;
   readonly conversation: string;
   readonly session: ChatSession;
 }
@@ -122,7 +122,7 @@ function useChoices(
   unfinished: Unfinished | null,
   { people, conversation, session }: CompletionProps,
 ): readonly Choice[] {
-  const [names, setNames] = useState<readonly Nameable[]>([]);
+  const [names, setNames] = useState<readonly Mentionable[]>([]);
   const [emoji, setEmoji] = useState<readonly EmojiCategory[]>(knownEmoji() ?? []);
   const { rooms } = useContext(NamesContext);
   const kind = unfinished?.kind;
@@ -157,7 +157,7 @@ function useChoices(
   }));
 }
 
-const personChoice = ({ name, displayName }: Nameable): Choice => ({
+const personChoice = ({ name, displayName }: Mentionable): Choice => ({
   text: `@${name}`,
   picture: <Avatar name={name} />,
   name: displayName === '' ? name : displayName,
@@ -182,7 +182,7 @@ const commandChoices = (word: string, conversation: string): readonly Choice[] =
     return { text: `/${name}`, picture: null, name: `/${name}`, hint: say(command.help), names: [name] };
   }).sort((a, b) => Number(b.text === `/${word}`) - Number(a.text === `/${word}`));
 
-const roomChoice = ({ name }: Nameable): Choice => ({
+const roomChoice = ({ name }: Mentionable): Choice => ({
   text: `#${name}`,
   picture: <Avatar name={`#${name}`} />,
   name: `#${name}`,

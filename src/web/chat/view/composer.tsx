@@ -4,7 +4,7 @@ import { escapeText } from '../../../chat/text/visible-text.ts';
 import { defaultLimits } from '../../../client/client-types.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { FileButton, pasteFiles, withItsFile, withoutFile, type FileField } from '../files/file-field.tsx';
-import type { Nameable } from '../model/names.ts';
+import type { Mentionable } from '../model/names.ts';
 import type { Drafts, Edit, RecentEmoji } from '../session/device-storage.ts';
 import { knownPieces, later, laterInPlace } from '../later.tsx';
 import type { PressKey } from './completion.tsx';
@@ -41,7 +41,7 @@ interface ComposerProps {
   readonly drafts: Drafts;
   readonly recentEmoji: RecentEmoji;
   /** Loads the people who can be mentioned here. */
-  readonly people: () => Promise<readonly Nameable[]>;
+  readonly people: () => Promise<readonly Mentionable[]>;
   /** The message that is being answered. */
   readonly answering: ConversationLine | null;
   readonly onStopAnswering: () => void;

@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
-import { findNames, personMeant, type Nameable } from '../model/names.ts';
+import { findNames, matchPerson, type Mentionable } from '../model/names.ts';
 import { Avatar, isOfInputMethod } from './elements.tsx';
 import { useKept } from './dialog-parts.tsx';
 import { say } from '../words/all.ts';
@@ -20,7 +20,7 @@ interface PersonFieldProps {
   /** People who are not suggested. */
   readonly exclude: readonly string[];
   /** Called when a suggestion is chosen. `clear` is a name that identifies the person unambiguously. */
-  readonly onChoose: (person: Nameable, clear: string) => void;
+  readonly onChoose: (person: Mentionable, clear: string) => void;
   /** Called on Enter if no suggestion is highlighted, and the text is a full name or matches nobody. Without it, the form is submitted. */
   readonly onEnter?: (() => void) | undefined;
 }
@@ -28,7 +28,7 @@ interface PersonFieldProps {
 /** A field for a person's account name or display name, with suggestions below it. */
 export function PersonField(props: PersonFieldProps): JSX.Element {
   const { label, typed, current = typed, onType, session, exclude, onChoose, onEnter } = props;
-  const [people, setPeople] = useState<readonly Nameable[]>([]);
+  const [people, setPeople] = useState<readonly Mentionable[]>([]);
   const [marked, setMarked] = useState(-1);
   const [isOpen, setIsOpen] = useState(false);
   const id = useId();
@@ -54,10 +54,10 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
         )
       : [];
   /** The suggestion that Enter adds. There is none if the text is already somebody's full name. */
-  const best = onEnter !== undefined && personMeant(people, word).kind === 'nobody' ? shown[0] : undefined;
-  const choose = (person: Nameable): void => {
+  const best = onEnter !== undefined && matchPerson(people, word).kind === 'nobody' ? shown[0] : undefined;
+  const choose = (person: Mentionable): void => {
     // Two people may have the same display name.
-    const isClear = personMeant(people, person.displayName).kind === 'one';
+    const isClear = matchPerson(people, person.displayName).kind === 'one';
     setIsOpen(false);
     onChoose(person, person.displayName !== '' && isClear ? person.displayName : person.name);
   };
@@ -130,7 +130,7 @@ type Named =
 export async function whoIsNamed(session: ChatSession, typed: string): Promise<Named> {
   const word = wordIn(typed);
   const people = await session.peopleWith(word);
-  const meant = personMeant(people, word);
+  const meant = matchPerson(people, word);
   if (meant.kind === 'several')
     return { kind: 'unclear', why: say('severalCalled', { name: word, names: meant.names.join(', ') }) };
   if (meant.kind === 'one') return { ...meant, shown: word };

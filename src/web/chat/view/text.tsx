@@ -10,7 +10,7 @@ import { FileView } from '../files/files.tsx';
 import type { Markup } from '../../../chat/text/marks.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { TOGETHER_MS } from '../model/rows.ts';
-import { shownName, type Nameable } from '../model/names.ts';
+import { shownName, type Mentionable } from '../model/names.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 
 const CALLED = /(^|[^\w.-])@(\w[\w.-]*)/g;
@@ -270,7 +270,7 @@ export interface Names {
   readonly isBot: (name: string) => boolean;
   readonly isRoom: (name: string) => boolean;
   /** All rooms that the user can see, without the `#`. */
-  readonly rooms: readonly Nameable[];
+  readonly rooms: readonly Mentionable[];
 }
 
 export const namesOf = ({ account, people, online, talks: conversations, rooms }: ChatState): Names => ({
