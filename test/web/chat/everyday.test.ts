@@ -5,7 +5,7 @@ import { prepare } from '../../../src/web/chat/files/attachments.ts';
 import { findNames, matchPerson } from '../../../src/web/chat/model/names.ts';
 import { withHistory, withLine } from '../../../src/web/chat/model/history.ts';
 import { newConversation } from '../../../src/web/chat/model/conversation.ts';
-import { hasTrace, runsOf, sharesQuote } from '../../../src/web/chat/model/rows.ts';
+import { isLineShown, runsOf, sharesQuote } from '../../../src/web/chat/model/rows.ts';
 import { spokenText } from '../../../src/web/chat/view/text.tsx';
 
 describe('a person is found by the names that people read', () => {
@@ -123,10 +123,10 @@ describe('pictures that one person sent stand together', () => {
   it('and a deleted message stays only for its thread, or for a day if an operator deleted it', () => {
     const own = line(1, { kind: 'deleted' });
     const sentMs = Date.parse(own.time);
-    expect(hasTrace(own, new Map(), sentMs)).toBe(false);
-    expect(hasTrace(own, new Map([[1, { count: 2, time: own.time }]]), sentMs)).toBe(true);
-    expect(hasTrace({ ...own, text: 'ben' }, new Map(), sentMs + 3_600_000)).toBe(true);
-    expect(hasTrace({ ...own, text: 'ben' }, new Map(), sentMs + 25 * 3_600_000)).toBe(false);
+    expect(isLineShown(own, new Map(), sentMs)).toBe(false);
+    expect(isLineShown(own, new Map([[1, { count: 2, time: own.time }]]), sentMs)).toBe(true);
+    expect(isLineShown({ ...own, text: 'ben' }, new Map(), sentMs + 3_600_000)).toBe(true);
+    expect(isLineShown({ ...own, text: 'ben' }, new Map(), sentMs + 25 * 3_600_000)).toBe(false);
   });
 });
 

@@ -12,7 +12,7 @@ const ONE_MESSAGE_MS = 10_000;
 const REMOVAL_SHOWN_MS = 86_400_000;
 
 /** Whether a line is shown. A deleted message disappears, unless it starts a thread, or it is recent and an operator deleted it. */
-export const hasTrace = (
+export const isLineShown = (
   { id, kind, text, time }: ConversationLine,
   answers: ReplySummaries,
   nowMs = Date.now(),
@@ -26,7 +26,7 @@ export function lineBefore(
   answers: ReplySummaries,
 ): ConversationLine | undefined {
   for (let at = place - 1; at >= 0; at -= 1) {
-    const line = pages[at]?.lines.findLast((one) => hasTrace(one, answers));
+    const line = pages[at]?.lines.findLast((one) => isLineShown(one, answers));
     if (line !== undefined) return line;
   }
   return undefined;

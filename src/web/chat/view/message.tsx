@@ -27,7 +27,7 @@ import {
   spokenText,
   type Names,
 } from './text.tsx';
-import { hasTrace, runsOf, sharesQuote, shownText, type Run } from '../model/rows.ts';
+import { isLineShown, runsOf, sharesQuote, shownText, type Run } from '../model/rows.ts';
 import { Avatar, Icon, tintOf } from './elements.tsx';
 import { beginningOf } from '../../../chat/text/letters.ts';
 import { fileIn } from '../../../chat/text/file-address.ts';
@@ -66,7 +66,7 @@ export function MessagePage(props: MessagePageProps): JSX.Element {
   const { page, before, me, receivedUpTo, firstUnread, awaited, watch, onFound } = props;
   const { keptId, quoted, changes, reactions } = props;
   const answers = useContext(AnswersContext);
-  const lines = page.lines.filter((line) => line.id === keptId || hasTrace(line, answers));
+  const lines = page.lines.filter((line) => line.id === keptId || isLineShown(line, answers));
   const element = useRef<HTMLOListElement>(null);
   const [height, setHeight] = useState<number | null>(null);
   useEffect(
