@@ -16,7 +16,7 @@ import {
   withConversation,
   type ChatState,
 } from '../../../src/web/chat/model/chat-state.ts';
-import { callsMe } from '../../../src/web/chat/model/conversation.ts';
+import { isForMe } from '../../../src/web/chat/model/conversation.ts';
 import { ActivityLoader } from '../../../src/web/chat/session/activity-loader.ts';
 import { MemoryStorage } from '../../../src/web/chat/session/device-storage.ts';
 import { Store } from '../../../src/web/chat/session/store.ts';
@@ -85,7 +85,7 @@ it('a muted thread counts nowhere, but for mentions in it', () => {
   );
   expect(idsOf(newActivity(muted))).toEqual([40]);
   expect(unreadTotals(withMentionCounts(muted)).calls).toBe(1);
-  expect(lines.map((it) => callsMe(muted, it))).toEqual([true, false, false, false]);
+  expect(lines.map((it) => isForMe(muted, it))).toEqual([true, false, false, false]);
 });
 
 it('replies are grouped by thread at the place of the newest, and a mention keeps its row', () => {

@@ -3,7 +3,7 @@ import type { ClientReply } from '../../../src/client/client-types.ts';
 import type { Attachment } from '../../../src/web/chat/files/files.tsx';
 import { Attachments, type Waiting } from '../../../src/web/chat/files/attachments.ts';
 import { outgoingOf, refusedBy, sendLine } from '../../../src/web/chat/model/chat-state.ts';
-import { sentence } from '../../../src/web/chat/model/conversation.ts';
+import { refusalSentence } from '../../../src/web/chat/model/conversation.ts';
 import { Drafts, MemoryStorage } from '../../../src/web/chat/session/device-storage.ts';
 import { Store } from '../../../src/web/chat/session/store.ts';
 import { until } from '../../support/until.ts';
@@ -36,7 +36,7 @@ class Desk {
         this.posted.push(line);
         return this.refusal === '' ? reply(line, 'ok') : reply(line, 'denied', this.refusal);
       },
-      explain: sentence,
+      explain: refusalSentence,
       drafts: () => this.drafts,
     },
     {

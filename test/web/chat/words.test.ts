@@ -4,7 +4,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { passwordFault } from '../../../src/chat/pipe/names-and-passwords.ts';
 import { invalidReply } from '../../../src/chat/pipe/replies.ts';
 import { REFUSALS, refusalText } from '../../../src/chat/text/refusals.ts';
-import { sentence } from '../../../src/web/chat/model/conversation.ts';
+import { refusalSentence } from '../../../src/web/chat/model/conversation.ts';
 import { roomEventText } from '../../../src/web/chat/words/room-events.ts';
 import { say as sayAll } from '../../../src/web/chat/words/all.ts';
 import { answers, englishAnswers } from '../../../src/web/chat/words/answers.ts';
@@ -81,17 +81,23 @@ it('each text of a refusal belongs to a reason, and uses only the places that th
 });
 
 it("a refusal is shown by its reason, and an unknown one in the node's words", () => {
-  expect(sentence(invalidReply(passwordFault('abc', 'ann') ?? '').text)).toBe(
+  expect(refusalSentence(invalidReply(passwordFault('abc', 'ann') ?? '').text)).toBe(
     'A password needs at least 6 characters.',
   );
-  expect(sentence('[an operator has closed this account]')).toBe('An operator has closed this account.');
-  expect(sentence('[the moon is full]')).toBe('The moon is full.');
+  expect(refusalSentence('[an operator has closed this account]')).toBe(
+    'An operator has closed this account.',
+  );
+  expect(refusalSentence('[the moon is full]')).toBe('The moon is full.');
 });
 
 it('a refusal names people by their display names, and repeats other names as they were typed', () => {
   const shown = (): string => 'Ben Yılmaz';
-  expect(sentence('[ben has blocked you, nothing was sent]', shown)).toBe('Ben Yılmaz has blocked you.');
-  expect(sentence('[ben is the name of another account]', shown)).toBe('ben is the name of another account.');
+  expect(refusalSentence('[ben has blocked you, nothing was sent]', shown)).toBe(
+    'Ben Yılmaz has blocked you.',
+  );
+  expect(refusalSentence('[ben is the name of another account]', shown)).toBe(
+    'ben is the name of another account.',
+  );
 });
 
 it.each([[['en-US@posix']], [['C', 'de-AT']], [[]], [['x', 'i-klingon', '*']]])(

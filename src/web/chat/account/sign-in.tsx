@@ -3,7 +3,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { nameFault } from '../../../chat/text/visible-text.ts';
 import { nextAccount, ownName } from '../model/names.ts';
 import type { QueuePlace } from '../model/chat-state.ts';
-import { sentence, conversationAddress } from '../model/conversation.ts';
+import { refusalSentence, conversationAddress } from '../model/conversation.ts';
 import { Button } from '../../shared/controls.tsx';
 import type { ChatSession, SignInOutcome } from '../session/chat-session.ts';
 import type { Tab } from '../session/tab.ts';
@@ -278,7 +278,7 @@ function Forgotten({ session }: { readonly session: ChatSession }): JSX.Element 
     setSaid(
       code === 'ok'
         ? { kind: 'done', text: say('linkSent', { mail: mail.trim() }) }
-        : { kind: 'refused', text: code === 'busy' ? say('tooManyLinks') : sentence(text) },
+        : { kind: 'refused', text: code === 'busy' ? say('tooManyLinks') : refusalSentence(text) },
     );
   };
   return (

@@ -2,7 +2,7 @@ import { mentions } from '../../../chat/text/links.ts';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState } from './chat-state.ts';
 import { changed } from './history.ts';
-import { callsMe, isText, keyOf } from './conversation.ts';
+import { isForMe, isText, keyOf } from './conversation.ts';
 
 export interface Entry extends ConversationLine {
   /** The first message of its thread; 0 if it is not a reply. */
@@ -105,7 +105,7 @@ export function mayConcern(state: ChatState, line: ConversationLine, isPushed: b
   // Entries name their room, which may have been renamed.
   if (line.kind === 'room') return true;
   if (keyOf(line.from) === keyOf(state.account?.name ?? '')) return line.kind === 'left';
-  if (line.kind !== 'edit') return !isPushed && isText(line) && (line.about > 0 || callsMe(state, line));
+  if (line.kind !== 'edit') return !isPushed && isText(line) && (line.about > 0 || isForMe(state, line));
   const isListed = state.activity?.lines.some(({ id }) => id === line.about) ?? false;
   return mentions(line.text, state.account?.name ?? '') !== isListed;
 }

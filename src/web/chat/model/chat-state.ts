@@ -6,14 +6,14 @@ import type { Trouble } from '../session/notices.ts';
 import { newActivity, withMentionCounts, type Activity } from './activity.ts';
 import {
   MAX_COUNTED,
-  callsMe,
+  isForMe,
   isRoom,
   isText,
   keyOf,
   linesOf,
   newConversation,
   readsAll,
-  sentence,
+  refusalSentence,
   type Conversation,
 } from './conversation.ts';
 import { notifiedCount, changed, unreadIn, withGap, withLine } from './history.ts';
@@ -148,7 +148,7 @@ export function withNewLine(
   const after = withRoomChange(state, line);
   const found = state.found && changed([{ key: 0, lines: state.found }], line).flatMap(({ lines }) => lines);
   const quoted = withQuotesChanged(state.quoted, line);
-  const isCall = callsMe(state, line);
+  const isCall = isForMe(state, line);
   return withConversation({ ...after, early, found, quoted }, line.conversation, (conversation) => {
     const unread = unreadAfter(conversation, line, { isMine, where });
     const mentions = conversation.mentions + (isCall && unread > conversation.unread ? 1 : 0);
@@ -320,7 +320,11 @@ export const conversationsById = (outgoing: readonly Outgoing[]): ConversationsB
   );
 
 /** Returns the message that this reply permanently refuses, or null. */
-export function refusedBy(reply: ClientReply, places: ConversationsById, explain = sentence): Refused | null {
+export function refusedBy(
+  reply: ClientReply,
+  places: ConversationsById,
+  explain = refusalSentence,
+): Refused | null {
   const message = readSendLine(reply.line, places);
   // `kept` means that the client was closed, and sends the message on its next start.
   if (reply.code === 'ok' || reply.code === 'kept' || message === undefined || message.text === '')

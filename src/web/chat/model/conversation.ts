@@ -96,7 +96,7 @@ export function listedConversations({ talks: conversations, rooms }: ChatState):
 }
 
 /** Whether a message mentions the account by its name or `@all`, answers one of its messages, or is known to be in one of its threads. */
-export function callsMe(state: ChatState, line: ConversationLine): boolean {
+export function isForMe(state: ChatState, line: ConversationLine): boolean {
   const me = state.account?.name ?? '';
   if (!isText(line) || keyOf(line.from) === keyOf(me)) return false;
   if (mentions(line.text, me)) return true;
@@ -121,7 +121,7 @@ export function isInMutedThread({ activity, quoted }: ChatState, { id, about }: 
 export const isBy = ({ by }: Reaction, name: string): boolean => by.some((one) => keyOf(one) === keyOf(name));
 
 /** The target in the hash of the page's address. */
-export interface Place {
+export interface Route {
   /** A person or a room; null: the list of conversations, or the conversation of the line. */
   readonly talk: string | null;
   /** ID of the line that is to be shown; null: the newest. */
@@ -131,9 +131,9 @@ export interface Place {
 const ADDRESS = /^#(.*?)(?:\/(\d{1,15}))?$/;
 /** A room, a person, or a deleted account (`ann~17`). */
 const CONVERSATION = /^#?[A-Za-z0-9_.-]{1,32}(?:~\d{1,15})?$/;
-const NOWHERE: Place = { talk: null, line: null };
+const NOWHERE: Route = { talk: null, line: null };
 /** The target that shows Activity instead of a conversation. */
-export const ACTIVITY: Place = { talk: null, line: null };
+export const ACTIVITY: Route = { talk: null, line: null };
 /** It cannot collide with a conversation, because no name contains a slash. */
 export const ACTIVITY_ADDRESS = '#/activity';
 
@@ -147,7 +147,7 @@ export const lineAddress = (name: string, id: number): string => `${conversation
 export const messageAddress = (id: number): string => `/#/${id}`;
 
 /** Parses the hash of the page's address. The hash is untrusted, so an invalid name leads to the list and never reaches a command. */
-export function readPlace(hash: string): Place {
+export function parseRoute(hash: string): Route {
   if (hash === ACTIVITY_ADDRESS) return ACTIVITY;
   const [, address = '', id] = ADDRESS.exec(hash) ?? [];
   if (address === '' && id !== undefined) return { talk: null, line: Number(id) };
@@ -169,7 +169,7 @@ const ABOUT_SOMEBODY =
  * A node's refusal in the reader's language. For an unknown reason, the node's own words as a sentence.
  * @param shown the display name of a person or a group conversation.
  */
-export function sentence(text: string, shown = (name: string): string => name): string {
+export function refusalSentence(text: string, shown = (name: string): string => name): string {
   const refusal = refusalIn(text);
   const named = refusal && ABOUT_SOMEBODY.test(refusal.reason) && { subject: shown(refusal.subject ?? '') };
   const own = refusal && answer(refusal.reason, { ...refusal, ...named });

@@ -34,7 +34,7 @@ import {
 } from '../model/chat-state.ts';
 import { findNames, conversationName, type Mentionable, type OwnName } from '../model/names.ts';
 import { readMember, readOutsider, type Member, type Outsider } from '../../../client/rooms.ts';
-import { isRoom, isText, keyOf, sentence, type Conversation } from '../model/conversation.ts';
+import { isRoom, isText, keyOf, refusalSentence, type Conversation } from '../model/conversation.ts';
 import { withGap } from '../model/history.ts';
 import type { Device, DeviceStorage, Drafts } from './device-storage.ts';
 import { ActivityLoader } from './activity-loader.ts';
@@ -109,7 +109,7 @@ export class ChatSession {
 
   /** A node's refusal as a sentence for the user, with display names. */
   readonly explain = (text: string): string =>
-    sentence(text, (name) => conversationName(this.state.value, name));
+    refusalSentence(text, (name) => conversationName(this.state.value, name));
 
   /** Sends a request and resolves with its reply. If the client library rejects the request, the reply's code is `not-taken`. */
   readonly ask = async (line: string, signal?: AbortSignal): Promise<ClientReply> => {
@@ -240,7 +240,7 @@ export class ChatSession {
   }
 
   #signedIn(reply: ClientReply, account: Account | null): Outcome {
-    if (reply.code !== 'ok' || account === null) return { kind: 'refused', why: sentence(reply.text) };
+    if (reply.code !== 'ok' || account === null) return { kind: 'refused', why: refusalSentence(reply.text) };
     if (this.#lastName !== account.name) this.files.attachments?.forget();
     this.#lastName = account.name;
     const refused = this.#events.draftsOf(account.name).refused();

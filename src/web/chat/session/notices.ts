@@ -3,7 +3,7 @@ import { readReactions, type Reaction } from '../../../client/messages.ts';
 import type { Link, QueuePlace } from '../model/chat-state.ts';
 import type { ClientStatus } from '../../../client/client-types.ts';
 import { NOT_REACHED } from './connection.ts';
-import { keyOf, sentence } from '../model/conversation.ts';
+import { keyOf, refusalSentence } from '../model/conversation.ts';
 import { say } from '../words/say.ts';
 import { refusalIn, type Reason } from '../../../chat/text/refusals.ts';
 
@@ -133,8 +133,8 @@ const OVERLOADS: ReadonlySet<Reason | undefined> = new Set([
 export function troubleOf(code: string, text: string): Trouble {
   const reason = refusalIn(text)?.reason;
   if (reason === 'no-leader' || reason === 'no-majority') return { kind: 'too-few' };
-  if (reason === 'disks-full') return { kind: 'other', why: sentence(text) };
+  if (reason === 'disks-full') return { kind: 'other', why: refusalSentence(text) };
   if (code === 'busy' || OVERLOADS.has(reason))
-    return { kind: 'other', why: `${sentence(text)} ${say('tryingAgain')}` };
+    return { kind: 'other', why: `${refusalSentence(text)} ${say('tryingAgain')}` };
   return { kind: 'electing' };
 }

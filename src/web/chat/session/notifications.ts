@@ -2,7 +2,7 @@ import { clearingIn, type ConversationLine } from '../../../client/server-line.t
 import { isQuiet, type ChatState } from '../model/chat-state.ts';
 import { isNewTo } from '../model/activity.ts';
 import {
-  callsMe,
+  isForMe,
   isInMutedThread,
   isRoom,
   isText,
@@ -205,7 +205,7 @@ function isWanted(state: ChatState, line: ConversationLine): boolean {
   const { notify } = state.talks.get(keyOf(line.conversation)) ?? newConversation(line.conversation);
   if (notify === 'none' || line.isContinued === true) return false;
   const isOnlyForThread = line.isComment === true || isInMutedThread(state, line);
-  return (notify === 'all' && !isOnlyForThread) || callsMe(state, line);
+  return (notify === 'all' && !isOnlyForThread) || isForMe(state, line);
 }
 
 /** Whether the account still needs the notification. True for other accounts, and before the read marks are loaded. */

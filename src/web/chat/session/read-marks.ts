@@ -2,7 +2,7 @@ import type { ClientReply } from '../../../client/client-types.ts';
 import { withConversation, type ChatState } from '../model/chat-state.ts';
 import { unreadLines, withRead } from '../model/history.ts';
 import { hasUnreadBefore, textsAfter, type Seen } from '../model/reading.ts';
-import { callsMe, keyOf, type Conversation } from '../model/conversation.ts';
+import { isForMe, keyOf, type Conversation } from '../model/conversation.ts';
 import type { Store } from './store.ts';
 
 /** Moves the account's read marks, and keeps the counts of unread messages in step with them. */
@@ -73,7 +73,7 @@ export class ReadMarks {
       conversation === undefined || !this.#state.value.isLoaded ? null : unreadLines(conversation, this.#me);
     if (conversation === undefined || lines === null) return false;
     const unread = when === 'after-check' ? lines.length : Math.min(lines.length, conversation.unread);
-    const mentions = Math.min(unread, lines.filter((line) => callsMe(this.#state.value, line)).length);
+    const mentions = Math.min(unread, lines.filter((line) => isForMe(this.#state.value, line)).length);
     if (unread !== conversation.unread || mentions !== conversation.mentions)
       this.#state.change((state) =>
         withConversation(state, name, () => ({ ...conversation, unread, mentions })),

@@ -17,7 +17,7 @@ import {
   linesOf,
   newConversation,
   othersIn,
-  type Place,
+  type Route,
   type Conversation,
 } from '../model/conversation.ts';
 import type { Seen } from '../model/reading.ts';
@@ -42,7 +42,7 @@ const ThreadView = laterInPlace((all) => all.ThreadView);
 interface ConversationViewProps {
   readonly name: string;
   /** The route, which may name a line to show. */
-  readonly place: Place;
+  readonly place: Route;
   readonly state: ChatState;
   readonly session: ChatSession;
   readonly drafts: Drafts;

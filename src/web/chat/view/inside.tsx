@@ -6,9 +6,9 @@ import {
   keyOf,
   lineAddress,
   listedConversations,
-  readPlace,
+  parseRoute,
   conversationAddress,
-  type Place,
+  type Route,
 } from '../model/conversation.ts';
 import { NamesContext, namesOf, spokenText } from './text.tsx';
 import { NOTHING_SEEN, type Seen } from '../model/reading.ts';
@@ -61,7 +61,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
       conversations[0];
     const hasRoom = matchMedia('(min-width: 46.01rem)').matches;
     // Reads the current address, because the user may have just followed a link.
-    const now = readPlace(location.hash);
+    const now = parseRoute(location.hash);
     if (now !== ACTIVITY && now.talk === null && now.line === null && last !== undefined && hasRoom)
       location.replace(conversationAddress(last.name));
   }, [state.isLoaded]);
@@ -130,7 +130,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
 
 /** Follows a link to a message without its conversation: `/#/17`. @returns the text to show meanwhile; null: this is another link. */
 function useMessageLink(
-  { talk: conversation, line }: Place,
+  { talk: conversation, line }: Route,
   session: ChatSession,
   isSignedIn: boolean,
 ): string | null {
@@ -164,10 +164,10 @@ function useWaitingSign({ calls, others }: UnreadTotals): void {
 }
 
 /** The current route. It is kept in the page's address, so that a phone's back button leads to the list. Changes whenever a link is followed. */
-function usePlace(): Place {
-  const [place, setPlace] = useState(() => readPlace(location.hash));
+function usePlace(): Route {
+  const [place, setPlace] = useState(() => parseRoute(location.hash));
   useEffect(() => {
-    const look = (): void => setPlace(readPlace(location.hash));
+    const look = (): void => setPlace(parseRoute(location.hash));
     addEventListener('hashchange', look);
     return () => removeEventListener('hashchange', look);
   }, []);

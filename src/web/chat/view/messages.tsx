@@ -6,7 +6,7 @@ import { lastId, type Page } from '../model/history.ts';
 import { NOTHING_SEEN, hasUnreadBefore, readTo, textsAfter, type Seen } from '../model/reading.ts';
 import { lineBefore, sharesQuote } from '../model/rows.ts';
 import { knownPieces, laterInPlace } from '../later.tsx';
-import { MAX_COUNTED, type Place, type Conversation } from '../model/conversation.ts';
+import { MAX_COUNTED, type Route, type Conversation } from '../model/conversation.ts';
 import { Icon, hasKeyboard } from './elements.tsx';
 import { AnswersContext, MessagePage, WaitingMessage, type Watch } from './message.tsx';
 import type { Refusals } from './message-menu.tsx';
@@ -39,7 +39,7 @@ interface MessagesProps {
   /** The element above the first message. */
   readonly beginning: JSX.Element;
   /** The route. If it names a line, that line is shown and briefly highlighted. */
-  readonly sought: Place;
+  readonly sought: Route;
   readonly onOlder: () => void;
   readonly onNewer: () => void;
   /** The user wants to return to the newest lines. */
@@ -101,7 +101,7 @@ export function Messages(props: MessagesProps): JSX.Element {
   const move = (): void => {
     hasMoved.current = true;
   };
-  const [found, setFound] = useState<{ readonly place: Place; readonly id: number } | null>(null);
+  const [found, setFound] = useState<{ readonly place: Route; readonly id: number } | null>(null);
   const isOnItsWay = sought.line !== null && found?.place !== sought;
   // The view stays at the bottom until the target line is loaded.
   const isSettled = isPlaced && (!isOnItsWay || hasMoved.current);

@@ -2,7 +2,7 @@ import { Component, createContext, type ComponentChildren, type JSX } from 'prea
 import { useContext, useMemo } from 'preact/hooks';
 import { ME, markup, plainText } from '../../../chat/text/markup.ts';
 import { listed, locale, say } from '../words/say.ts';
-import { isText, keyOf, readPlace, conversationAddress, type Conversation } from '../model/conversation.ts';
+import { isText, keyOf, parseRoute, conversationAddress, type Conversation } from '../model/conversation.ts';
 import { hashOfOwn } from '../session/connection.ts';
 import { countOnlyEmoji } from '../../../chat/text/letters.ts';
 import { fileIn } from '../../../chat/text/file-address.ts';
@@ -208,7 +208,7 @@ function Table({ columns, rows }: Extract<Markup, { readonly type: 'table' }>): 
 /** A link to a conversation or a message opens in this page, whichever node it names: the user may have no login at that node. */
 function targetOf(url: string): { readonly href: string; readonly target?: string; readonly rel?: string } {
   const hash = hashOfOwn(url) ?? '';
-  const { talk: conversation, line } = readPlace(hash);
+  const { talk: conversation, line } = parseRoute(hash);
   return conversation === null && line === null
     ? { href: url, target: '_blank', rel: 'noopener noreferrer nofollow' }
     : { href: hash };
