@@ -11,12 +11,12 @@ type Translated<English> = {
 };
 
 /** A text without a key, written inline in English. It begins with a capital, while keys begin with a lowercase letter. */
-export type Unnamed = Capitalize<string>;
+export type InlineText = Capitalize<string>;
 
 /** A translation. It must have every key of the English texts, and may also translate inline texts. */
 export interface Language {
   readonly first: Translated<typeof first>;
-  readonly rest: Translated<typeof rest> & { readonly [Text in Unnamed]?: string };
+  readonly rest: Translated<typeof rest> & { readonly [Text in InlineText]?: string };
 }
 
 /** The native names of the languages, by code. */
