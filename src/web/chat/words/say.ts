@@ -93,16 +93,16 @@ export async function loadWords(part: 'first' | 'rest'): Promise<void> {
 }
 
 type PlacesIn<Text> = Text extends `${string}{${infer Place}}${infer Rest}` ? Place | PlacesIn<Rest> : never;
-type PlacesOf<Text> = Text extends string ? PlacesIn<Text> : 'n' | PlacesIn<Text[keyof Text]>;
+type PlaceholdersOf<Text> = Text extends string ? PlacesIn<Text> : 'n' | PlacesIn<Text[keyof Text]>;
 
 /** The type of `say`. A missing placeholder value is a compile error. `Free` is the type of the inline texts allowed. */
 export type Say<English, Value = string | number, Said = string, Free extends string = never> = <
   const Name extends (keyof English & string) | Free,
 >(
   name: Name,
-  ...places: [PlacesOf<Name extends keyof English ? English[Name] : Name>] extends [never]
+  ...places: [PlaceholdersOf<Name extends keyof English ? English[Name] : Name>] extends [never]
     ? []
-    : [Readonly<Record<PlacesOf<Name extends keyof English ? English[Name] : Name>, Value>>]
+    : [Readonly<Record<PlaceholdersOf<Name extends keyof English ? English[Name] : Name>, Value>>]
 ) => Said;
 
 const PLACE = /\{(\w+)\}/;
