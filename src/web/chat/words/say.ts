@@ -92,8 +92,12 @@ export async function loadWords(part: 'first' | 'rest'): Promise<void> {
   said = { ...said, ...found?.said };
 }
 
-type PlacesIn<Text> = Text extends `${string}{${infer Place}}${infer Rest}` ? Place | PlacesIn<Rest> : never;
-type PlaceholdersOf<Text> = Text extends string ? PlacesIn<Text> : 'n' | PlacesIn<Text[keyof Text]>;
+type PlaceholdersIn<Text> = Text extends `${string}{${infer Place}}${infer Rest}`
+  ? Place | PlaceholdersIn<Rest>
+  : never;
+type PlaceholdersOf<Text> = Text extends string
+  ? PlaceholdersIn<Text>
+  : 'n' | PlaceholdersIn<Text[keyof Text]>;
 
 /** The type of `say`. A missing placeholder value is a compile error. `Free` is the type of the inline texts allowed. */
 export type Say<English, Value = string | number, Said = string, Free extends string = never> = <
