@@ -109,7 +109,7 @@ export type Say<English, Value = string | number, Said = string, Free extends st
     : [Readonly<Record<PlaceholdersOf<Name extends keyof English ? English[Name] : Name>, Value>>]
 ) => Said;
 
-const PLACE = /\{(\w+)\}/;
+const PLACEHOLDER = /\{(\w+)\}/;
 
 /** Looks up a text and fills its placeholders. The value `n` selects the plural form. */
 function filled(
@@ -118,7 +118,7 @@ function filled(
 ): readonly ComponentChildren[] {
   const text = own[name] ?? english[name] ?? name;
   const form = typeof text === 'string' ? text : (text[rules.select(Number(places['n']))] ?? text.other);
-  return form.split(PLACE).map((part, at) => {
+  return form.split(PLACEHOLDER).map((part, at) => {
     const value = at % 2 === 0 ? part : places[part];
     return typeof value === 'number' ? numbers.format(value) : value;
   });
