@@ -80,7 +80,7 @@ export class Attachments {
 
   choose(conversation: string, { key }: Attachment, sends: Attachment['sends']): void {
     this.#change(key, { sends, state: { kind: 'ready' } });
-    void this.#askRoom(conversation, key);
+    void this.#checkSize(conversation, key);
   }
 
   /**
@@ -190,7 +190,7 @@ export class Attachments {
   #prepareInTurn(conversation: string, key: number, file: File): void {
     this.#allPrepared = this.#allPrepared.then(() => this.#prepare(key, file));
     this.#prepared.set(key, this.#allPrepared);
-    void this.#allPrepared.then(() => this.#askRoom(conversation, key));
+    void this.#allPrepared.then(() => this.#checkSize(conversation, key));
   }
 
   async #prepare(key: number, file: File): Promise<void> {
@@ -209,7 +209,7 @@ export class Attachments {
   }
 
   /** Checks the file's size with the cluster, so that a file that is too large is rejected before the message is sent. */
-  async #askRoom(conversation: string, key: number): Promise<void> {
+  async #checkSize(conversation: string, key: number): Promise<void> {
     const file = this.#of(conversation).find((it) => it.key === key);
     if (file?.state.kind !== 'ready') return;
     const { code, text } = await this.#session.ask(`upload|${contentOf(file).size}`);
