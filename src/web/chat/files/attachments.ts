@@ -95,7 +95,7 @@ export class Attachments {
       this.#messages.set(key, keys);
       const caption = place === 0 ? text : '';
       this.#change(key, { caption, answers, state: { kind: 'waiting' } });
-      this.#holdWords(conversation, key, caption);
+      this.#holdCaption(conversation, key, caption);
       this.#sendInTurn(conversation, key);
     }
   }
@@ -176,7 +176,7 @@ export class Attachments {
     this.#release(key);
     const { code, text } = await reply;
     if (code === 'ok') return this.#drop(key);
-    this.#holdWords(conversation, key, caption);
+    this.#holdCaption(conversation, key, caption);
     this.#change(key, { state: { kind: 'failed', why: this.#session.explain(text), isFinal: false } });
   }
 
@@ -224,7 +224,7 @@ export class Attachments {
     this.#change(key, { caption: '', state: { kind: 'failed', why, isFinal: true } });
   }
 
-  #holdWords(conversation: string, key: number, caption: string): void {
+  #holdCaption(conversation: string, key: number, caption: string): void {
     if (caption !== '') this.#held.set(key, this.#session.drafts().hold(conversation, caption));
   }
 
