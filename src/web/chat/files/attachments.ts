@@ -71,7 +71,7 @@ export class Attachments {
 
   remove(conversation: string, { key }: Attachment): void {
     this.#running.get(key)?.abort();
-    this.#returnWords(conversation, key);
+    this.#returnCaption(conversation, key);
     const keys = this.#messages.get(key) ?? [];
     this.#drop(key);
     // The others may have waited only for this one.
@@ -220,7 +220,7 @@ export class Attachments {
 
   /** Marks a file as permanently failed, and returns its caption to the composer. */
   #refuse(key: number, why: string): void {
-    this.#returnWords(this.#find(key)[0], key);
+    this.#returnCaption(this.#find(key)[0], key);
     this.#change(key, { caption: '', state: { kind: 'failed', why, isFinal: true } });
   }
 
@@ -233,7 +233,7 @@ export class Attachments {
     this.#held.delete(key);
   }
 
-  #returnWords(conversation: string, key: number): void {
+  #returnCaption(conversation: string, key: number): void {
     this.#held.get(key)?.giveBack(conversation);
     this.#held.delete(key);
   }
