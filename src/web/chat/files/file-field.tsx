@@ -40,7 +40,7 @@ export function useFiles(
   onProblem: (why: string) => void,
 ): UsedFiles {
   useStore(pending.waiting);
-  useEffect(keepPage, []);
+  useEffect(blockStrayDrops, []);
   /** How many nested elements the pointer has entered. */
   const depth = useRef(0);
   const [isDropping, setIsDropping] = useState(false);
@@ -82,7 +82,7 @@ export function useFiles(
 const hasFiles = ({ dataTransfer }: DragEvent): boolean => dataTransfer?.types.includes('Files') === true;
 
 /** A file dropped outside the conversation must not replace the page. */
-function keepPage(): () => void {
+function blockStrayDrops(): () => void {
   const keep = (event: DragEvent): void => {
     if (hasFiles(event)) event.preventDefault();
   };
