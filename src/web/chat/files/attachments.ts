@@ -3,7 +3,7 @@ import type { ClientReply } from '../../../client/client-types.ts';
 import { keyOf } from '../model/conversation.ts';
 import type { Drafts, Held } from '../session/device-storage.ts';
 import type { Store } from '../session/store.ts';
-import { contentOf, isAttached, type Answered, type Attachment } from './files.tsx';
+import { contentOf, isAttached, type ReplyTarget, type Attachment } from './files.tsx';
 import { removePhotoLocation } from '../../../client/location-metadata/photo.ts';
 import { withoutVideoLocation } from '../../../client/location-metadata/video.ts';
 import { webNodes } from '../session/connection.ts';
@@ -12,7 +12,7 @@ import { say } from '../words/all.ts';
 /** The part of the session that sending files needs. */
 export interface FileSession {
   /** @param answers the message that the file replies to. */
-  readonly ask: (line: string, answers?: Answered | null) => Promise<ClientReply>;
+  readonly ask: (line: string, answers?: ReplyTarget | null) => Promise<ClientReply>;
   /** A refusal as a sentence for the user. */
   readonly explain: (text: string) => string;
   /** Returns the drafts of the signed-in account. */
@@ -87,7 +87,7 @@ export class Attachments {
    * Uploads the attached files, and then posts them together. The text becomes the first one's caption. Later input starts a new message.
    * @param answers the message that the files reply to.
    */
-  send(conversation: string, text: string, answers: Answered | null = null): void {
+  send(conversation: string, text: string, answers: ReplyTarget | null = null): void {
     const keys = this.#of(conversation)
       .filter(isAttached)
       .map(({ key }) => key);

@@ -194,7 +194,7 @@ const addressesOf = (file: Pick<SentFile, 'id' | 'name'>): readonly string[] =>
   webNodes().map(({ url }) => url + pathOf(file));
 
 /** The message that is being replied to, and its conversation. */
-export interface Answered {
+export interface ReplyTarget {
   readonly id: number;
   readonly to: string;
 }
@@ -211,7 +211,7 @@ export interface Attachment {
   /** The caption, set once the file is being sent. */
   readonly caption: string;
   /** The message that it replies to, if any. */
-  readonly answers: Answered | null;
+  readonly answers: ReplyTarget | null;
   /** The URL of a preview image; null for other files. */
   readonly preview: string | null;
   readonly state:

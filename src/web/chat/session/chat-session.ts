@@ -15,7 +15,7 @@ import { refusalIn } from '../../../chat/text/refusals.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';
 import { refreshNodes } from '../../shared/connections/open-connection.ts';
 import { PendingFiles, loadPieces } from '../later.tsx';
-import type { Answered } from '../files/files.tsx';
+import type { ReplyTarget } from '../files/files.tsx';
 import {
   emptyState,
   outgoingOf,
@@ -452,7 +452,7 @@ export class ChatSession {
     });
   }
 
-  async #askForFile(line: string, answers: Answered | null): Promise<ClientReply> {
+  async #askForFile(line: string, answers: ReplyTarget | null): Promise<ClientReply> {
     if (answers !== null) this.#places = { ...this.#places, [answers.id]: answers.to };
     this.#fileLines.add(line);
     const reply = await this.ask(line);
