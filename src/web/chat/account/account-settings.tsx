@@ -14,7 +14,7 @@ import { factOf, hasEntry } from './arrival.ts';
 import { CompanyButton, companyHere, enterFromCompany } from './company.tsx';
 
 /** A success or error message for the user. */
-interface Told {
+interface StatusMessage {
   readonly kind: 'done' | 'refused';
   readonly text: string;
 }
@@ -116,7 +116,7 @@ interface MailSettingsProps {
 /** The form for the user's email address. An address takes effect once the user opens the link sent to it. */
 function MailSettings({ own, session }: MailSettingsProps): JSX.Element {
   const [typed, setTyped] = useState<string | null>(null);
-  const [said, setSaid] = useState<Told | null>(null);
+  const [said, setSaid] = useState<StatusMessage | null>(null);
   useEffect(() => {
     // Reloads on focus, because the confirmation link opens in another tab.
     const look = (): void => void session.lists.load();
@@ -218,7 +218,7 @@ function isDue({ company, lapses }: OwnAccount): boolean {
 
 /** Reminds a signed-in user to renew the single sign-on before it expires, and shows the outcome. */
 export function CompanyReminder({ state, session }: LoginSettingsProps): JSX.Element | null {
-  const [told, setTold] = useState<Told | null>(null);
+  const [told, setTold] = useState<StatusMessage | null>(null);
   const company = companyHere();
   useEffect(() => {
     if (company === null || !hasEntry()) return;
