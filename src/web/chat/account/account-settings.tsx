@@ -10,7 +10,7 @@ import { Field, Icon } from '../view/elements.tsx';
 import { daysAgo, shortDay } from '../view/text.tsx';
 import { say } from '../words/all.ts';
 import { locale } from '../words/say.ts';
-import { factOf, hasEntry } from './arrival.ts';
+import { pageSetting, hasEntry } from './arrival.ts';
 import { CompanyButton, companyHere, enterFromCompany } from './company.tsx';
 
 /** A success or error message for the user. */
@@ -37,7 +37,7 @@ export function LoginSettings({ state, session }: LoginSettingsProps): JSX.Eleme
           <PasswordForm session={session} />
         </details>
       )}
-      {hasVersion5 && (factOf('mail') !== null || own.mail !== '') && (
+      {hasVersion5 && (pageSetting('mail') !== null || own.mail !== '') && (
         <MailSettings own={own} session={session} />
       )}
       {hasVersion5 && <AppPasswords account={state.account?.name ?? ''} session={session} />}

@@ -1,7 +1,7 @@
 import { Store } from '../session/store.ts';
 
 /** Reads a setting that the server put into a `<meta>` element of the page; null if it is absent. */
-export const factOf = (name: 'registration' | 'invitations' | 'company' | 'mail'): string | null =>
+export const pageSetting = (name: 'registration' | 'invitations' | 'company' | 'mail'): string | null =>
   globalThis.document?.querySelector(`meta[name="conclave-${name}"]`)?.getAttribute('content') ?? null;
 
 /** A password reset link from an email. The ticket serves as a one-time password. */

@@ -5,7 +5,7 @@ import { Button } from '../../shared/controls.tsx';
 import type { ChatSession, SignInOutcome } from '../session/chat-session.ts';
 import { browserStorage } from '../session/device-storage.ts';
 import { say } from '../words/say.ts';
-import { factOf, takeEntry } from './arrival.ts';
+import { pageSetting, takeEntry } from './arrival.ts';
 
 /** Storage key for the tab's code while the browser is at the provider. A ticket is only valid with this code. */
 const CODE = 'conclave.company-code';
@@ -20,7 +20,7 @@ export function askWhoIsThere(isWanted: boolean): void {
 }
 
 /** The display name of the single sign-on provider; null if there is none. */
-export const companyHere = (): string | null => factOf('company');
+export const companyHere = (): string | null => pageSetting('company');
 
 interface CompanyButtonProps {
   readonly company: string;

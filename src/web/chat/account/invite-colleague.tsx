@@ -5,16 +5,16 @@ import type { ChatSession } from '../session/chat-session.ts';
 import { randomName } from '../session/connection.ts';
 import { Copyable } from '../view/dialog-parts.tsx';
 import { say } from '../words/all.ts';
-import { factOf } from './arrival.ts';
+import { pageSetting } from './arrival.ts';
 
 /** Gives the user a link with which a colleague can sign up. Shows nothing where only operators can invite. */
 export function InviteColleague({ session }: { readonly session: ChatSession }): JSX.Element | null {
   const [link, setLink] = useState('');
   const [problem, setProblem] = useState('');
   const [isBusy, setIsBusy] = useState(false);
-  const needsCode = factOf('registration') === 'invited' && factOf('invitations') === 'users';
-  const company = factOf('registration') === 'open' ? null : factOf('company');
-  if (!needsCode && company === null && factOf('registration') !== 'open') return null;
+  const needsCode = pageSetting('registration') === 'invited' && pageSetting('invitations') === 'users';
+  const company = pageSetting('registration') === 'open' ? null : pageSetting('company');
+  if (!needsCode && company === null && pageSetting('registration') !== 'open') return null;
   const invite = async (): Promise<void> => {
     if (!needsCode) return setLink(`${location.origin}/`);
     const code = randomName();

@@ -8,7 +8,7 @@ import { Button } from '../../shared/controls.tsx';
 import type { ChatSession, SignInOutcome } from '../session/chat-session.ts';
 import type { Tab } from '../session/tab.ts';
 import { Field, hasKeyboard } from '../view/elements.tsx';
-import { factOf, forgottenLink, hasEntry } from './arrival.ts';
+import { pageSetting, forgottenLink, hasEntry } from './arrival.ts';
 import { CompanyButton, companyHere, enterFromCompany } from './company.tsx';
 import { useIsLong } from '../later.tsx';
 import { useStore } from '../session/store.ts';
@@ -240,7 +240,7 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
             <p class="problem" role="alert">
               {problem}
             </p>
-            {mode === 'sign-in' && factOf('mail') !== null && (
+            {mode === 'sign-in' && pageSetting('mail') !== null && (
               <button class="as-link" type="button" onClick={() => change('forgotten')}>
                 {say('forgotPassword')}
               </button>
@@ -315,7 +315,7 @@ export type Registration = 'open' | 'invited' | 'closed';
 const TIMEOUT_MS = 5_000;
 
 function registrationHere(): Registration {
-  const said = factOf('registration');
+  const said = pageSetting('registration');
   return said === 'invited' || said === 'closed' ? said : 'open';
 }
 

@@ -42,7 +42,7 @@ import { HistoryLoader, AnnotationLoader, ProfileLoader, ListLoader } from './lo
 import { ReadMarks } from './read-marks.ts';
 import { linkAfter, readNotice, withPresence } from './notices.ts';
 import { Store } from './store.ts';
-import { factOf } from '../account/arrival.ts';
+import { pageSetting } from '../account/arrival.ts';
 import { connectWeb, webClientOptions, webNodes } from './connection.ts';
 import { say } from '../words/say.ts';
 
@@ -198,7 +198,7 @@ export class ChatSession {
     const id = accountId(name);
     const reply = await this.#askAbortably(password === '' ? `0|${id}` : `0|${id}|${password}`);
     if (reply.code === 'not-found')
-      return { kind: 'refused', why: say(factOf('mail') === null ? 'wrongPassword' : 'noSuchLogin') };
+      return { kind: 'refused', why: say(pageSetting('mail') === null ? 'wrongPassword' : 'noSuchLogin') };
     if (refusalIn(reply.text)?.reason === 'choose-password') return { kind: 'needs-own-password' };
     return this.#signedIn(reply, reply.code === 'ok' ? readLogin(reply, id) : null);
   }

@@ -1,4 +1,4 @@
-import { factOf } from '../account/arrival.ts';
+import { pageSetting } from '../account/arrival.ts';
 import { readReactions, type Reaction } from '../../../client/messages.ts';
 import type { Link, QueuePlace } from '../model/chat-state.ts';
 import type { ClientStatus } from '../../../client/client-types.ts';
@@ -65,7 +65,7 @@ export function readNotice(name: string, text: string): Notice {
         kind: 'logged-out',
         why:
           text === 'lapsed'
-            ? say('signedOutLapsed', { name: factOf('company') ?? '' })
+            ? say('signedOutLapsed', { name: pageSetting('company') ?? '' })
             : say(WHY[text as keyof typeof WHY] ?? 'signedOut'),
       };
     default:
