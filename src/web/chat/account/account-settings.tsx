@@ -10,7 +10,7 @@ import { Field, Icon } from '../view/elements.tsx';
 import { daysAgo, shortDay } from '../view/text.tsx';
 import { say } from '../words/all.ts';
 import { locale } from '../words/say.ts';
-import { pageSetting, hasEntry } from './arrival.ts';
+import { pageSetting, hasSsoTicket } from './arrival.ts';
 import { CompanyButton, companyHere, enterFromCompany } from './company.tsx';
 
 /** A success or error message for the user. */
@@ -221,7 +221,7 @@ export function CompanyReminder({ state, session }: LoginSettingsProps): JSX.Ele
   const [told, setTold] = useState<StatusMessage | null>(null);
   const company = companyHere();
   useEffect(() => {
-    if (company === null || !hasEntry()) return;
+    if (company === null || !hasSsoTicket()) return;
     void enterFromCompany(session).then((outcome) =>
       setTold(
         outcome.kind === 'refused'

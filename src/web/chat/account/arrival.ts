@@ -37,7 +37,7 @@ if ('document' in globalThis) {
 }
 
 /** Whether the browser has just returned from the single sign-on provider. */
-export const hasEntry = (): boolean => entry !== null;
+export const hasSsoTicket = (): boolean => entry !== null;
 
 /** Returns the single sign-on ticket, only once. */
 export function takeEntry(): string | null {

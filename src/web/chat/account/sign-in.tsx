@@ -8,7 +8,7 @@ import { Button } from '../../shared/controls.tsx';
 import type { ChatSession, SignInOutcome } from '../session/chat-session.ts';
 import type { Tab } from '../session/tab.ts';
 import { Field, hasKeyboard } from '../view/elements.tsx';
-import { pageSetting, forgottenLink, hasEntry } from './arrival.ts';
+import { pageSetting, forgottenLink, hasSsoTicket } from './arrival.ts';
 import { CompanyButton, companyHere, enterFromCompany } from './company.tsx';
 import { useIsLong } from '../later.tsx';
 import { useStore } from '../session/store.ts';
@@ -54,7 +54,7 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
   const [own, setOwn] = useState('');
   const [isBusy, setIsBusy] = useState(false);
   const isSlow = useIsLong(isBusy);
-  const [isReturning, setIsReturning] = useState(hasEntry);
+  const [isReturning, setIsReturning] = useState(hasSsoTicket);
   const [isFollowing, setIsFollowing] = useState(
     tab.isFollower && invitation === '' && linked === null && !isReturning,
   );
