@@ -40,7 +40,7 @@ if ('document' in globalThis) {
 export const hasSsoTicket = (): boolean => entry !== null;
 
 /** Returns the single sign-on ticket, only once. */
-export function takeEntry(): string | null {
+export function takeSsoTicket(): string | null {
   const taken = entry;
   entry = null;
   return taken;

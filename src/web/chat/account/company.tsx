@@ -5,7 +5,7 @@ import { Button } from '../../shared/controls.tsx';
 import type { ChatSession, SignInOutcome } from '../session/chat-session.ts';
 import { browserStorage } from '../session/device-storage.ts';
 import { say } from '../words/say.ts';
-import { pageSetting, takeEntry } from './arrival.ts';
+import { pageSetting, takeSsoTicket } from './arrival.ts';
 
 /** Storage key for the tab's code while the browser is at the provider. A ticket is only valid with this code. */
 const CODE = 'conclave.company-code';
@@ -63,7 +63,7 @@ async function leaveForCompany(): Promise<void> {
 export async function enterFromCompany(session: ChatSession): Promise<SignInOutcome> {
   const code = sessionStorage.getItem(CODE) ?? 'none';
   sessionStorage.removeItem(CODE);
-  const outcome = await session.enter(`vouch|${takeEntry() ?? 'none'}|${code}`);
+  const outcome = await session.enter(`vouch|${takeSsoTicket() ?? 'none'}|${code}`);
   if (outcome.kind !== 'refused') askWhoIsThere(false);
   return outcome;
 }
