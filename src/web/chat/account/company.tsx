@@ -13,7 +13,7 @@ const CODE = 'conclave.company-code';
 /** Set from a sign-out until the next single sign-on. The provider still knows the last user, and would sign them in without a question. */
 const ASK = 'conclave.ask-who';
 
-export function askWhoIsThere(isWanted: boolean): void {
+export function forceSsoPrompt(isWanted: boolean): void {
   const storage = browserStorage('localStorage');
   if (isWanted) storage.setItem(ASK, 'yes');
   else storage.removeItem(ASK);
@@ -64,6 +64,6 @@ export async function enterFromCompany(session: ChatSession): Promise<SignInOutc
   const code = sessionStorage.getItem(CODE) ?? 'none';
   sessionStorage.removeItem(CODE);
   const outcome = await session.enter(`vouch|${takeSsoTicket() ?? 'none'}|${code}`);
-  if (outcome.kind !== 'refused') askWhoIsThere(false);
+  if (outcome.kind !== 'refused') forceSsoPrompt(false);
   return outcome;
 }

@@ -1,6 +1,6 @@
 import type { ConversationLine } from '../../../client/server-line.ts';
 import type { Account } from '../../../client/requests.ts';
-import { askWhoIsThere } from '../account/company.tsx';
+import { forceSsoPrompt } from '../account/company.tsx';
 import { isText, keyOf } from '../model/conversation.ts';
 import { NOTHING_SEEN, type Seen } from '../model/reading.ts';
 import { ChatSession, type Outcome } from './chat-session.ts';
@@ -215,7 +215,7 @@ export class Tab {
     this.session.activity.forget();
     this.#storage.removeItem(OPEN + account.name);
     this.#tabStorage.setItem(SIGNED_OUT, 'yes');
-    askWhoIsThere(true);
+    forceSsoPrompt(true);
   }
 
   /** Keeps refused messages under the name of their author, who may have signed out by then. */
