@@ -11,7 +11,7 @@ import { daysAgo, shortDay } from '../view/text.tsx';
 import { say } from '../words/all.ts';
 import { locale } from '../words/say.ts';
 import { pageSetting, hasSsoTicket } from './arrival.ts';
-import { CompanyButton, companyHere, enterFromCompany } from './company.tsx';
+import { CompanyButton, ssoProviderName, enterFromCompany } from './company.tsx';
 
 /** A success or error message for the user. */
 interface StatusMessage {
@@ -27,7 +27,7 @@ interface LoginSettingsProps {
 /** The settings for how the user and their clients log in. */
 export function LoginSettings({ state, session }: LoginSettingsProps): JSX.Element {
   const { own, hasVersion5 } = state;
-  const company = hasVersion5 ? companyHere() : null;
+  const company = hasVersion5 ? ssoProviderName() : null;
   return (
     <>
       {company !== null && <CompanySettings company={company} lapses={own.lapses} />}
@@ -219,7 +219,7 @@ function isDue({ company, lapses }: OwnAccount): boolean {
 /** Reminds a signed-in user to renew the single sign-on before it expires, and shows the outcome. */
 export function CompanyReminder({ state, session }: LoginSettingsProps): JSX.Element | null {
   const [told, setTold] = useState<StatusMessage | null>(null);
-  const company = companyHere();
+  const company = ssoProviderName();
   useEffect(() => {
     if (company === null || !hasSsoTicket()) return;
     void enterFromCompany(session).then((outcome) =>

@@ -20,7 +20,7 @@ export function forceSsoPrompt(isWanted: boolean): void {
 }
 
 /** The display name of the single sign-on provider; null if there is none. */
-export const companyHere = (): string | null => pageSetting('company');
+export const ssoProviderName = (): string | null => pageSetting('company');
 
 interface CompanyButtonProps {
   readonly company: string;

@@ -9,7 +9,7 @@ import type { ChatSession, SignInOutcome } from '../session/chat-session.ts';
 import type { Tab } from '../session/tab.ts';
 import { Field, hasKeyboard } from '../view/elements.tsx';
 import { pageSetting, forgottenLink, hasSsoTicket } from './arrival.ts';
-import { CompanyButton, companyHere, enterFromCompany } from './company.tsx';
+import { CompanyButton, ssoProviderName, enterFromCompany } from './company.tsx';
 import { useIsLong } from '../later.tsx';
 import { useStore } from '../session/store.ts';
 import { say, sayWith } from '../words/say.ts';
@@ -41,7 +41,7 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
   const linked = useStore(forgottenLink);
   /** The account that is already signed in here, if any. */
   const present = session.state.value.account;
-  const company = companyHere();
+  const company = ssoProviderName();
   const [mode, setMode] = useState<Mode>(
     linked !== null ? 'linked' : isKnown && invitation === '' ? 'sign-in' : 'create',
   );
