@@ -11,7 +11,7 @@ import { daysAgo, shortDay } from '../view/text.tsx';
 import { say } from '../words/all.ts';
 import { locale } from '../words/say.ts';
 import { pageSetting, hasSsoTicket } from './arrival.ts';
-import { CompanyButton, ssoProviderName, enterFromCompany } from './company.tsx';
+import { CompanyButton, ssoProviderName, completeSsoLogin } from './company.tsx';
 
 /** A success or error message for the user. */
 interface StatusMessage {
@@ -222,7 +222,7 @@ export function CompanyReminder({ state, session }: LoginSettingsProps): JSX.Ele
   const company = ssoProviderName();
   useEffect(() => {
     if (company === null || !hasSsoTicket()) return;
-    void enterFromCompany(session).then((outcome) =>
+    void completeSsoLogin(session).then((outcome) =>
       setTold(
         outcome.kind === 'refused'
           ? { kind: 'refused', text: outcome.why }

@@ -60,7 +60,7 @@ async function leaveForCompany(): Promise<void> {
 }
 
 /** Completes single sign-on with the ticket that the browser returned with. */
-export async function enterFromCompany(session: ChatSession): Promise<SignInOutcome> {
+export async function completeSsoLogin(session: ChatSession): Promise<SignInOutcome> {
   const code = sessionStorage.getItem(CODE) ?? 'none';
   sessionStorage.removeItem(CODE);
   const outcome = await session.enter(`vouch|${takeSsoTicket() ?? 'none'}|${code}`);

@@ -9,7 +9,7 @@ import type { ChatSession, SignInOutcome } from '../session/chat-session.ts';
 import type { Tab } from '../session/tab.ts';
 import { Field, hasKeyboard } from '../view/elements.tsx';
 import { pageSetting, forgottenLink, hasSsoTicket } from './arrival.ts';
-import { CompanyButton, ssoProviderName, enterFromCompany } from './company.tsx';
+import { CompanyButton, ssoProviderName, completeSsoLogin } from './company.tsx';
 import { useIsLong } from '../later.tsx';
 import { useStore } from '../session/store.ts';
 import { say, sayWith } from '../words/say.ts';
@@ -116,7 +116,7 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
     }
   };
   useEffect(() => {
-    if (isReturning) void attempt(() => enterFromCompany(session)).then(() => setIsReturning(false));
+    if (isReturning) void attempt(() => completeSsoLogin(session)).then(() => setIsReturning(false));
     else if (neighbour !== null && isFollowing)
       void attempt(() => tab.follow(neighbour)).then(() => setIsFollowing(false));
   }, []);
