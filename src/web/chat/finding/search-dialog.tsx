@@ -22,13 +22,13 @@ interface SearchDialogProps {
 /** A form for the search filters, such as `from:ann`. It fills the search field, which shows users the syntax. */
 export function SearchDialog({ state, session, sought, onSearch, onClose }: SearchDialogProps): JSX.Element {
   const begun = readTyped(sought);
-  const [wanted, setWanted] = useState<Wanted>({
+  const [wanted, setWanted] = useState<SearchFields>({
     ...begun,
     from: begun.from && displayName(state.people, begun.from),
   });
   const [problem, setProblem] = useState('');
   const id = useId();
-  const set = (change: Partial<Wanted>): void => {
+  const set = (change: Partial<SearchFields>): void => {
     setWanted({ ...wanted, ...change });
     setProblem('');
   };
@@ -126,7 +126,7 @@ export function SearchDialog({ state, session, sought, onSearch, onClose }: Sear
 }
 
 /** The parts of a search. Empty ones are ignored. */
-interface Wanted {
+interface SearchFields {
   readonly words: string;
   /** The name of an account. */
   readonly from: string;
@@ -142,7 +142,7 @@ const TERM = /^(from|in|after|before|has):(.+)$/i;
 const DAY = /^(\d{4})-(\d{1,2})-(\d{1,2})$/;
 
 /** Formats a search for the search field: `tea from:ann in:#lobby after:2026-03-01`. */
-export const asTyped = ({ words, from, within, after, before, hasFile }: Wanted): string =>
+export const asTyped = ({ words, from, within, after, before, hasFile }: SearchFields): string =>
   [
     words.trim(),
     from && `from:${from}`,
@@ -155,7 +155,7 @@ export const asTyped = ({ words, from, within, after, before, hasFile }: Wanted)
     .join(' ');
 
 /** Parses the search field's text into its parts. Anything that is not a filter is a search word. */
-export function readTyped(typed: string): Wanted {
+export function readTyped(typed: string): SearchFields {
   const found = { words: [] as string[], from: '', in: '', after: '', before: '', has: '' };
   for (const word of typed.split(/\s+/)) {
     const [, name = '', value = ''] = TERM.exec(word) ?? [];
