@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { searchTerms } from '../../../src/chat/text/search-terms.ts';
 import { readPerson } from '../../../src/client/people.ts';
 import { emptyState, withConversation } from '../../../src/web/chat/model/chat-state.ts';
-import { asTyped, queryOf, readTyped } from '../../../src/web/chat/finding/search-dialog.tsx';
+import { formatSearch, queryOf, readTyped } from '../../../src/web/chat/finding/search-dialog.tsx';
 
 const state = withConversation(emptyState, '#Lobby', (talk) => talk);
 
@@ -17,7 +17,7 @@ it('the form writes what can also be typed, and reads it again', () => {
     before: '2026-04-01',
     hasFile: true,
   });
-  expect(asTyped(wanted)).toBe(typed);
+  expect(formatSearch(wanted)).toBe(typed);
   expect(readTyped('has:tea after:noon a:b in:')).toEqual({
     ...readTyped(''),
     words: 'has:tea after:noon a:b in:',

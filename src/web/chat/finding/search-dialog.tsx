@@ -37,7 +37,7 @@ export function SearchDialog({ state, session, sought, onSearch, onClose }: Sear
     const typed = wanted.from.trim();
     const meant = typed === '' ? null : await whoIsNamed(session, typed);
     if (meant?.kind === 'unclear') return setProblem(meant.why);
-    const search = asTyped({ ...wanted, from: meant?.name ?? '' });
+    const search = formatSearch({ ...wanted, from: meant?.name ?? '' });
     if (search === '') return setProblem(say('fillInOne'));
     onSearch(search);
     onClose();
@@ -142,7 +142,7 @@ const TERM = /^(from|in|after|before|has):(.+)$/i;
 const DAY = /^(\d{4})-(\d{1,2})-(\d{1,2})$/;
 
 /** Formats a search for the search field: `tea from:ann in:#lobby after:2026-03-01`. */
-export const asTyped = ({ words, from, within, after, before, hasFile }: SearchFields): string =>
+export const formatSearch = ({ words, from, within, after, before, hasFile }: SearchFields): string =>
   [
     words.trim(),
     from && `from:${from}`,
