@@ -2,13 +2,13 @@ import { expect, it } from 'vitest';
 import { searchTerms } from '../../../src/chat/text/search-terms.ts';
 import { readPerson } from '../../../src/client/people.ts';
 import { emptyState, withConversation } from '../../../src/web/chat/model/chat-state.ts';
-import { formatSearch, queryOf, readTyped } from '../../../src/web/chat/finding/search-dialog.tsx';
+import { formatSearch, queryOf, parseSearch } from '../../../src/web/chat/finding/search-dialog.tsx';
 
 const state = withConversation(emptyState, '#Lobby', (talk) => talk);
 
 it('the form writes what can also be typed, and reads it again', () => {
   const typed = 'green tea from:ann in:#lobby after:2026-03-01 before:2026-04-01 has:file';
-  const wanted = readTyped(typed);
+  const wanted = parseSearch(typed);
   expect(wanted).toEqual({
     words: 'green tea',
     from: 'ann',
@@ -18,8 +18,8 @@ it('the form writes what can also be typed, and reads it again', () => {
     hasFile: true,
   });
   expect(formatSearch(wanted)).toBe(typed);
-  expect(readTyped('has:tea after:noon a:b in:')).toEqual({
-    ...readTyped(''),
+  expect(parseSearch('has:tea after:noon a:b in:')).toEqual({
+    ...parseSearch(''),
     words: 'has:tea after:noon a:b in:',
   });
 });

@@ -21,7 +21,7 @@ interface SearchDialogProps {
 
 /** A form for the search filters, such as `from:ann`. It fills the search field, which shows users the syntax. */
 export function SearchDialog({ state, session, sought, onSearch, onClose }: SearchDialogProps): JSX.Element {
-  const begun = readTyped(sought);
+  const begun = parseSearch(sought);
   const [wanted, setWanted] = useState<SearchFields>({
     ...begun,
     from: begun.from && displayName(state.people, begun.from),
@@ -155,7 +155,7 @@ export const formatSearch = ({ words, from, within, after, before, hasFile }: Se
     .join(' ');
 
 /** Parses the search field's text into its parts. Anything that is not a filter is a search word. */
-export function readTyped(typed: string): SearchFields {
+export function parseSearch(typed: string): SearchFields {
   const found = { words: [] as string[], from: '', in: '', after: '', before: '', has: '' };
   for (const word of typed.split(/\s+/)) {
     const [, name = '', value = ''] = TERM.exec(word) ?? [];
