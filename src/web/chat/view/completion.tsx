@@ -330,8 +330,8 @@ function press(event: KeyboardEvent): void {
 /** Whether a key press types or pastes outside any field, and so should go to the composer. */
 function isForField({ key, altKey, ctrlKey, metaKey, target }: KeyboardEvent): boolean {
   if (target instanceof Element && target.closest('input, textarea, select') !== null) return false;
-  const isOrder = ctrlKey || metaKey;
-  return isOrder ? key.toLowerCase() === 'v' : !altKey && key !== ' ' && Array.from(key).length === 1;
+  const hasModifier = ctrlKey || metaKey;
+  return hasModifier ? key.toLowerCase() === 'v' : !altKey && key !== ' ' && Array.from(key).length === 1;
 }
 
 function nextEntry(step: 1 | -1, which: string): HTMLElement | undefined {
