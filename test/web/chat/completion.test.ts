@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { completed, isBegun, unfinishedAt } from '../../../src/web/chat/view/completion.tsx';
+import { completed, isPrefixMatch, unfinishedAt } from '../../../src/web/chat/view/completion.tsx';
 import { findNames } from '../../../src/web/chat/model/names.ts';
 
 it.each([
@@ -50,7 +50,7 @@ it.each([
   ['@5', ['x5', ''], false],
 ])('behind %s Enter takes %j: %s', (typed, names, isTaken) => {
   const unfinished = unfinishedAt(typed, typed.length);
-  expect(unfinished !== null && isBegun(unfinished, names)).toBe(isTaken);
+  expect(unfinished !== null && isPrefixMatch(unfinished, names)).toBe(isTaken);
 });
 
 it('writes what was chosen, with one space behind it', () => {

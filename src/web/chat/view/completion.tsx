@@ -53,7 +53,7 @@ export function Completion(props: CompletionProps): JSX.Element | null {
   const choices = useChoices(unfinished, props);
   const isOpen = unfinished !== null && unfinished.start !== closedAt && choices.length > 0;
   const [best] = choices;
-  const isMeant = unfinished !== null && best !== undefined && isBegun(unfinished, best.names);
+  const isMeant = unfinished !== null && best !== undefined && isPrefixMatch(unfinished, best.names);
   const word = `${unfinished?.start} ${unfinished?.word}`;
   const moved = choice?.of === word ? choice.at : null;
   const move = (to: number): void => setChoice({ of: word, at: (to + choices.length) % choices.length });
@@ -255,7 +255,7 @@ export function completed(
 }
 
 /** Whether the typed word is a prefix of a name, or of one of its words. If so, Enter picks it directly. */
-export const isBegun = ({ kind, word }: Unfinished, names: readonly string[]): boolean =>
+export const isPrefixMatch = ({ kind, word }: Unfinished, names: readonly string[]): boolean =>
   word !== '' &&
   names.some((name) =>
     [name, ...(kind === 'person' ? name.split(/[\s_.-]/) : [])].some((part) =>
