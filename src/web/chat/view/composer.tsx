@@ -121,13 +121,13 @@ export function Composer(props: ComposerProps): JSX.Element {
   };
   const press = (event: KeyboardEvent & { readonly currentTarget: HTMLTextAreaElement }): void => {
     if (isOfInputMethod(event)) return;
-    const isOrder = event.ctrlKey || event.metaKey;
-    const sign = isOrder ? SIGNS[event.key] : undefined;
-    if (!isOrder && keys.current?.(event) === true) event.preventDefault();
+    const hasModifier = event.ctrlKey || event.metaKey;
+    const sign = hasModifier ? SIGNS[event.key] : undefined;
+    if (!hasModifier && keys.current?.(event) === true) event.preventDefault();
     else if (sign !== undefined) {
       event.preventDefault();
       knownPieces()?.surround(event.currentTarget, sign);
-    } else if (event.key === 'Enter' && (isOrder || (!event.shiftKey && isOfKeys(event)))) {
+    } else if (event.key === 'Enter' && (hasModifier || (!event.shiftKey && isOfKeys(event)))) {
       event.preventDefault();
       submit();
     } else if (event.key === 'Escape' && editing !== null) onStopEditing();
