@@ -22,8 +22,8 @@ const SlashCommands = laterInPlace((all) => all.SlashCommands, 'silently');
 const EmojiPicker = later((all) => all.EmojiPicker);
 
 /** Bytes of a command besides its text: the command name, the longest conversation name, and a file ID. */
-const AROUND_BYTES = 96;
-const MAX_BYTES = defaultLimits.maxCommandBytes - AROUND_BYTES;
+const OVERHEAD_BYTES = 96;
+const MAX_BYTES = defaultLimits.maxCommandBytes - OVERHEAD_BYTES;
 /** From this length on, the remaining characters are shown. */
 const COUNTED_BYTES = 1_000;
 /** The markup that Ctrl or ⌘ with these keys puts around the selection. */
