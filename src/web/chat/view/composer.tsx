@@ -27,7 +27,7 @@ const MAX_BYTES = defaultLimits.maxCommandBytes - OVERHEAD_BYTES;
 /** From this length on, the remaining characters are shown. */
 const COUNTED_BYTES = 1_000;
 /** The markup that Ctrl or ⌘ with these keys puts around the selection. */
-const SIGNS: Readonly<Record<string, string>> = { b: '**', i: '*', e: '`' };
+const MARKUP_KEYS: Readonly<Record<string, string>> = { b: '**', i: '*', e: '`' };
 
 interface ComposerProps {
   /** Where the draft is kept: the conversation, or one of its threads. */
@@ -122,7 +122,7 @@ export function Composer(props: ComposerProps): JSX.Element {
   const press = (event: KeyboardEvent & { readonly currentTarget: HTMLTextAreaElement }): void => {
     if (isOfInputMethod(event)) return;
     const hasModifier = event.ctrlKey || event.metaKey;
-    const sign = hasModifier ? SIGNS[event.key] : undefined;
+    const sign = hasModifier ? MARKUP_KEYS[event.key] : undefined;
     if (!hasModifier && keys.current?.(event) === true) event.preventDefault();
     else if (sign !== undefined) {
       event.preventDefault();
