@@ -5,7 +5,7 @@ import type { Outcome } from '../session/chat-session.ts';
 import { FIELDS, hasKeyboard } from './elements.tsx';
 import { say } from '../words/all.ts';
 
-interface AskFirstProps {
+interface ConfirmButtonProps {
   /** The text of the button, and of the confirmation. */
   readonly children: ComponentChildren;
   /** What will happen, and cannot be undone. */
@@ -19,7 +19,7 @@ interface AskFirstProps {
 }
 
 /** A button for something that cannot be undone. It explains the effect, and asks for confirmation. */
-export function AskFirst(props: AskFirstProps): JSX.Element {
+export function AskFirst(props: ConfirmButtonProps): JSX.Element {
   const { children, question, yes, no = say('cancel'), look = 'danger', onYes } = props;
   const [isAsking, setIsAsking] = useState(false);
   const button = useRef<HTMLButtonElement>(null);
