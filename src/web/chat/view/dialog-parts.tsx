@@ -85,7 +85,7 @@ export function Ask({
   onAnswer,
   children,
 }: AskProps): JSX.Element {
-  const [text, setText, forget] = useKept(`${about} ${label}`, value);
+  const [text, setText, forget] = useKeptText(`${about} ${label}`, value);
   const [outcome, setOutcome] = useState<Outcome | null>(null);
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
@@ -150,7 +150,10 @@ export function Copyable({ label, text }: { readonly label: string; readonly tex
 const kept = new Map<string, string>();
 
 /** Text state that survives closing and reopening its dialog. @param name a key that is unique among all fields. */
-export function useKept(name: string, value: string): readonly [string, (text: string) => void, () => void] {
+export function useKeptText(
+  name: string,
+  value: string,
+): readonly [string, (text: string) => void, () => void] {
   const [text, setText] = useState(kept.get(name) ?? value);
   const type = (typed: string): void => {
     setText(typed);

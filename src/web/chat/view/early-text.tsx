@@ -3,7 +3,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { conversationAddress } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Drafts } from '../session/device-storage.ts';
-import { useKept } from './dialog-parts.tsx';
+import { useKeptText } from './dialog-parts.tsx';
 import { isOfInputMethod, isOfKeys } from './elements.tsx';
 import { say } from '../words/all.ts';
 
@@ -26,7 +26,7 @@ interface EarlyText {
 /** For a dialog that leads to a conversation: the user can type the first message while the cluster still creates it. */
 export function useEarlyText(session: ChatSession, drafts: Drafts, onClose: () => void): EarlyText {
   const [round, setRound] = useState(0);
-  const [text, setText, forget] = useKept('first message', '');
+  const [text, setText, forget] = useKeptText('first message', '');
   const element = useRef<HTMLTextAreaElement>(null);
   const { current: early } = useRef({ text, sentLength: 0, isBusy: false });
   useLayoutEffect(() => element.current?.focus(), [round]);

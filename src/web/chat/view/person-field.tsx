@@ -4,7 +4,7 @@ import { Button } from '../../shared/controls.tsx';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import { findNames, matchPerson, type Mentionable } from '../model/names.ts';
 import { Avatar, isOfInputMethod } from './elements.tsx';
-import { useKept } from './dialog-parts.tsx';
+import { useKeptText } from './dialog-parts.tsx';
 import { say } from '../words/all.ts';
 
 const MAX_SHOWN = 6;
@@ -164,7 +164,7 @@ interface AskPersonProps extends Pick<PersonFieldProps, 'label' | 'session' | 'e
 /** A field for people with its button and the outcome. Names that were refused, or completed from a part, stay in the field. */
 export function AskPerson(props: AskPersonProps): JSX.Element {
   const { label, button, about, takes, session, exclude, onAnswer, onDone } = props;
-  const [typed, setTyped] = useKept(`${about} ${label}`, '');
+  const [typed, setTyped] = useKeptText(`${about} ${label}`, '');
   const [said, setSaid] = useState<Outcome | null>(null);
   const { current: form } = useRef({ typed, isBusy: false });
   form.typed = typed;

@@ -8,7 +8,7 @@ import { chooseTheme, chosenTheme, type Theme } from '../session/theme.ts';
 import { LoginSettings } from '../account/account-settings.tsx';
 import { Avatar, Dialog, Field } from './elements.tsx';
 import { shownName } from '../model/names.ts';
-import { AskFirst, Sections, useKept, type Section } from './dialog-parts.tsx';
+import { AskFirst, Sections, useKeptText, type Section } from './dialog-parts.tsx';
 import { Button } from '../../shared/controls.tsx';
 import { keyOf } from '../model/conversation.ts';
 import { say } from '../words/all.ts';
@@ -90,9 +90,9 @@ function ProfileForm({ state, session }: ProfileFormProps): JSX.Element {
   const person = state.people.get(keyOf(account));
   const known = { name: person?.displayName ?? '', status: person?.status ?? '', away: person?.away ?? '' };
   const parts = {
-    name: useKept('profile name', known.name),
-    status: useKept('profile status', known.status),
-    away: useKept('profile away', known.away),
+    name: useKeptText('profile name', known.name),
+    status: useKeptText('profile status', known.status),
+    away: useKeptText('profile away', known.away),
   };
   const [said, setSaid] = useState<{ readonly kind: 'done' | 'refused'; readonly text: string } | null>(null);
   const save = async (event: Event): Promise<void> => {
