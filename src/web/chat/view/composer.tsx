@@ -8,7 +8,7 @@ import type { Mentionable } from '../model/names.ts';
 import type { Drafts, Edit, RecentEmoji } from '../session/device-storage.ts';
 import { knownPieces, later, laterInPlace } from '../later.tsx';
 import type { PressKey } from './completion.tsx';
-import { Icon, hasKeyboard, isOfInputMethod, isOfKeys } from './elements.tsx';
+import { Icon, hasKeyboard, isOfInputMethod, isHardwareKey } from './elements.tsx';
 import { useStore } from '../session/store.ts';
 import { Quote } from './message.tsx';
 import { linesOf, type Conversation } from '../model/conversation.ts';
@@ -127,7 +127,7 @@ export function Composer(props: ComposerProps): JSX.Element {
     else if (sign !== undefined) {
       event.preventDefault();
       knownPieces()?.surround(event.currentTarget, sign);
-    } else if (event.key === 'Enter' && (hasModifier || (!event.shiftKey && isOfKeys(event)))) {
+    } else if (event.key === 'Enter' && (hasModifier || (!event.shiftKey && isHardwareKey(event)))) {
       event.preventDefault();
       submit();
     } else if (event.key === 'Escape' && editing !== null) onStopEditing();

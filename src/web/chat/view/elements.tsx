@@ -191,7 +191,7 @@ export const hasKeyboard = (): boolean =>
   matchMedia('(pointer: fine)').matches || !matchMedia('(any-pointer: coarse)').matches;
 
 /** Whether a key came from a hardware keyboard, such as an iPad's. On-screen keyboards report no `code`, or cover part of the page. */
-export const isOfKeys = ({ code }: Pick<KeyboardEvent, 'code'>): boolean =>
+export const isHardwareKey = ({ code }: Pick<KeyboardEvent, 'code'>): boolean =>
   hasKeyboard() || (code !== '' && code !== 'Unidentified' && lookAtHeight() < LEAST_COVERED_PX);
 
 /** The `keyCode` of a key that an input method has handled. */
