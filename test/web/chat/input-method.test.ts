@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { isOfInputMethod } from '../../../src/web/chat/view/elements.tsx';
+import { isImeKey } from '../../../src/web/chat/view/elements.tsx';
 
 it.each([
   ['Chromium and Firefox, while a word is composed', true, 229, true],
   ['Safari, for the Enter that ends the composition', false, 229, true],
   ['all, for an Enter that sends', false, 13, false],
 ])('%s', (_browser, isComposing, keyCode, taken) => {
-  expect(isOfInputMethod({ isComposing, keyCode })).toBe(taken);
+  expect(isImeKey({ isComposing, keyCode })).toBe(taken);
 });

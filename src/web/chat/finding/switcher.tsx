@@ -5,7 +5,7 @@ import { findNames, lettersOf, conversationName } from '../model/names.ts';
 import { keyOf, listedConversations } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { openConversation } from '../view/early-text.tsx';
-import { Avatar, Dialog, Icon, hasKeyboard, isOfInputMethod } from '../view/elements.tsx';
+import { Avatar, Dialog, Icon, hasKeyboard, isImeKey } from '../view/elements.tsx';
 import { Count } from '../view/sidebar.tsx';
 import { say } from '../words/all.ts';
 import { conversationsMatching } from './directory.tsx';
@@ -112,7 +112,7 @@ export function Switcher(props: SwitcherProps): JSX.Element {
     else if (sought !== '') onSearch(sought);
   };
   const press = (event: KeyboardEvent): void => {
-    if (isOfInputMethod(event) || options === 0) return;
+    if (isImeKey(event) || options === 0) return;
     if (event.key === 'Enter') choose(marked);
     else if (event.key === 'ArrowDown') setMarked((marked + 1) % options);
     else if (event.key === 'ArrowUp') setMarked((marked + options - 1) % options);

@@ -8,7 +8,7 @@ import type { Mentionable } from '../model/names.ts';
 import type { Drafts, Edit, RecentEmoji } from '../session/device-storage.ts';
 import { knownPieces, later, laterInPlace } from '../later.tsx';
 import type { PressKey } from './completion.tsx';
-import { Icon, hasKeyboard, isOfInputMethod, isHardwareKey } from './elements.tsx';
+import { Icon, hasKeyboard, isImeKey, isHardwareKey } from './elements.tsx';
 import { useStore } from '../session/store.ts';
 import { Quote } from './message.tsx';
 import { linesOf, type Conversation } from '../model/conversation.ts';
@@ -120,7 +120,7 @@ export function Composer(props: ComposerProps): JSX.Element {
     else if (!isHeld) post(text);
   };
   const press = (event: KeyboardEvent & { readonly currentTarget: HTMLTextAreaElement }): void => {
-    if (isOfInputMethod(event)) return;
+    if (isImeKey(event)) return;
     const hasModifier = event.ctrlKey || event.metaKey;
     const sign = hasModifier ? MARKUP_KEYS[event.key] : undefined;
     if (!hasModifier && keys.current?.(event) === true) event.preventDefault();

@@ -4,7 +4,7 @@ import { conversationAddress } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Drafts } from '../session/device-storage.ts';
 import { useKeptText } from './dialog-parts.tsx';
-import { isOfInputMethod, isHardwareKey } from './elements.tsx';
+import { isImeKey, isHardwareKey } from './elements.tsx';
 import { say } from '../words/all.ts';
 
 /** Opens a conversation before the next key arrives. */
@@ -62,8 +62,7 @@ export function useEarlyText(session: ChatSession, drafts: Drafts, onClose: () =
           setText(early.text);
         }}
         onKeyDown={(event) => {
-          if (event.key !== 'Enter' || event.shiftKey || !isHardwareKey(event) || isOfInputMethod(event))
-            return;
+          if (event.key !== 'Enter' || event.shiftKey || !isHardwareKey(event) || isImeKey(event)) return;
           if (early.text.trim() === '') return event.preventDefault();
           send();
           if (!early.isBusy) event.currentTarget.form?.requestSubmit();

@@ -201,7 +201,5 @@ const TAKEN = 229;
  * Whether a key belongs to an input method, as for Chinese or Japanese. Enter then picks a word, and must not send. Safari reports that key after the
  * composition ends, when `isComposing` is already false. Only the old `keyCode` still shows it (WebKit bug 165004).
  */
-export const isOfInputMethod = ({
-  isComposing,
-  keyCode,
-}: Pick<KeyboardEvent, 'isComposing' | 'keyCode'>): boolean => isComposing || keyCode === TAKEN;
+export const isImeKey = ({ isComposing, keyCode }: Pick<KeyboardEvent, 'isComposing' | 'keyCode'>): boolean =>
+  isComposing || keyCode === TAKEN;

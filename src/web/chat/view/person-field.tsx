@@ -3,7 +3,7 @@ import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import { findNames, matchPerson, type Mentionable } from '../model/names.ts';
-import { Avatar, isOfInputMethod } from './elements.tsx';
+import { Avatar, isImeKey } from './elements.tsx';
 import { useKeptText } from './dialog-parts.tsx';
 import { say } from '../words/all.ts';
 
@@ -62,7 +62,7 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
     onChoose(person, person.displayName !== '' && isClear ? person.displayName : person.name);
   };
   const press = (event: KeyboardEvent): void => {
-    if (isOfInputMethod(event)) return;
+    if (isImeKey(event)) return;
     const { key } = event;
     const person = shown[marked] ?? (key === 'Enter' ? best : undefined);
     if (key === 'Enter' && person !== undefined) choose(person);

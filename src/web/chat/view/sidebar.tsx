@@ -16,7 +16,7 @@ import {
 import { notifiedCount } from '../model/history.ts';
 import { isQuiet, type ChatState } from '../model/chat-state.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import { Avatar, Icon, hasKeyboard, isOfInputMethod, type IconName } from './elements.tsx';
+import { Avatar, Icon, hasKeyboard, isImeKey, type IconName } from './elements.tsx';
 import { later, laterInPlace } from '../later.tsx';
 import { lettersOf, shownName, conversationName } from '../model/names.ts';
 import { previewOf, saidAt, shortTime, withNames } from './text.tsx';
@@ -277,7 +277,7 @@ function moveInList(event: KeyboardEvent & { readonly currentTarget: HTMLElement
     ...currentTarget.querySelectorAll<HTMLElement>('input, .list:not([hidden]) a.entry, .above a.entry'),
   ];
   const place = stops.indexOf(target as HTMLElement);
-  if (place === -1 || isOfInputMethod(event)) return;
+  if (place === -1 || isImeKey(event)) return;
   if (key === 'ArrowDown') stops[place + 1]?.focus();
   else if (key === 'ArrowUp') stops[place - 1]?.focus();
   else if (key === 'Enter' && place === 0 && stops[0]?.matches(':placeholder-shown') === false)
