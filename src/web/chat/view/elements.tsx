@@ -195,11 +195,11 @@ export const isHardwareKey = ({ code }: Pick<KeyboardEvent, 'code'>): boolean =>
   hasKeyboard() || (code !== '' && code !== 'Unidentified' && lookAtHeight() < LEAST_COVERED_PX);
 
 /** The `keyCode` of a key that an input method has handled. */
-const TAKEN = 229;
+const IME_KEY_CODE = 229;
 
 /**
  * Whether a key belongs to an input method, as for Chinese or Japanese. Enter then picks a word, and must not send. Safari reports that key after the
  * composition ends, when `isComposing` is already false. Only the old `keyCode` still shows it (WebKit bug 165004).
  */
 export const isImeKey = ({ isComposing, keyCode }: Pick<KeyboardEvent, 'isComposing' | 'keyCode'>): boolean =>
-  isComposing || keyCode === TAKEN;
+  isComposing || keyCode === IME_KEY_CODE;
