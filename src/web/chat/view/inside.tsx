@@ -44,7 +44,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
   const link = useMessageLink(place, session, state.account !== null);
   const names = useMemo(() => namesOf(state), [state.account, state.people, state.online, state.rooms]);
 
-  useWaitingSign(unreadTotals(state));
+  useUnreadBadge(unreadTotals(state));
   const renamed = open === null ? undefined : state.renamed.get(keyOf(open));
   useEffect(() => {
     if (renamed !== undefined) location.replace(conversationAddress(renamed));
@@ -153,7 +153,7 @@ function useMessageLink(
 }
 
 /** Shows the number of unread messages in the tab's title and icon, and on the icon of an installed page. */
-function useWaitingSign({ calls, others }: UnreadTotals): void {
+function useUnreadBadge({ calls, others }: UnreadTotals): void {
   useEffect(() => {
     document.title = calls > 0 ? `(${calls}) Conclave` : others > 0 ? '• Conclave' : 'Conclave';
     const icon = document.querySelector<HTMLLinkElement>('link[rel="icon"]');
