@@ -35,7 +35,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
   const alarms = useStore(tab.alarms);
   const heard = useStore(tab.heard);
   const hasStopped = useStore(tab.hasPushStopped);
-  const place = usePlace();
+  const place = useRoute();
   const open = place.talk;
   const showsActivity = place === ACTIVITY;
   const [showsAccount, setShowsAccount] = useState(false);
@@ -164,7 +164,7 @@ function useUnreadBadge({ calls, others }: UnreadTotals): void {
 }
 
 /** The current route. It is kept in the page's address, so that a phone's back button leads to the list. Changes whenever a link is followed. */
-function usePlace(): Route {
+function useRoute(): Route {
   const [place, setPlace] = useState(() => parseRoute(location.hash));
   useEffect(() => {
     const look = (): void => setPlace(parseRoute(location.hash));
