@@ -246,7 +246,7 @@ function Line({ line, by, place, state, quoted, repeatsQuote, reactions }: Messa
           <Text text={shownText(line)} from={line.from} />
         )}
         {reactions.length > 0 && line.kind !== 'deleted' && <Reactions line={line} reactions={reactions} />}
-        <Answered id={line.id} />
+        <RepliesButton id={line.id} />
       </div>
       <span class="meta">
         {line.kind === 'edited' && <span>{say('edited')}</span>}
@@ -359,7 +359,7 @@ function givers({ by, count }: Reaction, { me, shown }: Names): string {
 export const AnswersContext = createContext<ReplySummaries>(new Map());
 
 /** The button below a message that opens its replies. */
-function Answered({ id }: Pick<ConversationLine, 'id'>): JSX.Element | null {
+function RepliesButton({ id }: Pick<ConversationLine, 'id'>): JSX.Element | null {
   const answers = useContext(AnswersContext).get(id);
   const { onThread } = useContext(MessageActionsContext);
   if (answers === undefined) return null;
