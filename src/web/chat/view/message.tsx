@@ -164,7 +164,7 @@ function Row({ run, before, isFirstUnread, arrived, known }: RowProps): JSX.Elem
       )}
       {run.length > 1 ? (
         <li class={`tiles ${place}`}>
-          <Writer line={first} place={place} />
+          <Gutter line={first} place={place} />
           <div class={first.about > 0 ? 'body reply' : 'body'}>
             {place === 'first' && <Head line={first} isShown />}
             {first.about > 0 && !repeatsQuote && <Quote line={known.quoted.get(first.about)} />}
@@ -234,7 +234,7 @@ function Line({ line, by, place, state, quoted, repeatsQuote, reactions }: Messa
       onMouseEnter={() => setIsOver(CAN_HOVER)}
       onMouseLeave={() => setIsOver(false)}
     >
-      {place !== 'tile' && <Writer line={line} place={place} />}
+      {place !== 'tile' && <Gutter line={line} place={place} />}
       <div class={isReply ? 'body reply' : 'body'}>
         <Head line={line} isShown={place === 'first'} />
         {isReply && !repeatsQuote && <Quote line={quoted} />}
@@ -267,7 +267,7 @@ interface WriterProps extends Pick<MessageProps, 'line'> {
 }
 
 /** The gutter beside a message. It shows the author's avatar or, for follow-up messages, the time on hover. */
-function Writer({ line: { from, time }, place }: WriterProps): JSX.Element {
+function Gutter({ line: { from, time }, place }: WriterProps): JSX.Element {
   const { shown } = useContext(NamesContext);
   if (place === 'first') return <Avatar name={from} shown={shown(from)} />;
   return (
