@@ -262,12 +262,12 @@ function Line({ line, by, place, state, quoted, repeatsQuote, reactions }: Messa
   );
 }
 
-interface WriterProps extends Pick<MessageProps, 'line'> {
+interface GutterProps extends Pick<MessageProps, 'line'> {
   readonly place: 'first' | 'follows';
 }
 
 /** The gutter beside a message. It shows the author's avatar or, for follow-up messages, the time on hover. */
-function Gutter({ line: { from, time }, place }: WriterProps): JSX.Element {
+function Gutter({ line: { from, time }, place }: GutterProps): JSX.Element {
   const { shown } = useContext(NamesContext);
   if (place === 'first') return <Avatar name={from} shown={shown(from)} />;
   return (
