@@ -25,7 +25,7 @@ import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, RecentEmoji } from '../session/device-storage.ts';
 import { Composer, useSubject, useSubjectProps } from './composer.tsx';
 import { later, laterInPlace } from '../later.tsx';
-import { AnswersContext, MessageActionsContext } from './message.tsx';
+import { RepliesContext, MessageActionsContext } from './message.tsx';
 import { Gallery, useMessageSheets } from './message-sheets.tsx';
 import { Messages, useWhereStopped } from './messages.tsx';
 import type { Refusals } from './message-menu.tsx';
@@ -175,7 +175,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
         <MessageActionsContext.Provider value={actions}>
           <Pinned pins={talk.pins} onUnpin={mayPin ? unpin : null} />
           <Gallery lines={linesOf(talk)}>
-            <AnswersContext.Provider value={answers}>
+            <RepliesContext.Provider value={answers}>
               <Messages
                 talk={talk}
                 me={me}
@@ -194,7 +194,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
                 onUnread={() => void toUnread()}
                 onReadAll={() => session.marks.readAll(name)}
               />
-            </AnswersContext.Provider>
+            </RepliesContext.Provider>
           </Gallery>
           <p class="problem" role="alert">
             {problem}

@@ -65,7 +65,7 @@ interface MessagePageProps {
 export function MessagePage(props: MessagePageProps): JSX.Element {
   const { page, before, me, receivedUpTo, firstUnread, awaited, watch, onFound } = props;
   const { keptId, quoted, changes, reactions } = props;
-  const answers = useContext(AnswersContext);
+  const answers = useContext(RepliesContext);
   const lines = page.lines.filter((line) => line.id === keptId || isLineShown(line, answers));
   const element = useRef<HTMLOListElement>(null);
   const [height, setHeight] = useState<number | null>(null);
@@ -356,11 +356,11 @@ function givers({ by, count }: Reaction, { me, shown }: Names): string {
 }
 
 /** The reply summaries of the messages that are shown. */
-export const AnswersContext = createContext<ReplySummaries>(new Map());
+export const RepliesContext = createContext<ReplySummaries>(new Map());
 
 /** The button below a message that opens its replies. */
 function RepliesButton({ id }: Pick<ConversationLine, 'id'>): JSX.Element | null {
-  const answers = useContext(AnswersContext).get(id);
+  const answers = useContext(RepliesContext).get(id);
   const { onThread } = useContext(MessageActionsContext);
   if (answers === undefined) return null;
   const { count, time } = answers;

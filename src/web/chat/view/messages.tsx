@@ -8,7 +8,7 @@ import { lineBefore, sharesQuote } from '../model/rows.ts';
 import { knownPieces, laterInPlace } from '../later.tsx';
 import { MAX_COUNTED, type Route, type Conversation } from '../model/conversation.ts';
 import { Icon, hasKeyboard } from './elements.tsx';
-import { AnswersContext, MessagePage, WaitingMessage, type Watch } from './message.tsx';
+import { RepliesContext, MessagePage, WaitingMessage, type Watch } from './message.tsx';
 import type { Refusals } from './message-menu.tsx';
 import { useSight } from './sight.ts';
 import { NamesContext, isTogether, spokenText } from './text.tsx';
@@ -64,7 +64,7 @@ export function Messages(props: MessagesProps): JSX.Element {
   const { firstUnread } = stop;
   const { shown: shownName } = useContext(NamesContext);
   const { pages, older } = conversation.excerpt ?? conversation;
-  const answers = useContext(AnswersContext);
+  const answers = useContext(RepliesContext);
   const lastLine = lineBefore(pages, pages.length, answers);
   const isExcerpt = conversation.excerpt !== null;
   const scroller = useRef<HTMLDivElement>(null);

@@ -11,7 +11,7 @@ import type { Drafts, RecentEmoji } from '../session/device-storage.ts';
 import { isLookedAt } from '../session/tab.ts';
 import { Composer, useSubject, useSubjectProps } from './composer.tsx';
 import { Icon, hasKeyboard } from './elements.tsx';
-import { AnswersContext, MessageActionsContext, MessagePage, WaitingMessage } from './message.tsx';
+import { RepliesContext, MessageActionsContext, MessagePage, WaitingMessage } from './message.tsx';
 import { RefusedMessages, moveAmongMessages, rowOf, type Refusals } from './message-menu.tsx';
 import { MuteThread } from '../finding/activity.tsx';
 import { ReadOnlyNotice } from '../finding/join-room.tsx';
@@ -128,7 +128,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
         </button>
       </header>
       <MessageActionsContext.Provider value={actions}>
-        <AnswersContext.Provider value={NO_ANSWERS}>
+        <RepliesContext.Provider value={NO_ANSWERS}>
           <Gallery lines={lines}>
             <div class="messages">
               <div
@@ -183,7 +183,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
               </div>
             </div>
           </Gallery>
-        </AnswersContext.Provider>
+        </RepliesContext.Provider>
         <p class="problem" role="alert">
           {problem}
         </p>
