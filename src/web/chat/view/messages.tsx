@@ -31,7 +31,7 @@ const MARKED_MS = 2_500;
 interface MessagesProps {
   readonly talk: Conversation;
   readonly me: string;
-  readonly stop: Stop;
+  readonly stop: ReadPosition;
   readonly waiting: readonly Outgoing[];
   /** The new texts of pending edits, by message ID. */
   readonly changes: ReadonlyMap<number, string>;
@@ -332,7 +332,7 @@ function showUnread(scroller: HTMLElement | null): void {
 }
 
 /** Where the reader of a conversation has stopped. */
-interface Stop {
+interface ReadPosition {
   /** The first unread message at that time; 0 if none. The divider above it stays until the user leaves the conversation. */
   readonly firstUnread: number;
   /** Whether that is known. */
@@ -345,7 +345,7 @@ export function useWhereStopped(
   history: HistoryLoader,
   me: string,
   isLoaded: boolean,
-): Stop {
+): ReadPosition {
   const [isKnown, setIsKnown] = useState(false);
   const [readUpTo, setReadUpTo] = useState<number | null>(null);
   const { name } = conversation;
