@@ -27,7 +27,7 @@ import { Composer, useSubject, useSubjectProps } from './composer.tsx';
 import { later, laterInPlace } from '../later.tsx';
 import { RepliesContext, MessageActionsContext } from './message.tsx';
 import { Gallery, useMessageSheets } from './message-sheets.tsx';
-import { Messages, useWhereStopped } from './messages.tsx';
+import { Messages, useReadPosition } from './messages.tsx';
 import type { Refusals } from './message-menu.tsx';
 import { Avatar, Icon } from './elements.tsx';
 import { Lock } from './sidebar.tsx';
@@ -75,7 +75,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   const isReadOnly = room !== undefined && (isEntering ? room.writes !== 'all' : !room.mayWrite);
   const changes = useMemo(() => changesIn(state), [state.outgoing]);
   const { history, annotations } = session;
-  const stop = useWhereStopped(talk, history, me, state.isLoaded);
+  const stop = useReadPosition(talk, history, me, state.isLoaded);
   const onOlder = useCallback(() => void history.loadOlder(name), [history, name]);
   const onNewer = useCallback(() => void history.loadNewer(name), [history, name]);
   const people = useCallback(() => session.nameable(name), [session, name]);

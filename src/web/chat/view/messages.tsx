@@ -340,7 +340,7 @@ interface ReadPosition {
 }
 
 /** Finds the first unread message when the conversation opens, and when a message arrives unseen. @param isLoaded whether the unread counts are loaded. */
-export function useWhereStopped(
+export function useReadPosition(
   conversation: Conversation,
   history: HistoryLoader,
   me: string,
