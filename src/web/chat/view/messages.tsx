@@ -86,7 +86,7 @@ export function Messages(props: MessagesProps): JSX.Element {
   useEffect(() => {
     if (isExcerpt && isBottomNear) onNewer();
   }, [isBottomNear, isExcerpt, newest]);
-  useSteadyPlace(scroller, isExcerpt, pages);
+  useScrollAnchor(scroller, isExcerpt, pages);
 
   const look = useCallback(() => {
     const distance = Math.abs(scroller.current?.scrollTop ?? 0);
@@ -272,7 +272,7 @@ export function Messages(props: MessagesProps): JSX.Element {
 /**
  * Keeps the position when lines are loaded below an excerpt, although the scroller counts from its end. Browsers do that themselves, except at the very end.
  */
-function useSteadyPlace(
+function useScrollAnchor(
   scroller: { readonly current: HTMLElement | null },
   isExcerpt: boolean,
   pages: readonly Page[],
