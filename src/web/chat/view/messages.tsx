@@ -10,7 +10,7 @@ import { MAX_COUNTED, type Route, type Conversation } from '../model/conversatio
 import { Icon, hasKeyboard } from './elements.tsx';
 import { RepliesContext, MessagePage, WaitingMessage, type Watch } from './message.tsx';
 import type { Refusals } from './message-menu.tsx';
-import { useSight } from './sight.ts';
+import { useVisibleRows } from './sight.ts';
 import { NamesContext, isTogether, spokenText } from './text.tsx';
 import type { HistoryLoader } from '../session/loaders.ts';
 import { say } from '../words/say.ts';
@@ -105,7 +105,7 @@ export function Messages(props: MessagesProps): JSX.Element {
   const isOnItsWay = sought.line !== null && found?.place !== sought;
   // The view stays at the bottom until the target line is loaded.
   const isSettled = isPlaced && (!isOnItsWay || hasMoved.current);
-  const sight = useSight(scroller, isSettled, (seen) => {
+  const sight = useVisibleRows(scroller, isSettled, (seen) => {
     const isFollowing = !isExcerpt && Math.abs(scroller.current?.scrollTop ?? 0) < AT_END_PX;
     if (isFollowing && seen !== NOTHING_SEEN) onSeen({ ...seen, last: lastId(pages) ?? 0, isAtEnd: true });
     else onSeen(hasMoved.current ? seen : { ...seen, from: Infinity });

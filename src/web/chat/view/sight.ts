@@ -14,7 +14,7 @@ interface Sight {
 }
 
 /** Reports which messages of a scroller are on the screen. It reports none while a dialog or a thread covers them. */
-export function useSight(
+export function useVisibleRows(
   scroller: { readonly current: HTMLElement | null },
   isOn: boolean,
   onSeen: (seen: Seen) => void,

@@ -16,7 +16,7 @@ import { RefusedMessages, moveAmongMessages, rowOf, type Refusals } from './mess
 import { MuteThread } from '../finding/activity.tsx';
 import { ReadOnlyNotice } from '../finding/join-room.tsx';
 import { Gallery, useMessageSheets } from './message-sheets.tsx';
-import { useSight } from './sight.ts';
+import { useVisibleRows } from './sight.ts';
 import { NamesContext, isTogether } from './text.tsx';
 import { say } from '../words/all.ts';
 
@@ -82,7 +82,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   }, [session, page]);
   const scroller = useRef<HTMLDivElement>(null);
   // Replies that are read here stay unread in the room, whose read mark cannot skip other messages.
-  const sight = useSight(scroller, true, ({ first: top, last }) => {
+  const sight = useVisibleRows(scroller, true, ({ first: top, last }) => {
     if (isLookedAt()) session.activity.see(({ id }) => ids.has(id) && id >= top && id <= last);
   });
   useEffect(() => {
