@@ -4,7 +4,7 @@ import { NOTHING_SEEN, type Seen } from '../model/reading.ts';
 /** The screen is checked this long after a change. Lines that were pushed off the screen by then stay unread. */
 const CHECK_AFTER_MS = 300;
 
-interface Sight {
+interface VisibleRows {
   /** `Seen.from` at the last check; null: there was none. */
   readonly from: number | null;
   readonly check: () => void;
@@ -18,7 +18,7 @@ export function useVisibleRows(
   scroller: { readonly current: HTMLElement | null },
   isOn: boolean,
   onSeen: (seen: Seen) => void,
-): Sight {
+): VisibleRows {
   const [from, setFrom] = useState<number | null>(null);
   const { current: own } = useRef({
     before: NOTHING_SEEN,
