@@ -8,7 +8,7 @@ import type { ChatSession } from '../session/chat-session.ts';
 import type { Drafts } from '../session/device-storage.ts';
 import { useEarlyText } from '../view/early-text.tsx';
 import { Avatar, Dialog } from '../view/elements.tsx';
-import { PersonField, whoIsNamed } from '../view/person-field.tsx';
+import { PersonField, resolvePerson } from '../view/person-field.tsx';
 import { say } from '../words/all.ts';
 
 interface NewMessageDialogProps {
@@ -42,7 +42,7 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
   /** @returns all chosen people; null if the typed name does not identify one person. */
   const addTyped = async (): Promise<readonly string[] | null> => {
     if (typed.trim() === '') return chosen;
-    const named = await whoIsNamed(session, typed);
+    const named = await resolvePerson(session, typed);
     setProblem(named.kind === 'unclear' ? named.why : '');
     return named.kind === 'unclear' ? null : add(named.name);
   };

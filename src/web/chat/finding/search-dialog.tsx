@@ -6,7 +6,7 @@ import { displayName, findNames, conversationName } from '../model/names.ts';
 import { keyOf, listedConversations } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Dialog } from '../view/elements.tsx';
-import { whoIsNamed } from '../view/person-field.tsx';
+import { resolvePerson } from '../view/person-field.tsx';
 import { say } from '../words/all.ts';
 import { parseConversationLine } from '../../../client/server-line.ts';
 
@@ -35,7 +35,7 @@ export function SearchDialog({ state, session, sought, onSearch, onClose }: Sear
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     const typed = wanted.from.trim();
-    const meant = typed === '' ? null : await whoIsNamed(session, typed);
+    const meant = typed === '' ? null : await resolvePerson(session, typed);
     if (meant?.kind === 'unclear') return setProblem(meant.why);
     const search = formatSearch({ ...wanted, from: meant?.name ?? '' });
     if (search === '') return setProblem(say('fillInOne'));

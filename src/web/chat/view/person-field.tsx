@@ -127,7 +127,7 @@ type Named =
   | { readonly kind: 'one' | 'perhaps'; readonly name: string; readonly shown: string }
   | { readonly kind: 'unclear'; readonly why: string };
 
-export async function whoIsNamed(session: ChatSession, typed: string): Promise<Named> {
+export async function resolvePerson(session: ChatSession, typed: string): Promise<Named> {
   const word = wordIn(typed);
   const people = await session.peopleWith(word);
   const meant = matchPerson(people, word);
@@ -178,7 +178,7 @@ export function AskPerson(props: AskPersonProps): JSX.Element {
     const left: string[] = [];
     const problems: string[] = [];
     for (const part of wanted) {
-      const named = await whoIsNamed(session, part);
+      const named = await resolvePerson(session, part);
       const outcome = named.kind === 'one' ? await onAnswer(named.name) : named;
       if (outcome.kind === 'done') continue;
       left.push('why' in outcome ? part : inList(outcome.shown, outcome.name));
