@@ -25,7 +25,7 @@ import {
   withRead,
   type HistoryRange,
 } from '../../../src/web/chat/model/history.ts';
-import { previewOf, saidAt } from '../../../src/web/chat/view/text.tsx';
+import { previewOf, lastMessageTime } from '../../../src/web/chat/view/text.tsx';
 import type { Chat } from '../../../src/client/rooms.ts';
 
 const line = (id: number, more: Partial<ConversationLine> = {}): ConversationLine => ({
@@ -206,7 +206,7 @@ describe('what outlives a message nowhere', () => {
     const later = { kind: 'invitation', text: '#hut', time: '2026-02-03T12:00:00.000Z' } as const;
     const talk = talkOf(hear(state, line(1), line(2, later)), 'ben');
     expect(previewOf(talk)).toBe('text 1');
-    expect(saidAt(talk)).toBe(line(1).time);
+    expect(lastMessageTime(talk)).toBe(line(1).time);
   });
 
   it('a deleted message is unread no more, once', () => {

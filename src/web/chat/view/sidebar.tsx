@@ -19,7 +19,7 @@ import type { ChatSession } from '../session/chat-session.ts';
 import { Avatar, Icon, hasKeyboard, isImeKey, type IconName } from './elements.tsx';
 import { later, laterInPlace } from '../later.tsx';
 import { lettersOf, shownName, conversationName } from '../model/names.ts';
-import { previewOf, saidAt, shortTime, withNames } from './text.tsx';
+import { previewOf, lastMessageTime, shortTime, withNames } from './text.tsx';
 import { browserStorage, type Drafts } from '../session/device-storage.ts';
 import { say } from '../words/say.ts';
 
@@ -73,7 +73,10 @@ export function Sidebar(props: SidebarProps): JSX.Element {
   const archived = rooms.filter(isArchived);
   const people = others
     .filter(({ name, isStarred }) => isOfPeople(state, name) && !isStarred)
-    .sort((a, b) => Number(saidAt(a) < saidAt(b)) - Number(saidAt(a) > saidAt(b)));
+    .sort(
+      (a, b) =>
+        Number(lastMessageTime(a) < lastMessageTime(b)) - Number(lastMessageTime(a) > lastMessageTime(b)),
+    );
   const search = useRef<HTMLInputElement>(null);
   const list = useRef<HTMLDivElement>(null);
   const hasBegun = useRef(false);
@@ -426,7 +429,7 @@ const PersonLink = memo(
   }: PersonLinkProps): JSX.Element => {
     const { name } = conversation;
     const preview = previewOf(conversation);
-    const time = saidAt(conversation);
+    const time = lastMessageTime(conversation);
     return (
       <a
         class={`entry person ${stateOf(conversation)}`}

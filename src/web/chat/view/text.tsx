@@ -45,7 +45,7 @@ export function previewOf(conversation: Conversation): string {
 }
 
 /** Returns the time of the newest message. Later events, such as invitations and edits, do not count. */
-export const saidAt = (conversation: Conversation): string =>
+export const lastMessageTime = (conversation: Conversation): string =>
   newestIn(conversation)?.time ?? conversation.time;
 
 /** A message of more emoji than this is shown at normal size. */
