@@ -13,11 +13,11 @@ import { TOGETHER_MS } from '../model/rows.ts';
 import { shownName, type Mentionable } from '../model/names.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 
-const CALLED = /(^|[^\w.-])@(\w[\w.-]*)/g;
+const MENTIONED_NAME = /(^|[^\w.-])@(\w[\w.-]*)/g;
 
 /** Replaces the account names in mentions by display names. @param shown returns an account's display name. */
 export const withNames = (text: string, shown: (name: string) => string): string =>
-  text.replaceAll(CALLED, (_, before: string, called: string) => {
+  text.replaceAll(MENTIONED_NAME, (_, before: string, called: string) => {
     // A full stop behind a name ends the sentence.
     let end = called.length;
     while ('.-'.includes(called.charAt(end - 1))) end -= 1;
