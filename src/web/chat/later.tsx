@@ -101,7 +101,7 @@ const inside = partOf('inside', () => import('./view/inside.tsx'));
 const SIGNS_OF_LIFE = ['pointermove', 'pointerdown', 'keydown', 'input'];
 
 /** Preloads the signed-in view at the user's first input on the sign-in page. */
-export function expectSomebody(): () => void {
+export function preloadOnInput(): () => void {
   const load = (): void => {
     for (const sign of SIGNS_OF_LIFE) removeEventListener(sign, load);
     void inside.load();

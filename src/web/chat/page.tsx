@@ -15,7 +15,7 @@ import { language, loadWords, say } from './words/say.ts';
 import { useEffect } from 'preact/hooks';
 import { Button } from '../shared/controls.tsx';
 import { useStore } from './session/store.ts';
-import { Inside, LinkLine, expectSomebody } from './later.tsx';
+import { Inside, LinkLine, preloadOnInput } from './later.tsx';
 import { forgottenLink } from './account/arrival.ts';
 import { SignIn } from './account/sign-in.tsx';
 
@@ -45,7 +45,7 @@ function App({ tab }: { readonly tab: Tab }): JSX.Element {
   const link = useStore(forgottenLink);
   const isOutside = state.account === null;
   useEffect(() => {
-    if (isOutside) expectSomebody();
+    if (isOutside) preloadOnInput();
   }, [isOutside]);
   if (state.link.kind === 'stopped')
     return (
