@@ -98,15 +98,15 @@ export const loadPieces = pieces.load;
 /** The bundle of the signed-in view. */
 const inside = partOf('inside', () => import('./view/inside.tsx'));
 
-const SIGNS_OF_LIFE = ['pointermove', 'pointerdown', 'keydown', 'input'];
+const INPUT_EVENTS = ['pointermove', 'pointerdown', 'keydown', 'input'];
 
 /** Preloads the signed-in view at the user's first input on the sign-in page. */
 export function preloadOnInput(): () => void {
   const load = (): void => {
-    for (const sign of SIGNS_OF_LIFE) removeEventListener(sign, load);
+    for (const sign of INPUT_EVENTS) removeEventListener(sign, load);
     void inside.load();
   };
-  for (const sign of SIGNS_OF_LIFE) addEventListener(sign, load, { passive: true });
+  for (const sign of INPUT_EVENTS) addEventListener(sign, load, { passive: true });
   return load;
 }
 
