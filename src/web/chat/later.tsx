@@ -141,7 +141,7 @@ function usePart<Exports>(part: Part<Exports>): readonly [found: Exports | Missi
 }
 
 /** Explains why a bundle failed to load, with a button to retry or reload. */
-function Missed({ why, load }: { readonly why: Missing; readonly load: () => void }): JSX.Element {
+function LoadFailure({ why, load }: { readonly why: Missing; readonly load: () => void }): JSX.Element {
   return why === 'outdated' ? (
     <p class="hint">
       {say('newerPage')}{' '}
@@ -168,7 +168,7 @@ export function later<Props extends { readonly onClose: () => void }>(
     }
     return (
       <Dialog title={say(found === null ? 'loading' : 'notThereYet')} onClose={props.onClose}>
-        {found !== null && <Missed why={found} load={load} />}
+        {found !== null && <LoadFailure why={found} load={load} />}
       </Dialog>
     );
   };
@@ -182,7 +182,8 @@ export function laterInPlace<Props extends object>(
   return function LaterInPlace(props: Props): JSX.Element | null {
     const [found, load] = usePart(pieces);
     if (found === null) return null;
-    if (typeof found === 'string') return missed === 'silently' ? null : <Missed why={found} load={load} />;
+    if (typeof found === 'string')
+      return missed === 'silently' ? null : <LoadFailure why={found} load={load} />;
     const Part = choose(found);
     return <Part {...props} />;
   };
@@ -199,7 +200,7 @@ export function Inside(props: InsideProps): JSX.Element {
           {say('loading')}
         </p>
       ) : (
-        <Missed why={found} load={load} />
+        <LoadFailure why={found} load={load} />
       )}
     </main>
   );
