@@ -210,7 +210,13 @@ export function Inside(props: InsideProps): JSX.Element {
 const LONG_MS = 5_000;
 
 /** A thin line that reports problems with the connection to the cluster. It disappears by itself. */
-export function LinkLine({ link, waiting }: { readonly link: Link; readonly waiting: number }): JSX.Element {
+export function ConnectionBanner({
+  link,
+  waiting,
+}: {
+  readonly link: Link;
+  readonly waiting: number;
+}): JSX.Element {
   const isElecting = link.kind === 'held' && link.trouble.kind === 'electing';
   const isLong = useIsLong(isElecting || link.kind === 'moving');
   const text = linkText(link, waiting, isLong);

@@ -15,7 +15,7 @@ import { language, loadWords, say } from './words/say.ts';
 import { useEffect } from 'preact/hooks';
 import { Button } from '../shared/controls.tsx';
 import { useStore } from './session/store.ts';
-import { Inside, LinkLine, preloadOnInput } from './later.tsx';
+import { Inside, ConnectionBanner, preloadOnInput } from './later.tsx';
 import { forgottenLink } from './account/arrival.ts';
 import { SignIn } from './account/sign-in.tsx';
 
@@ -67,7 +67,7 @@ function App({ tab }: { readonly tab: Tab }): JSX.Element {
   if (state.account === null || link !== null)
     return (
       <>
-        <LinkLine link={state.link} waiting={0} />
+        <ConnectionBanner link={state.link} waiting={0} />
         <SignIn tab={tab} notice={state.notice} queue={state.queue} />
       </>
     );

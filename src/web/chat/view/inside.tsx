@@ -15,7 +15,7 @@ import { NOTHING_SEEN, type Seen } from '../model/reading.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Tab } from '../session/tab.ts';
 import { useStore } from '../session/store.ts';
-import { LinkLine, later, laterInPlace } from '../later.tsx';
+import { ConnectionBanner, later, laterInPlace } from '../later.tsx';
 import { IsBotContext } from './elements.tsx';
 import { Sidebar } from './sidebar.tsx';
 import { ConversationView } from './conversation-view.tsx';
@@ -71,7 +71,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
 
   const app = (
     <div class={`app ${open === null && link === null && !showsActivity ? 'shows-list' : 'shows-talk'}`}>
-      <LinkLine link={state.link} waiting={state.outgoing.length} />
+      <ConnectionBanner link={state.link} waiting={state.outgoing.length} />
       <Sidebar
         state={state}
         session={session}
