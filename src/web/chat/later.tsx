@@ -30,7 +30,7 @@ interface Part<Exports> {
 }
 
 /** @param name the name under which `bin/build/web.js` writes the bundle's URLs into the page's head. */
-function partOf<Exports>(name: string, first: () => Promise<Exports>): Part<Exports> {
+function lazyBundle<Exports>(name: string, first: () => Promise<Exports>): Part<Exports> {
   const [script = '', style = ''] =
     globalThis.document
       ?.querySelector(`meta[name="conclave-${name}"]`)
@@ -88,7 +88,7 @@ function loadStyle(address: string): Promise<unknown> {
   });
 }
 
-const pieces = partOf<Pieces>('pieces', async () => {
+const pieces = lazyBundle<Pieces>('pieces', async () => {
   const [all] = await Promise.all([import('./pieces.ts'), loadWords('rest')]);
   return all;
 });
@@ -96,7 +96,7 @@ export const knownPieces = pieces.known;
 export const loadPieces = pieces.load;
 
 /** The bundle of the signed-in view. */
-const inside = partOf('inside', () => import('./view/inside.tsx'));
+const inside = lazyBundle('inside', () => import('./view/inside.tsx'));
 
 const INPUT_EVENTS = ['pointermove', 'pointerdown', 'keydown', 'input'];
 
