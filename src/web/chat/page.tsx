@@ -27,10 +27,10 @@ const [tab] = await Promise.all([
 ]);
 const root = document.getElementById('page');
 if (root !== null) render(<App tab={tab} />, root);
-void keepPage();
+void registerServiceWorker();
 
 /** Lets the browser cache the page, where it can. */
-async function keepPage(): Promise<void> {
+async function registerServiceWorker(): Promise<void> {
   if (!('serviceWorker' in navigator)) return;
   try {
     await navigator.serviceWorker.register(ownScript('/service-worker.js'));
