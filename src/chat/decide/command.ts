@@ -23,15 +23,15 @@ interface Callers {
 type Caller = keyof Callers;
 
 /** Decides a command in this state. Only reads, and returns the same result on every replica. */
-export type Rule<By extends Caller, Body, Deed extends string = string> = (
+export type Rule<By extends Caller, Body, Action extends string = string> = (
   state: ChatState,
   by: Callers[By],
   body: Body,
   from: Origin,
-) => Decision<Deed>;
+) => Decision<Action>;
 
 /** The part of a command's declaration that the log and the rules use. */
-interface RuleSpec<By extends Caller, Fields extends Codecs, Deed extends string> {
+interface RuleSpec<By extends Caller, Fields extends Codecs, Action extends string> {
   /** The command's code in the log. Never reused. */
   readonly code: number;
   /** The fields in the log, in their order there. */
@@ -39,7 +39,7 @@ interface RuleSpec<By extends Caller, Fields extends Codecs, Deed extends string
   readonly by: By;
   /** The first version of the rules that uses `decide`. */
   readonly since: number;
-  readonly decide: Rule<By, ValuesOf<Fields>, Deed>;
+  readonly decide: Rule<By, ValuesOf<Fields>, Action>;
   /** Earlier rules, keyed by the first version that used each. */
   readonly earlier?: Readonly<Record<number, Rule<By, ValuesOf<Fields>>>>;
   /** `line`: it adds a line to a conversation, and is refused while there is no space for one. */
@@ -64,7 +64,7 @@ export interface Newer<Body> {
 export type Help = string | { readonly besides: string } | null;
 
 /** The part of a command's declaration that describes its protocol line, help and replies. */
-interface ProtocolSpec<Typed, Deed extends string> {
+interface ProtocolSpec<Typed, Action extends string> {
   /** The line's template, such as `invite|#room|name`. `declare/line.ts` defines the placeholders. */
   readonly line: string;
   /** A custom parser, for a line that the placeholders cannot describe, or from which a node still has to compute the fields. */
@@ -73,7 +73,7 @@ interface ProtocolSpec<Typed, Deed extends string> {
   /** Its slash command in `conclave chat`. Null for new commands, because that set is frozen, and for those that the client sends itself. */
   readonly terminal: Terminal;
   /** The reply templates, by action. They may contain `{subject}`, `{name}` and `{id}`. */
-  readonly says?: Readonly<Record<Deed, string>>;
+  readonly says?: Readonly<Record<Action, string>>;
   /** `account`: the command concerns the account or the connection, not conversations. */
   readonly about?: 'account';
   /** The command waits until all earlier commands of its connection are answered, either always or only if the connection may be logged in. */
@@ -178,13 +178,13 @@ function readerFor(kind: string, line: string, fields: Codecs): LineReader<objec
   return lineReader(line);
 }
 
-/** The outcome of a command: its result, and the changes in the order in which they are made. `Deed`: the possible actions of a `done` result. */
-export interface Decision<Deed extends string = string> {
-  readonly result: ResultOf<Deed>;
+/** The outcome of a command: its result, and the changes in the order in which they are made. `Action`: the possible actions of a `done` result. */
+export interface Decision<Action extends string = string> {
+  readonly result: ResultOf<Action>;
   readonly changes: readonly Change[];
 }
 
-type ResultOf<Deed extends string> = Exclude<ChatResult, Done> | Done<Deed>;
+type ResultOf<Action extends string> = Exclude<ChatResult, Done> | Done<Action>;
 
 /** A client's number for a command (protocol part 2), which makes the command take effect exactly once. */
 export interface ClientRequest {
@@ -241,13 +241,13 @@ export const mayUse = (
 ): boolean => account.passwordHash === null || from.login === account.index;
 
 /** What a person types for a command in `conclave chat`. */
-export interface TerminalForm<Action = TerminalAction> {
+export interface TerminalForm<Does = TerminalAction> {
   /** Such as `/invite NAME`. Capitals are placeholders, and brackets mark optional parts. */
   readonly typed: string;
   /** The line that is sent, such as `invite|ROOM|NAME`. Capitals are the placeholders of `client/terminal/typed-line.ts`. */
   readonly line: string;
   /** What the terminal client does with the line. Missing: it sends it, and shows the reply. */
-  readonly does?: Action;
+  readonly does?: Does;
   readonly help: string;
   /** The page of `/help` that explains it. */
   readonly page: HelpPage;

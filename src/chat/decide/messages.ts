@@ -50,8 +50,8 @@ type Sees = (state: ChatState, account: Readonly<Account>, id: MessageId) => boo
 
 const seesByEarlierRules: Sees = (state, { index }, id) => mayReadByRules(state, index, id);
 
-interface Rewriting<Deed extends string> {
-  readonly deed: Deed;
+interface Rewriting<Action extends string> {
+  readonly deed: Action;
   readonly as: 'edited' | 'deleted';
   readonly line: 'edit' | 'deletion';
   readonly text: string;
