@@ -144,16 +144,17 @@ export class Anyone {
 
   /** Presses a tool of the last message with this text. */
   async useTool(text: string, tool: string): Promise<void> {
-    await this.hands.run((wanted) => {
-      const rows = [...document.querySelectorAll<HTMLElement>('.message')];
-      rows.findLast((row) => row.innerText.includes(wanted))?.focus();
-    }, text);
-    // The keyboard opens the menu in all browsers alike.
-    await this.hands.press('Enter');
-    // Until the menu is open, the first button of that name belongs to the message under the mouse.
-    await until('the menu is open', () =>
-      this.hands.run(() => document.querySelector('dialog.popup[open]') !== null, null),
-    );
+    // The keyboard opens the menu in all browsers alike. Enter does nothing while the menu's code is still loading.
+    await until('the menu is open', async () => {
+      const isOpen = await this.hands.run((wanted) => {
+        if (document.querySelector('dialog.popup[open]') !== null) return true;
+        const rows = [...document.querySelectorAll<HTMLElement>('.message')];
+        rows.findLast((row) => row.innerText.includes(wanted))?.focus();
+        return false;
+      }, text);
+      if (!isOpen) await this.hands.press('Enter');
+      return isOpen;
+    });
     await this.use(tool);
   }
 }
