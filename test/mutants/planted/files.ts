@@ -21,7 +21,7 @@ export const fileBugs: readonly Mutant[] = [
     breaks: 'A node that did not take a copy counts as one that has it.',
     file: KEEPER,
     find: 'spread.failed.set(to, {',
-    replace: 'spread.stored.add(to);\n    this.#judge(id);\n    spread.failed.set(to, {',
+    replace: 'spread.stored.add(to);\n    this.#settleIfOnMajority(id);\n    spread.failed.set(to, {',
     heldBy: WORLD,
   },
   {

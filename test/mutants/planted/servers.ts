@@ -71,8 +71,8 @@ export const serverBugs: readonly Mutant[] = [
     breaks:
       'A snapshot that becomes durable after its sender was emptied counts as one of the new folder: its receiver stops.',
     file: 'src/raft/driver/node-core.ts',
-    find: 'from: isItsOwn ? leader : this.#speaker(input.from)',
-    replace: 'from: isItsOwn ? this.#speaker(input.from) : input.from',
+    find: 'from: isItsOwn ? leader : this.#incomingServer(input.from)',
+    replace: 'from: isItsOwn ? this.#incomingServer(input.from) : input.from',
     heldBy: 'test/raft/driver/emptied-sender.test.ts',
   },
   {
@@ -80,8 +80,8 @@ export const serverBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A disk forgets its vote, two nodes lead one term, and their logs differ for ever.',
     file: 'src/raft/driver/node-core.ts',
-    find: "if (named.kind === 'receive' && !this.#leaders.heeds(named.from, named.message, this.#office)) return [];",
-    replace: "if (named.kind !== 'receive' && named.kind === 'tick') this.#leaders.of(this.#office.term);",
+    find: "if (named.kind === 'receive' && !this.#leaders.heeds(named.from, named.message, this.#termView))\n      return [];",
+    replace: "if (named.kind !== 'receive' && named.kind === 'tick') this.#leaders.of(this.#termView.term);",
     heldBy: 'test/raft/driver/one-term-led-twice.test.ts',
   },
   {

@@ -8,18 +8,18 @@ export const snapshotFileBugs: readonly Mutant[] = [
     breaks:
       "The snapshot that counts is removed when a leader's first bytes come: a crash in between, and nothing is left.",
     file: 'src/raft/storage/snapshot-folder.ts',
-    find: "    this.#receiving = new ReceivedSnapshot(file, this.#part('snapshot-received'), this.#end);\n",
+    find: "    this.#receiving = new ReceivedSnapshot(file, this.#part('snapshot-received'), this.#listener);\n",
     replace:
-      "    if (this.#newest !== null) this.#disk.remove(nameOf(this.#newest));\n    this.#receiving = new ReceivedSnapshot(file, this.#part('snapshot-received'), this.#end);\n",
+      "    if (this.#newest !== null) this.#disk.remove(nameOf(this.#newest));\n    this.#receiving = new ReceivedSnapshot(file, this.#part('snapshot-received'), this.#listener);\n",
   },
   {
     name: 'own-snapshot-removed-first',
     origin: shippedBy('tikv', '#12618'),
     breaks: 'The snapshot that counts is removed when the next one is begun.',
     file: 'src/raft/storage/snapshot-folder.ts',
-    find: "    this.#writing = new OwnSnapshot(meta, this.#part('snapshot-own'), this.#end);\n",
+    find: "    this.#writing = new OwnSnapshot(meta, this.#part('snapshot-own'), this.#listener);\n",
     replace:
-      "    if (this.#newest !== null) this.#disk.remove(nameOf(this.#newest));\n    this.#writing = new OwnSnapshot(meta, this.#part('snapshot-own'), this.#end);\n",
+      "    if (this.#newest !== null) this.#disk.remove(nameOf(this.#newest));\n    this.#writing = new OwnSnapshot(meta, this.#part('snapshot-own'), this.#listener);\n",
   },
   {
     name: 'snapshot-published-without-sync',

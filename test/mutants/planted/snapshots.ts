@@ -179,7 +179,7 @@ export const snapshotBugs: readonly Mutant[] = [
     file: 'src/raft/driver/snapshot-transfer.ts',
     find: '    if (received < this.#received) this.#sent = received;\n    this.#received = received;\n',
     replace:
-      '    if (received < this.#received) this.#ticksStanding = 0;\n    this.#received = Math.max(this.#received, received);\n',
+      '    if (received < this.#received) this.#ticksStalled = 0;\n    this.#received = Math.max(this.#received, received);\n',
   },
   {
     name: 'own-command-behind-the-jump-lost',
