@@ -20,15 +20,18 @@ const entryAt = (id: string, host: string) => ({
   http: `${host}:8001`,
 });
 
-/** Three nodes at 192.0.2.1 to 192.0.2.3. */
+/** Three nodes at 198.51.100.1 to 198.51.100.3. */
 function configWith(more: (host: string) => object = () => ({}), tls?: object): ClusterConfig {
-  const nodes = [1, 2, 3].map((n) => ({ ...entryAt(`n${n}`, `192.0.2.${n}`), ...more(`192.0.2.${n}`) }));
+  const nodes = [1, 2, 3].map((n) => ({
+    ...entryAt(`n${n}`, `198.51.100.${n}`),
+    ...more(`198.51.100.${n}`),
+  }));
   return resolveConfig(JSON.stringify({ dataDir: '/var/lib/conclave', nodes, tls }), FILE);
 }
 /** @param address of the TLS port of n3. */
 const withTls = (tls: object = TLS, address?: string): ClusterConfig =>
   configWith(
-    (own) => ({ clientTls: own === '192.0.2.3' && address !== undefined ? address : `${own}:6696` }),
+    (own) => ({ clientTls: own === '198.51.100.3' && address !== undefined ? address : `${own}:6696` }),
     tls,
   );
 
@@ -65,35 +68,38 @@ describe('the node of a joining machine', () => {
   });
 
   it('keeps the id of the old node if it has its address', async () => {
-    expect(await plan({ replace: 'n3', address: '192.0.2.3' })).toEqual(entryAt('n3', '192.0.2.3'));
+    expect(await plan({ replace: 'n3', address: '198.51.100.3' })).toEqual(entryAt('n3', '198.51.100.3'));
   });
 
   it('keeps loopback addresses and the URL of a proxy, but not the URL of the old machine', async () => {
     const shared = { irc: '127.0.0.1:6667', publicUrl: 'https://chat.example.com' };
-    const options = { replace: 'n3', address: '192.0.2.4' };
+    const options = { replace: 'n3', address: '198.51.100.4' };
     expect(
       await plan(
         options,
         configWith(() => shared),
       ),
-    ).toEqual({ ...entryAt('n4', '192.0.2.4'), ...shared });
+    ).toEqual({ ...entryAt('n4', '198.51.100.4'), ...shared });
     expect(
       await plan(
         options,
         configWith((host) => ({ publicUrl: `http://${host}:8001` })),
       ),
-    ).toMatchObject({ publicUrl: 'http://192.0.2.4:8001' });
+    ).toMatchObject({ publicUrl: 'http://198.51.100.4:8001' });
   });
 
   it.each([
     [{ replace: 'n9' }, 'unknown node n9 (nodes: n1, n2, n3).'],
-    [{ replace: 'n2', address: '192.0.2.2' }, 'this machine already runs n2'],
-    [{ replace: 'n3', address: '192.0.2.2' }, 'this machine already runs n2'],
-    [{ replace: 'n1', address: '192.0.2.3' }, 'this machine has the address of n3, so it cannot replace n1'],
+    [{ replace: 'n2', address: '198.51.100.2' }, 'this machine already runs n2'],
+    [{ replace: 'n3', address: '198.51.100.2' }, 'this machine already runs n2'],
+    [
+      { replace: 'n1', address: '198.51.100.3' },
+      'this machine has the address of n3, so it cannot replace n1',
+    ],
     [{ id: 'n2' }, 'another node has this id'],
-    [{ id: 'n5', address: '192.0.2.3' }, 'lists this machine as n3'],
+    [{ id: 'n5', address: '198.51.100.3' }, 'lists this machine as n3'],
     [{ id: 'N 5' }, 'invalid node id'],
-    [{ address: '192.0.2.4:7001' }, 'without a port'],
+    [{ address: '198.51.100.4:7001' }, 'without a port'],
   ])('is refused with %j', async (options, message) => {
     await expect(plan(options)).rejects.toThrow(message);
   });
@@ -111,21 +117,21 @@ describe('the certificate of a joining machine', () => {
   it.each([
     [
       'names no address of it',
-      { address: '192.0.2.4' },
+      { address: '198.51.100.4' },
       withTls(),
-      'is for localhost and 127.0.0.1, not for this machine (192.0.2.4)',
+      'is for localhost and 127.0.0.1, not for this machine (198.51.100.4)',
     ],
     [
       'names none, and its entry listens on all addresses',
-      { address: '192.0.2.3' },
+      { address: '198.51.100.3' },
       withTls(TLS, '0.0.0.0:6000'),
       'not for this machine',
     ],
     [
       'lacks the name of the old machine at the same address',
-      { address: '192.0.2.3' },
+      { address: '198.51.100.3' },
       withTls(),
-      'not for 192.0.2.3',
+      'not for 198.51.100.3',
     ],
     [
       'lacks the name after --tls-name',
@@ -146,9 +152,9 @@ describe('the certificate of a joining machine', () => {
 });
 
 describe('the configuration after a join', () => {
-  const entries = [1, 2, 3].map((n) => JSON.stringify(entryAt(`n${n}`, `192.0.2.${n}`)));
+  const entries = [1, 2, 3].map((n) => JSON.stringify(entryAt(`n${n}`, `198.51.100.${n}`)));
   const text = `// ours\n{\n  "dataDir": "/srv", // large\n  "nodes": [\n    ${entries.join(',\n    ')},\n  ],\n}\n`;
-  const n4 = nodeLike(resolveConfig(text, FILE).nodes[0] as NodeConfig, 'n4', '192.0.2.4');
+  const n4 = nodeLike(resolveConfig(text, FILE).nodes[0] as NodeConfig, 'n4', '198.51.100.4');
   const idsIn = (json: string): string =>
     resolveConfig(json, FILE)
       .nodes.map(({ id }) => id)
