@@ -159,7 +159,7 @@ class ConnectionSlots {
 
   /** Counts the connection and returns null, or returns why it is refused. */
   enter(address: string): Refusal | null {
-    const { maxConnections, connectionsPerAddress: maxConnectionsPerAddress, ownMachine } = this.#options;
+    const { maxConnections, connectionsPerAddress, ownMachine } = this.#options;
     const fromAddress = this.countOf(address);
     const places = fromAddress === 0 ? slotsFor(maxConnections) : maxConnections;
     if (this.#connections >= places) {
@@ -169,10 +169,10 @@ class ConnectionSlots {
       };
     }
     const isBounded = ownMachine === 'as-others' || !isOwnMachine(address);
-    if (isBounded && fromAddress >= maxConnectionsPerAddress) {
+    if (isBounded && fromAddress >= connectionsPerAddress) {
       return {
         where: 'address',
-        why: `your address has ${maxConnectionsPerAddress} connections to this node already`,
+        why: `your address has ${connectionsPerAddress} connections to this node already`,
       };
     }
     this.count(address);

@@ -134,13 +134,12 @@ export class RequestFlow {
 
   /** Whether further requests of the connection may start, given its unanswered requests and unread replies. */
   #hasRoom({ queue, outbox }: Connection): boolean {
-    const { pipelinedPerConnection: maxPipelined, outputBytesPerConnection: maxBufferedBytes } =
-      this.#service.context.options;
+    const { pipelinedPerConnection, outputBytesPerConnection } = this.#service.context.options;
     return (
-      queue.length < maxPipelined &&
+      queue.length < pipelinedPerConnection &&
       queue.characters < PIPELINED_CHARACTERS &&
       queue.costly < PIPELINED_COSTLY &&
-      outbox.bufferedBytes < maxBufferedBytes
+      outbox.bufferedBytes < outputBytesPerConnection
     );
   }
 

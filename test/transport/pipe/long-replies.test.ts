@@ -6,9 +6,9 @@ const TEXT = 'x'.repeat(1_000);
 const COUNT = 900;
 
 /** Somebody away has so many messages, and nobody is to hold much for any connection. */
-const full = (maxBufferedBytes = 10_000): { chat: PipeHarness; ann: Person } => {
+const full = (outputBytesPerConnection = 10_000): { chat: PipeHarness; ann: Person } => {
   const chat = new PipeHarness({
-    outputBytesPerConnection: maxBufferedBytes,
+    outputBytesPerConnection,
     commandsPerSecond: 10_000,
     commandBurst: 10_000,
   });
