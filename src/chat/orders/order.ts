@@ -115,7 +115,7 @@ const FIRST_SINCE = 3;
 /** An order that operators may give. */
 export interface OrderKind<Kind extends AuditKind = AuditKind, F extends Codecs = Codecs> extends Omit<
   Declared<F, string, OrderParameters>,
-  'decide' | 'from' | 'says' | 'fields' | 'objection' | 'since'
+  'decide' | 'from' | 'says' | 'fields' | 'validate' | 'since'
 > {
   readonly kind: Kind;
   readonly since: number;
