@@ -227,7 +227,7 @@ export function otherSpellings(name: string): readonly string[] {
     );
 }
 
-/** Reads a whole file. @throws {ArchiveError} if it has more than `most` bytes. */
+/** Reads a whole file. @throws {ArchiveError} if it has more than `maxBytes` bytes. */
 export async function readWhole(files: ArchiveFiles, name: string, maxBytes: number): Promise<string> {
   const size = files.sizeOf(name) ?? 0;
   if (size > maxBytes) throw new TooLargeError(size, maxBytes);
@@ -273,7 +273,7 @@ export class TooLargeError extends Error {
 /** Removes the byte order mark that some editors write. */
 const withoutBom = (text: string): string => (text.startsWith('\ufeff') ? text.slice(1) : text);
 
-/** Yields the lines of a file. For a line of more than `most` bytes, it yields an error instead. */
+/** Yields the lines of a file. For a line of more than `maxBytes` bytes, it yields an error instead. */
 export async function* linesOf(
   files: ArchiveFiles,
   name: string,

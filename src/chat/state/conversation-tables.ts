@@ -61,7 +61,7 @@ export const ConversationScalars = record(
     thinningFrom: whole,
     /** Added to cluster time, it gives the wall-clock time that users see. */
     offsetMs: signed,
-    /** From this message on, `Margin` records hold a message's last edit; 0: not yet. */
+    /** From this message on, `MessageMetadata` records hold a message's last edit; 0: not yet. */
     marginsFrom: later(0, messageOrNone),
   },
 );

@@ -109,7 +109,7 @@ export class ProviderClient {
     return { url: url.href, errand: authorization };
   }
 
-  /** Exchanges the code in the callback URL `came` for the user. Throws a `ProviderError`. @param warn receives warnings about a successful sign-in. */
+  /** Exchanges the code in the callback URL `callbackUrl` for the user. Throws a `ProviderError`. @param warn receives warnings about a successful sign-in. */
   async finish(
     provider: Provider,
     callbackUrl: URL,

@@ -55,7 +55,7 @@ export interface ReachableNode {
   readonly id: string;
   /** `host:port` of its pipe service. */
   readonly client: string;
-  /** The same over TLS; empty if it has none. */
+  /** The address for clients that use TLS; empty if the node has none. */
   readonly clientTls?: string;
 }
 

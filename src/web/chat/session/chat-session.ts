@@ -224,7 +224,7 @@ export class ChatSession {
     return reply;
   }
 
-  /** Stops saving at once, and disconnects after `lastWords`, which may still send commands. */
+  /** Stops saving at once, and disconnects after `cleanUp`, which may still send commands. */
   async signOut(cleanUp: () => Promise<unknown>): Promise<void> {
     this.#isForgotten = true;
     await cleanUp().catch(() => undefined);
