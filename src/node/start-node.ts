@@ -1,7 +1,6 @@
 /* Assembles a node. Each component is created here and given its dependencies. */
 
 import { randomBytes, randomInt } from 'node:crypto';
-import { getHeapStatistics } from 'node:v8';
 import type { Logger } from 'pino';
 import { formatAddress, type Address } from '../config/address.ts';
 import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../config/cluster-config.ts';
@@ -9,7 +8,7 @@ import { Certificate } from '../keys/certificate.ts';
 import type { NodeId } from '../base/ordered-log.ts';
 import { seededRandom } from '../raft/core/random.ts';
 import { PEER_PROTOCOL } from '../raft/driver/cluster-node.ts';
-import { CURRENT_WITHIN_MS, type AdminSource } from '../transport/http/admin-answers.ts';
+import { CURRENT_WITHIN_MS } from '../transport/http/admin-answers.ts';
 import { startHttpServer } from '../transport/http/http-server.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
 import { publicUrls, siteNodes, type SiteNode } from '../transport/http/http-gate.ts';
@@ -30,7 +29,7 @@ import { BackupNotes, openBackup } from './backups.ts';
 import { FolderKey, openNodeKeys, warnIfOpen } from './node-keys.ts';
 import { Halt, Replication } from './replication.ts';
 import { DiskWatch, EventLoopWatch, connectionBounds, openFilesLimit, ownUnit } from './process-and-disk.ts';
-import { httpOf, knownMembers } from './members.ts';
+import { knownMembers } from './members.ts';
 import { NodeMetrics } from './metrics.ts';
 import { diskAlarm, openRaftFolder, type RaftFolder } from '../raft/runtime/raft-folder.ts';
 import { sharePasswordHashing } from './peer-hashing.ts';
@@ -38,12 +37,10 @@ import { NodeFiles } from './node-files.ts';
 import { listenForClients, listenHostsFor, openTlsListeners } from './listeners.ts';
 import { statusSource } from './node-status-source.ts';
 import { SettingsFile } from './settings-file.ts';
-import { limitsCommandHint, validateMemoryLimit } from './settings.ts';
-import { SharedSettings, settingsSource } from './shared-settings.ts';
+import { limitsCommandHint } from './settings.ts';
+import { SharedSettings } from './shared-settings.ts';
 import type { Release } from './release.ts';
-import { replayPage } from './replay-page.ts';
-import { purgeMessages } from './purge-messages.ts';
-import type { ImportSource } from '../transport/http/import-routes.ts';
+import { type NodeParts, adminSource } from './route-sources.ts';
 
 interface StartNodeOptions {
   readonly config: ClusterConfig;
@@ -382,66 +379,6 @@ async function openServices(
   };
 }
 
-/** The parts of the node that several services need. */
-interface NodeParts {
-  readonly settings: SettingsFile;
-  readonly config: ClusterConfig;
-  readonly self: NodeId;
-  readonly logger: Logger;
-  readonly release: Release;
-  readonly replication: Replication;
-  readonly files: NodeFiles;
-  /** This node's URL for browsers; null if unknown. */
-  readonly site: () => string | null;
-  /** The browser URLs of all nodes. */
-  readonly nodesOfSite: () => readonly SiteNode[];
-  readonly operatorKeyOf: (account: string) => string | undefined;
-}
-
-/** Implements what the admin routes need from the node. */
-function adminSource(parts: NodeParts, openBackup: NonNullable<AdminSource['openBackup']>): AdminSource {
-  const { config, self, logger, replication, files, site, nodesOfSite } = parts;
-  const { node, service } = replication;
-  return {
-    administer: (wish, done) => node.administer(wish, done),
-    recording: () => node.recording,
-    replayPage: () => replayPage(config),
-    httpOf: (id) => httpOf(id, node.snapshot().members, config),
-    conversationLimits: () => replication.machine.conversations()?.limits ?? null,
-    limitConversations: (limits, done) => service.nodeCommands.limitConversations(limits, done),
-    fileLimits: () => replication.machine.files()?.limits ?? null,
-    limitFiles: (limits, done) => service.nodeCommands.limitFiles(limits, done),
-    chatLimits: () => replication.chatLimits,
-    limitChat: (changes, done) => service.nodeCommands.submit({ kind: 'limit-chat', ...changes }, done),
-    memoryObjection: (bytes) =>
-      validateMemoryLimit(bytes, {
-        self,
-        ownBytes: getHeapStatistics().heap_size_limit,
-        members: node.snapshot().members,
-        heapOf: (id) => files.peers.heapOf(id),
-      }),
-    ...settingsSource(parts.settings, replication, parts.release),
-    checkOutside: (mailTo) => replication.loginsAndMail.check(mailTo),
-    signInProblems: () => replication.loginsAndMail.logins.recentProblems(),
-    openBackup,
-    people: {
-      page: site,
-      pages: () => [...new Set(nodesOfSite().map(({ url }) => url))],
-      mail: (to, subject, text) => replication.loginsAndMail.accountMail.send({ to, subject, text }),
-      operatorKeyOf: parts.operatorKeyOf,
-      views: () => replication.machine.people(),
-      conversations: () => replication.machine.conversations(),
-      operate: (by, order, done) => {
-        if (order.kind === 'unsay')
-          void purgeMessages(replication, by, order).then((outcome) => done(...outcome));
-        else service.nodeCommands.operate(by, order, done);
-      },
-    },
-    imports: importSource(parts),
-    note: (operator, request) => logger.info({ operator, request }, `${operator} requested: ${request}`),
-  };
-}
-
 /** What the IRC clients of this node share. */
 function ircContextOf({ config, self, logger, release, replication, files, site }: NodeParts): IrcContext {
   const otherNodes = new OtherNodes({
@@ -480,24 +417,6 @@ const othersIn = ({ node }: Replication, self: NodeId): readonly NodeId[] =>
 async function closeAll(open: readonly Closeable[]): Promise<void> {
   for (const part of open.toReversed()) await part.close();
 }
-
-/** Implements what the import routes need from the node. */
-const importSource = ({ replication, files, site }: NodeParts): ImportSource => ({
-  page: site,
-  whole: () => replication.machine.whole(),
-  isCurrentWithin: (ms) => replication.isCurrentWithin(ms),
-  importBatch: (command, done) => replication.service.nodeCommands.submit(command, done),
-  ticket(id, account) {
-    const ticket = files.importTicket(id, account);
-    // There is no upload key until the first client has connected.
-    if (ticket === null)
-      replication.service.nodeCommands.submit(
-        { kind: 'sign-uploads', key: files.makeKey() },
-        () => undefined,
-      );
-    return ticket;
-  },
-});
 
 /** The configuration has no such node. The message is a sentence for an operator. */
 class StartError extends Error {

@@ -8,7 +8,7 @@ import {
   type ChatState,
 } from '../../../src/web/chat/model/chat-state.ts';
 import { withHistory } from '../../../src/web/chat/model/history.ts';
-import { AnnotationLoader } from '../../../src/web/chat/session/loaders.ts';
+import { AnnotationLoader } from '../../../src/web/chat/session/annotation-loader.ts';
 import { readNotice } from '../../../src/web/chat/session/notices.ts';
 import { Store } from '../../../src/web/chat/session/store.ts';
 

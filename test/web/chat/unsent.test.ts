@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { ClientReply } from '../../../src/client/client-types.ts';
 import type { Attachment } from '../../../src/web/chat/files/files.tsx';
 import { Attachments, type Waiting } from '../../../src/web/chat/files/attachments.ts';
-import { outgoingOf, refusedBy, sendLine } from '../../../src/web/chat/model/chat-state.ts';
+import { outgoingOf, refusedBy, sendLine } from '../../../src/web/chat/model/outgoing.ts';
 import { refusalSentence } from '../../../src/web/chat/model/conversation.ts';
 import { Drafts, MemoryStorage } from '../../../src/web/chat/session/device-storage.ts';
 import { Store } from '../../../src/web/chat/session/store.ts';

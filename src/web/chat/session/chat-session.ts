@@ -18,27 +18,30 @@ import { PendingFiles, loadPieces } from '../later.tsx';
 import type { ReplyTarget } from '../files/files.tsx';
 import {
   emptyState,
-  outgoingOf,
-  conversationsById,
-  readSendLine,
-  refusedBy,
-  sendLine,
   withDone,
   withNewLine,
   withReactions,
   withConversation,
   type ChatState,
+} from '../model/chat-state.ts';
+import {
+  outgoingOf,
+  conversationsById,
+  readSendLine,
+  refusedBy,
+  sendLine,
   type Outgoing,
   type ConversationsById,
   type Refused,
-} from '../model/chat-state.ts';
+} from '../model/outgoing.ts';
 import { findNames, conversationName, type Mentionable, type OwnName } from '../model/names.ts';
 import { readMember, readOutsider, type Member, type Outsider } from '../../../client/rooms.ts';
 import { isRoom, isText, keyOf, refusalSentence, type Conversation } from '../model/conversation.ts';
 import { withGap } from '../model/history.ts';
 import type { Device, DeviceStorage, Drafts } from './device-storage.ts';
 import { ActivityLoader } from './activity-loader.ts';
-import { HistoryLoader, AnnotationLoader, ProfileLoader, ListLoader } from './loaders.ts';
+import { HistoryLoader, ProfileLoader, ListLoader } from './loaders.ts';
+import { AnnotationLoader } from './annotation-loader.ts';
 import { ReadMarks } from './read-marks.ts';
 import { linkAfter, readNotice, withPresence } from './notices.ts';
 import { Store } from './store.ts';

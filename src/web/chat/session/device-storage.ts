@@ -1,7 +1,7 @@
 import { ClientError, type Account } from '../../../client/requests.ts';
 import { holdsPassword } from '../../../client/outbox.ts';
 import { parseSavedState, type SavedState } from '../../../client/saved-state.ts';
-import { outgoingOf, type Outgoing, type ConversationsById, type Refused } from '../model/chat-state.ts';
+import { outgoingOf, type Outgoing, type ConversationsById, type Refused } from '../model/outgoing.ts';
 import { keyOf } from '../model/conversation.ts';
 import { Store } from './store.ts';
 import { say } from '../words/say.ts';

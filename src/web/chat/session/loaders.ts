@@ -1,23 +1,15 @@
 import type { ClientReply } from '../../../client/client-types.ts';
-import {
-  unknownQuotes,
-  withBlocked,
-  withChats,
-  withReactions,
-  withConversation,
-  type ChatState,
-} from '../model/chat-state.ts';
+import { withBlocked, withChats, withConversation, type ChatState } from '../model/chat-state.ts';
 import {
   isOfPeople,
   keyOf,
-  linesOf,
   listedConversations,
   newConversation,
   type Conversation,
 } from '../model/conversation.ts';
 import { readChat, readRoom } from '../../../client/rooms.ts';
 import type { Store } from './store.ts';
-import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
+import { parseConversationLine } from '../../../client/server-line.ts';
 import {
   firstId,
   hasRow,
@@ -32,7 +24,6 @@ import {
   type HistoryRange,
 } from '../model/history.ts';
 import { readTo, textsAfter } from '../model/reading.ts';
-import { readReactions } from '../../../client/messages.ts';
 import { readPerson, type Person } from '../../../client/people.ts';
 
 /** Maximum number of direct and group conversations whose last lines are preloaded for the list. */
@@ -322,118 +313,6 @@ export class HistoryLoader {
 
 const hasLine = (pages: readonly Page[], id: number): boolean =>
   pages.some(({ lines }) => lines.some((line) => line.id === id));
-
-/** Loads reactions, pins and quoted messages for the messages that are shown. Notices report changes, but not those during a disconnection. */
-export class AnnotationLoader {
-  readonly #state: Store<ChatState>;
-  readonly #ask: (line: string) => Promise<ClientReply>;
-  /** The pages whose reactions, and the conversations whose pins, were requested since the last connection. */
-  #known = new Set<string>();
-  readonly #quotes = new Set<number>();
-  #shown: string | null = null;
-
-  constructor(state: Store<ChatState>, ask: (line: string) => Promise<ClientReply>) {
-    this.#state = state;
-    this.#ask = ask;
-  }
-
-  /** Loads the annotations of a conversation when it is opened, or when more of its lines are loaded. */
-  load(name: string): void {
-    this.#shown = name;
-    const { talks: conversations, features } = this.#state.value;
-    const conversation = conversations.get(keyOf(name));
-    if (conversation === undefined || features !== 'all') return;
-    const { pages } = conversation.excerpt ?? conversation;
-    void this.#loadPins(name);
-    this.loadPages(name, pages);
-  }
-
-  /** Loads the reactions and quoted messages of these pages. */
-  loadPages(name: string, pages: readonly Page[]): void {
-    void this.#loadReactions(name, pages);
-    void this.#loadQuotes(pages);
-  }
-
-  /** Reloads the annotations of the open conversation, because changes may have been missed. */
-  reload(): void {
-    this.#known = new Set();
-    if (this.#shown !== null) this.load(this.#shown);
-  }
-
-  /** Loads the message that a new line replies to. It may decide whether the line counts as a mention. */
-  async learn({
-    kind,
-    about,
-    conversation,
-  }: Pick<ConversationLine, 'kind' | 'about' | 'conversation'>): Promise<void> {
-    const { features, quoted, talks: conversations } = this.#state.value;
-    if (kind !== 'text' || about === 0 || features !== 'all' || quoted.has(about)) return;
-    // A message that is already loaded is used at once, so that the layout does not shift.
-    const talk = conversations.get(keyOf(conversation));
-    await this.#loadQuote(about, (talk && linesOf(talk).findLast(({ id }) => id === about)) ?? null);
-  }
-
-  async loadPins(name: string): Promise<void> {
-    const reply = await this.#ask(`pins|${name}`);
-    if (reply.code !== 'ok') return;
-    const pins = reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []);
-    this.#state.change((state) =>
-      state.talks.has(keyOf(name))
-        ? withConversation(state, name, (conversation) => ({ ...conversation, pins }))
-        : state,
-    );
-  }
-
-  /** A message by its ID, from any conversation; null if the account cannot see it. */
-  async find(id: number): Promise<ConversationLine | null> {
-    const reply = await this.#ask(`show|${id}`);
-    return reply.code === 'ok' ? (parseConversationLine(reply.lines[0] ?? '') ?? null) : null;
-  }
-
-  async #loadPins(name: string): Promise<void> {
-    if (this.#isNew(`${keyOf(name)} pins`)) await this.loadPins(name);
-  }
-
-  async #loadReactions(name: string, pages: readonly Page[]): Promise<void> {
-    const unknown = pages.filter(({ key }) => this.#isNew(`${keyOf(name)} ${key}`));
-    let from = firstId(unknown);
-    const to = lastId(unknown) ?? 0;
-    while (from !== undefined) {
-      const reply: ClientReply = await this.#ask(`reactions|${name}|${from}|${to}`);
-      if (reply.code !== 'ok') return;
-      const found = reply.lines.map((fields) => {
-        const [id = ''] = fields.split('|', 1);
-        return [Number(id), readReactions(fields.slice(id.length + 1))] as const;
-      });
-      this.#state.change((state) =>
-        withConversation(state, name, (conversation) => withReactions(conversation, found)),
-      );
-      const next = /^more\|(\d+)/.exec(reply.text)?.[1];
-      from = next === undefined ? undefined : Number(next);
-    }
-  }
-
-  async #loadQuotes(pages: readonly Page[]): Promise<void> {
-    const lines = pages.flatMap((page) => page.lines);
-    const known = new Map(lines.map((line) => [line.id, line]));
-    for (const id of unknownQuotes(this.#state.value.quoted, lines))
-      await this.#loadQuote(id, known.get(id) ?? null);
-  }
-
-  async #loadQuote(id: number, known: ConversationLine | null): Promise<void> {
-    if (this.#quotes.has(id)) return;
-    this.#quotes.add(id);
-    const line = known ?? (await this.find(id));
-    this.#quotes.delete(id);
-    this.#state.change((state) => ({ ...state, quoted: new Map(state.quoted).set(id, line) }));
-  }
-
-  #isNew(what: string): boolean {
-    const isNew = !this.#known.has(what);
-    this.#known.add(what);
-    return isNew;
-  }
-}
 
 /** Pages of 100 profiles to load at the start. Other people are loaded when they are searched for, or write something. */
 const MAX_PAGES = 3;

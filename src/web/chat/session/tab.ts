@@ -21,7 +21,7 @@ import { loadPiecesEarly } from '../later.tsx';
 import { connectWeb, randomName, webClientOptions } from './connection.ts';
 import { Store } from './store.ts';
 import { ClientShell } from '../../../client/client-shell.ts';
-import { refusedBy, type Refused } from '../model/chat-state.ts';
+import { refusedBy, type Refused } from '../model/outgoing.ts';
 import { say } from '../words/say.ts';
 
 /** Storage key under which a tab finds its device again after a reload. */

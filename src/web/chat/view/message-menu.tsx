@@ -15,7 +15,7 @@ import { AskFirst, Popup, moveInGrid } from './dialog-parts.tsx';
 import { Dialog, Icon, type IconName } from './elements.tsx';
 import { NamesContext, Text, shortTime } from './text.tsx';
 import type { PinnedProps } from './conversation-view.tsx';
-import type { Refused } from '../model/chat-state.ts';
+import type { Refused } from '../model/outgoing.ts';
 import { say } from '../words/all.ts';
 import { locale } from '../words/say.ts';
 

@@ -2,7 +2,8 @@ import { createContext, type JSX } from 'preact';
 import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Reaction } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import type { ChatState, Outgoing } from '../model/chat-state.ts';
+import type { ChatState } from '../model/chat-state.ts';
+import type { Outgoing } from '../model/outgoing.ts';
 import type { ReplySummaries, Page } from '../model/history.ts';
 import {
   isBy,

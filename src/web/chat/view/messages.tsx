@@ -1,7 +1,8 @@
 import type { JSX } from 'preact';
 import { useCallback, useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import type { ChatState, Outgoing } from '../model/chat-state.ts';
+import type { ChatState } from '../model/chat-state.ts';
+import type { Outgoing } from '../model/outgoing.ts';
 import { lastId, type Page } from '../model/history.ts';
 import { NOTHING_SEEN, hasUnreadBefore, readTo, textsAfter, type Seen } from '../model/reading.ts';
 import { lineBefore, sharesQuote } from '../model/rows.ts';

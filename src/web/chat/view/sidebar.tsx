@@ -1,10 +1,4 @@
-import {
-  Component,
-  type ComponentChild,
-  type ComponentChildren,
-  type FunctionComponent,
-  type JSX,
-} from 'preact';
+import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import {
   isOfPeople,
@@ -21,6 +15,7 @@ import { later, laterInPlace } from '../later.tsx';
 import { lettersOf, shownName, conversationName } from '../model/names.ts';
 import { previewOf, lastMessageTime, shortTime, withNames } from './text.tsx';
 import { browserStorage, type Drafts } from '../session/device-storage.ts';
+import { memo } from './memo.ts';
 import { say } from '../words/say.ts';
 
 const ActivityEntry = laterInPlace((all) => all.ActivityEntry, 'silently');
@@ -488,19 +483,4 @@ export function Count({ talk: conversation }: { readonly talk: Conversation }): 
       <span class="for-readers"> {say(calls > 0 && calls < unread ? 'forYouCounted' : 'unreadCounted')}</span>
     </span>
   );
-}
-
-/** Renders a component again only if one of its properties has changed. For items of long lists. */
-function memo<Props extends object>(part: (props: Props) => ComponentChild): FunctionComponent<Props> {
-  const render = part as FunctionComponent<Props>;
-  return class extends Component<Props> {
-    override shouldComponentUpdate(next: Readonly<Props>): boolean {
-      const before = this.props as Readonly<Record<string, unknown>>;
-      return Object.entries(next).some(([name, value]) => before[name] !== value);
-    }
-
-    override render(): ComponentChild {
-      return render(this.props);
-    }
-  } as unknown as FunctionComponent<Props>;
 }

@@ -1,0 +1,90 @@
+import type { Command } from 'commander';
+import { Argument } from 'commander';
+import { NEWEST } from '../chat/newest-rules.ts';
+import type { OrderKind } from '../chat/orders/order.ts';
+import type { ClusterOptions } from './ask-cluster.ts';
+import type { Typed } from './people.ts';
+
+/** Awaits the command that was run, and records its exit code. */
+export type Finish = (command: Promise<number>) => Promise<void>;
+
+const show = () => import('./people.ts');
+
+/**
+ * Adds `conclave people` and its subcommands. `orders` are the operator commands, which are loaded only for this group. `withCluster` adds the
+ * options for finding the cluster.
+ */
+export function addPeople(
+  program: Command,
+  finish: Finish,
+  withCluster: (command: Command) => Command,
+  orders: readonly OrderKind[],
+): void {
+  const group = program
+    .command('people')
+    .description('manage accounts: list, reset passwords, ban, delete, and control sign-up');
+  const add = (name: string, description: string): Command =>
+    withCluster(group.command(name)).description(description);
+
+  add('list', 'list accounts')
+    .argument('[text]', 'list only names that contain this text', '')
+    .option('--json', 'print one JSON object per line')
+    .action(async (text: string, options) => finish((await show()).listPeople(text, options)));
+  add('show', 'show the details of an account')
+    .argument('<name>')
+    .action(async (name: string, options) => finish((await show()).showPerson(name, options)));
+  for (const order of orders) if (order.since <= NEWEST && order.words !== '') addOrder(order, add, finish);
+  add('invitations', 'list valid invitations').action(async (options) =>
+    finish((await show()).showInvitations(options)),
+  );
+  add('hooks', 'list webhooks, or turn them all on or off')
+    .addArgument(
+      new Argument('[on-or-off]', 'off: webhooks reject posts but keep their URLs').choices(['on', 'off']),
+    )
+    .option('--json', 'print one JSON object per line')
+    .action(async (state: 'on' | 'off' | undefined, options) =>
+      finish(
+        state === undefined
+          ? (await show()).showHooks(options)
+          : (await import('./people.ts')).turnHooks(state, options),
+      ),
+    );
+  add('journal', 'show the audit log of operator actions')
+    .option('--json', 'print one JSON object per line')
+    .action(async (options) => finish((await show()).showJournal(options)));
+}
+
+/** Adds the subcommand for an order. Placeholders such as `<name>` or `[reason]` become arguments, and its other fields become options. */
+function addOrder(
+  order: OrderKind,
+  add: (name: string, description: string) => Command,
+  finish: Finish,
+): void {
+  const [name = '', ...places] = order.words.split(' ');
+  const { given = {} } = order;
+  const command = add(name, order.help);
+  const names = places.map((place) => place.slice(1, -1));
+  for (const [i, place] of places.entries()) {
+    const name = names[i] ?? '';
+    const it = given[name];
+    command.argument(place.replace(name, it?.called ?? name), it?.about ?? '', it?.usual);
+  }
+  for (const [option, { type, about }] of Object.entries(given)) {
+    const typed = type === 'secret' ? '-file <file>' : type === 'number' ? ' <n>' : ' <text>';
+    if (!names.includes(option)) command.option(`--${option}${typed}`, about);
+  }
+  // A trailing reason needs no quotes, as in `ban spammer too loud`.
+  const isSaid = places.at(-1)?.startsWith('[') === true && given[names.at(-1) ?? '']?.type === 'note';
+  command.allowExcessArguments(isSaid).action(async (...all: readonly unknown[]) => {
+    const options = all.at(-2) as ClusterOptions & Typed;
+    const typed = {
+      ...options,
+      ...Object.fromEntries(names.map((it, i) => [it, all[i] as string | undefined])),
+      ...(isSaid &&
+        command.args.length > names.length && {
+          [names.at(-1) ?? '']: command.args.slice(names.length - 1).join(' '),
+        }),
+    };
+    await finish((await import('./people.ts')).runOrder(order, typed, options));
+  });
+}

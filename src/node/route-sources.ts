@@ -1,0 +1,97 @@
+import { getHeapStatistics } from 'node:v8';
+import type { Logger } from 'pino';
+import type { ClusterConfig } from '../config/cluster-config.ts';
+import type { NodeId } from '../base/ordered-log.ts';
+import type { AdminSource } from '../transport/http/admin-answers.ts';
+import type { SiteNode } from '../transport/http/http-gate.ts';
+import type { Replication } from './replication.ts';
+import { httpOf } from './members.ts';
+import type { NodeFiles } from './node-files.ts';
+import type { SettingsFile } from './settings-file.ts';
+import { validateMemoryLimit } from './settings.ts';
+import { settingsSource } from './shared-settings.ts';
+import type { Release } from './release.ts';
+import { replayPage } from './replay-page.ts';
+import { purgeMessages } from './purge-messages.ts';
+import type { ImportSource } from '../transport/http/import-routes.ts';
+
+/** The parts of the node that several services need. */
+export interface NodeParts {
+  readonly settings: SettingsFile;
+  readonly config: ClusterConfig;
+  readonly self: NodeId;
+  readonly logger: Logger;
+  readonly release: Release;
+  readonly replication: Replication;
+  readonly files: NodeFiles;
+  /** This node's URL for browsers; null if unknown. */
+  readonly site: () => string | null;
+  /** The browser URLs of all nodes. */
+  readonly nodesOfSite: () => readonly SiteNode[];
+  readonly operatorKeyOf: (account: string) => string | undefined;
+}
+
+/** Implements what the admin routes need from the node. */
+export function adminSource(
+  parts: NodeParts,
+  openBackup: NonNullable<AdminSource['openBackup']>,
+): AdminSource {
+  const { config, self, logger, replication, files, site, nodesOfSite } = parts;
+  const { node, service } = replication;
+  return {
+    administer: (wish, done) => node.administer(wish, done),
+    recording: () => node.recording,
+    replayPage: () => replayPage(config),
+    httpOf: (id) => httpOf(id, node.snapshot().members, config),
+    conversationLimits: () => replication.machine.conversations()?.limits ?? null,
+    limitConversations: (limits, done) => service.nodeCommands.limitConversations(limits, done),
+    fileLimits: () => replication.machine.files()?.limits ?? null,
+    limitFiles: (limits, done) => service.nodeCommands.limitFiles(limits, done),
+    chatLimits: () => replication.chatLimits,
+    limitChat: (changes, done) => service.nodeCommands.submit({ kind: 'limit-chat', ...changes }, done),
+    memoryObjection: (bytes) =>
+      validateMemoryLimit(bytes, {
+        self,
+        ownBytes: getHeapStatistics().heap_size_limit,
+        members: node.snapshot().members,
+        heapOf: (id) => files.peers.heapOf(id),
+      }),
+    ...settingsSource(parts.settings, replication, parts.release),
+    checkOutside: (mailTo) => replication.loginsAndMail.check(mailTo),
+    signInProblems: () => replication.loginsAndMail.logins.recentProblems(),
+    openBackup,
+    people: {
+      page: site,
+      pages: () => [...new Set(nodesOfSite().map(({ url }) => url))],
+      mail: (to, subject, text) => replication.loginsAndMail.accountMail.send({ to, subject, text }),
+      operatorKeyOf: parts.operatorKeyOf,
+      views: () => replication.machine.people(),
+      conversations: () => replication.machine.conversations(),
+      operate: (by, order, done) => {
+        if (order.kind === 'unsay')
+          void purgeMessages(replication, by, order).then((outcome) => done(...outcome));
+        else service.nodeCommands.operate(by, order, done);
+      },
+    },
+    imports: importSource(parts),
+    note: (operator, request) => logger.info({ operator, request }, `${operator} requested: ${request}`),
+  };
+}
+
+/** Implements what the import routes need from the node. */
+const importSource = ({ replication, files, site }: NodeParts): ImportSource => ({
+  page: site,
+  whole: () => replication.machine.whole(),
+  isCurrentWithin: (ms) => replication.isCurrentWithin(ms),
+  importBatch: (command, done) => replication.service.nodeCommands.submit(command, done),
+  ticket(id, account) {
+    const ticket = files.importTicket(id, account);
+    // There is no upload key until the first client has connected.
+    if (ticket === null)
+      replication.service.nodeCommands.submit(
+        { kind: 'sign-uploads', key: files.makeKey() },
+        () => undefined,
+      );
+    return ticket;
+  },
+});

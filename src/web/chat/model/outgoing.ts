@@ -1,0 +1,81 @@
+import { refusalSentence } from './conversation.ts';
+import { escapeText, fromDevice } from '../../../chat/text/visible-text.ts';
+import type { ClientReply } from '../../../client/client-types.ts';
+import type { SavedState } from '../../../client/saved-state.ts';
+import { say } from '../words/say.ts';
+
+/** A text that the cluster has not confirmed yet. */
+export interface Outgoing {
+  readonly to: string;
+  readonly text: string;
+  /** The message that it answers; 0: none. */
+  readonly about: number;
+  /** The ID of the message that this text replaces. Absent for a new message. */
+  readonly changes?: number;
+}
+
+/** A text that the cluster refused for good: it is kept until its author has dealt with it. */
+export interface Refused extends Outgoing {
+  readonly why: string;
+}
+
+/** The conversations of messages that are being replied to or edited, by message ID. These commands contain only the ID. */
+export type ConversationsById = Readonly<Record<number, string>>;
+
+/** The line of the protocol that sends a text. */
+export function sendLine({ to, text, about, changes }: Outgoing): string {
+  const fields = changes !== undefined ? `edit|${changes}` : about > 0 ? `reply|${about}` : `3|${to}`;
+  return `${fields}|${escapeText(text)}`;
+}
+
+const SENDS = /^(3|reply|edit|file|answer)\|([^|]*)\|(.*)$/s;
+
+/** Parses a command line back into the message that it sends; undefined if it sends none. A file's text is its caption, which may be empty. */
+export function readSendLine(line: string, places: ConversationsById): Outgoing | undefined {
+  const [, command, target = '', rest = ''] = SENDS.exec(line) ?? [];
+  if (command === undefined) return undefined;
+  const bringsFile = command === 'file' || command === 'answer';
+  const text = fromDevice(bringsFile ? rest.slice(rest.indexOf('|') + 1) : rest);
+  if (command === '3' || command === 'file') return { to: target, text, about: 0 };
+  const id = Number(target);
+  const to = places[id];
+  if (to === undefined) return undefined;
+  return command === 'edit' ? { to, text, about: 0, changes: id } : { to, text, about: id };
+}
+
+/**
+ * The texts that a client still has to send, in order. The client's saved state is authoritative, as it outlives the tab. `but`: lines that are shown elsewhere.
+ */
+export const outgoingOf = (
+  { unanswered, waiting }: SavedState,
+  places: ConversationsById,
+  exclude: ReadonlySet<string> = new Set(),
+): readonly Outgoing[] =>
+  [...unanswered.map(({ line }) => line), ...waiting].flatMap((line) =>
+    exclude.has(line) ? [] : (readSendLine(line, places) ?? []),
+  );
+
+/** Returns the conversations of the messages that these texts reply to or edit. */
+export const conversationsById = (outgoing: readonly Outgoing[]): ConversationsById =>
+  Object.fromEntries(
+    outgoing.flatMap(({ to, about, changes = about }) => (changes > 0 ? [[changes, to] as const] : [])),
+  );
+
+/** Returns the message that this reply permanently refuses, or null. */
+export function refusedBy(
+  reply: ClientReply,
+  places: ConversationsById,
+  explain = refusalSentence,
+): Refused | null {
+  const message = readSendLine(reply.line, places);
+  // `kept` means that the client was closed, and sends the message on its next start.
+  if (reply.code === 'ok' || reply.code === 'kept' || message === undefined || message.text === '')
+    return null;
+  return { ...message, why: whyNotSent(reply, message.to) ?? explain(reply.text) };
+}
+
+function whyNotSent({ code, line }: ClientReply, to: string): string | null {
+  if (code === 'expired') return say('mayHaveArrived');
+  if (code === 'not-found' && line.startsWith('3|')) return say('noSuchTalk', { name: to });
+  return null;
+}
