@@ -12,8 +12,9 @@ export class LineCredit {
   #granted = 0;
 
   /**
-   * The line to send before the first hello of a connection.
-   * @param client a `new` one has missed nothing, and accepts a gap. Otherwise one old mailbox message would replay every room line since then.
+   * Returns the `credit` request to send before the first `hello` of a connection.
+   * @param client `returning` asks for every missed line. `new` lets the node skip lines, because a new device starts at its oldest undelivered
+   * direct message, and would otherwise get every room line since then.
    */
   open(client: 'new' | 'returning'): string {
     this.#granted = Math.max(0, WINDOW - this.backlog);

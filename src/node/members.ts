@@ -52,7 +52,7 @@ export interface MembershipMonitorParts {
   readonly places: () => readonly MemberAddresses[];
   /** The limits of the chat that are in force. */
   readonly limits: () => ChatLimits;
-  /** Whether operators can change most limits. If so, the file's values only apply to new clusters, and a difference is not an error. */
+  /** Whether operators can change most limits at run time. If so, the configured limits only apply to new clusters, and may differ from those in force. */
   readonly canLimit?: () => boolean;
   /** Whether the log is known to be up to date. A log that is behind may list old members. */
   readonly isCurrent: () => boolean;
@@ -89,13 +89,17 @@ export class MembershipMonitor {
     return this.#snapshotAt;
   }
 
+  /** Handles an event from the Raft driver. */
   tell(event: RaftEvent): void {
     if (event.kind === 'cluster-founded' && event.by === this.#parts.self) this.#adviseAgainstEven();
     if (event.kind === 'snapshot-taken' || event.kind === 'snapshot-installed')
       this.#snapshotAt = new Date().toISOString();
   }
 
-  /** Call this at startup, after a membership or configuration change, when a peer connects, and when the log may have caught up. */
+  /**
+   * Compares the configuration with the log, warns of new differences, and sends the members' addresses to the clients. Call it at startup, after a
+   * membership or configuration change, when a peer connects, and when the log may have caught up.
+   */
   look(): void {
     const { config, self, logger, members, places, isCurrent, tellClients } = this.#parts;
     const now = members();
@@ -132,11 +136,11 @@ export class MembershipMonitor {
 const ENDPOINTS = ['peer', 'client', 'http'] as const;
 
 /**
- * Describes the corrections that a configuration file needs; null if there are none.
- * The log defines the members, and connected nodes report their own addresses (`places`). The file's address for a disconnected node is not
- * questioned.
- * It also returns null if the log does not list this node, which is the bigger problem, and for `joined.json`, which is expected to be out of date.
- * Pure.
+ * Describes the corrections that a configuration file needs; null if there are none. Pure.
+ * The file's nodes are compared with `members`, from the log. Its addresses are compared with `places`, which connected nodes report for themselves,
+ * so those of disconnected nodes are not checked.
+ * Nothing is checked if the log does not list this node, which is a bigger problem, or if the file is `joined.json`, which is expected to be out of
+ * date.
  */
 export function disagreementWith(
   config: Pick<ClusterConfig, 'file' | 'nodes' | 'origin'>,
@@ -170,6 +174,7 @@ const isAmong = (nodes: readonly MemberAddresses[], node: MemberAddresses): bool
 
 const addition = ({ id, peer }: MemberAddresses): string => `add ${id}${peer === '' ? '' : ` (${peer})`}`;
 
+/** Describes each configured address of a node that differs from the one that the node reports. */
 function moves(node: MemberAddresses, places: readonly MemberAddresses[]): readonly string[] {
   const place = places.find(({ id }) => id === node.id);
   if (place === undefined) return [];

@@ -12,14 +12,15 @@ import { FILE_ID, fileRefusal, sendTo } from './file.ts';
 import { replyTo } from './reply.ts';
 
 const MAX_FILES = 10;
+/** Matches a target that names the message to reply to, such as `reply=17`. */
 const ANSWERED = /^(reply|comment)=([1-9][0-9]{0,14})$/;
 
 const target = oneOf('target', { conversation: { to: name }, reply: { message }, comment: { message } });
 type Target = ValueOf<typeof target>;
 
 /**
- * Sends several files as one message. It is stored as consecutive lines with one file each, which is all that older clients can show. As for `file`,
- * the node has built the texts, and a majority stores the bytes.
+ * Sends several files as one message. It is stored as consecutive lines with one file each, because older clients can show only one file per line.
+ * Before the node submits this command, it builds each line's text, and a majority stores the files.
  */
 export const files = command('files', {
   code: 87,
@@ -36,6 +37,7 @@ export const files = command('files', {
       if (refusal !== null) return refusal;
     }
     const { result, changes } = firstLine(state, by, to, first.text);
+    // The first change adds the first line. It is the template for the line of each file.
     const [sent] = changes;
     if (sent?.kind !== 'say' && sent?.kind !== 'tell') return changeNothing(result);
     const recipient = sent.kind === 'tell' ? state.accounts.get(sent.to) : undefined;
@@ -82,7 +84,7 @@ function firstLine(
   text: ValueOf<typeof textInPlace>,
 ): Decision<never> {
   if (to.kind === 'conversation') return sendTo(state, by, to.to, text);
-  // The reply text for this outcome is declared in `reply`.
+  // The cast hides the outcome from this command's type, because the command `reply` already declares its reply text.
   return replyTo(
     state,
     by,

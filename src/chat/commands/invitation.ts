@@ -10,7 +10,7 @@ import { invitationsPerUser } from '../state/settings-and-hooks.ts';
 
 const CODE = /^[A-Za-z0-9]{16,128}$/;
 const VALID_MS = 7 * DAY_MS;
-/** The other half stays free for operators. */
+/** Users may create only half of all invitations. The other half is reserved for operators. */
 const MAX_OF_USERS = MAX_INVITATIONS / 2;
 
 /** Lets a user create an invitation for one new account. Operators enable this with `invitationsPerUser`, and see each one in the audit log. */

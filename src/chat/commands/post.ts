@@ -30,7 +30,7 @@ export const post = internalCommand('post', {
       { kind: 'set-hook', hook: { ...hook, usedMs: wallTimeNow(state), busyUntilMs } },
       roomLine(room.index, bot, 'notice', text),
     ]);
-    // The reply text for this outcome is declared in `notice`.
+    // The cast hides the outcome `noticed` from this command's type, because the command `notice` already declares its reply text.
     return withTrim(state, posted) as Decision as Decision<never>;
   },
 });

@@ -22,6 +22,7 @@ export type ValuesOf<F> = [AddedIn<F>] extends [never]
       readonly [Name in AddedIn<F>]?: ValueOf<F[Name]>;
     };
 
+/** The names of the fields that are declared with `added`. They are optional properties. */
 type AddedIn<F> = {
   [Name in keyof F]: F[Name] extends { readonly unset: undefined } ? Name : never;
 }[keyof F];
@@ -32,15 +33,20 @@ export interface Later<Value> extends Field<Value> {
 }
 
 /**
- * A field that older data does not have. While it has the value `unset`, it is omitted from snapshots and from the hash, so both stay as they were.
- * Later fields must come last in their group, and the group last in its item. Append new ones at the end, because their position is their code.
+ * Declares a field that older data does not have. While it has the value `unset`, it is omitted from snapshots and from the hash, so older ones stay
+ * valid.
+ * Such fields must come last in their group, and the group must come last in its snapshot item. Append new ones at the end, because each one's code
+ * derives from its position.
  */
 export const later = <Value>(
   unset: Value & (string | number | boolean | null),
   field: Field<Value>,
 ): Later<Value> => ({ ...field, unset });
 
-/** A later field that is unset by leaving it out. For commands and places, which are written as literals. */
+/**
+ * Like `later`, but the property is optional, and is unset when omitted. Use it for values that are written as object literals, such as commands and
+ * room memberships.
+ */
 export const added = <Value>(
   field: Field<Value>,
 ): Field<Value | undefined> & { readonly unset: undefined } => ({
@@ -48,7 +54,10 @@ export const added = <Value>(
   unset: undefined,
 });
 
-/** The code of a group's first later field. It must differ from the first byte of a login code (`pass`) of 0.3.0, which can be at the same position. */
+/**
+ * The code of a group's first `later` field. Data from version 0.3.0 can have a login code (`pass`) at the same offset, so this must differ from its
+ * first byte.
+ */
 export const FIRST_LATER = 2;
 
 const isLater = (field: AnyCodec): field is AnyCodec & Later<unknown> => 'unset' in field;
@@ -61,7 +70,7 @@ export function codecOf<F extends Codecs>(label: string, fields: F): Codec<Value
   };
 }
 
-/** Combines several fields into one. `hashed` is the order in which they are hashed, if a release has fixed one that differs from the declared order. */
+/** Combines several fields into one. `hashed` overrides the order in which they are hashed, to keep the hash of a released version. */
 export function group<F extends Fields>(
   label: string,
   fields: F,
@@ -142,8 +151,8 @@ function readerOf(label: string, fields: Codecs): unknown {
 type OneOf<Kinds> = { [Kind in keyof Kinds]: { readonly kind: Kind } & ValuesOf<Kinds[Kind]> }[keyof Kinds];
 
 /**
- * A tagged union, written as the index of its kind followed by that kind's fields. Append new kinds at the end. `hashed` is the order in which a
- * kind's fields are hashed, if a release has fixed one that differs from the declared order.
+ * A tagged union, written as the index of its kind followed by that kind's fields. Append new kinds at the end. `hashed` overrides the order in which
+ * a kind's fields are hashed, to keep the hash of a released version.
  */
 export function oneOf<const Kinds extends Readonly<Record<string, Fields>>>(
   label: string,

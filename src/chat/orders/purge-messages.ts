@@ -5,7 +5,10 @@ import { isoTime } from '../text/search-terms.ts';
 import { withHash } from './hook.ts';
 import { aboutAccount, note, order, time } from './order.ts';
 
-/** Only writes the audit entry for a purge. The node then removes the messages with separate commands. `found` is how many texts it has found. */
+/**
+ * The order to purge an account's messages. It only writes the audit entry, and the node then removes the messages with separate commands. The node
+ * counts the matching messages first, and passes the count as `found`.
+ */
 export const purgeMessages = order('unsay', {
   since: 5,
   fields: { name: text, room: text, sinceMs: whole, found: whole },

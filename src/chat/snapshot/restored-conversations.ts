@@ -26,11 +26,13 @@ import { nameKey } from '../state/people.ts';
 
 /** Restores conversations, and the lists of their lines, from the items of a snapshot. */
 export class ConversationBuilder {
+  /** The metadata of the restored messages. */
   readonly margins: RestoredMetadata;
   readonly #state: ChatState;
   /** Lines that were read after newer ones of their conversations. */
   readonly #older = new Map<ConversationIndex, MessageId[]>();
   readonly #rooms: Room[] = [];
+  /** The room that was read last. The `place` items that follow belong to it. */
   #room: Room | null = null;
 
   constructor(state: ChatState) {
@@ -85,6 +87,7 @@ export class ConversationBuilder {
     this.#room = room;
   }
 
+  /** Reads one account's relation to the room that was read last, such as its membership. */
   place(reader: ByteReader): void {
     const room = this.#room;
     if (room === null) throw new SnapshotError('somebody has a place in no room');
@@ -154,7 +157,7 @@ export class ConversationBuilder {
     }
   }
 
-  /** Indexes a room once its members are known. */
+  /** Indexes a conversation, or lists it as ended if nobody can read it. A room's members must have been read first. */
   #index(conversation: Readonly<Conversation>): void {
     const { conversations } = this.#state;
     if (isReadable(this.#state, conversation)) conversations.index(conversation);
@@ -182,17 +185,20 @@ function isReadable(state: ChatState, it: Readonly<Conversation>): boolean {
 const WORK_OF_A_LINE = 100;
 const WORK_OF_A_STEP = 20_000;
 
-/** Stores the messages of a snapshot, counts the places where they are kept or held, and finds the accounts that these belong to. */
+/**
+ * Stores the messages of a snapshot, and checks the references to undelivered ones. In this class, a message's "place" is the mailbox, in-flight
+ * queue or client's result that refers to it.
+ */
 export class MailPlacer {
   readonly #state: ChatState;
   readonly #conversations: ConversationBuilder;
-  /** How many messages belong to no conversation, and for how many of these a place has been found. */
+  /** `#stored` counts the messages that belong to no conversation. `#placed` counts the references to such messages. */
   #stored = 0;
   #placed = 0;
   /** Order-independent checksums over the IDs of the stored messages, and over the IDs that have a place. */
   #storedIds = 0;
   #placedIds = 0;
-  /** The range of the lines that have a place. */
+  /** The lowest and highest ID of the conversation lines that are still undelivered. */
   #firstWaiting = Infinity;
   #lastWaiting = 0;
 
@@ -205,7 +211,8 @@ export class MailPlacer {
   records(reader: ByteReader): void {
     const { messages, hash } = this.#state;
     messages.fillRun(reader.part(reader.leftBytes), (record, fact) => {
-      // The file's checksums guarantee that the texts are unchanged, and so valid UTF-8. Checking each byte again took a tenth of the start.
+      // The file's checksums guarantee that the texts are unchanged, and so valid UTF-8. Validating them again would take a tenth of the startup
+      // time.
       const line = checkMessage(record);
       this.#note(record.id, line);
       hash.add(fact);
@@ -214,7 +221,7 @@ export class MailPlacer {
     });
   }
 
-  /** Records that this message has a place, which is a mailbox, a connection's in-flight queue, or a result that holds it. */
+  /** Records that a mailbox, a connection's in-flight queue, or a client's result refers to this message. */
   place(id: MessageId): void {
     const { firstLine } = this.#state.conversations;
     if (firstLine !== 0 && id >= firstLine) {
@@ -237,8 +244,8 @@ export class MailPlacer {
   }
 
   /**
-   * Counts the lines that have a place as unread instead of as history. Iterates by ID, because mailbox order would read each page of the history
-   * file many times.
+   * Moves the undelivered lines from the history's count to the unread count. Iterates by ID, because mailbox order would read each page of the
+   * history file many times.
    */
   *countUnread(): Generator<undefined, void> {
     const { messages, conversations } = this.#state;

@@ -108,7 +108,7 @@ export const Account = record(
   },
 );
 
-/** A connection's status with respect to its client (protocol part 2). */
+/** A connection's relation to the client that it named in `hello` (docs/protocol.md, part 2). */
 export type ConnectionStatus = ValueOf<typeof standing>;
 const standing = oneOf('standing', {
   none: {},
@@ -121,7 +121,7 @@ const standing = oneOf('standing', {
   expired: {},
 });
 
-/** A snapshot names the node once, before all of its connections. */
+/** A `connectionRef` that is stored without its node, because a snapshot names the node once, before all of its connections. */
 const ownRef: Field<ConnectionRef> = {
   ...connectionRef,
   write: (writer, { number }) => connectionNumber.write(writer, number),
@@ -139,7 +139,7 @@ export const Connection = record(
     /** The account that the connection itself is logged in as. Null for a client's connection, because the client holds the login. */
     account: initially(null, orNone(account)),
     loggedOutBecause: initially(null, loggedOutBecause),
-    /** The last ordinal that was assigned to a message in flight. */
+    /** The sequence number of the last message that was put in flight on this connection. */
     lastOrdinal: notInHash(0, whole),
     inFlight: derived(
       () => new InFlightQueue(),
@@ -151,20 +151,23 @@ export const Connection = record(
   ['ref', 'account', 'loggedOutBecause', 'standing', 'app'],
 );
 
-/** The result of a numbered command, and the command's fingerprint. A `collected` result is stored without its messages, which are in `held`. */
+/** The stored result of a numbered request, so that a retry gets the same reply. A `collected` result is stored without its messages, which are in `held`. */
 export interface Remembered {
   readonly fingerprint: string;
   readonly result: ChatResult;
 }
 
 const held = group('held', { account, messages: list(message) });
-/** The messages collected under a request number. They count as delivered once the floor passes that number, which proves that the reply arrived. */
+/**
+ * The mailbox messages that a numbered request returned. They count as delivered once the client's `floor` passes that number, which proves that the
+ * reply arrived.
+ */
 export type Held = ValueOf<typeof held>;
 
 /** The floor of an expired client. All request numbers are below it, so the client is never mistaken for a new one. */
 export const EXPIRED_FLOOR = Number.MAX_SAFE_INTEGER;
 
-/** A client can only be logged in as the account that it is bound to, so a snapshot only stores a flag. */
+/** A client can only be logged in as `boundTo`, so a snapshot stores only a flag. `read` returns account 0 as a placeholder for `boundTo`. */
 const login: Field<AccountIndex | null> = {
   ...orNone(account),
   write: (writer, value) => flag.write(writer, value !== null),
@@ -178,7 +181,7 @@ export const Client = record(
   {
     version,
     key: client,
-    /** No request with a lower number is ever executed. */
+    /** The lowest request number whose reply the client may still lack. No request with a lower number is ever executed. */
     floor: initially(1, whole),
     /** The account that it last logged in to. The client counts against that account's limit of clients. */
     boundTo: initially(null, orNone(account)),
@@ -187,7 +190,7 @@ export const Client = record(
     loggedOutBecause: initially(null, loggedOutBecause),
     /** Not written with the client. In a snapshot, each connection records its client. */
     connection: notInItem<ConnectionRef | null>(null, hashConnection),
-    /** When the client was last used, as a count of hellos and ended connections. Unique among clients. */
+    /** When the client was last used, on a logical clock that counts hellos and ended connections. Unique among clients. */
     lastUse: initially(0, whole),
     /** The ID up to which a device has received all of its account's lines; null: the client is not a device. */
     receivedUpTo: derived<MessageId | null>(() => null),
@@ -228,7 +231,7 @@ export const sameConnection = (a: ConnectionRef | null, b: ConnectionRef): boole
  */
 export type ChatLimits = ValueOf<typeof limits>;
 export const limits = group('limits', {
-  /** Messages kept for, or in flight to, one account. */
+  /** The maximum number of undelivered messages for one account, in its mailbox or in flight. */
   mailboxMessages: whole,
   /** Stored messages in total. */
   storedMessages: whole,
@@ -244,11 +247,12 @@ export const limits = group('limits', {
 });
 
 /*
- * The state consists of facts. Everything that can affect a later command is either a fact below or the fact of a `record`. The state's hash is the
- * sum of the facts' hashes. Values that can be derived from facts (counts, indexes) are not facts.
+ * A fact is one unit of the state's hash, which is the sum of the hashes of all facts. Everything that can affect a later command is either a fact
+ * below or the fact of a `record`. Derived values, such as counts and indexes, are not facts.
  *
- * `bytes` is the memory that a fact takes besides the characters of its texts: its objects, and its entries in tables and indexes. It was measured on
- * states of a million messages, and rounded up. A message costs the same wherever it is, so that moving it never makes the state larger.
+ * In a declaration, `fact` is the fact's code. `bytes` is the memory that it takes besides the characters of its texts: its objects, and its entries
+ * in tables and indexes. It was measured on states of a million messages, and rounded up. A message costs the same wherever it is, so that moving it
+ * never makes the state larger.
  */
 
 const MESSAGE = { fact: 2, bytes: 100 };
@@ -256,11 +260,14 @@ claimCode('fact', MESSAGE.fact, 'message');
 
 const scratch = new FactDigest();
 
-/** A message is stored: kept, in flight or held. The bytes are those of `encodeMessage`. */
+/** The fact that a message is stored, whether it is in a mailbox, in flight or held. `bytes` is the output of `encodeMessage`. */
 export const messageFact = (id: MessageId, bytes: Uint8Array): FactDigest =>
   scratch.begin(MESSAGE.fact, MESSAGE.bytes).whole(id).raw(bytes);
 
-/** Like `messageFact`, for a message whose first `head` bytes are at `start` in `to`. It copies `rest` behind them while hashing. */
+/**
+ * Computes `messageFact` while the message is being written. Its first `head` bytes are already in `to`, at offset `start`. `rest` is hashed and
+ * copied after them.
+ */
 export const messageFactCopied = (
   id: MessageId,
   to: DataView,

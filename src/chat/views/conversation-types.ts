@@ -16,9 +16,10 @@ export interface Line {
   readonly from: string;
   readonly wallTimeMs: number;
   readonly kind: LineKind;
+  /** The message that this line refers to, as a reply does; 0 if none. */
   readonly about: MessageId | 0;
   readonly text: string;
-  /** Bits of `FLAG`; missing: none. */
+  /** Bits of `FLAG`. Omitted if none is set. */
   readonly flags?: number;
 }
 
@@ -50,9 +51,9 @@ export interface ChatSummary {
   readonly readUpTo: MessageId;
   /** The message from which the account marked the conversation as unread, or 0. */
   readonly unreadFrom: MessageId | 0;
-  /** Others' texts above the mark, counted up to 100. */
+  /** The number of messages from other users after the read mark, at most 100. */
   readonly unread: number;
-  /** Everything that the account wrote there up to this message has been received. */
+  /** The account's own messages in this conversation have been received up to this ID. */
   readonly receivedUpTo: MessageId | 0;
   /** The notification level, and the number of unread mentions; null before version 4 of the rules. */
   readonly notifications: { readonly notify: Level['level']; readonly mentions: number } | null;
@@ -75,6 +76,7 @@ export interface RoomSummary {
   /** Who sent the caller's open invitation, if that is known. */
   readonly invitedBy?: string | undefined;
   readonly entry: RoomEntry;
+  /** Whether new members see the room's earlier history. */
   readonly shows: HistoryVisibility;
   readonly members: number;
   readonly topic: string;
@@ -84,7 +86,7 @@ export interface RoomSummary {
   readonly rank: 'operator' | 'banned' | null;
   readonly writes: RoomWriters;
   readonly topics: TopicSetters;
-  /** Whether the caller may post where only operators may. */
+  /** Whether the caller may post even if posting is restricted to room operators. */
   readonly speaks: boolean;
   readonly talk: ChatSummary['talk'];
 }
@@ -94,9 +96,10 @@ export interface MemberSummary {
   readonly name: string;
   readonly role: 'owner' | 'member';
   readonly isOperator: boolean;
+  /** Whether the member may post even if posting is restricted to room operators. */
   readonly speaks: boolean;
   readonly isOnline: boolean;
-  /** Empty: none. */
+  /** Empty if the member has none. */
   readonly displayName: string;
   /** The ID of their picture's file. */
   readonly picture?: string | undefined;
@@ -122,7 +125,7 @@ export interface ReactionPage {
   readonly next: number;
 }
 
-/** `from` is the message to continue from. `looks` is the most lines to scan, 1,000 by default. */
+/** One step of a scan for reactions. `from` is the message to continue from. `looks` is the maximum number of lines to scan, 1,000 by default. */
 export interface ReactionStep {
   readonly from?: number;
   readonly looks?: number;
@@ -148,6 +151,6 @@ export interface HookSummary {
   /** Who made it. */
   readonly by: string;
   readonly createdMs: number;
-  /** 0: never. */
+  /** When it last posted; 0 if never. */
   readonly usedMs: number;
 }

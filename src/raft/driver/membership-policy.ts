@@ -10,7 +10,7 @@ export interface NewMember extends MemberAddresses {
 
 /** A requested membership change. */
 export type MembersWish =
-  /** The node joins as a learner, and votes once it has caught up. With `voter: false` it stays a learner until it is added again without that. */
+  /** The node joins as a learner, and votes once it has caught up. With `voter: false` it stays a learner until a later `add-member` promotes it. */
   | { readonly kind: 'add-member'; readonly member: NewMember; readonly voter?: boolean }
   | { readonly kind: 'remove-member'; readonly id: NodeId }
   /** The new node joins as a learner. Once it votes, the old one is removed. */
@@ -169,8 +169,8 @@ export class MembershipPolicy {
   }
 
   /**
-   * A node that comes back with another folder is a new server, so its member is replaced by a learner of the same name, one voter at a time.
-   * Removing the old voter does not harm the majority, because it is absent anyway.
+   * Demotes a member that reconnected with a different data folder to a learner, one member at a time. It has lost its log, so Raft must treat it as
+   * a new node. The majority is not harmed, because the old folder's vote is missing anyway.
    */
   #returned({ members, folders, filling }: PolicyFacts): MembersPayload | null {
     const returned = members.members.filter(
@@ -192,9 +192,11 @@ export class MembershipPolicy {
   }
 
   /**
-   * Promotes a learner that has caught up (dissertation §4.2.1). With an even number of voters, one more does not raise the majority and lets the
-   * cluster survive one more failure. The learner is then promoted after an election timeout, however far behind it is. A learner that replaces
-   * another node still waits, because that node has the whole log.
+   * Promotes a learner that has caught up (dissertation §4.2.1).
+   * With an even number of voters, a learner is promoted after one election timeout, however far behind it is. One more voter then does not raise the
+   * majority, and lets the cluster survive one more failure.
+   * That shortcut does not apply to a learner that replaces another node, because that node has the whole log. Such a learner waits until it has
+   * caught up or used up its rounds.
    */
   #promotion(facts: PolicyFacts): MembersPayload | null {
     const { members } = facts.members;
@@ -371,15 +373,16 @@ interface Followers {
   readonly members: readonly ClusterMember[];
   /** The folder ID of each connected node. */
   readonly folders: ReadonlyMap<NodeId, string>;
-  /** Each guest's match index. */
+  /** The match index of each guest. A guest is a node that receives the log without being a member. */
   readonly copied: ReadonlyMap<NodeId, number>;
   readonly lastIndex: number;
 }
 
 /**
- * Tracks voters that came back with another data folder. Removing the old folder at once helps only with an even number of voters, where it lowers
- * the majority. With an odd number, the old folder keeps its vote until the new one has copied the log. The old folder may be on a volume that failed
- * to mount once, and may return before then.
+ * Tracks voters that reconnected with a different data folder, and delays their demotion to learners.
+ * With an even number of voters there is no delay, because removing one lowers the majority. With an odd number, removing one gains nothing, so the
+ * old folder keeps its vote until the new one has copied the log. Meanwhile the old folder may return, for example if its volume only failed to
+ * mount.
  */
 export class NewFolders {
   readonly #filling = new Map<NodeId, Filling>();

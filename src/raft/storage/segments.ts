@@ -132,11 +132,11 @@ export interface OpenSegment {
   readonly position: number;
   /** Counter of the newest mark; 0 before the first. */
   readonly markCounter: number;
-  /** The end of the remains of a torn batch that was cut off when the log was opened. */
+  /** The end offset of an incompletely written batch that was discarded when the log was opened; 0 if there was none. */
   readonly cutTo: number;
 }
 
-/** The last batch and entry of a log, as recorded in a mark. */
+/** The last batch and entry of a log. They are stored in a mark, which records how far a segment is durable (see `MARK_BYTES`). */
 export interface LogEnd {
   readonly batch: number;
   readonly index: LogIndex;
@@ -246,7 +246,7 @@ function decodeMark(bytes: Uint8Array, identity: Uint8Array): Mark | null {
 export interface OlderSegment {
   readonly name: string;
   readonly sequence: number;
-  /** The highest index among the log's current entries that are stored in this segment or an earlier one. */
+  /** The segment can be deleted once a snapshot covers this index. It is the highest index of a current entry in this segment or an earlier one. */
   readonly neededUpTo: number;
 }
 
@@ -331,7 +331,7 @@ export class SegmentReserver {
     this.#spareBytes = options.spareBytes;
   }
 
-  /** The resource that the last attempt lacked. It stays set during retries, until a segment is reserved. */
+  /** The resource that the last attempt ran out of, such as disk space. It stays set during retries, until a segment is reserved. */
   get lacks(): Lack {
     return this.#lacks;
   }

@@ -30,7 +30,7 @@ export interface LoginParts {
   readonly client: Pick<ProviderClient, 'begin' | 'finish' | 'check'>;
   /** The wall-clock time on which the nodes agree, in milliseconds since 1970. */
   readonly nowMs: () => number;
-  /** Logs a sign-in that failed or lost its address. */
+  /** Logs a sign-in that failed, or that succeeded with a warning about the user's email address. */
   readonly warn?: (text: string) => void;
 }
 
@@ -63,8 +63,9 @@ export interface SignInRedirect {
 
 /** A sign-in in progress, stored encrypted in the browser's cookie. */
 interface PendingSignIn extends AuthorizationRequest {
-  /** The hash of the page's code. */
+  /** The hash of the secret code that the page generated for this sign-in. */
   readonly for: string;
+  /** The redirect URI, to which the provider sends the browser back. */
   readonly back: string;
   readonly issuer: string;
   readonly prompt?: Prompt | null;
@@ -72,6 +73,7 @@ interface PendingSignIn extends AuthorizationRequest {
   readonly untilMs: number;
 }
 
+/** A signed, short-lived proof of a completed sign-in. The page redeems it, together with its secret code, to log in. */
 interface Ticket extends SsoUser {
   readonly for: string;
   readonly untilMs: number;
@@ -79,7 +81,8 @@ interface Ticket extends SsoUser {
 
 /**
  * Runs single sign-on without state on the nodes. A sign-in in progress is stored in a cookie, so any node can finish it.
- * The resulting ticket is valid only with the code of the page that started the sign-in, so a link cannot log its reader in as another user.
+ * The page generates a secret code, and starts the sign-in with its hash. The resulting ticket is valid only with that code, so an attacker's link
+ * cannot log a user in to another account.
  */
 export class SingleSignOn {
   readonly #parts: LoginParts;
@@ -94,8 +97,8 @@ export class SingleSignOn {
   }
 
   /**
-   * Throws a `ProviderError`.
-   * @param hash of the page's code.
+   * Starts a sign-in, and returns the redirect to the provider. Throws a `ProviderError`.
+   * @param hash the hash of the page's secret code.
    * @param cookie the browser's cookie, with the sign-ins of its other tabs.
    */
   async begin(
@@ -154,7 +157,7 @@ export class SingleSignOn {
     }
   }
 
-  /** The cookie without the sign-in that `query` answers. */
+  /** Returns the cookie without the sign-in that the callback's `query` belongs to. */
   without(query: string, cookie: string): Omit<SignInRedirect, 'url'> {
     const state = new URLSearchParams(query).get('state');
     return this.#cookieWith(
@@ -162,7 +165,7 @@ export class SingleSignOn {
     );
   }
 
-  /** The latest sign-ins on this node that failed or lost their address, for `doctor`. */
+  /** This node's latest failed sign-ins and warnings about email addresses, for `doctor`. */
   recentProblems(): readonly string[] {
     const nowMs = this.#parts.nowMs();
     return this.#problems

@@ -13,7 +13,7 @@ import { PLAIN, credentialName, type Credentials } from '../../keys/cluster-keys
 import type { PeerTimeouts } from './protocol.ts';
 import { OutgoingConnection, DialOrder, type ConnectionEnd, type DialTarget } from './outgoing-connection.ts';
 
-/** The limit for guests. See `PeerLinks`. */
+/** The maximum number of connected nodes outside the peer list that are dialled back. */
 const MAX_GUESTS = 8;
 
 /**
@@ -91,6 +91,7 @@ export class PeerLinks implements PeerNetwork {
     await this.#incoming.close();
   }
 
+  /** Called when an incoming connection was admitted. */
   #cameIn(greeting: Greeting): void {
     const { from, address } = greeting;
     this.#options.listener.accepted(from, greeting);
@@ -100,6 +101,7 @@ export class PeerLinks implements PeerNetwork {
     (member ?? this.#guests.get(from))?.cameIn(address);
   }
 
+  /** Called when a peer's incoming connection has ended. */
   #wentOut(peer: NodeId): void {
     if (this.#state !== 'open') return;
     this.#members.get(peer)?.wentOut();
@@ -190,6 +192,7 @@ export type PeerLinkEvent =
 const STABLE_MS = 300;
 
 type LinkState =
+  /** `connecting` also covers an established connection. See `connection.isOpen`. */
   | { readonly kind: 'connecting'; readonly connection: OutgoingConnection; readonly place: DialTarget }
   | { readonly kind: 'waiting'; readonly timer: NodeJS.Timeout }
   | { readonly kind: 'closed' };
@@ -203,7 +206,7 @@ class OutgoingLink {
   #state: LinkState;
   #failures = 0;
   #openedAtMs = 0;
-  /** The failed attempts of this round. */
+  /** The failed attempts of this round. A round tries the peer's addresses in turn. */
   #failed: ConnectionEnd[] = [];
   /** What was reported last, so that it is not repeated. */
   #reported: ReadonlySet<string> = new Set();
@@ -352,7 +355,7 @@ class OutgoingLink {
     this.#options.listener.disconnected(peer, why);
   }
 
-  /** No address has worked, so report it. One wrong address among others is not reported. */
+  /** Reports the new failures of a round in which no address worked. Failures are not reported if another address works. */
   #reportFailed(): void {
     const peer = this.#peer;
     const before = this.#reported;
@@ -374,10 +377,11 @@ const SHORTEST_MS = 1;
 const LONGEST_MS = 4;
 
 /**
- * Detects that a peer's process has exited: an established connection breaks, and a new one is refused immediately. A stopped or overloaded process,
- * or a network that drops packets, does not refuse connections, so it is never mistaken for that. After a mere reset, the new connection succeeds.
+ * Detects that a peer's process has exited. The evidence is that an established connection breaks, and a new one is refused immediately. A paused or
+ * overloaded process, or a network that drops packets, does not refuse connections, so it is never reported as exited. After a mere reset, the new
+ * connection succeeds.
  *
- * Each node waits a random few milliseconds before it reports this, so that the nodes do not all campaign at the same instant.
+ * Each node waits a random few milliseconds before it reports an exit, so that the nodes do not all campaign at the same instant.
  */
 export class Suspicion {
   readonly #confirmed: () => void;
@@ -390,7 +394,7 @@ export class Suspicion {
     this.#confirmed = confirmed;
   }
 
-  /** An established connection has ended. The next dial, which must follow immediately, decides. */
+  /** Call this when an established connection has ended, and redial immediately. The result of that dial confirms or clears the suspicion. */
   begin(): void {
     if (this.#state === 'confirmed') return;
     this.#state = 'to-be-proved';

@@ -47,7 +47,7 @@ function join(session: IrcSession, [names = '']: readonly string[]): void {
     return;
   }
   for (const typed of listOf(names)) {
-    // A display name finds its room too, but the channel has the room's name.
+    // A client may type a room's display name. The IRC channel always has the room's real name.
     const room = session.rooms.find(typed);
     const name = room?.displayName === undefined ? typed : room.name;
     if (session.rooms.has(name)) continue;
@@ -62,7 +62,7 @@ function join(session: IrcSession, [names = '']: readonly string[]): void {
   }
 }
 
-/** Joins a room, or creates it. `created` is `taken` on the retry after the name turned out to exist. */
+/** Joins a room, and creates it if it is not found. If creating fails because the name exists, it calls itself once more with `created` set to `taken`. */
 function joinOrCreate(session: IrcSession, name: string, created: 'taken' | null = null): void {
   session.ask(`join|${name}`, (joined) => {
     if (joined.code === 'ok') session.rooms.joined(name);
@@ -162,7 +162,7 @@ function kickOne(session: IrcSession, room: string, name: string, why: string): 
       session.act(
         `remove|${room}|${name}`,
         (reply) => refuse(session, reply.code, room, errorText(reply)),
-        // Clear the rank, because an IRC kick is not a ban.
+        // Removal also blocks rejoining. Clear the rank to undo that, because an IRC kick is not a ban.
         () => session.ask(`rank|${room}|${name}|none`, () => undefined),
       ),
     );
@@ -360,7 +360,7 @@ function userMode(session: IrcSession, name: string, wishes: readonly ModeChange
     }
 }
 
-/** Each this many characters of a mask add one unit to the work charged for a comparison. */
+/** Matching one room against a `LIST` query costs one extra unit of work per this many characters of the query. */
 const CHARACTERS_PER_WORK_UNIT = 10;
 
 type Filter = (room: { readonly name: string; readonly members: number }) => boolean;
@@ -372,7 +372,7 @@ function* list(session: IrcSession, [text = '']: readonly string[]): Steps {
   const names = wishes.filter((it) => conditionOf(it) === null).map((it) => matcherOf(it));
   session.reply('321', 'Channel', 'Users  Name');
   const rooms = session.views.rooms(session.account);
-  // Each room is compared with everything that was asked for.
+  // The work per room grows with the query's length, because each room is compared with every mask.
   const looks = 1 + text.length / CHARACTERS_PER_WORK_UNIT;
   for (const { name, members, topic, entry, role } of rooms) {
     session.chargeWork(looks);

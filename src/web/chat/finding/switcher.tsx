@@ -188,7 +188,7 @@ const SHORTCUTS = [
   ['shortcuts', 'Ctrl+/'],
 ] as const;
 
-/** Ctrl+/: all keyboard shortcuts. */
+/** The dialog that lists all keyboard shortcuts. Ctrl+/ opens it. */
 export const ShortcutList = ({ onClose }: { readonly onClose: () => void }): JSX.Element => (
   <Dialog title={say('shortcuts')} onClose={onClose}>
     <dl class="shortcuts">

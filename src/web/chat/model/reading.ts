@@ -6,9 +6,12 @@ import { MAX_COUNTED, isText, keyOf, linesOf, readsAll, type Conversation } from
 export interface Seen {
   readonly first: number;
   readonly last: number;
-  /** Where the reader began to scroll towards these lines. Infinity: the page chose the position, so nothing counts as read yet. */
+  /**
+   * The first message of the range that the user has scrolled through without a jump. Infinity if the page chose the position, so that nothing counts
+   * as read yet.
+   */
   readonly from: number;
-  /** The view follows new lines. */
+  /** Whether the view is at the end, and scrolls as new lines arrive. */
   readonly isAtEnd: boolean;
 }
 
@@ -20,7 +23,7 @@ export function readTo(conversation: Conversation, me: string): number {
   return Math.max(conversation.readUpTo, mine?.id ?? 0);
 }
 
-/** The messages of others after this line, among those that are shown. */
+/** Returns the loaded messages from other users after this ID. While an excerpt of older history is shown, only that is searched. */
 export const textsAfter = (conversation: Conversation, id: number, me: string): readonly ConversationLine[] =>
   (conversation.excerpt ?? conversation).pages.flatMap(({ lines }) =>
     lines.filter((line) => line.id > id && isText(line) && keyOf(line.from) !== keyOf(me)),
@@ -34,7 +37,8 @@ export function hasUnreadBefore(conversation: Conversation, id: number, me: stri
   const unread = textsAfter(conversation, mark, me);
   if (id < oldest || (unread[0]?.id ?? Infinity) < id) return true;
   if (older === 'nothing' || oldest <= mark) return false;
-  // The mark is not loaded. Only the cluster's count can prove that no message lies between.
+  // The line at the read mark is not loaded, so unread messages may precede the loaded ones. The cluster's unread count rules that out only if it is
+  // exact, and no higher than the loaded count.
   const isCounted = conversation.excerpt === null && older === 'more' && conversation.unread < MAX_COUNTED;
   return !isCounted || conversation.unread > unread.length;
 }

@@ -14,10 +14,14 @@ export interface Failover {
   readonly old: { readonly leader: string; readonly term: number };
   readonly leader: string;
   readonly term: number;
-  /** The last time at which the old leader could acknowledge commands. The new one can from `answersMs` on. */
+  /** The last time at which the old leader could acknowledge commands. */
   readonly lastHeardMs: number;
-  /** The evidence for `lastHeardMs`. It varies, because the streams may have had no readers at that moment. */
+  /**
+   * The kind of event that `lastHeardMs` is taken from. `first-doubt` is the first node's loss of the leader. Events may be missing if no page was
+   * reading a node's stream.
+   */
   readonly startsWith: 'last-message' | 'broken-connection' | 'first-doubt';
+  /** When the new leader first committed an entry, and so could acknowledge commands; null if that has not been seen. */
   readonly answersMs: number | null;
   /** `planned`: leadership was handed over. */
   readonly cause: 'died' | 'silent' | 'planned';
@@ -25,7 +29,7 @@ export interface Failover {
   readonly events: readonly ClusterEvent[];
 }
 
-/** The most by which two nodes can differ in when they last heard from a leader. */
+/** The largest expected difference between the times at which two nodes last heard from a leader. Earlier events are not part of the failover. */
 const BEFORE_DOUBT_MS = 3_000;
 /** Events up to this long after a failover still belong to it, such as the last votes and new followers. */
 const AFTERMATH_MS = 100;
@@ -45,6 +49,7 @@ export function failoversIn(events: readonly ClusterEvent[]): readonly Failover[
   return elections.slice(1).map((won, place) => failoverTo(won, elections[place] ?? won, events));
 }
 
+/** Reconstructs a failover from the events between two won elections, `old` and `won`. */
 function failoverTo(won: RoleChange, old: RoleChange, events: readonly ClusterEvent[]): Failover {
   const { term } = won.what;
   const between = events.filter(({ atMs }) => atMs > old.atMs && atMs <= won.atMs);
@@ -52,6 +57,7 @@ function failoverTo(won: RoleChange, old: RoleChange, events: readonly ClusterEv
   // The new leader's role changes since it last followed the old one.
   const followed = roles.findLastIndex(({ node, what }) => node === won.node && what.leader === old.node);
   const ownChanges = roles.slice(followed + 1).filter(({ node }) => node === won.node);
+  // When the first node stopped following the old leader.
   const doubtMs = leaderLostAt(roles, old.node) ?? ownChanges[0]?.atMs ?? won.atMs;
   const heard = roles.flatMap(({ node, what, atMs }) =>
     node !== old.node && what.leaderHeardAtMs !== null && atMs >= doubtMs - BEFORE_DOUBT_MS
@@ -86,8 +92,8 @@ function failoverTo(won: RoleChange, old: RoleChange, events: readonly ClusterEv
 }
 
 /**
- * Returns when the first node stopped following the old leader; undefined if no node had followed it. Only the nodes that followed it longest count,
- * not those that were cut off earlier or started later.
+ * Returns when the first node stopped following the old leader; undefined if no node had followed it. It ignores nodes that restarted, and nodes that
+ * lost the leader `BEFORE_DOUBT_MS` or more before the last one did.
  */
 function leaderLostAt(roles: readonly RoleChange[], old: string): number | undefined {
   const nodes = new Set(roles.map(({ node }) => node).filter((node) => node !== old));
