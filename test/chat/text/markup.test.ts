@@ -135,7 +135,7 @@ const MAX_STEPS = 100;
 
 it.each([
   ['markup.ts', 'markup'],
-  ['links.ts', 'splitSaid'],
+  ['links.ts', 'splitProse'],
 ])('%s takes a bounded number of steps for each character, whatever is repeated', async (file, name) => {
   const repeated = fc.array(fc.constantFrom(...REPEATED), { minLength: 1, maxLength: 6 });
   const units = [

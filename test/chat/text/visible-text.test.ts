@@ -79,7 +79,7 @@ describe('what others wrote', () => {
     });
     const texts = units.map((unit) => `${'\u{202a}'.repeat(2_000)}${unit.join('').repeat(1_000)}`);
     const module = new URL('../../../src/chat/text/visible-text.ts', import.meta.url);
-    const steps = await stepsOf(module, 'saidLines', texts);
+    const steps = await stepsOf(module, 'safeLines', texts);
     for (const [place, text] of texts.entries())
       expect((steps[place] ?? Infinity) / text.length).toBeLessThan(50);
   });
