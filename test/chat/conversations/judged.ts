@@ -90,7 +90,8 @@ export class Judged {
           .sort(),
       );
       const rooms = roomsFor(state, talk, index);
-      expect(views.rooms(account)).toEqual(rooms.toSorted(byName));
+      // The model does not record who sent an invitation. version-6/rooms.test.ts checks that.
+      expect(views.rooms(account).map(({ invitedBy: _, ...room }) => room)).toEqual(rooms.toSorted(byName));
       for (const room of talk.rooms) {
         const isMember = room.places.get(index)?.kind === 'member';
         const isKnown = room.entry === 'open' || room.places.has(index);

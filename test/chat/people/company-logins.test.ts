@@ -312,6 +312,6 @@ it('people are told when their logins end, and whether they have a password', ()
   const factsOf = (name: string) => chat.machine.conversations()!.ownFacts(personOf(name).account);
   const { companyMs, lapsesMs, ...others } = factsOf('ann');
   expect(lapsesMs - companyMs).toBe(30 * DAY_MS);
-  expect(others).toEqual({ quietUntilMs: 0, mail: 'ann@example.com', password: 'none' });
+  expect(others).toEqual({ quietUntilMs: 0, quietHours: '', mail: 'ann@example.com', password: 'none' });
   expect(factsOf('bob')).toMatchObject({ mail: '', lapsesMs: 0, password: 'own' });
 });
