@@ -34,7 +34,9 @@ export function groupsIn({ rooms, people }: ChatState, conversation: string): Re
     const name = key.slice(1);
     const isMember = room.role === 'owner' || room.role === 'member';
     const isTaken = name === 'all' || FOR_ALL.has(name) || people.has(name);
-    if (isMember && room.talk === null && !isTaken) groups.set(name, room);
+    // A mention would publish a private room's name and members.
+    const isPublic = room.entry === 'open' || key === keyOf(conversation);
+    if (isMember && isPublic && room.talk === null && !isTaken) groups.set(name, room);
   }
   return groups;
 }
