@@ -246,7 +246,11 @@ function updateFile(host: string, file: string, node: NodeConfig, old: string | 
     resolveConfig(text, file);
     return (
       text === before ||
-      ssh(host, `cp -p ${path} ${aside} && cat > ${aside} && mv ${aside} ${path}`, text) !== null
+      ssh(
+        host,
+        `cp -p --remove-destination ${path} ${aside} && cat > ${aside} && mv ${aside} ${path}`,
+        text,
+      ) !== null
     );
   } catch (error) {
     if (error instanceof ConfigError) return false;
