@@ -29,10 +29,7 @@ export function checkConversations(machine: ChatMachine, pinned: readonly number
         expect.arrayContaining(there),
       );
     for (const [account] of conversation.places)
-      expect(
-        state.accounts.get(account) ?? state.people.departures.get(account),
-        'a deleted account has a place only while its departure is recorded',
-      ).toBeDefined();
+      expect(state.accounts.get(account), 'nobody who is gone has a place').toBeDefined();
   }
   for (const [id, head] of heads) {
     const isLine = id >= conversations.firstLine && conversations.firstLine !== 0;

@@ -199,10 +199,11 @@ export class Talk {
     this.judge.model.beginMargins();
   }
 
-  /** From the fourth version on to the fifth. */
+  /** From the fourth version on to the sixth. */
   beginOrder(): void {
     this.chat.machine.behaviourChanged(NEXT);
     this.judge.model.beginOrder();
+    this.judge.model.beginDepartures();
   }
 
   /** From the second version on to the third. */

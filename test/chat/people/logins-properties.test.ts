@@ -118,6 +118,9 @@ it('logins and mail leave a state that can be, is restored by a snapshot, and go
       expect(other.machine.stateHash()).toBe(chat.machine.stateHash());
       for (const taken of play(steps.slice(at))) take(other, taken);
       expect(other.machine.stateHash()).toBe(chat.machine.stateHash());
+      // A deleted account leaves its rooms in steps, which the leader submits.
+      for (let step = 0; step < 100 && other.machine.conversations()?.hasDepartures === true; step += 1)
+        other.do({ node: n1, number: 0 }, { kind: 'depart' });
       checkConversations(other.machine);
     }),
     { numRuns: randomRuns(40) },
