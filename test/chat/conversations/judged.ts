@@ -91,7 +91,9 @@ export class Judged {
       );
       const rooms = roomsFor(state, talk, index);
       // The model does not record who sent an invitation. version-6/rooms.test.ts checks that.
-      expect(views.rooms(account).map(({ invitedBy: _, ...room }) => room)).toEqual(rooms.toSorted(byName));
+      expect(views.rooms(account).map((room) => ({ ...room, invitedBy: undefined }))).toEqual(
+        rooms.toSorted(byName),
+      );
       for (const room of talk.rooms) {
         const isMember = room.places.get(index)?.kind === 'member';
         const isKnown = room.entry === 'open' || room.places.has(index);
