@@ -3,6 +3,7 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { createServer } from 'node:net';
 import { hostname, networkInterfaces } from 'node:os';
 import { randomInt } from 'node:crypto';
+import { ENDPOINTS } from '../config/check-cluster.ts';
 import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../config/cluster-config.ts';
 import {
   PROGRAM_FOLDER,
@@ -20,7 +21,7 @@ import { ConfigError } from '../config/config-error.ts';
 import { isLoopback } from '../transport/http/admin-guard.ts';
 import { ListenError } from '../transport/listen-error.ts';
 import { askNode } from './ask-node.ts';
-import { ENDPOINTS, tryToListen } from '../node/start-check.ts';
+import { tryToListen } from '../node/start-check.ts';
 import { inWords } from '../node/in-words.ts';
 
 export interface StartOptions {

@@ -9,7 +9,7 @@ interface Contradiction {
   readonly what: string;
 }
 
-const ENDPOINTS = ['peer', 'client', 'http', 'clientTls', 'https', 'irc', 'ircTls'] as const;
+export const ENDPOINTS = ['peer', 'client', 'http', 'clientTls', 'https', 'irc', 'ircTls'] as const;
 
 /** Finds the first place where the keys of a well-formed file contradict each other. */
 export function findContradiction(file: ClusterFile): Contradiction | undefined {

@@ -3,7 +3,7 @@ import type { Logger } from 'pino';
 import { visibleText } from '../chat/text/visible-text.ts';
 import { formatAddress, type Address } from '../config/address.ts';
 import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../config/cluster-config.ts';
-import { longestFrame } from '../config/check-cluster.ts';
+import { ENDPOINTS, longestFrame } from '../config/check-cluster.ts';
 import { missingNodeError } from '../config/config-error.ts';
 import { saveSettings, savedSettingsFile } from '../config/last-valid.ts';
 import { readAgain, settingsOf } from '../config/load-config.ts';
@@ -13,7 +13,7 @@ import type { NodeId } from '../base/ordered-log.ts';
 import type { WaitingSetting } from '../transport/http/node-status.ts';
 import type { Alarms } from './operator-log.ts';
 import { isForNewClustersOnly } from './settings.ts';
-import { ENDPOINTS, movedKeyFileError, restartAlarm } from './start-check.ts';
+import { movedKeyFileError, restartAlarm } from './start-check.ts';
 
 const USES_LAST_VALID = 'The last valid settings are in use.';
 const CHECK_EVERY_MS = 5_000;

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { createServer } from 'node:net';
+import { ENDPOINTS } from '../config/check-cluster.ts';
 import { formatAddress, type Address } from '../config/address.ts';
 import { nodeDataDir, type ClusterConfig } from '../config/cluster-config.ts';
 import { ConfigError } from '../config/config-error.ts';
@@ -7,8 +8,6 @@ import { checkCertificate } from '../keys/certificate.ts';
 import { readSecretFile } from '../keys/secret-file.ts';
 import type { NodeId } from '../base/ordered-log.ts';
 import { ListenError } from '../transport/listen-error.ts';
-
-export const ENDPOINTS = ['peer', 'client', 'http', 'clientTls', 'https', 'irc', 'ircTls'] as const;
 
 /** The start of the warning that a restart would fail or do harm. */
 export const DO_NOT_RESTART = 'do not restart this node yet';
