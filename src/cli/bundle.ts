@@ -1,7 +1,7 @@
 /* `conclave doctor --bundle`. It reads only sources that hold no messages, and `redacted` removes secrets and personal data that slipped in. */
 
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { release, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { ENDPOINTS } from '../config/check-cluster.ts';
@@ -31,6 +31,8 @@ export async function bundleCommand(file: string, options: DoctorOptions): Promi
     .map(([title, body]) => `== ${title} ==\n${body}\n\n`)
     .join('');
   try {
+    // `mode` applies only to a new file.
+    if (statSync(file, { throwIfNoEntry: false })?.isFile() === true) chmodSync(file, 0o600);
     writeFileSync(file, redacted(text) + attachment, { mode: 0o600 });
   } catch (cause) {
     throw new CliError(`cannot write ${file} (${(cause as NodeJS.ErrnoException).code}).`);

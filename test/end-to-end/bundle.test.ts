@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { recordingsIn } from '../../src/cli/replay/recordings.ts';
@@ -72,7 +72,11 @@ describe.runIf(IS_DEEP)('conclave doctor --bundle', () => {
 
   it('has the logs of stopped nodes on this machine, from their folders or the journal', async () => {
     await cluster.kill('n3');
+    const file = join(cluster.folder, 'conclave-bundle.txt');
+    writeFileSync(file, '');
+    chmodSync(file, 0o644);
     expect(await bundle()).toContain('Also create a bundle on the machine of n3');
+    expect(statSync(file).mode & 0o777).toBe(0o600);
     await cluster.killAll('SIGTERM');
     expect(await bundle()).toMatch(/down: no majority[^]*== n1: log, from its last exit[^]*info +stopped/);
     const bin = join(cluster.folder, 'bin');
