@@ -62,7 +62,7 @@ export interface OpenedFolder {
   readonly recovered: RecoveredLog;
   readonly store: DiskLogStore;
   readonly snapshots: SnapshotStore;
-  /** The problem found at this start, if any. */
+  /** The data loss or damage that was found at this start, if any. */
   readonly doubt: Doubt | null;
   /** True if the folder belonged to a cluster but currently holds none of its data. */
   readonly forgotCluster: boolean;
@@ -71,8 +71,8 @@ export interface OpenedFolder {
   /** Durably stores the voters, if there is disk space. */
   rememberVoters(voters: readonly string[]): 'noted' | 'no-room';
   /**
-   * Durably records that other nodes proved that this disk lost acknowledged data. The next start treats the folder as in doubt, and sets a `useless`
-   * log aside. Throws `DiskError`.
+   * Durably records that this disk lost acknowledged data, as other nodes have proved. The next start treats the folder as in doubt, and sets the log
+   * aside if `log` is `useless`. Throws `DiskError`.
    */
   noteForgotten(what: string, log?: ForgottenLog): void;
 }
@@ -82,7 +82,7 @@ export interface OpenedFolder {
  *
  * A folder that has lost acknowledged data becomes a new server. It gets a new ID, keeps what is intact, and is readmitted by the other nodes.
  *   1. identity.json records the new ID and the doubt (the problem found). Nothing is changed before this.
- *   2. Data that is cut off or does not belong to the log is set aside, and the log is truncated.
+ *   2. Data that is cut off or does not belong to the log is set aside (kept under another file name), and the log is truncated.
  *   3. The doubt is removed from identity.json.
  * After a crash, the next start repeats these steps with the same result (see `truncateLog`). A log is never truncated under an ID that has
  * sent messages. Another node's folder has no ID of this node, and is handled by `identifyFolder`.
@@ -103,6 +103,7 @@ export function openFolder(options: FolderOptions): OpenedFolder {
   const snapshots = scanSnapshots(disk);
   const finding = examine(options, identity, snapshots);
   const aside = nextAside(disk.list());
+  // No acknowledged data is missing, so the folder keeps its ID.
   if (finding.kind === 'sound') {
     for (const { name } of snapshots.invalid) moveAside(disk, aside, 'damaged', name);
     return open(options, identity, snapshots, finding.found);
@@ -150,6 +151,7 @@ const votersOf = ({ voters }: Identity, { configured }: FolderOptions): readonly
 const isAlone = (identity: Identity, options: FolderOptions): boolean =>
   votersOf(identity, options).every((voter) => voter === options.nodeId);
 
+/** Returns the identity with the doubt recorded. The folder also gets a new ID, unless this node is the sole voter. */
 function withDoubt(options: FolderOptions, identity: Identity, doubt: StoredDoubt): Identity {
   if (isAlone(identity, options)) return { ...identity, doubt };
   const { folderId, pastFolderIds } = identity;
@@ -179,10 +181,12 @@ function examine(options: FolderOptions, identity: Identity, snapshots: FoundSna
   const hasOthers = areMajorityWithout(nodeId, votersOf(identity, options));
   if (recovery.kind === 'broken') {
     const { problem, kept } = recovery;
+    // A sole voter may continue after losing its log's tail. Any other problem needs nodes that can restore the data.
     const isEndOfOneAlone = problem instanceof LogSuspectError && kept !== null && isAlone(identity, options);
     if (!hasOthers && !isEndOfOneAlone) throw problem;
     return { kind: 'doubted', doubt: doubtOf(options, snapshots, problem, kept, hasOthers), kept };
   }
+  // The log is readable. If it is empty although the folder belongs to a cluster, the whole log was lost.
   const belongs = identity.clusterId !== null || newest !== null;
   if (!belongs || recovery.found.end.batch > 0) return { kind: 'sound', found: recovery.found };
   const file = disk.pathOf(IDENTITY_FILE);
@@ -196,6 +200,7 @@ function examine(options: FolderOptions, identity: Identity, snapshots: FoundSna
   return { kind: 'doubted', doubt: { kind: 'lost', what, file, offset: 0, aside: nextAside(disk.list()) } };
 }
 
+/** Builds the record of a log problem for identity.json, including the message for the operator. */
 function doubtOf(
   { disk }: FolderOptions,
   { newest, invalid }: FoundSnapshots,
@@ -229,6 +234,7 @@ function intactMessage(kept: ValidPrefix | null, newest: StoredSnapshot | null):
   return 'No part of the log is readable.';
 }
 
+/** Opens a checked or repaired log for writing, and assembles the `OpenedFolder`. */
 function open(
   options: FolderOptions,
   found: Identity,
@@ -286,7 +292,7 @@ function open(
   };
 }
 
-/** Skips the write if the disk lacks resources. The next start then finds the fact again, or the node is more cautious than necessary. */
+/** Skips the write if disk space or another resource is short. The next start then detects the same state again, or is more cautious than necessary. */
 function writeIfPossible(note: () => void): 'noted' | 'no-room' {
   try {
     note();
@@ -338,8 +344,8 @@ function asidesOfCut(disk: Disk, prefix: ValidPrefix | null, { number, why }: As
 
 /**
  * Truncates a broken log to its readable prefix. It moves later segments aside, last one first, and copies the segment to be cut. Then it zeroes that
- * segment's remainder, and writes a mark for the new end. After a crash between any two steps, the log is still found broken and is cut at the same
- * place.
+ * segment's remainder, and writes a mark (the record of how far the log is durable) for the new end. After a crash between any two steps, the log is
+ * still found broken and is cut at the same offset.
  */
 function truncateLog(disk: Disk, prefix: ValidPrefix | null, { number, why }: Aside): void {
   for (const sequence of segmentsBeyond(disk, prefix?.segment.sequence ?? 0).toReversed())
@@ -356,6 +362,7 @@ function truncateLog(disk: Disk, prefix: ValidPrefix | null, { number, why }: As
   disk.writeDurably(segment.name, mark.offset, mark.bytes);
 }
 
+/** Reads the prefix's last segment. `end` is the offset after its last nonzero byte, and at least the end of the prefix within the file. */
 function restOf(disk: Disk, { segment }: ValidPrefix): { readonly file: Uint8Array; readonly end: number } {
   const file = disk.readFile(segment.name);
   return { file, end: endOfData(file, Math.min(segment.position, file.byteLength)) };

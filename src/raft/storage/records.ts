@@ -292,7 +292,7 @@ export function encodeBatch(bodies: readonly RecordBody[], stamp: BatchStamp): E
   return { chunks, bytes };
 }
 
-/** Copying costs less than one more piece in a vectored write, up to about a page. */
+/** Whether a body is too large to copy. Up to about a page, copying costs less than one more chunk in a vectored write. */
 function isLarge(body: RecordBody): boolean {
   return body.bytes.byteLength > 4096;
 }

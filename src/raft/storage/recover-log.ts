@@ -60,14 +60,14 @@ interface RecoverOptions {
   readonly folderIds: readonly string[];
   /** The position of the newest snapshot, if any. The entries that it covers need not be in the log. */
   readonly snapshot: LogPosition | null;
-  /** Which commands stay in memory (default: all). The others are reread to be applied. The last two files count as last, since one may be a spare. */
+  /** Which commands stay in memory (default: all). The rest are reread when applied. `of-last-segment` keeps two files, as the last may be unused. */
   readonly keptCommands?: 'all' | 'of-last-segment';
 }
 
 /**
  * Reads and verifies a folder's log, segment by segment, without changing it. Throws `LogDamagedError` if something in the middle is damaged or
- * missing, `LogSuspectError` if the log ends before its mark, `LogForeignError` for another folder's file, `LogFormatError` for an unknown version,
- * and `DiskError` if a file cannot be read.
+ * missing, `LogSuspectError` if the log ends before its mark (the record of how far it was durable), `LogForeignError` for another folder's file,
+ * `LogFormatError` for an unknown version, and `DiskError` if a file cannot be read.
  *
  * An incomplete batch is a torn tail, unless a later record proves that it was once complete. The log ends before a torn tail.
  */
@@ -82,8 +82,8 @@ export function tryRecoverLog(options: RecoverOptions): Recovery {
   const { disk } = options;
   const runs = runsOf(disk.list()).map((run) => ({ run, needed: firstNeeded(options, run) }));
   const [last = { run: [], needed: -1 }] = runs.slice(-1);
-  // If the last run continues from the snapshot, earlier runs are dropped segments that a crash restored or spared.
-  // Only reading the run may reveal this, because a truncation in it can reach back before its start.
+  // Gaps in the segment numbers split the log into runs. If the last run continues from the snapshot, earlier runs are leftovers of a
+  // deletion that a crash interrupted. Only reading the run may reveal this, because a truncation in it can reach back before its start.
   const leftovers = runs.slice(0, -1).flatMap(({ run }) => run);
   const newest = recoverRun(options, last.run, last.needed, leftovers);
   const goesOn = newest.kind === 'sound' && newest.found.current !== null;
@@ -117,8 +117,8 @@ function runsOf(names: readonly string[]): readonly (readonly number[])[] {
 }
 
 /**
- * Returns the position in `run` of the first needed segment, or -1 if the run is unusable. That is the last segment that starts no later than just
- * after the snapshot. Everything written after the snapshot is in it or in later segments.
+ * Returns the index in `run` of the first needed segment, or -1 if the run is unusable. That is the last segment whose first entry is at most the
+ * snapshot's index + 1. Everything written after the snapshot is in it or in later segments.
  */
 function firstNeeded({ disk, folderIds, snapshot }: RecoverOptions, run: readonly number[]): number {
   return run.findLastIndex((sequence) => {
@@ -180,7 +180,7 @@ function walk(
       };
     }
     const skipped = [...leftovers, ...run.slice(0, start)].map(coveredSegment);
-    // Until a mark covers the current segment's first batch, the only surely durable term and vote may be in a skipped segment.
+    // Skipped segments are deletable only once a mark covers the current segment's first batch. Until then they may hold the only durable vote.
     const covered = found.unmarked.from > RECORDS_START ? skipped.map(({ name }) => name) : [];
     return {
       kind: 'sound',
@@ -219,7 +219,7 @@ export interface FoundLog {
   readonly current: OpenSegment | null;
   /** The range of `current` that no mark covers. It may exist only in the system's cache. */
   readonly unmarked: { readonly from: number; readonly to: number };
-  /** The segment before `current`, if its seal may not be durable because `current` has no records yet. */
+  /** The segment before `current`, if `current` has no records yet. Its seal (the mark that the log continues in `current`) may not be durable. */
   readonly unsealed: OpenSegment | null;
   /** A segment that was reserved and never used. */
   readonly spare: { readonly sequence: number; readonly bytes: number } | null;
@@ -241,7 +241,7 @@ export interface ValidPrefix {
   readonly hardState: HardState;
 }
 
-/** A segment that was visited. */
+/** The result of reading one segment. */
 interface Visited {
   readonly segment: OpenSegment;
   readonly mark: Mark | null;
@@ -328,7 +328,7 @@ class LogWalk {
     };
   }
 
-  /** A crash between the beginning of a segment and the sealing of the one before leaves the new one without a record. */
+  /** Returns the previous segment if the current one has no records. A crash may then have happened before the previous one was sealed. */
   #unsealed(): OpenSegment | null {
     if (this.#previous === null || this.#current?.reading.end !== RECORDS_START) return null;
     return this.#previous.segment;
@@ -491,7 +491,7 @@ class LogWalk {
   }
 }
 
-/** A mark is written when the sync of all before it has succeeded. The header of a segment without records may itself be unsynced. */
+/** Returns the byte range that no mark confirms as synced. In a segment without records, that is the header. */
 function unmarkedOf(current: Visited | null): FoundLog['unmarked'] {
   if (current === null || current.reading.end === RECORDS_START) return { from: 0, to: RECORDS_START };
   return { from: current.mark?.position ?? RECORDS_START, to: current.reading.end };

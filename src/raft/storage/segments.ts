@@ -130,7 +130,7 @@ export interface OpenSegment {
   readonly capacity: number;
   /** Where the next record goes. */
   readonly position: number;
-  /** Counter of the newest mark; 0 before the first. */
+  /** The counter of the newest mark (the record of how far the segment is durable), or 0 before the first. */
   readonly markCounter: number;
   /** The end offset of an incompletely written batch that was discarded when the log was opened; 0 if there was none. */
   readonly cutTo: number;
@@ -311,7 +311,7 @@ interface ReserverOptions {
   readonly spareBytes: number;
   /** Called when an attempt to reserve has ended, so `take` may now succeed. */
   readonly onReady: () => void;
-  /** Called when `lacks` changes. */
+  /** Called when `lacks`, the resource that is short, changes. */
   readonly onLack: () => void;
   readonly onFailure: (error: DiskError) => void;
 }
@@ -364,7 +364,7 @@ export class SegmentReserver {
     return taken;
   }
 
-  /** Tries again if there was no room. */
+  /** Tries again if the last attempt failed for lack of a resource. */
   retry(): void {
     if (this.#state === 'refused') this.#reserve();
   }

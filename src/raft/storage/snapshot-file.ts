@@ -114,7 +114,7 @@ export function encodeTrailer(
 
 type SnapshotStart =
   | { readonly kind: 'start'; readonly headBytes: number; readonly headChecksum: number }
-  /** This may also be a flipped bit in the version, which `isOfVersion` detects. */
+  /** An unknown version may also be a flipped bit, which `isOfVersion` detects. */
   | {
       readonly kind: 'unknown-version';
       readonly version: number;
@@ -417,7 +417,7 @@ function checksumFile(
   for (;;) {
     const block = disk.readRange(name, bytes, memory);
     bytes += block.byteLength;
-    // The held-back bytes are not the stored checksum if at least 4 more bytes follow.
+    // The last 4 bytes read are held back, because they may be the stored checksum. They are data if at least 4 more bytes follow.
     const follows = block.byteLength >= CHECKSUM_BYTES;
     if (follows) checksum = continueChecksum(checksum, held);
     const all = follows ? block : Buffer.concat([held, block]);

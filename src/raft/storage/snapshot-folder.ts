@@ -55,7 +55,7 @@ export class SnapshotFolder implements SnapshotStore {
   #writing: OwnSnapshot | null = null;
   #receiving: ReceivedSnapshot | null = null;
   #parts = 0;
-  /** The resource that the last snapshot lacked. */
+  /** The resource, such as disk space, whose shortage made the last snapshot fail. */
   #lacks: Lack = 'nothing';
 
   /** `newest` is the snapshot found at startup. Deletes all other snapshots and unfinished files. */
@@ -139,6 +139,7 @@ export class SnapshotFolder implements SnapshotStore {
     this.#onAlarm(`no-${lack}-for-snapshot`, message);
   }
 
+  /** Deletes a snapshot file now, or when its last reader closes. */
   #retire(name: string): void {
     if (this.#readers.has(name)) this.#outdated.add(name);
     else this.#disk.remove(name);
@@ -185,6 +186,7 @@ class OwnSnapshot implements SnapshotWriter {
   readonly #meta: SnapshotMeta;
   readonly #part: PartFile;
   readonly #listener: SnapshotListener;
+  /** The encoded head, until the first write sends it to the file. */
   #head: readonly Uint8Array[];
   /** The buffer for one write, reused for the next. */
   #gathered = new Uint8Array(0);
@@ -264,6 +266,7 @@ class OwnSnapshot implements SnapshotWriter {
     });
   }
 
+  /** Adds a chunk to the file's running size and checksum. */
   #count(chunk: Uint8Array): void {
     this.#bytes += chunk.byteLength;
     this.#checksum = continueChecksum(this.#checksum, chunk);
@@ -275,7 +278,7 @@ class ReceivedSnapshot implements SnapshotReceiver {
   readonly file: SnapshotFileId;
   readonly #part: PartFile;
   readonly #listener: SnapshotListener;
-  /** The CRC-32 of all before the last 4 bytes. */
+  /** The CRC-32 of the bytes received so far, without the file's last 4 bytes. */
   #checksum = 0;
   /** The file's first bytes up to the end of its head, and its last 4 bytes. */
   #start: Uint8Array = new Uint8Array();
@@ -328,6 +331,7 @@ class ReceivedSnapshot implements SnapshotReceiver {
     this.#part.abandon();
   }
 
+  /** Updates the running checksum, and keeps the file's head and last 4 bytes for verification. */
   #inspect(bytes: Uint8Array): void {
     const at = this.received;
     this.#tooLong ||= at + bytes.byteLength > this.file.bytes;
@@ -335,6 +339,7 @@ class ReceivedSnapshot implements SnapshotReceiver {
     const summed = Math.max(0, Math.min(bytes.byteLength, this.file.bytes - CHECKSUM_BYTES - at));
     this.#checksum = continueChecksum(this.#checksum, bytes.subarray(0, summed));
     this.#last = Buffer.concat([this.#last, bytes.subarray(summed)]);
+    // The head's length is only known once the first `HEAD_START` bytes are there, so the head is collected in two steps.
     const wanted = this.#headEnd() - this.#start.byteLength;
     if (wanted > 0) this.#start = Buffer.concat([this.#start, bytes.subarray(0, wanted)]);
     const more = this.#headEnd() - this.#start.byteLength;
@@ -342,7 +347,7 @@ class ReceivedSnapshot implements SnapshotReceiver {
       this.#start = Buffer.concat([this.#start, bytes.subarray(wanted, wanted + more)]);
   }
 
-  /** Where the head ends, as far as is known. */
+  /** Returns the offset at which the head ends, or `HEAD_START` while its length is unknown. */
   #headEnd(): number {
     const start = readStart(this.#start);
     return start.kind === 'start' ? HEAD_START + start.headBytes : HEAD_START;

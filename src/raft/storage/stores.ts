@@ -26,7 +26,7 @@ export interface RecoveredLog {
 }
 
 /**
- * Alarms about writes that fail for now. `no-space` means a full disk, `no-files` too many open files, and `no-folder` a missing folder.
+ * Alarms about writes that fail temporarily. `no-space` means a full disk, `no-files` too many open files, and `no-folder` a missing folder.
  * - Without a suffix, the log's next segment cannot be reserved. The space kept for votes remains. `room-again` ends the alarm.
  * - With `-for-note`, identity.json cannot be written. Nothing that depends on it is acknowledged. `noted-again` ends the alarm.
  * - With `-for-snapshot`, a snapshot cannot be written. The next snapshot tries again. `snapshot-written-again` ends the alarm.
@@ -62,11 +62,11 @@ export interface DiskLogStore extends LogStore {
    */
   readonly roomBytes: number;
   /**
-   * Like `roomBytes`, and never less, but for commands of earlier terms. A new leader's entries follow those commands, and cannot be accepted without
-   * them. While the disk is full, this is the rest of the last segment.
+   * Bytes of `commands` entries of earlier terms that may be appended now, at least `roomBytes`. They get more space, because a new leader's entries
+   * cannot be accepted without them. While the disk is full, this is the rest of the last segment.
    */
   readonly reserveBytes: number;
-  /** The resource that the log's last reservation or write lacked, until that succeeds. A merely slow disk lacks `nothing`. */
+  /** The resource whose shortage blocks the log's last reservation or write, such as disk space. It is `nothing` if the disk is merely slow. */
   readonly lacks: Lack;
   /**
    * Records how far the log is durable, if no batch is being written. Records before that mark that go missing later were lost by the disk. It is
@@ -167,7 +167,7 @@ export interface SnapshotStore {
   read(stored: StoredSnapshot): SnapshotReader;
 }
 
-/** A stored file, open for sending: it is not removed before `close`, even if a newer one takes its place. */
+/** A snapshot file that is open for sending. It is not deleted before `close`, even if a newer snapshot replaces it. */
 export interface SnapshotFile {
   readonly stored: StoredSnapshot;
   read(offset: number, bytes: number, done: (error: DiskFailure, bytes: Uint8Array | null) => void): void;
@@ -219,8 +219,8 @@ export class LogDamagedError extends Error {
 }
 
 /**
- * The log ends before its mark, so the disk has lost synced records. A power cut cannot cause that, and this node may have acknowledged them. It must
- * not vote based on the remaining log.
+ * The log ends before its mark (the record of how far it was durable), so the disk has lost synced records. A power cut cannot cause that. This node
+ * may have acknowledged those records, so it must not vote based on the remaining log.
  */
 export class LogSuspectError extends Error {
   override readonly name = 'LogSuspectError';
@@ -276,7 +276,7 @@ export class LogForeignError extends Error {
   }
 }
 
-/** What an operator can do, besides a repair by hand, if it is unknown which node a folder belongs to. */
+/** The end of an error message about a folder whose owner is unknown. It names the alternative to a repair by hand. */
 export const OR_NAME_OTHERS =
   'or, only if the other nodes are running without this one, list them in the configuration so that this node copies their data.';
 

@@ -29,11 +29,11 @@ export interface PendingOperation {
 interface Operation extends PendingOperation {
   /** The disk space that it consumes, in bytes. */
   readonly takes: number;
-  /** Performs the operation when it completes. */
+  /** Applies the operation's effect when it completes successfully. */
   readonly finish: () => void;
-  /** Applies what remains of it after a full disk or a failed sync. */
+  /** Applies the effect of a failure, after a full disk or a failed sync. */
   readonly fail: () => void;
-  /** Applies what may remain of it if the process dies before it completes. Called only if `KeepSector` returns true. */
+  /** Applies the effect that may survive if the process dies before completion. Called only if `KeepSector` returns true. */
   readonly half: (() => void) | null;
   readonly done: DiskDone;
 }
@@ -310,6 +310,7 @@ export class SimDisk implements Disk {
     this.#pending = [];
   }
 
+  /** Runs a blocking call. If `cutPowerAt` scheduled a power failure for this call, runs `cut` instead and throws `SimPowerCut`. */
   #block(carryOut: () => void, cut: (keep: KeepSector) => void): void {
     this.blockingCalls += 1;
     if (this.#cut?.call !== this.blockingCalls) {

@@ -21,6 +21,7 @@ export class SimFile {
   #durable: Uint8Array;
   /** After a failed sync, the content that the page cache treats as clean. Reads return it, but a power failure reverts to `#durable`. */
   #believed: Uint8Array | null = null;
+  /** The content that reads return, including unsynced writes. */
   #seen: Uint8Array;
   #unsynced: UnsyncedWrite[] = [];
 
@@ -107,6 +108,7 @@ export class SimFile {
     this.#seen = this.#durable.slice();
   }
 
+  /** Simulates a killed process. Completed writes survive, and `keep` selects the sectors of the others. */
   loseUnfinished(keep: KeepSector): void {
     this.#unsynced = this.#unsynced.flatMap((write) => (write.completed ? [write] : this.#kept(write, keep)));
     this.#seen = this.#settled();

@@ -8,7 +8,7 @@ export class TestClock {
     return this.#nowMs;
   }
 
-  /** Calls back after so many simulated milliseconds. Returns a function that cancels the call. */
+  /** Calls back after `ms` simulated milliseconds. Returns a function that cancels the call. */
   readonly after = (ms: number, callback: () => void): (() => void) => {
     const atMs = this.#nowMs + Math.max(0, Math.ceil(ms));
     const timers = this.#timers.get(atMs) ?? new Set();
@@ -24,7 +24,7 @@ export class TestClock {
     return controller.signal;
   }
 
-  /** Runs what is due now, and moves on by a millisecond. For `TestCluster`. */
+  /** Runs the timers that are due, and advances by one millisecond. Only `TestCluster` calls it. */
   step(): void {
     const timers = this.#timers.get(this.#nowMs) ?? new Set();
     // A set's iterator also visits what these callbacks add.

@@ -48,7 +48,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   readonly #founders: readonly string[];
   readonly #disks = new Map<string, SimDisk>();
   readonly #running = new Map<string, Process<Machine>>();
-  /** The reason for each node that was started and is now down. */
+  /** The reason why each stopped node is down. */
   readonly #whyDown = new Map<string, string>();
   #failure: Error | null = null;
 
@@ -69,12 +69,12 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
     return cluster;
   }
 
-  /** The names of the nodes that run. */
+  /** The names of the running nodes. */
   get running(): readonly string[] {
     return [...this.#running.keys()].toSorted();
   }
 
-  /** The running node that leads the latest term; null if none leads. */
+  /** The running leader with the highest term, or null if there is none. */
   get leader(): string | null {
     const states = this.running.map((id) => this.replica(id).snapshot());
     return (
@@ -82,17 +82,17 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
     );
   }
 
-  /** Throws if the node does not run. */
+  /** Returns a node's replica. Throws if the node is not running. */
   replica(id: string): RunningReplica<ResultOf<Machine>> {
     return this.#process(id).replica;
   }
 
-  /** Throws if the node does not run. */
+  /** Returns a node's state machine. Throws if the node is not running. */
   machine(id: string): Machine {
     return this.#process(id).machine;
   }
 
-  /** Use `failNext('sync')` for an I/O error, which stops the node, and `freeBytes` for a full disk. */
+  /** Returns a node's disk. Use `failNext('sync')` for an I/O error, which stops the node, and `freeBytes` for a full disk. */
   disk(id: string): SimDisk {
     const disk = this.#disks.get(id) ?? new SimDisk(`/${id}`);
     this.#disks.set(id, disk);
@@ -153,7 +153,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
     if (typeof what !== 'function') what.then(settled, settled);
     const endMs = this.clock.nowMs + withinMs;
     for (;;) {
-      // The continuations of promises run here.
+      // Let pending promise callbacks run.
       await setImmediate();
       const failure = this.#failure;
       this.#failure = null;
@@ -167,7 +167,10 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
     }
   }
 
-  /** Lets time pass until there is a leader, and all running members have applied its whole log. Throws if their `stateHash` then differs; machines without that method are not compared. */
+  /**
+   * Advances time until there is a leader, and all running members have applied its whole log. Throws if their `stateHash` then differs. State
+   * machines without that method are not compared.
+   */
   async settle(withinMs?: number): Promise<void> {
     let hashes: readonly string[] = [];
     await this.until(() => {
@@ -207,6 +210,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
       .join(' ');
   }
 
+  /** Builds the simulated clock, randomness and storage that a replica runs on. */
   #platformOf(disk: SimDisk): Platform {
     const { clock, random } = this;
     const randomBytes = (count: number): Uint8Array =>
@@ -233,6 +237,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   }
 }
 
+/** Implements the platform's scheduler of turns (units of work on the event loop) on the simulated clock. */
 function turnsOn(clock: TestClock, turn: () => void): ReturnType<Platform['turns']> {
   let state: 'idle' | 'asked' | 'stopped' = 'idle';
   const runNow = (): void => {

@@ -8,10 +8,10 @@ import type { TestClock } from './test-clock.ts';
 const DIAL_EVERY_MS = 20;
 const CHANCE_STEPS = 1_000_000;
 
-/** A node's end of the network, for one process. */
+/** One process's endpoint in the network. */
 interface Port {
   readonly listener: PeerNetworkListener;
-  /** The processes that it is connected to. */
+  /** The connected endpoints, by node name. */
   readonly peers: Map<string, Port>;
 }
 
@@ -48,7 +48,7 @@ export class TestNetwork {
     this.duplication = 0;
   }
 
-  /** The `network` option of this node's replica. For `TestCluster`. */
+  /** Creates the `network` option of a node's replica. Only `TestCluster` calls it. */
   attach(id: string, listener: PeerNetworkListener): ReplicaNetwork {
     const port: Port = { listener, peers: new Map() };
     this.#ports.set(id, port);
@@ -82,6 +82,7 @@ export class TestNetwork {
       if (peers.get(id) === port && peers.delete(id)) listener.disconnected(nodeId(id), 'its process ended');
   }
 
+  /** Periodically connects all nodes that can reach each other, with the same exchange of greetings as the real network. */
   #dial(): void {
     this.#clock.after(DIAL_EVERY_MS, () => this.#dial());
     for (const [from, port] of this.#ports)

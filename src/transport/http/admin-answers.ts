@@ -24,13 +24,13 @@ export interface AdminSource {
   administer(wish: AdminWish, done: AdminDone): void;
   /** The recent inputs of the Raft core, as JSON; null before the node belongs to a cluster. */
   recording(): string | null;
-  /** The page of `conclave replay`. Rejects with a message for the operator. */
+  /** Renders the HTML page of `conclave replay`. Rejects with a message for the operator. */
   replayPage(): Promise<string>;
   /** The last lines that the node logged. */
   recentLog?(): readonly string[];
   /** `host:port` of a member's HTTP server; null if it is unknown. */
   httpOf(node: string): string | null;
-  /** The limits of conversations; null before version 2 of the rules. */
+  /** The limits of conversations; null before version 2 of the rules (the versioned code that decides commands). */
   conversationLimits(): ConversationLimits | null;
   /** Sets the conversation limits for the whole cluster. Calls back once. */
   limitConversations(limits: ConversationLimits, done: (outcome: TaskOutcome) => void): void;
@@ -53,7 +53,7 @@ export interface AdminSource {
   /** Accounts and registration. */
   readonly people: PeopleSource;
   readonly imports: ImportSource;
-  /** Logs a request before it runs. `operator` is the name of an operator key. */
+  /** Logs a request before it runs. `operator` is the name of the caller's operator key. */
   note(operator: string, request: string): void;
   /** This node's configured timings and limits. A joining node uses them unless it has its own. */
   settings(): Readonly<Record<string, unknown>>;
@@ -91,7 +91,7 @@ export interface PeopleSource {
   mail?(to: string, subject: string, text: string): 'sent' | 'off';
   /** The name of the operator key that is named like this account, if there is one. */
   operatorKeyOf?(account: string): string | undefined;
-  /** Submits an order to the cluster. Calls back once. */
+  /** Submits an order (an operator's command) to the cluster. `by` names the operator. Calls back once. */
   operate(by: string, order: Order, done: TaskDone): void;
 }
 
@@ -110,6 +110,7 @@ const STATUS: Readonly<Record<AdminReply['code'], number>> = {
   'bad-request': 400,
 };
 
+/** The reply to a request that timed out, and may still take effect. */
 export const UNKNOWN: AdminReply = {
   code: 'unknown',
   message: `Timed out: no majority confirmed this within ${ANSWER_WITHIN_MS / 1_000} s. It may still take effect, so check before you retry.`,
@@ -121,7 +122,7 @@ export const NO_MAJORITY: AdminReply = {
     'Nothing was done: the node could not reach a majority that has free disk space. To see why: npx --no conclave status',
 };
 
-/** Converts a chat refusal to an admin reply. Removes its brackets, which only distinguish replies from messages. */
+/** Converts a chat refusal to an admin reply. Removes the brackets that set replies apart from messages in the pipe protocol. */
 export function refusalOf(result: ChatResult): AdminReply {
   const { text } = result.kind === 'collected' ? { text: result.kind } : replyTo({ kind: 'help' }, result);
   const plain = withoutBrackets(text);

@@ -18,7 +18,7 @@ export interface OperatorRules {
 type Caller =
   { readonly kind: 'operator'; readonly name: string } | { readonly kind: 'refused'; readonly why: string };
 
-/** The name of an operator without a key. */
+/** The name that is logged for a local operator without a key. */
 export const AT_THIS_MACHINE = 'this machine';
 
 const BY_KEYS =
@@ -45,7 +45,7 @@ const markAuthenticated = (socket: Socket, identity: string): void => void ident
 export const isAuthenticated = ({ socket }: Pick<FastifyRequest, 'socket'>): boolean =>
   identities.has(socket);
 
-/** Decides who may use a route. All routes use this guard. */
+/** Decides whether a caller may use a route. Every request to a route passes this guard. */
 export class AdminGuard {
   readonly #rules: OperatorRules;
 
@@ -66,7 +66,7 @@ export class AdminGuard {
     return this.#authorize(request, 'own-machine').kind === 'operator';
   }
 
-  /** The name of the key that allowed a request, for logs and the journal. */
+  /** Returns the operator's name for logs and the audit journal. It is the name of the key, if the request has one. */
   nameOf(request: FastifyRequest): string {
     const caller = this.#authorize(request, 'own-machine');
     return caller.kind === 'operator' ? caller.name : 'nobody';
@@ -119,12 +119,12 @@ declare module 'fastify' {
     admits?: Admits;
   }
   interface FastifyRequest {
-    /** The name of the operator's key that allowed a request, for logs and the journal. */
+    /** The name of the operator key that authorized the request, for logs and the audit journal. */
     operator: string;
   }
 }
 
-/** The route options that declare who may use a route. */
+/** Returns the route options that declare who may use a route. */
 export const admits = (who: Admits): { readonly config: { readonly admits: Admits } } => ({
   config: { admits: who },
 });
@@ -137,8 +137,9 @@ export interface Route {
 }
 
 /**
- * Makes sure that each route added from now on declares who may use it. @returns the list of routes, which grows as they are added.
- * @throws {Error} when a route does not, which is a bug.
+ * Makes sure that each route added from now on declares who may use it.
+ * @returns the list of routes, which grows as they are added.
+ * @throws {Error} when a route lacks the declaration, which is a bug.
  */
 export function watchRoutes(app: FastifyInstance): readonly Route[] {
   const routes: Route[] = [];
@@ -162,6 +163,7 @@ const TLS = 0x16;
  */
 export function enableKeyAuth(server: Server, find: FindOperator, silenceMs: number): () => void {
   const waiting = new Set<Socket>();
+  // Take over the HTTP server's connection listeners, and call them once the first byte has shown whether this is TLS.
   const serving = server.listeners('connection') as Serve[];
   const serve = (socket: Socket): void => {
     for (const one of serving) one.call(server, socket);
@@ -245,5 +247,6 @@ const hasForwardingHeader = ({ headers }: Pick<IncomingMessage, 'headers'>): boo
 export const isThroughProxy = (request: Pick<IncomingMessage, 'headers' | 'httpVersion'>): boolean =>
   hasForwardingHeader(request) || request.httpVersion === '1.0' || isEmptyUpgrade(request);
 
+/** Whether the request has `Connection: upgrade` without an `Upgrade` header. */
 const isEmptyUpgrade = ({ headers: { connection, upgrade } }: Pick<IncomingMessage, 'headers'>): boolean =>
   upgrade === undefined && /(^|,)\s*upgrade\s*(,|$)/i.test(connection ?? '');

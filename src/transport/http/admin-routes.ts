@@ -187,7 +187,7 @@ const FILE_NAMES: readonly (readonly [string, keyof FileLimits])[] = [
   ['filesOfSenderMB', 'ofSender'],
 ];
 
-/** The file limits under their public names, in megabytes. */
+/** Returns the file limits under their public names, in megabytes. */
 const shownFileLimits = (limits: FileLimits | null): Readonly<Record<string, number>> =>
   limits === null
     ? {}
@@ -201,6 +201,7 @@ const NAMES = Object.keys(LimitsBody.shape)
   .filter((name) => !isChatLimit(name) || limitChat.since <= NEWEST)
   .join(', ');
 
+/** The reply while the cluster's version of the chat rules is too old for the request. */
 const OLD_RULES: AdminReply = {
   code: 'refused',
   message:
@@ -211,7 +212,7 @@ const refused = (why: string): AdminReply => ({ code: 'refused', message: `Nothi
 
 type Change = readonly [name: string, value: number];
 
-/** `GET /limits`: the cluster's limits of conversations, files and the chat. `POST /limits` changes some of them. */
+/** Adds `GET /limits`, which returns the limits of conversations, files and the whole chat, and `POST /limits`, which changes some of them. */
 function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
   app.get('/limits', admits('anyone'), async (_request, reply) => {
     const limits = source.conversationLimits();
@@ -246,7 +247,7 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
   });
 }
 
-/** Returns a refusal if this node can already tell that a change is impossible; otherwise null. */
+/** Returns a refusal if this node can already see that a change is impossible; otherwise null. */
 async function validateChanges(source: AdminSource, changes: readonly Change[]): Promise<AdminReply | null> {
   if (source.conversationLimits() === null) return OLD_RULES;
   if (changes.some(([name]) => isFileLimit(name)) && source.fileLimits() === null) return OLD_RULES;
@@ -274,6 +275,7 @@ async function applyChanges(source: AdminSource, changes: readonly Change[]): Pr
   const ofFiles = of(isFileLimit);
   const ofTalks = of((name) => !isChatLimit(name) && !isFileLimit(name));
   const before = { talks: source.conversationLimits(), files: source.fileLimits() };
+  // Each group of limits is changed by its own command. The commands run in sequence, and share one deadline.
   const steps: ((done: TaskDone) => void)[] = [];
   if (ofChat !== null) steps.push((done) => source.limitChat(chatChanges(ofChat), done));
   if (before.talks !== null && (ofTalks !== null || changes.length === 0)) {
@@ -327,15 +329,15 @@ function addBackupRoute(app: FastifyInstance, source: AdminSource): void {
 }
 
 /**
- * Records an action in the journal, and ignores failures, because a backup is needed most when the cluster cannot write. The node logs the action in
- * any case.
+ * Records an action in the audit journal. Ignores failures, because a backup is needed most when the cluster cannot write. The node logs the action
+ * in any case.
  */
 async function noteInJournal({ people, ...source }: AdminSource, { by, order }: AuditNote): Promise<void> {
   if (people.views() === null) return;
   await new PeopleRequests(people, source).order(by, order);
 }
 
-/** For a damaged file, the response ends early, so that the client notices. */
+/** Streams a snapshot file at a limited rate, then closes it. A damaged file ends the response early, so that the client notices. */
 async function* chunksOf(file: SnapshotFile): AsyncGenerator<Uint8Array> {
   const { bytes } = file.stored;
   try {

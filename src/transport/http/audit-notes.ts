@@ -1,6 +1,7 @@
 /*
- * Journal entries for actions that the chat rules don't define. Released rules cannot change, so each is stored as an invitation with no uses left.
- * The operator's name gets a suffix that no real name can contain. Earlier releases show the entry as an invitation.
+ * Audit journal entries for backups and limit changes. The chat rules define no such entries, and released rules cannot change. So each entry is
+ * stored as an invitation with no uses left, and the operator's name gets a suffix that no real name can contain. Earlier releases show the entry as
+ * an invitation.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -13,6 +14,7 @@ const PREFIX = 'no invitation: ';
 
 type Action = 'backup' | 'limits';
 
+/** The operator command that writes a journal entry, and the suffixed operator name to submit it under. */
 export interface AuditNote {
   readonly by: string;
   readonly order: Order;

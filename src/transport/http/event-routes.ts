@@ -6,7 +6,7 @@ import type { SocketHandler } from './web-sockets.ts';
 import { isOwnMachine, rateLimitKey } from '../pipe/rate-limits.ts';
 import { FairSlots } from './http-limits.ts';
 
-/** Provides the route with the events of its node. */
+/** The source of this node's events for `GET /events`. */
 export interface EventStream {
   /**
    * Calls back with the current state first, then with each event.
@@ -21,7 +21,7 @@ export type StreamListener = (json: string, worth: 'needed' | 'replaceable') => 
 /** How long a browser waits before it reconnects. */
 const RETRY_MS = 500;
 
-/** `GET /events`: what happens on this node, as server-sent events. */
+/** Adds `GET /events`, which streams this node's events as server-sent events. */
 export function addEventsRoute(
   app: FastifyInstance,
   stream: EventStream,
@@ -120,6 +120,7 @@ export function takeSlot(stream: EventStream, address: string, end: () => void):
   if (slots.isFull) {
     const other = slots.nextToGo();
     const own = slots.countOf(owner);
+    // Evict only if the other address holds at least two more slots than this one, or if a reserved slot is due to the node's own machine.
     const isKept = isOwnMachine(owner) && own < OWN_MACHINE && other?.owner !== owner;
     if (other === undefined || (other.count <= own + 1 && !isKept)) return null;
     slots.leave(other.owner, other.holder);
@@ -136,7 +137,7 @@ interface StreamOutput {
   destroy(): void;
 }
 
-/** The most bytes buffered for one reader. A slower reader is disconnected, and gets the current state when it reconnects. */
+/** The limit of bytes buffered for one reader. A slower reader is disconnected, and gets the current state when it reconnects. */
 const MAX_WAITING_BYTES = 256 * 1_024;
 /** While more than this is buffered, a reader skips replaceable messages. */
 const SLOW_BYTES = 16 * 1_024;

@@ -22,7 +22,7 @@ export interface FileRouteSource {
   readonly store: FileStore;
   /** Null before version 4 of the rules. */
   readonly views: () => FileViews | null;
-  /** Whether an account may still upload. Tickets are valid for hours, so it may have been closed since. */
+  /** Whether an account may still upload. An upload ticket is valid for hours, so the account may have been closed since it was issued. */
   readonly mayUpload?: (account: number) => boolean;
   /** Resolves when this node has applied everything acknowledged anywhere before the call, or after a timeout. */
   readonly untilCurrent?: () => Promise<unknown>;
@@ -96,7 +96,7 @@ export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): vo
     });
     done();
   });
-  // For backups.
+  // Lists all files, for backups.
   app.get('/files', admits('operators'), () => [...(source.views()?.all() ?? [])]);
   app.get<{ Params: { id: string; name: string } }>(
     '/files/:id/:name',
@@ -149,7 +149,7 @@ async function find(
   return views()?.find(id) ?? null;
 }
 
-/** Coalesces calls so that `ask` runs once at a time, because anybody can request nonexistent files. Calls during a run share the next run. */
+/** Wraps `ask` so that only one call runs at a time, because anybody can request nonexistent files. Calls during a run share the next run. */
 function coalesced(ask: () => Promise<unknown>): () => Promise<unknown> {
   let running: Promise<unknown> = Promise.resolve();
   let next: Promise<unknown> | null = null;
@@ -169,6 +169,7 @@ function statusByTag(headers: IncomingHttpHeaders, etag: string): 200 | 304 | 41
   return known !== undefined && names(known.replaceAll('W/', '')) ? 304 : 200;
 }
 
+/** Sends a file, or the requested range of it. */
 async function sendBytes(
   request: FastifyRequest,
   reply: FastifyReply,
@@ -190,6 +191,7 @@ async function sendBytes(
   return reply.code(statusCode).headers(headers).send(stream);
 }
 
+/** Handles `POST /files`. Checks the ticket and the size, and streams the body into the file store. */
 async function receive(
   request: FastifyRequest,
   reply: FastifyReply,
@@ -216,7 +218,7 @@ async function receive(
   const { server } = request.server;
   server.emit(BUSY, socket);
   try {
-    // Keep reading, as the client only reads the answer when it has sent everything.
+    // Keep the request open after an error, because the client reads the response only when it has sent everything.
     const plain = { name: '', body: request.raw.iterator({ destroyOnReturn: false }) };
     const file = isForm(request.raw) ? await fileInForm(request.raw) : plain;
     if (file === null) throw new UploadError('broken-off', 'there is no file in this form');
@@ -327,7 +329,7 @@ async function* bodyOf(
   await Promise.race([whole, broken]);
 }
 
-/** Permission to upload one file. */
+/** A signed permission to upload one file. A client requests it over the chat connection, and presents it to `POST /files`. */
 interface UploadTicket {
   readonly id: string;
   /** The number of the account that may upload. */
@@ -337,13 +339,13 @@ interface UploadTicket {
 
 const TICKET = /^([0-9a-f]{32})\.([1-9][0-9]{0,15})\.([1-9][0-9]{0,15})\.([A-Za-z0-9_-]{43})$/;
 
-/** @param key shared by all nodes, so any of them accepts the ticket. */
+/** Encodes and signs a ticket. @param key shared by all nodes, so any of them accepts the ticket. */
 export function writeTicket(key: string, { id, account, untilMs }: UploadTicket): string {
   const payload = `${id}.${account}.${untilMs}`;
   return `${payload}.${signatureOf(key, payload)}`;
 }
 
-/** Null if the ticket is invalid, from another cluster, or expired. */
+/** Verifies and decodes a ticket. Returns null if it is invalid, from another cluster, or expired. */
 function readTicket(key: string, ticket: string, nowMs: number): UploadTicket | null {
   const [, id, account, until, proof = ''] = TICKET.exec(ticket) ?? [];
   if (!isFileId(id)) return null;

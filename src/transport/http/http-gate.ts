@@ -72,6 +72,7 @@ function hostOf(header: string): string | undefined {
   return match?.[1] === undefined ? undefined : plain(match[1]);
 }
 
+/** Normalizes a host to lower case, without brackets or the prefix of an IPv4-mapped address. */
 function plain(host: string): string {
   return host
     .toLowerCase()
@@ -88,7 +89,7 @@ export interface SiteNode {
   readonly isPublic?: true;
 }
 
-/** The members that a browser can reach. @param publicUrls the public URLs by node ID. */
+/** Returns the members that a browser can reach. @param publicUrls the public URLs by node ID. */
 export const siteNodes = (
   members: readonly Pick<MemberStatus, 'id' | 'http'>[],
   publicUrls: ReadonlyMap<string, string>,
@@ -99,7 +100,7 @@ export const siteNodes = (
     return http === '' ? [] : [{ id, url: `http://${http}` }];
   });
 
-/** The configured public URLs by node ID. Shared settings also cover `members` that the configuration file lacks. */
+/** Returns the public URLs by node ID. For `members` that the configuration file lacks, they come from the shared settings in the log. */
 export const publicUrls = (
   { nodes, shared = {} }: Pick<ClusterConfig, 'nodes' | 'shared'>,
   members: readonly { readonly id: string }[] = [],
@@ -133,7 +134,7 @@ export interface ProxyRules {
   readonly publicUrls?: readonly string[] | undefined;
   /** Whether these settings come from the log instead of the configuration file. */
   readonly isShared?: () => boolean;
-  /** Called when all clients of a proxy count as one address. `why` completes a sentence whose subject is the proxy. */
+  /** Called when a proxy's clients cannot be told apart, and so share one address. `why` completes a sentence whose subject is the proxy. */
   readonly onTrouble?: (proxy: string, why: string) => void;
 }
 
@@ -152,6 +153,7 @@ export interface Sender {
   readonly direct: string;
   readonly isOwnMachine: boolean;
   readonly isThroughProxy: boolean;
+  /** The end of the `X-Forwarded-For` header, or an empty string. */
   readonly forwarded: string;
   /** The host names in the `Host` and `Origin` headers. */
   readonly names: readonly string[];
@@ -159,7 +161,7 @@ export interface Sender {
 
 /** `X-Forwarded-For` stays in memory while a WebSocket is open. Only its end is kept, because only the last entries can be trusted. */
 const MAX_FORWARDED = 1_000;
-/** A copy, because a slice of the text would keep all of it in memory. */
+/** Returns the last `MAX_FORWARDED` characters as a copy, because a slice would keep the whole text in memory. */
 const lastOf = (text: string): string =>
   text.length <= MAX_FORWARDED ? text : Buffer.from(text.slice(-MAX_FORWARDED)).toString();
 
@@ -195,6 +197,7 @@ export class ClientAddresses {
 
   find(sender: Sender): string {
     const { direct, isOwnMachine, forwarded } = sender;
+    // The peer is not a trusted proxy, so it counts as the client.
     if (!isOwnMachine && !this.#named.has(direct)) {
       if (forwarded !== '' && (this.#rules.publicUrls ?? NONE).length > 0)
         this.#rules.onTrouble?.(
@@ -205,10 +208,12 @@ export class ClientAddresses {
         );
       return direct;
     }
+    // Walk `X-Forwarded-For` from the right, up to the first address that is not a trusted proxy.
     const headers = { 'x-forwarded-for': forwarded.split(',').map(plainAddress).join(', ') };
     const trusts = (address: string, place: number): boolean =>
       place === 0 || isLoopback(address) || this.#named.has(address);
     const told = proxyAddr({ headers, socket: { remoteAddress: direct } } as never, trusts);
+    // Accept the result, unless it is no IP address, or a local proxy did not forward the client's address.
     if (isIP(told) !== 0 && !(forwarded === '' && isOwnMachine && this.#isProxied(sender))) return told;
     this.#rules.onTrouble?.(
       direct,

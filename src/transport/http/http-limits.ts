@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import type { FastifyInstance } from 'fastify';
 import { TokenBucket, type RateLimit } from '../pipe/rate-limits.ts';
 
-/** After an early response, how long the client has to read it, and how much more of its body is read. */
+/** If a response is sent before the request's body is read, the client gets this much time, and may send this many more bytes. */
 const GRACE_MS = 2_000;
 const GRACE_BYTES = 64 * 1_024;
 
@@ -30,10 +30,10 @@ export function boundBodies(app: FastifyInstance, withinMs: number): void {
   });
 }
 
-/** The time budget of handlers per turn of the event loop. */
+/** The time budget of all handlers per iteration of the event loop. */
 const TURN_MS = 5;
 
-/** Defers requests to a later turn once handlers have used up the budget. Otherwise a burst of requests would block the event loop. */
+/** Defers requests to a later iteration once handlers have used up the budget. Otherwise a burst of requests would block the event loop. */
 export function limitHandlerTime(app: FastifyInstance): void {
   let untilMs: number | null = null;
   const admit = (handle: () => void): void => {
@@ -104,7 +104,7 @@ export class FairSlots<Holder> {
     if (own.size === 0) this.#byOwner.delete(owner);
   }
 
-  /** The slot to evict, which is the oldest of the owner with the most slots; undefined if none is taken. */
+  /** Returns the slot to evict, which is the oldest one of the owner with the most slots; undefined if none is taken. */
   nextToGo(): { readonly holder: Holder; readonly owner: string; readonly count: number } | undefined {
     let owner = '';
     let most: ReadonlySet<Holder> = new Set();
@@ -130,6 +130,7 @@ export class KeyedRateLimiter {
     return this.#known.get(name)?.isEmpty(nowMs) === true;
   }
 
+  /** Takes one token from the key's bucket. */
   note(name: string, nowMs: number): void {
     const bucket = this.#known.get(name) ?? new TokenBucket(this.#pace, nowMs);
     bucket.take();

@@ -60,7 +60,7 @@ export interface HttpServerOptions {
   readonly proxies?: ProxyRules;
   /** Called when a request comes through a proxy although the cluster has no secret. May be called for each request. */
   readonly onProxied?: () => void;
-  /** Beyond this limit, the oldest connection of the address with the most is closed, so that idle connections cannot block new requests. */
+  /** Beyond this limit, the address with the most connections loses its oldest one, so that idle connections cannot block new requests. */
   readonly maxConnections: number;
   /** Incoming webhooks. */
   readonly hooks?: HookSource;
@@ -88,9 +88,9 @@ export interface HttpServer {
 const REQUEST_TIMEOUT_MS = 10_000;
 const MAX_HEADER_BYTES = 16 * 1_024;
 const MAX_BODY_BYTES = 16 * 1_024;
-/** The most requests per connection. The last response has `Connection: close`. */
+/** The limit of requests per connection. The last response has `Connection: close`. */
 const MAX_REQUESTS = 100;
-/** These routes reveal nothing to web pages, and old monitoring programs use them. */
+/** The routes that need no valid `Host` header from old monitoring programs. They reveal nothing to web pages. */
 const HEALTH_PATHS = new Set(['/healthz', '/readyz']);
 
 /**
@@ -147,12 +147,12 @@ function openListener(server: Server, host: string, port: number): Promise<Serve
 
 const hasProxy = (proxies: ProxyRules = {}): boolean => (proxies.publicUrls ?? []).length > 0;
 
-/** All routes of an application, and who may use each. */
+/** Returns all routes of an application, and who may use each. */
 export const routesOf = (app: FastifyInstance): readonly Route[] => routes.get(app) ?? [];
 
 const routes = new WeakMap<FastifyInstance, readonly Route[]>();
 
-/** The application without its socket, for `inject`. */
+/** Builds the Fastify application without listening, so that tests can call `inject`. */
 export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>): FastifyInstance {
   const {
     source,
@@ -212,6 +212,7 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
     if (origin !== undefined && request.method === 'GET' && gate.isFromUs(request.raw))
       reply.headers({ 'access-control-allow-origin': origin, vary: 'origin' });
     if (operatorsBy === 'folder' && !isOldMonitor(request) && isThroughProxy(request.raw)) onProxied?.();
+    // Check `Host` against DNS rebinding, except for requests with a key, old health checks and webhooks.
     const isForAnyName = isAuthenticated(request) || isOldMonitor(request) || isHookRequest(request);
     if (!isForAnyName && !gate.isForUs(request.raw))
       return reply.code(421).send({
@@ -362,7 +363,7 @@ function addTargetsRoute(app: FastifyInstance, source: StatusSource): void {
 /** `GET /metrics` is open to anyone, like `/status`. */
 function addMetricsRoute(app: FastifyInstance, metrics: MetricsSource): void {
   app.addHook('onResponse', async (_request, reply) => metrics.answered(reply.statusCode));
-  // Requests that arrive during a scrape share it. Otherwise they would all be computed in one turn.
+  // Requests that arrive during a scrape share its result. Otherwise each would compute its own, and together they would block the event loop.
   let scraping: ReturnType<MetricsSource['scrape']> | null = null;
   app.get('/metrics', admits('anyone'), async (_request, reply) => {
     const { type, text } = await (scraping ??= metrics.scrape().finally(() => (scraping = null)));

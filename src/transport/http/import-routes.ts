@@ -30,12 +30,13 @@ type ImportCommand = Extract<
 
 /** What the import routes need from the node. */
 export interface ImportSource {
+  /** Returns the views that read across the whole chat. */
   whole(): WholeViews;
   /** Whether this node applies, within the timeout, everything acknowledged anywhere before the call. */
   isCurrentWithin(ms: number): Promise<boolean>;
   /** Submits a part of an import. Calls back once. */
   importBatch(command: ImportCommand, done: TaskDone): void;
-  /** Returns an upload ticket for this file ID. If the cluster has no upload key yet, it requests one and returns null. */
+  /** Returns a signed permission to upload the file with this ID. If the cluster has no signing key yet, it requests one and returns null. */
   ticket(id: string, account: number): string | null;
   /** The URL of the chat page; null if browsers cannot reach it. */
   page(): string | null;
@@ -43,16 +44,16 @@ export interface ImportSource {
 
 /** The response to `POST /import`. */
 export type ImportAnswer =
-  /** `lastMs`: the time of the conversation's last line. */
+  /** `lastMs` is the time of the conversation's last line. */
   | { readonly code: 'done'; readonly message: string; readonly lastMs: number }
-  /** `taken`: the name is in use, or the two users already have a conversation. */
+  /** `taken` means that the name is in use, or that the two users already have a conversation. */
   | { readonly code: 'refused'; readonly message: string; readonly why: 'taken' | 'full' | 'other' };
 
 const MAX_BODY_BYTES = 2 ** 20;
 
 const whole = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
 const account = whole.transform(accountIndex);
-/** Checked by hand, because a schema for each element is slow, and one request can name 100,000 accounts. */
+/** The schema of a list of account numbers. It is checked by hand, because a schema per element is slow, and a request can name 100,000 accounts. */
 const accounts = (max: number) =>
   z.custom<AccountIndex[]>(
     (it) => Array.isArray(it) && it.length <= max && it.every((one) => Number.isSafeInteger(one) && one >= 0),
@@ -64,6 +65,7 @@ const fileId = z.string().regex(/^[0-9a-f]{32}$/);
 const AUTHOR = /^[A-Za-z0-9_.-]{1,31}~?$/;
 const roomName = z.string().refine((name) => name.startsWith('#') && nameFault(name.slice(1)) === null);
 
+/** The body of `POST /import`, which is one batch of a conversation's history. Its fields are those of the import command in the log. */
 const BatchBody = z.strictObject({
   origin: short.min(1),
   beginning: z.discriminatedUnion('kind', [
@@ -259,6 +261,7 @@ const PIECE = 250;
 /** The size limit of a chunk, which rooms with many members reach first. */
 const PIECE_CHARACTERS = 65_536;
 
+/** Streams the JSON response of `GET /import`, which holds the chat's limits, its page URL, and the existing users and rooms. */
 async function* factsInPieces(chat: WholeViews, page: string | null): AsyncGenerator<string> {
   yield JSON.stringify({ ...chat.bounds(), page }).slice(0, -1);
   yield* listInPieces('people', chat.knownPeople());

@@ -11,7 +11,7 @@ import type { OutsideCommand, TaskDone } from '../pipe/submissions.ts';
 import { answerWithin } from './admin-answers.ts';
 
 const COOKIE = 'conclave-login';
-/** The format of the hash of the page's code. */
+/** The format of `for=HASH`, which is the hash of a code that the chat page generates for one sign-in. */
 const HASH = /^[A-Za-z0-9_-]{43}$/;
 /** The rate limit for attempts per address, because each one calls the provider with the chat's credentials. */
 const BURST = 20;
@@ -21,12 +21,13 @@ const PER_SECOND = 0.2;
 const OTHER_WAYS = 'People who are signed in stay signed in. To sign in now, ask an operator for a password.';
 
 /**
- * Adds the single sign-on routes. `GET /login?for=HASH` redirects to the provider, and with `ask=who` the provider asks who signs in.
- * `GET /login/done` is the callback, which redirects to the page with a ticket. Any node can handle the callback.
+ * Adds the single sign-on routes. `GET /login?for=HASH` redirects to the provider. With `ask=who`, the provider shows its account chooser.
+ * `GET /login/done` is the callback, which redirects to the chat page with a login ticket. Any node can handle the callback.
  */
 export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addresses: ClientAddresses): void {
   const tries = new KeyedRateLimiter(BURST, PER_SECOND);
 
+  /** Runs one rate-limited step of a sign-in, and redirects to the URL that it returns. A provider error becomes an error page. */
   const attempt = async (
     request: FastifyRequest,
     reply: FastifyReply,
@@ -89,7 +90,7 @@ function toProvider(reply: FastifyReply, begun: SignInRedirect): string {
 const cookieIn = ({ headers }: FastifyRequest): string =>
   new RegExp(`(?:^|; )${COOKIE}=([^;]+)`).exec(headers.cookie ?? '')?.[1] ?? '';
 
-/** `SameSite=Lax` lets the browser send it when the provider redirects back. */
+/** Sets the sign-in cookie. `SameSite=Lax` lets the browser send it when the provider redirects back. */
 function setCookie(reply: FastifyReply, { cookie, ageMs, by }: Omit<SignInRedirect, 'url'>): void {
   const attributes = `Path=/login; Max-Age=${ageMs / 1_000}; HttpOnly; SameSite=Lax`;
   reply.header('set-cookie', `${COOKIE}=${cookie}; ${attributes}${by === 'https' ? '; Secure' : ''}`);
@@ -103,9 +104,11 @@ interface LinkAction {
   readonly body: OutsideCommand;
 }
 
+/** What the routes for links in emails need from the node. */
 export interface MailSource {
   /** Null if the ticket is invalid or expired. */
   readonly linked: (what: 'confirm' | 'end', ticket: string, words: MailWords) => LinkAction | null;
+  /** Submits a command to the cluster. */
   readonly tell: (body: OutsideCommand, done: TaskDone) => void;
 }
 
@@ -168,7 +171,7 @@ function pagesFor({ headers }: FastifyRequest) {
   return { words, inPage, unknown: (reply: FastifyReply) => inPage(reply, 404, words.linkUnknown) };
 }
 
-/** The page looks like the cards of the chat. */
+/** CSS that makes the notice page look like the cards of the chat page. */
 const STYLE =
   ':root{color-scheme:light dark;--page:#f6f5f2;--card:#fff;--text:#1d1f24;--accent:#2f5bd8;--on:#fff}' +
   '@media(prefers-color-scheme:dark){:root{--page:#14161b;--card:#1b1e25;--text:#eceef3;--accent:#8aa9ff;--on:#10131a}}' +

@@ -22,8 +22,8 @@ export interface NodeStatus {
   /** The Raft role in the current term; `starting` before the node takes part. */
   readonly role: 'starting' | 'follower' | 'pre-candidate' | 'candidate' | 'leader';
   /**
-   * Whether the node's data is complete. A `recovering` node neither votes nor counts toward a majority until the others readmit it. That also holds
-   * for a `starting` node, whose folder belongs to no cluster yet, because none exists or the folder was emptied.
+   * Whether the node's data is complete. A `recovering` node neither votes nor counts toward a majority until the others readmit it. Neither does a
+   * `starting` node. Its folder belongs to no cluster yet, because none exists or the folder was emptied.
    */
   readonly standing: 'voting' | 'recovering' | 'starting';
   /** Why the node is recovering, or what its disk may have lost; otherwise null. */
@@ -45,7 +45,7 @@ export interface NodeStatus {
   readonly versions: VersionStatus;
   /** The hash of the chat state at `appliedIndex`, equal on all nodes at that index. Empty unless the caller is an operator. */
   readonly stateHash: string;
-  /** The node's incarnation number from the log; null while it has none. */
+  /** The number that the log assigned to this run of the node; null while it has none. */
   readonly incarnation: number | null;
   /** The cluster's members according to this node's log; empty while it has no cluster. */
   readonly members: readonly MemberStatus[];
@@ -62,7 +62,7 @@ export interface NodeStatus {
   readonly ircConnections?: number;
   readonly accounts: number;
   readonly messages: number;
-  /** The memory that the chat uses, and its limit, as the cluster calculates them: the same on all nodes. */
+  /** The memory that the chat uses, and its limit. Both are calculated from the replicated state, so they are equal on all nodes. */
   readonly room: { readonly usedBytes: number; readonly limitBytes: number };
   /** The disk is full, so the node stores no new entries and does not count toward their majority. */
   readonly diskFull: boolean;
