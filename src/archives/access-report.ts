@@ -18,6 +18,7 @@ export interface Differences {
   readonly joined: ReadonlyMap<string, readonly string[]>;
 }
 
+/** Returns the report's sections on who gets access, which rights are revoked, and which messages are added late or not at all. */
 export function accessReport(
   archive: Archive,
   plan: Plan,
@@ -37,6 +38,7 @@ export function accessReport(
   ];
 }
 
+/** Indents a command that the operator should run. */
 const typed = (command: string): string => `  ${command}`;
 
 function withoutAccount({ people }: Archive, plan: Plan): readonly string[] {
@@ -109,9 +111,10 @@ const STALE: Readonly<Record<StaleAccount['standing'], string>> = {
   here: '',
 };
 
+/** Lists where the cluster grants more access than the export, with the commands that fix it. */
 function toFix({ format }: Archive, { review, joined }: Differences, commands: Commands): readonly string[] {
   const { vanished, accounts, owners, isIncomplete } = review;
-  // These members may be intended, so the command that fixes the other rooms does not remove them.
+  // Rooms whose only difference is members who were invited or joined in the cluster. That may be intended, so they get a separate command.
   const widened = review.exposures.filter(
     ({ room, access, isOpen, isWritable, outsiders }) =>
       !isOpen &&

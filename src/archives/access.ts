@@ -14,11 +14,11 @@ export interface Exposure {
   readonly isWritable: boolean;
   /** Members and invited people without access in the export. Excludes banned accounts, and those known to have been invited in the cluster. */
   readonly outsiders: readonly KnownPerson[];
-  /** The export does not say who belongs in it, so nobody counts as an outsider. */
+  /** The export lists no members of the room, so nobody counts as an outsider. */
   readonly hasUnknownMembers?: boolean;
 }
 
-/** An account whose owner would get none from this export. */
+/** An imported account whose user would not get an account from this export. */
 export interface StaleAccount {
   readonly name: string;
   /** `missing`: the export does not list them. */
@@ -30,7 +30,7 @@ export interface AccessReview {
   readonly accounts: readonly StaleAccount[];
   /** Open rooms of an earlier import that this export lacks. A channel that became private disappears from a standard export. */
   readonly vanished: readonly Exposure[];
-  /** Rooms whose owner in the cluster is an ordinary member in the export. */
+  /** Rooms whose owner in the cluster is an ordinary member in the export. `rightful` is who should own the room. */
   readonly owners: readonly { readonly room: string; readonly owner: string; readonly rightful: string }[];
   /** The node that answered is too old to report access. */
   readonly isIncomplete: boolean;
@@ -39,9 +39,10 @@ export interface AccessReview {
 /** Whether people without access in the export can read the room. Nothing more is imported into it until that is fixed. */
 export const leaks = ({ isOpen, outsiders }: Exposure): boolean => isOpen || outsiders.length > 0;
 
-/** Some exports list no members of a private channel, which says nothing about who belongs in it. */
+/** Some exports list no members of a private channel. An empty list then means that the members are unknown. */
 const listsMembers = ({ kind, members }: ArchiveRoom): boolean => kind === 'open' || members.length > 0;
 
+/** Finds the imported rooms and accounts that have more access in the cluster than in the export. `facts` is the cluster's current state. */
 export function reviewAccess(
   archive: Pick<Archive, 'origin' | 'storedIds' | 'people' | 'rooms'>,
   plan: Plan,
@@ -57,6 +58,7 @@ export function reviewAccess(
       : [],
   );
 
+  /** Returns the room's members and invited users who have no access in the export. */
   function outsidersOf(
     { members, invited, invitedBy = [], entry: here }: RoomAccess,
     { what, entry }: PlannedRoom,
@@ -69,7 +71,7 @@ export function reviewAccess(
       (listed.has(person.id) || (what.kind === 'open' && what.team?.members?.has(person.id) === true));
     const hasAccess = (account: number): boolean =>
       mayRead(exported.get(accounts.get(account)?.origin ?? ''));
-    // While the room is open, people without access can invite each other.
+    // Accounts that were invited in the cluster are exempt. In an open room, an invitation counts only if the inviter has access in the export.
     const guests = new Set(invitedBy.filter(([, by]) => here !== 'open' || hasAccess(by)).map(([it]) => it));
     return [...members, ...invited]
       .filter((account) => !guests.has(account))
@@ -103,7 +105,7 @@ export function reviewAccess(
       const owner = accounts.get(access.owner);
       const id = exported.get(owner?.origin ?? '')?.id;
       if (owner === undefined || id === undefined || there === undefined || there.hasFallbackOwner) return [];
-      // Any owner other than the first member got the room by a transfer in the cluster.
+      // The import chose the owner arbitrarily if it is the first admitted member. Any other owner got the room by a transfer in the cluster.
       const isArbitrary =
         there.what.owners?.includes(id) === false &&
         there.what.members.find((it) => plan.admitted.has(it)) === id;

@@ -12,9 +12,9 @@ import { ArchiveError, type ArchiveNotes } from './archive.ts';
  * cause a write to any path.
  */
 export interface ArchiveFiles {
-  /** With `/` between folders. */
+  /** The paths of all files, with `/` between folders. */
   readonly names: Iterable<string>;
-  /** Undefined: there is no such file. */
+  /** Returns the size in bytes, or undefined if there is no such file. */
   sizeOf(name: string): number | undefined;
   open(name: string): Promise<Readable>;
   close(): void;
@@ -22,11 +22,11 @@ export interface ArchiveFiles {
 
 /** Metadata files that operating systems add. */
 const CLUTTER = /(?:^|\/)(?:__MACOSX\/|\.DS_Store$|\._|Thumbs\.db$|desktop\.ini$)/;
-/** More than any export has. */
+/** A safety limit, far above the size of any real export. */
 const MAX_FILES = 5_000_000;
 const MAX_LEVELS = 12;
 
-/** @throws {ArchiveError} if there is nothing to read. */
+/** Opens an export as a folder, a single file or a zip, depending on the path. @throws {ArchiveError} if there is nothing to read. */
 export async function openFiles(path: string): Promise<ArchiveFiles> {
   const found = await stat(path).catch((error: NodeJS.ErrnoException) => {
     throw new ArchiveError(
@@ -241,7 +241,7 @@ export async function readWhole(files: ArchiveFiles, name: string, maxBytes: num
   return withoutBom(Buffer.concat(parts, bytes).toString());
 }
 
-/** Parses a JSON file. Null, with a note, if it cannot be read. */
+/** Parses a JSON file. If it cannot be read, records the problem in `notes` and returns null. */
 export async function readJson(
   files: ArchiveFiles,
   name: string,

@@ -15,7 +15,7 @@ export interface ArchivePerson {
   readonly displayName: string;
   /** Empty if there is none. */
   readonly mail: string;
-  /** People who are `here` get an account. A `guest` or `external` person gets one only if the operator names them. */
+  /** `here` is an active, regular member, who gets an account. A `guest` or `external` person gets one only if the operator names them. */
   readonly standing: 'here' | 'guest' | 'external' | 'left' | 'bot';
 }
 
@@ -30,7 +30,7 @@ export interface ArchiveRoom {
   readonly id: string;
   /** `direct` has one or two people. `group` is an unnamed conversation of several people. */
   readonly kind: 'open' | 'invited' | 'direct' | 'group';
-  /** Without `#`; empty for the last two kinds. */
+  /** Without `#`. Empty for `direct` and `group`. */
   readonly name: string;
   /** The display name, if it has one besides its name. */
   readonly title?: string;
@@ -42,8 +42,9 @@ export interface ArchiveRoom {
   readonly owners?: readonly string[];
   /** Members who may do more than others. */
   readonly ranks: ReadonlyMap<string, 'operator' | 'speaker'>;
-  /** `nobody`: it is archived. */
+  /** Who may post. `nobody` means that the room is archived. */
   readonly writes: 'all' | 'operators' | 'nobody';
+  /** Who may change the topic. */
   readonly topics: 'all' | 'operators';
   /** How much history new members can read. */
   readonly shows: 'all' | 'joining';
@@ -57,7 +58,7 @@ export interface ArchiveFile {
   /** The ID in the export. It stays the same in later exports. */
   readonly id: string;
   readonly name: string;
-  /** 0: unknown. */
+  /** The size, or 0 if it is unknown. */
   readonly bytes: number;
   /** Whether `at` is a path inside the export, or a URL. */
   readonly from: 'archive' | 'web';
@@ -74,7 +75,7 @@ export interface ArchiveLine {
   readonly atMs: number;
   /** The author's ID; empty if the export does not list the author. */
   readonly by: string;
-  /** The name to show if they get no account. */
+  /** The author's name, which is shown if the author gets no account. */
   readonly from: string;
   readonly kind: 'text' | 'edited' | 'notice';
   readonly text: string;
@@ -99,6 +100,7 @@ export interface Names {
   room(id: string): string | undefined;
 }
 
+/** An opened export, in a form that does not depend on its format. */
 export interface Archive {
   readonly format: 'Slack' | 'Mattermost' | 'Conclave';
   /** Identifies the workspace. It stays the same in later exports. */
@@ -113,7 +115,7 @@ export interface Archive {
   readonly notes: ArchiveNotes;
   /** Reads all lines, a day or a file at a time. */
   readLines(into: LineSink, names: Names): Promise<void>;
-  /** Opens a file that is in the archive. */
+  /** Opens an attachment that is stored inside the export. */
   openFile(file: ArchiveFile): Promise<NodeJS.ReadableStream>;
   close(): Promise<void>;
 }
@@ -175,7 +177,7 @@ export class ArchiveNotes {
     if (this.#odd.length < MAX_NAMED) this.#odd.push(`${where} ${what}`);
   }
 
-  /** Counts something that cannot be imported. @param what in the plural: `canvases`. */
+  /** Counts something that cannot be imported. @param what a plural noun, such as `canvases`. */
   lose(what: string, count = 1): void {
     if (count > 0) this.#lost.set(what, (this.#lost.get(what) ?? 0) + count);
   }

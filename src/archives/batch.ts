@@ -15,10 +15,13 @@ export interface UploadedFile {
   readonly height: number | null;
 }
 
-/** A line in the format of the command `bring`. */
+/** A line in the format of the import command (`bring` in the log). */
 export interface BatchLine {
+  /** The author's index in `Batch.authors`. */
   readonly by: number;
+  /** The time since the previous line. */
   readonly laterMs: number;
+  /** How much older the line is that this one replies to; 0 if this is not a reply. */
   readonly answersBeforeMs: number;
   readonly kind: 'text' | 'edited' | 'notice';
   readonly text: string;
@@ -27,7 +30,10 @@ export interface BatchLine {
   readonly isPinned: boolean;
 }
 
-/** What to create if the conversation does not exist yet. */
+/**
+ * What to create if the conversation does not exist yet: a room, a direct conversation (`pair`) or a group conversation (`talk`). `aside` is the new
+ * name for an existing room that has `name`, or empty.
+ */
 export type ConversationSpec =
   | { readonly kind: 'room'; readonly name: string; readonly topic: string; readonly aside: string }
   | { readonly kind: 'pair'; readonly one: number; readonly other: number }
@@ -41,6 +47,7 @@ export interface Opening extends Pick<ArchiveRoom, 'shows' | 'writes' | 'topics'
 
 /** Some lines of one conversation. */
 export interface Batch {
+  /** The key that links the conversation to the export (see `originOf`). */
   readonly origin: string;
   readonly beginning: ConversationSpec;
   /** The expected time of the conversation's last line. If it differs, the batch is not applied. */
@@ -48,6 +55,7 @@ export interface Batch {
   readonly authors: { account: number; name: string }[];
   readonly lines: BatchLine[];
   readonly opening: Opening | null;
+  /** Set if the lines are appended after posts made in the cluster. */
   readonly isLate?: true;
   readonly displayName?: string;
 }
@@ -66,7 +74,7 @@ interface Destination {
   readonly displayName?: string;
 }
 
-/** Gathers lines for one command. */
+/** Collects lines of one conversation into a `Batch`, which becomes one command in the log. */
 export class BatchBuilder {
   readonly #destination: Destination;
   readonly #authors = new Map<string, number>();

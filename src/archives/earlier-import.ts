@@ -6,7 +6,10 @@ import type { Archive } from './archive.ts';
 import { isUnwritten, lateAfter, originOf } from './plan.ts';
 import type { Survey } from './survey.ts';
 
-/* Reconciles an import with an earlier import of the same workspace. */
+/*
+ * Reconciles an import with an earlier import of the same workspace. The cluster stores an origin for each imported person and room, which consists
+ * of the workspace and the ID in the export.
+ */
 
 /** The workspace in the origin of a person or room, such as `slack T0001`. */
 export const workspaceOf = (origin: string): string => origin.split(' ', 2).join(' ');
@@ -21,7 +24,7 @@ export function withEarlierOrigin(archive: Archive, facts: Pick<ImportFacts, 'pe
     if (!archive.couldHaveOrigin(it)) return false;
     const here = facts.rooms.filter((room) => room.origin.startsWith(`${it} `) && /^#[^~]+$/.test(room.name));
     const common = named.filter((room) => known.has(originOf({ origin: it }, room)));
-    // Two companies can share a few channels.
+    // More than half of the rooms must match, because two companies can share a few channels.
     return 2 * common.length > Math.min(here.length, named.length);
   });
   return origin === undefined ? archive : { ...archive, origin };
@@ -51,7 +54,7 @@ export function withReusedNames(
   return { ...archive, storedIds };
 }
 
-/** Messages of the export that cannot be added to an imported conversation. */
+/** Messages of the export that cannot be added to an imported conversation in their original order. */
 export interface Gap {
   /** Empty for a direct conversation. */
   readonly room: string;

@@ -1,13 +1,13 @@
 import github from 'emojibase-data/en/shortcodes/github.json' with { type: 'json' };
 import iamcal from 'emojibase-data/en/shortcodes/iamcal.json' with { type: 'json' };
 
-/* Slack and Mattermost both use the `iamcal` shortcodes. Mattermost also accepts GitHub's. */
+/* Converts between emoji and their shortcodes. Slack and Mattermost both use the `iamcal` set, and Mattermost also accepts GitHub's. */
 
 /** Mattermost's skin tones, in the order of their code points. Slack numbers them from 2. */
 const TONE_NAMES = ['light', 'medium_light', 'medium', 'medium_dark', 'dark'];
 const TONE_SUFFIX =
   /::skin-tone-([2-6])(?:-([2-6]))?$|(?:_(?:medium_)?(?:light|medium|dark)_skin_tone){1,2}$/;
-/** Mattermost aborts an import at a longer name. */
+/** Mattermost aborts an import if an emoji name is longer than this. */
 const MAX_NAME = 64;
 const FIRST_TONE = 0x1f3fb;
 const TONES = /[\u{1f3fb}-\u{1f3ff}]/gu;

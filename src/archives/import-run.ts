@@ -34,6 +34,7 @@ export type BatchAnswer =
 
 /** The cluster that an export is imported into. Every operation is safe to repeat. */
 export interface ImportTarget {
+  /** Reads the cluster's current accounts, rooms and limits. */
   facts(): Promise<ImportFacts>;
   /** Creates accounts, and records which person of the export each belongs to. */
   welcome(
@@ -71,7 +72,9 @@ export const HISTORY_SHARE = 1 / 2;
 /** The state of a conversation during its import. */
 interface RoomProgress {
   readonly planned: PlannedRoom;
+  /** The key that links the conversation to the export (see `originOf`). */
   readonly origin: string;
+  /** What the cluster creates if the conversation does not exist yet. */
   beginning: ConversationSpec;
   /** Maps the members' accounts to their IDs in the export. */
   readonly members: ReadonlyMap<number, string>;
@@ -80,13 +83,16 @@ interface RoomProgress {
   /** The time of its last imported line. */
   lastMs: number;
   /**
+   * - `open`: lines can be appended.
    * - `written`: somebody has posted after the last imported line, so nothing can be appended.
-   * - `changed`: lines of the export were skipped for that reason.
+   * - `changed`: lines of the export were skipped because of such a post.
+   * - `deserted`: it is private, and no member has an account.
    * - `exposed`: people without access in the export can read it.
    */
   standing: 'open' | 'written' | 'changed' | 'deserted' | 'exposed';
   /** How many of its oldest lines exceed the history limit. */
   toSkip: number;
+  /** Whether it still needs its members and settings, which are sent after all lines. */
   isToOpen: boolean;
   /** The accounts that wrote its imported lines. */
   readonly wrote: Set<number>;
@@ -105,13 +111,13 @@ export class ImportRun {
   readonly #accounts = new Map<string, number>();
   #authorNames: ReadonlyMap<string, string> = new Map();
   #rooms: readonly RoomProgress[] = [];
+  /** Whether the cluster's version supports the newer import features (see `ImportFacts`). */
   #takesUpdates = false;
   #lines = 0;
   #known = 0;
   #leftBehind = 0;
   #missingFiles = 0;
 
-  /** @param onProgress called with the progress. */
   constructor(
     archive: Archive,
     found: Survey,
@@ -140,6 +146,7 @@ export class ImportRun {
     const known = new Map(facts.rooms.map((room) => [room.origin, room]));
     this.#authorNames = authorNames(this.#archive.people.filter(({ id }) => !this.#accounts.has(id)));
     this.#rooms = this.#plan.rooms.map((room, at) => this.#progressOf(room, at, known, facts));
+    // Nothing is imported into a room that people without access in the export can read.
     const { exposures } = reviewAccess(this.#archive, this.#plan, facts);
     const exposed = new Set(exposures.filter(leaks).map(({ room }) => room.origin));
     for (const progress of this.#rooms) if (exposed.has(progress.origin)) progress.standing = 'exposed';
@@ -307,7 +314,7 @@ export class ImportRun {
     }
   }
 
-  /** The members and settings that a room opens with. An open room without listed members gets its authors, or else any one account. */
+  /** Returns the members and settings that a room gets after its history. An open room without listed members gets its authors, or else any one account. */
   #openingOf(progress: RoomProgress): Opening {
     const { planned, members, wrote } = progress;
     const { what, entry } = planned;

@@ -13,14 +13,17 @@ import type { Survey } from './survey.ts';
  * reports them.
  */
 
+/** A member who is removed from a room or demoted. */
 interface Revoked extends Pick<KnownPerson, 'account' | 'name'> {
   /** The highest rank that they keep. */
   readonly rank: 'none' | 'member' | 'speaker';
 }
 
+/** What is revoked in one room. */
 interface RoomLoss {
   readonly room: KnownRoom;
   readonly members: readonly Revoked[];
+  /** Whether the room becomes invitation-only. */
   readonly closes: boolean;
   readonly archives: boolean;
 }
@@ -46,6 +49,7 @@ export interface RightsTarget {
   ban(name: string, reason: string): Promise<void>;
 }
 
+/** Decides what to revoke. It revokes nothing if the export is older than an earlier one, or deactivates most people. */
 export async function findLostRights(
   archive: Archive,
   { lastMs }: Pick<Survey, 'lastMs'>,
@@ -78,7 +82,7 @@ export async function findLostRights(
       ...removed.map(({ account, name }): Revoked => ({ account, name, rank: 'none' })),
       ...demoted.filter(({ name }) => !isPromoted(name, events) && !removed.some((it) => it.name === name)),
     ];
-    // A team that has moved may archive its old channels.
+    // A team that has moved to the cluster may archive its old channels. So a room is archived only if nobody has posted in it or unarchived it.
     const archives = isWritable && room.lastMs === room.broughtMs && !events.some(isUnarchiving);
     if (closes || archives || members.length > 0) rooms.push({ room, members, closes, archives });
   }
@@ -95,7 +99,7 @@ export async function findLostRights(
   return { rooms, banned };
 }
 
-/** Messages of one millisecond get consecutive times when they are imported. */
+/** The tolerance for comparing times. Messages of the same millisecond get consecutive times on import, so imported times can run ahead. */
 const SAME_TIME_MS = 60_000;
 
 const isUnarchiving = ({ kind }: RoomEvent): boolean => kind === 'writes-all' || kind === 'writes-operators';
@@ -138,7 +142,7 @@ export async function revokeLostRights(
       );
     do {
       const some = left.splice(0, MAX_REVOKED);
-      // Once the room is closed, invitations protect the members who accepted them.
+      // The room is closed in the last request, because afterwards the cluster no longer removes members who accepted an invitation.
       const isLast = left.length === 0;
       await target.revoke({
         origin: room.origin,
@@ -150,7 +154,7 @@ export async function revokeLostRights(
   }
 }
 
-/** Returns the cluster's facts as they would be after revoking, for a dry run. Pure. */
+/** Returns the cluster's state as it would be after revoking, for a dry run. It has no side effects. */
 export function afterRevoking(facts: ImportFacts, { rooms, banned }: LostRights): ImportFacts {
   const losses = new Map(rooms.map((it) => [it.room.origin, it]));
   const isBanned = new Set(banned);

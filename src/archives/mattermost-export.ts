@@ -37,7 +37,7 @@ export const PLACEHOLDER_DOMAIN = '@conclave.invalid';
 /** Receives a record's type, its fields and its line number in the file. */
 type RecordHandler = (kind: string, record: Fields, place: number) => void;
 
-/** @param maxBytes how many bytes a record may have. */
+/** Opens a Mattermost export and reads its people and rooms. @param maxBytes the maximum size of a record. */
 export async function openMattermost(files: ArchiveFiles, name: string, maxBytes: number): Promise<Archive> {
   const notes = new ArchiveNotes();
   const records = new Records(files, name, maxBytes, notes);
@@ -74,6 +74,7 @@ export async function openMattermost(files: ArchiveFiles, name: string, maxBytes
   };
 }
 
+/** Streams the records of the JSON lines file. It is read twice: first for people and rooms (`lists`), then for posts. */
 class Records {
   readonly #files: ArchiveFiles;
   readonly #name: string;
@@ -150,6 +151,7 @@ const emptyRoster = (): Roster => ({ owners: [], admins: [], others: [], ranks: 
 
 /** Collects people and rooms from records in any order. */
 class Lists {
+  /** Whether `conclave export` wrote the file. */
   isOurs = false;
   /** The name of the first team. */
   team = '';
@@ -245,7 +247,7 @@ class Lists {
   #takeChannel(record: Fields): void {
     const called = textOf(record['name']);
     if (called === '') return;
-    // Converters write no team record, because they import into an existing team.
+    // Tools that convert other chats to this format write no team record, because they import into an existing team.
     this.team ||= textOf(record['team']);
     const id = `${this.#teamCalled(record['team']).name}/${called.toLowerCase()}`;
     const title = nameOf(record['display_name']);

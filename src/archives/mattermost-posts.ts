@@ -69,6 +69,7 @@ const START_OF_TIME_MS = Date.UTC(1990, 0);
 /** Rejects five-digit years, which occur because some programs write nanoseconds. */
 const END_OF_TIME_MS = Date.UTC(10_000, 0);
 
+/** Converts the posts of a Mattermost export to lines, and adds them to a `LineSink`. */
 export class PostReader {
   readonly #files: ArchiveFiles;
   readonly #source: PostSource;

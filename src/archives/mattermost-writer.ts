@@ -13,7 +13,7 @@ import { ArchiveError, splitText } from './archive.ts';
 import { emojiCalled, nameOfEmoji } from './emoji-names.ts';
 import { GENERATOR, PLACEHOLDER_DOMAIN } from './mattermost-export.ts';
 
-/** What an export holds, and what it lacks. */
+/** A summary of a finished export: what it contains, and what the format could not express. */
 export interface Exported {
   readonly people: number;
   readonly rooms: number;
@@ -112,13 +112,14 @@ const STRAY_DOT = /^\.|\.[.@]/;
 const RESERVED_CHANNELS = [DEFAULT_CHANNEL, 'off-topic'];
 const RESERVED_USERNAMES = ['all', 'channel', 'here', 'matterbot', 'system', 'system-bot'];
 
+/** Truncates a text to a number of code points. */
 const cut = (text: string, characters: number): string => Array.from(text).slice(0, characters).join('');
 
 /** Splits a text into Mattermost messages. NUL is removed, because Mattermost's database rejects it. */
 const messagesOf = (text: string): readonly string[] =>
   text.length > MAX_MESSAGE ? [...splitText(text)] : [text.replaceAll('\0', '')];
 
-/** Takes a name that is not in `taken` yet. */
+/** Returns `wanted`, with a numeric suffix if it is in `taken`, and adds the result to `taken`. */
 function takeName(wanted: string, taken: Set<string>): string {
   let name = wanted;
   for (let number = 2; taken.has(name); number += 1) name = `${wanted}-${number}`;
@@ -136,6 +137,7 @@ interface User {
 /** Imported authors without an account all have the account 0, and differ only by name. */
 const userKey = (account: AccountIndex, name: string): number | string => (account === 0 ? name : account);
 
+/** Converts the chat's state to the records of Mattermost's bulk format. What the format cannot express goes into `conclave` properties. */
 class RecordWriter {
   readonly #source: ExportSource;
   readonly #chat: WholeViews;
@@ -192,7 +194,7 @@ class RecordWriter {
     this.#users.set(key, { username: takeName(plain.toLowerCase(), this.#usernames), name: plain, person });
   }
 
-  /** Mattermost rejects a post or reaction whose user is not in the export. */
+  /** Adds users for authors and reactions without a current account. Mattermost rejects a post or reaction whose user is not in the export. */
   #addFormerUsers(): void {
     for (const { first, second } of this.#chat.pairs())
       for (const side of [first, second]) this.#addUser(side.account, side.name);
@@ -330,8 +332,8 @@ class RecordWriter {
   }
 
   /**
-   * New times for the messages that are not later than the one before. Mattermost sorts by time, merges equal texts of one millisecond, and rejects a reaction
-   * to a reply that is older than its thread.
+   * Assigns new times to messages that are not later than their predecessor. Mattermost sorts by time, merges equal texts of the same millisecond,
+   * and rejects a reaction to a reply that is older than its thread.
    */
   #movedTimes(conversation: ConversationIndex): ReadonlyMap<MessageId, number> {
     const moved = new Map<MessageId, number>();
@@ -364,7 +366,7 @@ class RecordWriter {
     const reactions = (margin?.reactions ?? []).map(({ emoji, by }) => {
       return { emoji, by: by.map((account) => this.#nameOf(account)) };
     });
-    // Not every emoji has a name.
+    // If an emoji has no Mattermost name, all reactions are also stored in `props.conclave`.
     const isNamed = reactions.every(({ emoji }) => emojiCalled(nameOfEmoji(emoji) ?? '') === emoji);
     return {
       user: name,

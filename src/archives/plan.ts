@@ -15,7 +15,9 @@ export interface Choices {
 
 /** The plan for a person or room. `new`: to be created. `known`: created by an earlier import. `same`: matched to an existing account by the operator. */
 export interface Planned<What> {
+  /** The person or room as the export describes it. */
   readonly what: What;
+  /** The name in the cluster. */
   readonly name: string;
   readonly is: 'new' | 'known' | 'same';
 }
@@ -44,12 +46,13 @@ export interface PlannedRoom extends Planned<ArchiveRoom>, Membership {
   readonly displayName?: string;
 }
 
+/** What an import will create or reuse, and under which names. `planFor` computes it before anything is changed. */
 export interface Plan extends Names {
   readonly people: readonly PlannedPerson[];
   /** The IDs of the people who are put into rooms. Others may still have an account from an earlier import. */
   readonly admitted: ReadonlySet<string>;
   readonly rooms: readonly PlannedRoom[];
-  /** See `ImportFacts`. */
+  /** Whether the cluster's version supports the newer import features (see `ImportFacts`). */
   readonly takesUpdates?: boolean;
   /** Existing accounts that have the name of a person in the export, and may or may not belong to that person. */
   readonly doubtful: readonly string[];
@@ -61,13 +64,19 @@ export interface Plan extends Names {
   readonly aside: ReadonlyMap<string, string>;
 }
 
-/** The key that links an imported person or room to the export. In Mattermost, the ID of a direct conversation is a list of its members' IDs. */
+/**
+ * Returns the origin of a person or room, which is the key that links it to the export. In Mattermost, the ID of a direct conversation is a list of
+ * its members' IDs.
+ */
 export const originOf = (
   { origin, storedIds }: Pick<Archive, 'origin' | 'storedIds'>,
   { id }: { readonly id: string },
 ): string => [origin, ...id.split(' ').map((it) => storedIds?.get(it) ?? it)].join(' ');
 
-/** Plans an import by choosing a name for every person and room. A matching name alone never links a person to an existing account. Pure. */
+/**
+ * Plans an import by choosing a name for every person and room, without side effects. `facts` is the cluster's current state. A matching name alone
+ * never links a person to an existing account.
+ */
 export function planFor(
   archive: Pick<Archive, 'origin' | 'storedIds' | 'people' | 'rooms'>,
   facts: Pick<ImportFacts, 'people' | 'rooms' | 'takesUpdates'>,
@@ -115,7 +124,8 @@ export function planFor(
 }
 
 /**
- * A public channel stays open only if every regular member of the export could join it there. Nobody is added to a private room to own it.
+ * Chooses a room's members and owner, and whether it is open. A public channel stays open only if every regular member could join it in the source
+ * chat. Nobody is added to a private room just to own it.
  * @param trusted the people who may own a room.
  */
 function membershipOf(
@@ -190,7 +200,7 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
     return known?.origin.startsWith(this.#from) === true ? undefined : known;
   }
 
-  /** Takes the first name that is free. */
+  /** Reserves and returns a free name, derived from the candidates in `wanted`. */
   take(wanted: readonly string[]): string {
     const key = accountName(wanted, () => false).toLowerCase();
     const from = this.#numbers.get(key) ?? 2;
@@ -228,7 +238,7 @@ function planPeople(
   const doubtful = readdressed.map(({ name }) => name);
   const people = archive.people.flatMap((what): readonly Planned<ArchivePerson>[] => {
     const brought = there.broughtFor(originOf(archive, what));
-    // This includes people who have since left the source chat.
+    // A person who was imported before keeps the account, even if they have since left the source chat.
     if (brought !== undefined) return [{ what, name: brought.name, is: 'known' }];
     if (!admitted.has(what.id)) return [];
     const wanted = [what.name, what.mail.split('@')[0] ?? '', what.displayName, 'person'];
@@ -241,7 +251,7 @@ function planPeople(
   return { people, doubtful, readdressed };
 }
 
-/** @param membersOf names a room that has no name by its members. */
+/** Chooses the name and form of every room. @param membersOf builds a name from the members, for a room that has none. */
 function planRooms(
   archive: Pick<Archive, 'origin' | 'storedIds' | 'rooms'>,
   known: readonly KnownRoom[],
@@ -287,7 +297,7 @@ const lettersOf = (name: string): string =>
     .toLowerCase()
     .replaceAll(/[^\p{L}\p{N}]/gu, '');
 
-/** A display name also finds its room, so it must differ from all other names. */
+/** Gives new rooms their original titles as display names. Rooms can be looked up by display name, so each must differ from all other names. */
 function withDisplayNames(
   rooms: readonly PlannedRoom[],
   known: readonly KnownRoom[],
@@ -309,8 +319,8 @@ export const isUnwritten = ({ lastMs, broughtMs, lateMs = broughtMs }: KnownRoom
   lastMs === broughtMs && lateMs === broughtMs;
 
 /**
- * The original time after which lines are appended behind posts made in the cluster. Null if that is not needed or not possible, as when they would
- * displace existing lines.
+ * For a room with posts made in the cluster, returns the original time after which the export's lines are appended behind those posts. Returns null
+ * if that is not needed or not possible, for example if they would displace existing lines.
  * @param lines the number of lines that the export has for the conversation.
  */
 export function lateAfter(room: KnownRoom | undefined, lines: number, historyLines: number): number | null {
@@ -332,7 +342,7 @@ export function topicOf({
 }
 
 const MAX_TOPIC = 500;
-/** Without the `~`. */
+/** The maximum length of an author's name, without the `~`. */
 const MAX_AUTHOR = 31;
 
 /** The name under which an author without an account appears. Nobody can register a name that ends in `~`. */

@@ -13,9 +13,9 @@ import type { Survey } from './survey.ts';
 
 /** Writes commands with the options that the operator passed, so that they work as printed. */
 export interface Commands {
-  /** A command for the same cluster. */
+  /** Formats a command for the cluster that is being imported into. */
   readonly cluster: (words: string, argument?: string) => string;
-  /** `conclave import` for the same export. */
+  /** Formats a `conclave import` command for this export, with additional options. */
   readonly again: (options: string) => string;
 }
 
@@ -26,8 +26,9 @@ const COLUMN = 16;
 const MAX_NAMES = 12;
 const DAY_MS = 86_400_000;
 const MEGABYTE = 2 ** 20;
-/** A line's approximate overhead against the memory limit. `INDEX_BYTES` is its whole cost if text is exempt from the limit. */
+/** The approximate memory that a line needs besides its text. */
 const LINE_BYTES = 120;
+/** The total memory that a line needs if text is exempt from the memory limit. */
 const INDEX_BYTES = 24;
 /** A line's overhead in a snapshot. Snapshots, the log and the history file together need up to seven times a line's stored size. */
 const STORED_BYTES = 40;
@@ -36,9 +37,10 @@ const DISK_FACTOR = 7;
 const NOTABLE_BYTES = 100 * MEGABYTE;
 /** Suggested limits have 50% headroom, because once history is full, each new message displaces an old one. */
 const SPARE = 1.5;
+/** The report warns if the history would be within this factor of its limit. */
 const NEARLY_FULL = 1.1;
 
-/** The whole report. `facts` is null if no cluster responds. */
+/** Returns the lines of the whole report. `facts` is the cluster's current state, or null if no cluster responds. */
 export function reportOn(
   archive: Archive,
   found: Survey,

@@ -17,9 +17,7 @@ import { otherSpellings, readJson, type ArchiveFiles } from './archive-files.ts'
 import { HIDDEN, SlackMessages, convertSlackText, type RoomDays } from './slack-messages.ts';
 import { SlackHome, adminsAmong, hasFlag, isGuest, teamOf } from './slack-people.ts';
 
-/*
- * The lists of people and rooms in an export of Slack or slackdump. Enterprise Grid adds a folder below `teams/` for each workspace, with lists of its own.
- */
+/* Reads the people and rooms of an export of Slack or slackdump. Enterprise Grid adds a folder below `teams/` for each workspace, with lists of its own. */
 
 /** The lists of rooms, and the kind of room in each. A standard export has only the first. */
 const LISTS: Readonly<Record<string, ArchiveRoom['kind']>> = {
@@ -58,7 +56,7 @@ interface SlackRoom extends ArchiveRoom, Pick<RoomDays, 'pinned'> {
   readonly folders: readonly string[];
 }
 
-/** @param maxBytes the maximum number of bytes read into memory at once. */
+/** Opens a Slack export and reads its people and rooms. @param maxBytes the maximum number of bytes read into memory at once. */
 export async function openSlack(files: ArchiveFiles, root: string, maxBytes: number): Promise<Archive> {
   const notes = new ArchiveNotes();
   const list = async (name: string): Promise<readonly Fields[]> =>
@@ -66,6 +64,7 @@ export async function openSlack(files: ArchiveFiles, root: string, maxBytes: num
       ? []
       : listOf(await readJson(files, name, maxBytes, notes)).map(fieldsOf);
 
+  // Read the users of the top folder and of each Enterprise Grid workspace.
   const [topUsers, orgUsers] = [await list(`${root}users.json`), await list(`${root}org_users.json`)];
   const admins = adminsAmong([...topUsers, ...orgUsers]);
   const grid: Workspace[] = [];
@@ -95,6 +94,7 @@ export async function openSlack(files: ArchiveFiles, root: string, maxBytes: num
     }
   }
 
+  // Read the rooms. A room that several workspaces list is merged into one.
   const rooms = new Map<string, SlackRoom>();
   for (const workspace of [{ folder: root, users, admins, team: null }, ...grid])
     for (const [name, kind] of Object.entries(LISTS))
@@ -189,7 +189,10 @@ function writersOf(channel: Fields, admins: readonly string[]): readonly string[
   return isRestricted || hasFlag(channel, 'is_read_only') ? [...admins, ...users] : null;
 }
 
-/** Infers who can join a shared channel, because the export does not list its workspaces. A workspace counts only if a channel member belongs to no other. */
+/**
+ * Infers who can join a channel that several workspaces share, because the export does not list them. A workspace is included only if some channel
+ * member belongs to it and to no other.
+ */
 function sharedTeam(channel: Fields, grid: readonly Workspace[]): ArchiveTeam | null {
   if (grid.length === 0 || channel['is_global_shared'] === true) return null;
   const members = textsOf(channel['members']);
@@ -243,7 +246,7 @@ function daysOfRooms(
     const spellings = claims.has(folder) ? [] : otherSpellings(folder.slice(start));
     const paths = new Set([folder, ...spellings.map((name) => folder.slice(0, start) + name)]);
     const claimants = [...paths].flatMap((path) => claims.get(path) ?? []);
-    // Two rooms with one name share a folder. Its messages must not reach the more public one.
+    // Two rooms with the same name share a folder. Its messages go to the private room, so that they cannot leak.
     const restricted = claimants.filter(({ kind }) => kind !== 'open');
     const room = restricted.length > 1 ? undefined : (restricted[0] ?? claimants[0]);
     const where = `the folder ${folder.slice(root.length)}`;

@@ -39,7 +39,7 @@ export const convertSlackText = (text: string, names: Names): string =>
 
 const linkInCode = (_: string, inside: string): string => inside.split('|').at(-1) ?? '';
 
-/** Converts markup outside code. Links are set aside meanwhile, because a URL may contain markup characters. */
+/** Converts markup outside code. Links are replaced by NUL placeholders during the conversion, because a URL may contain markup characters. */
 function convertMarkup(text: string, names: Names): string {
   const links: string[] = [];
   const held = text.replaceAll('\0', '').replace(LINK, (_, inside: string) => {
@@ -83,6 +83,7 @@ const SMALL_BYTES = 262_144;
 /** Slack's placeholder ID for users whom the exporter may not see. */
 export const HIDDEN = 'U00';
 
+/** Reads the day files of a Slack export, and converts their messages to lines. */
 export class SlackMessages {
   readonly #files: ArchiveFiles;
   readonly #root: string;

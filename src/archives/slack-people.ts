@@ -57,7 +57,7 @@ export const teamOf = (user: Fields): string =>
 
 const enterpriseOf = (user: Fields): Fields => fieldsOf(user['enterprise_user']);
 
-/** A representative user of the exported workspace, taken from the largest team. If any teams have an admin, only those count. */
+/** Returns a representative user of the exported workspace, taken from the largest team. If some teams have an admin, the others are ignored. */
 function typicalMember(users: readonly Fields[]): Fields {
   const candidates = users.filter((user) => teamOf(user) !== '' && !isStranger(user));
   const withAdmins = new Set(candidates.filter((user) => adminRank(user) > 0).map(teamOf));

@@ -48,7 +48,7 @@ const READ_BYTES = 16_384;
 const FIRST_SIZE = 16_384;
 /** The target average size of a `LineRange`, because each one costs at least one command. */
 const TARGET_RANGE_LINES = 250;
-/** Far more text than any cluster holds. */
+/** A safety limit, far above the text that any cluster can hold. */
 const MAX_BYTES = 64 * 2 ** 30;
 
 /** A line with its final position in its room. */
@@ -75,6 +75,7 @@ export class LineStore implements LineSink {
   readonly #unwritten: Uint8Array[] = [];
   #unwrittenBytes = 0;
 
+  // The arrays below are indexed by line number. `#starts` and `#sizes` locate a line in the temporary file.
   #count = 0;
   #rooms = new Uint32Array(FIRST_SIZE);
   #times = new Float64Array(FIRST_SIZE);
@@ -151,6 +152,7 @@ export class LineStore implements LineSink {
       if (isNext || itsMonth !== month) stretches += 1;
       month = itsMonth;
     }
+    // `stretches` is the number of ranges with one-month periods. Lengthen the period until the average range reaches the target size.
     this.#months = Math.max(1, Math.ceil((this.#fewLines * stretches) / Math.max(1, count)));
     const periods = new Uint32Array(count);
     for (const number of byTime) periods[number] = this.#periodOf(times[number] ?? 0);
@@ -277,6 +279,7 @@ export interface Survey {
   readonly largestFile: number;
   /** The largest total file size of any one sender, in bytes. */
   readonly largestShare: number;
+  /** The number of replies. */
   readonly answers: number;
   /** The number of reactions by each person. */
   readonly reactions: ReadonlyMap<string, number>;
@@ -302,6 +305,7 @@ export async function survey(
   }
 }
 
+/** Passes lines on to a `LineStore`, and collects the statistics of a `Survey`. */
 class Counter implements LineSink, Survey {
   readonly lines = new LineStore();
   readonly #onProgress: (lines: number) => void;

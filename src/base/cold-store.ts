@@ -1,19 +1,19 @@
-/** Holds bytes that are rarely read outside of memory, for as long as the process runs. */
+/** Keeps rarely read bytes on disk instead of in memory. They last only as long as the process runs. */
 export interface ColdStore {
-  /** The size of the slabs that callers fill before they store them. */
+  /** The size of the slabs (blocks of messages) that callers fill before they store them. */
   readonly slabBytes: number;
   /** How many bytes of the newest slabs callers keep in memory. */
   readonly warmBytes: number;
   /**
-   * Takes over bytes that must not change. They stay in memory until the store has written them.
-   * @param onFree is called if the caller may then reuse their memory.
+   * Takes ownership of the bytes, which must not change afterwards. They stay in memory until the store has written them.
+   * @param onFree is called after the write, if the caller may reuse their memory.
    */
   put(bytes: Uint8Array, onFree?: () => void): ColdBytes;
 }
 
 /**
- * Bytes in a `ColdStore`. Their space is reclaimed when this object is collected, or when `retain` has not been called for several sweeps of the store.
- * A read that fails is fatal for the process: blocking reads throw, and the others never call back.
+ * A handle to bytes in a `ColdStore`. Their space is reclaimed when the handle is garbage-collected, or when `retain` has not been called for several
+ * sweeps of the store. A failed read is fatal for the process. Blocking reads then throw, and asynchronous reads never call back.
  */
 export interface ColdBytes {
   /** Returns a view of at least `bytes` bytes from offset `at`. Blocks on the disk unless they are cached. */
@@ -52,7 +52,7 @@ export class PendingReads {
     };
   }
 
-  /** Calls back when all reads have finished; at once if they have. */
+  /** Calls back when all reads have finished, or immediately if none is pending. */
   whenDone(onDone: () => void): void {
     if (this.isDone) onDone();
     else this.#onDone = onDone;
@@ -60,7 +60,7 @@ export class PendingReads {
 }
 
 /**
- * What a long-running view (a generator) yields: undefined to let other work run, or disk reads to wait for. A caller that resumes the view early
+ * What a long-running query (a generator) yields: undefined to let other work run, or disk reads to wait for. A caller that resumes the query early
  * gets the same result, but blocks on the disk.
  */
 export type Pause = PendingReads | undefined;

@@ -32,6 +32,7 @@ export class LineSplitter {
     return this.#chunks[0];
   }
 
+  /** The number of bytes that were pushed, but not yet returned or skipped. */
   get heldBytes(): number {
     return this.#unreadBytes + this.#partialBytes;
   }
@@ -41,7 +42,7 @@ export class LineSplitter {
     return this.#partialBytes > 0 || this.#isSkipping;
   }
 
-  /** The chunk must not change until it has been read. */
+  /** Queues a chunk without copying it. It must not change until it has been read. */
   push(chunk: Uint8Array): void {
     if (chunk.length === 0) return;
     this.#chunks.push(chunk);
@@ -115,7 +116,7 @@ export class LineSplitter {
     return null;
   }
 
-  /** Also frees the buffer, because most connections rarely have an unfinished line. */
+  /** Returns the unfinished line and frees its buffer, because most connections rarely have one. */
   #takePartial(): Uint8Array {
     const bytes = this.#partial.subarray(0, this.#partialBytes);
     this.#partial = NO_BYTES;

@@ -2,7 +2,7 @@
 
 /** The size of a slab: a block of memory that is allocated at once and then cut into pieces. */
 export const SLAB_BYTES = 256 * 1024;
-/** One in this many bytes is allocated where V8 counts it. See `uncountedBytes`. */
+/** The share of bytes that V8 counts is one in this many. See `uncountedBytes`. */
 const COUNTED_OF = 4;
 
 let allocatedBytes = 0;

@@ -17,7 +17,7 @@ export interface OrderedLog {
   withdraw(id: SubmissionId): 'withdrawn' | 'in-doubt';
   /** Requests a linearizable read of the local replica (ReadIndex). The listener then receives `readSafe` or `readFailed`. */
   read(): ReadId;
-  /** The current leader, as far as this node knows. */
+  /** Returns this node's view of the current leader, or null if it has none. */
   leader(): NodeId | null;
 }
 
@@ -37,9 +37,9 @@ export type Incarnation = number;
 export interface CommittedCommand {
   /** Position of the entry in the log. Several commands may share one. */
   readonly index: number;
-  /** The node and incarnation that submitted it. */
+  /** The node that submitted it. */
   readonly node: NodeId;
-  /** Which of the node's processes submitted it. */
+  /** The run of that node's process that submitted it. */
   readonly incarnation: Incarnation;
   /** Cluster time in milliseconds: monotonic, and identical on every replica. Use it for decisions such as expiry and limits. */
   readonly clusterTimeMs: number;
@@ -131,7 +131,7 @@ export interface LogListener<Result> {
   incarnationEnded(): void;
   /** Committed commands were applied, up to this index. Called once a turn, after the calls to `applied` of that turn. */
   caughtUp(index: number): void;
-  /** The leader changed, as far as this node knows. */
+  /** This node's view of the current leader has changed. */
   leaderChanged(leader: NodeId | null): void;
 }
 

@@ -74,12 +74,12 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return this.#state.messages.cold;
   }
 
-  /** Null before version 2 of the rules. */
+  /** Returns statistics about the stored history, or null before version 2 of the rules. */
   historyFigures(): HistoryFigures | null {
     return this.#state.conversations.firstLine === 0 ? null : historyFigures(this.#state);
   }
 
-  /** Makes every further use of the state throw this error. For a failed read of the cold store, which may have interrupted a command halfway. */
+  /** Makes every further use of the state throw this error. Call it after a failed read of the cold store, which may have interrupted a command halfway. */
   poison(error: Error): void {
     const fail = (): never => {
       throw error;
@@ -103,8 +103,8 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   /**
-   * The wall-clock time at this cluster time, no earlier than that of the last message; null if there is no message. Only used to report the age of a
-   * state.
+   * Converts a cluster time to wall-clock time, no earlier than the last message. Returns null if there is no message. It is only used to report the
+   * age of a state.
    */
   wallTimeAt(clusterTimeMs: number): number | null {
     const newestMs = this.#newestTimeMs();
@@ -117,8 +117,8 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   /**
-   * Expires all clients that number their commands, so that their resent commands are rejected as `expired`. For a restored backup, which may lack
-   * commands that were acknowledged. Call it only on a state outside any cluster, or replicas would differ.
+   * Expires all clients that number their commands, so that their resent commands are rejected as `expired`. A restored backup needs this, because it
+   * may lack acknowledged commands. Call it only on a state outside any cluster, or replicas would diverge.
    */
   expireClients(): void {
     const clients = [...this.#state.clients.values()].sort((a, b) => a.lastUse - b.lastUse);
@@ -127,16 +127,16 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   /**
-   * Skips this many message numbers. For a restored backup, because devices may hold numbers that were assigned after it was saved, and would mistake
-   * new messages for old ones. Call it only outside any cluster, like `expireClients`.
+   * Skips this many message numbers. A restored backup needs this, because devices may hold numbers that were assigned after it was saved, and would
+   * mistake new messages for old ones. Call it only on a state outside any cluster.
    */
   skipMessageNumbers(count: number): void {
     this.#state.messages.skip(count);
   }
 
   /**
-   * Turns off push notifications, webhooks, single sign-on and email until an operator decides. For a restored backup, which may be a rehearsal. Call
-   * it only outside any cluster, like `expireClients`.
+   * Turns off push notifications, webhooks, single sign-on and email until an operator turns them on again. A restored backup needs this, because the
+   * restore may be a rehearsal. Call it only on a state outside any cluster.
    */
   leaveOutsideToOperator(): void {
     suspendIntegrations(this.#state);
@@ -157,7 +157,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     if (limits !== null) carryOut(this.#state, { kind: 'set-limits', limits });
   }
 
-  /** Carries out a command of its node's current incarnation, which `incarnationChanged` announced; others are ignored. */
+  /** Decides a command and applies its changes. Ignores it unless it comes from its node's current incarnation, as set by `incarnationChanged`. */
   apply(command: CommittedCommand): ChatResult {
     const { node, incarnation, bytes, start, end, clusterTimeMs } = command;
     const state = this.#state;
@@ -176,7 +176,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return result;
   }
 
-  /** All connections of the node's older incarnations end. A change to an incarnation that is not newer changes nothing. */
+  /** Ends all connections of the node's older incarnations (runs of its process). Does nothing unless the incarnation is newer. */
   incarnationChanged({ node, incarnation, clusterTimeMs }: IncarnationChange): void {
     const state = this.#state;
     state.atMs = clusterTimeMs;
@@ -188,6 +188,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
       for (const at of refs.sort((a, b) => a.number - b.number)) {
         carryOut(state, { kind: 'end-connection', at });
       }
+      // The state hash combines the hashes of individual records ("facts"), so the old one is removed and the new one added.
       state.hash.remove(nodeFact(node, before.incarnation));
     }
     state.nodes.set(node, newNodeRecord(incarnation));
@@ -200,6 +201,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   behaviourChanged(version: number): void {
     if (version <= this.#state.rules) return;
     this.#rulesOf(version);
+    // Tests can supply their own list of rules, so features are detected by the rules themselves and not by the version number.
     const known = new Set(this.#rules.slice(0, version));
     const knows = (since: number): boolean => RULES.slice(since - 1).some((rules) => known.has(rules));
     const withPeople = knows(VERSION_WITH_PEOPLE);
@@ -260,8 +262,8 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   /**
-   * Returns the node's touched connections in ascending order, and clears them. Deliveries and acknowledgements, which the node reported itself, do
-   * not touch a connection.
+   * Returns the node's connections that may have new output, in ascending order, and clears that set. Deliveries and acknowledgements do not count,
+   * because the node reported them itself.
    */
   takeTouched(node: NodeId): readonly ConnectionNumber[] {
     touchReaders(this.#state);
@@ -276,6 +278,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return currentClient(this.#state, this.#state.connection({ node, number }))?.key;
   }
 
+  /** Returns the stored result of a client's numbered request, if the fingerprint shows that it is the same request. */
   remembered(key: ClientKey, { number, fingerprint }: ClientRequest): ChatResult | undefined {
     const client = this.#state.clients.get(key);
     const before = client?.results.get(number);

@@ -7,8 +7,8 @@ import { connectionNumber } from './ids.ts';
 import { limits, type ChatLimits } from './state/records.ts';
 
 /**
- * A command in the log: a format byte, a byte for the kind (its high bit: a client's request follows), the
- * connection, the request, the fields. A new format gets a new format byte; old ones are read for ever.
+ * The layout of a command in the log: the format byte, the command's code, the connection number, the client's request, and the fields. The request
+ * is present only if the code's high bit is set. A new layout needs a new format byte, and old layouts must stay readable for ever.
  */
 const FORMAT = 1;
 const WITH_REQUEST = 0x80;
@@ -33,12 +33,12 @@ for (const { kind, code, codec } of LOGGED) {
 const writer = new ByteWriter();
 const reader = new ByteReader();
 
-/** The bytes of a command. Throws a RangeError for a number that is not a whole one from 0 to 2^53 - 1. */
+/** Encodes a command for the log. Throws a RangeError for a number that is not an integer from 0 to 2^53 - 1. */
 export function encodeCommand(command: ChatCommand): Uint8Array {
   return commandView(command).slice();
 }
 
-/** Like `encodeCommand`, for a log that copies the bytes: they are valid until the next command is encoded. */
+/** Encodes a command without copying the result, for a log that copies it anyway. The bytes are valid until the next command is encoded. */
 export function commandView({ connection, request, body }: ChatCommand): Uint8Array {
   const coded = BY_KIND.get(body.kind);
   if (coded === undefined) throw new TypeError(`There is no command ${body.kind}.`);
@@ -78,7 +78,7 @@ const readRequest = (reader: ByteReader): ClientRequest => ({
 
 const FOUNDING_FORMAT = 2;
 
-/** The bytes with which a cluster is founded: its limits. Throws a RangeError for a limit that is not a whole number from 0. */
+/** Encodes the initial data of a new cluster, which is its limits. Throws a RangeError for a limit that is not a non-negative integer. */
 export function encodeGenesis(founded: ChatLimits): Uint8Array {
   const writer = new ByteWriter();
   writer.byte(FOUNDING_FORMAT);
@@ -86,7 +86,7 @@ export function encodeGenesis(founded: ChatLimits): Uint8Array {
   return writer.taken();
 }
 
-/** The limits in these bytes, or null if this version cannot read them. Never throws. */
+/** Decodes the initial limits of a cluster. Returns null if this version cannot read them. Never throws. */
 export function decodeGenesis(bytes: Uint8Array): ChatLimits | null {
   try {
     const reader = new ByteReader(bytes);

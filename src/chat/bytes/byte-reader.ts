@@ -5,8 +5,8 @@ const MAX_BYTES = 40;
 const SLOTS = 4_096;
 
 /**
- * A cache of short ASCII strings by their bytes. Finding a string here is cheaper than decoding it, and the same string object is a faster key. Each text has
- * exactly one slot, so the cache never grows. The result depends only on the bytes.
+ * A cache of short ASCII strings, keyed by their bytes. A lookup is cheaper than decoding, and reusing one string object makes map lookups faster.
+ * The cache is direct-mapped, so it never grows. The result depends only on the bytes.
  */
 class ShortTexts {
   readonly #texts: string[] = Array.from({ length: SLOTS }, () => '');
@@ -87,6 +87,7 @@ export class ByteReader {
     return value;
   }
 
+  /** Reads an unsigned varint of up to 2^53 - 1. */
   whole(): number {
     const first = this.byte();
     if (first < 0x80) return first;
@@ -117,7 +118,7 @@ export class ByteReader {
     return known ?? this.#strictly(start);
   }
 
-  /** A text that was checked to be valid UTF-8 when it arrived. If its bytes have been damaged since, they become U+FFFD instead of an error. */
+  /** Reads a text that was validated as UTF-8 before it was stored. Bytes that have been damaged since become U+FFFD instead of causing an error. */
   storedText(): string {
     const start = this.#take(this.whole());
     return this.#bytes.toString('utf8', start, this.#at);
@@ -129,7 +130,7 @@ export class ByteReader {
     return shortTexts.find(this.#bytes, start, this.#at) ?? this.#bytes.toString('utf8', start, this.#at);
   }
 
-  /** A text that is not copied. Throws where `text` would. */
+  /** Reads and validates a text without copying or decoding it. Throws where `text` would. */
   textInPlace(): TextInPlace {
     const start = this.#take(this.whole());
     if (!isUtf8(this.#view, start, this.#at)) throw new UnreadableBytesError(NOT_UTF8);
@@ -145,6 +146,7 @@ export class ByteReader {
     return this.flag() ? this.text() : null;
   }
 
+  /** Reads what `ByteWriter.digest` wrote: 32 hex digits packed into 16 bytes, or any other text. */
   digest(): string {
     if (!this.flag()) return this.text();
     return this.#bytes.toString('hex', this.#take(16), this.#at);
@@ -156,7 +158,7 @@ export class ByteReader {
     return value === 1;
   }
 
-  /** The byte that `byte` would read; undefined at the end. */
+  /** Peeks at the next byte. Returns undefined at the end. */
   get nextByte(): number | undefined {
     return this.#at < this.#end ? this.#view.getUint8(this.#at) : undefined;
   }
@@ -165,7 +167,7 @@ export class ByteReader {
     return this.#end - this.#at;
   }
 
-  /** The next `length` bytes, not copied. */
+  /** Reads the next `length` bytes without copying them. */
   part(length: number): BytesInPlace {
     return { view: this.#view, start: this.#take(length), end: this.#at };
   }
@@ -225,7 +227,7 @@ function sequenceAt(view: DataView, at: number, end: number): number {
   return length;
 }
 
-/** The word whose index is this code. */
+/** Decodes an enum value, which is stored as its index in `words`. Throws if the index is out of range. */
 export function wordAt<const Word>(words: readonly Word[], code: number): Word {
   const word = words[code];
   if (word === undefined) throw new UnreadableBytesError(`There is no word with the code ${code}.`);

@@ -9,7 +9,7 @@ const LENGTH_BYTES = 5;
 /** Views from the start of the slab that are shorter than this are cached, because creating one costs as much as writing a short command. */
 const CACHED_VIEWS = 1_024;
 
-/** Writes commands or snapshot items into large slabs, as a buffer for each would be too expensive. */
+/** Serializes commands or snapshot items into large shared buffers (slabs), because allocating a buffer for each would be too expensive. */
 export class ByteWriter {
   /** `#buffer` and `#bytes` are the same slab. A `Buffer` writes texts faster, and a `Uint8Array` makes views faster. */
   #buffer = Buffer.allocUnsafeSlow(SLAB_BYTES);
@@ -52,7 +52,7 @@ export class ByteWriter {
     this.#bytes[this.#length++] = value;
   }
 
-  /** A whole number from 0 to 2^53 - 1, seven bits a byte, the lowest first. Throws a RangeError for any other. */
+  /** Writes an integer from 0 to 2^53 - 1 as a varint. Throws a RangeError for any other number. */
   whole(value: number): void {
     if (!Number.isSafeInteger(value) || value < 0) {
       throw new RangeError(`A command can carry whole numbers from 0 to 2^53 - 1, not ${value}.`);
@@ -61,11 +61,11 @@ export class ByteWriter {
     this.#length = putWhole(this.#bytes, this.#length, value);
   }
 
-  /** UTF-8 with its length in bytes before it. A lone surrogate is written as U+FFFD. */
+  /** Writes a text as UTF-8, prefixed with its length in bytes. A lone surrogate is written as U+FFFD. */
   text(value: string): void {
     if (value.length <= SHORT_TEXT && this.#shortAscii(value)) return;
     this.#reserve(LENGTH_BYTES + 3 * value.length);
-    // Tries to write it in place as ASCII, where the number of bytes is the number of characters.
+    // Leaves space for the length prefix of an ASCII text, and moves the bytes if the real prefix is longer.
     const at = this.#length + wholeBytes(value.length);
     const written = this.#buffer.write(value, at);
     const belongsAt = this.#length + wholeBytes(written);
@@ -74,13 +74,13 @@ export class ByteWriter {
     this.#length += written;
   }
 
-  /** A text, or null. */
+  /** Writes a presence byte, followed by the text unless it is null. */
   optionalText(value: string | null): void {
     this.byte(value === null ? 0 : 1);
     if (value !== null) this.text(value);
   }
 
-  /** A text that is usually 32 lower-case hex digits, which then take 17 bytes. */
+  /** Writes 32 lower-case hex digits in 17 bytes. Any other text is written as a marker byte and the plain text. */
   digest(value: string): void {
     if (!hex32.test(value)) {
       this.byte(0);
@@ -186,7 +186,7 @@ export interface BytesInPlace {
   readonly end: number;
 }
 
-/** A text as valid UTF-8 inside a larger buffer. A text that is only moved never has to become a string. */
+/** A text as valid UTF-8 inside a larger buffer. This avoids decoding texts that are only copied. */
 export type TextInPlace = BytesInPlace;
 
 /** The range that covers a whole array. */
@@ -202,7 +202,7 @@ export const textInPlace = (text: string | TextInPlace): TextInPlace =>
 export const plainText = (text: string | TextInPlace): string =>
   typeof text === 'string' ? text : Buffer.from(viewed(text)).toString('utf8');
 
-/** The bytes as a view of their own. */
+/** Returns the range as a `Uint8Array`, without copying. */
 export const viewed = ({ view, start, end }: BytesInPlace): Uint8Array =>
   new Uint8Array(view.buffer, view.byteOffset + start, end - start);
 

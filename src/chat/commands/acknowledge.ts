@@ -10,6 +10,7 @@ export const acknowledge = command('acknowledge', {
   by: 'anyone',
   since: 1,
   decide: (state, from, { message: id }) =>
+    // Only devices have `receivedUpTo`.
     from.client === undefined || from.client.receivedUpTo === null
       ? received(from, id)
       : receivedByDevice(state, from, from.client.key, id),
@@ -21,8 +22,11 @@ export const acknowledge = command('acknowledge', {
 });
 
 /**
- * Ignores the acknowledgement unless this message is in flight to the client, because messages that were not pushed yet must not count as received.
- * If the account has logged in elsewhere, its messages have moved there too. An `ok` would make this client forget that it has shown them.
+ * Handles the acknowledgement of a client that is not a device. It is ignored unless the message is in flight to the client, because messages that
+ * were not pushed yet must not count as received.
+ *
+ * If the account has logged in elsewhere, its messages have moved there too. The reply is then `not-logged-in`, because an `ok` would make this
+ * client forget which messages it has shown.
  */
 function received(from: Origin, id: MessageId): Decision<never> {
   if (from.client === undefined || from.connection === undefined)

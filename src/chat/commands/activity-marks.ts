@@ -25,7 +25,10 @@ const readEntry = messageAndWord(
   'activity-read takes a message, and only for that one alone, as in activity-read|17|only',
 );
 
-/** Marks Activity as read on all devices of the account: up to this message, or only this entry. */
+/**
+ * Marks entries of Activity, the account's list of mentions and thread replies, as read on all its devices. It marks all up to this message, or only
+ * this one.
+ */
 export const activityRead = command('activity-read', {
   code: 88,
   fields: { message, only: flag },
@@ -64,7 +67,10 @@ const readMute = messageAndWord(
   'mute takes a message and yes or no, as in mute|17|yes',
 );
 
-/** Mutes the thread that starts with this message. Only views look for its replies, because a chain of them can have any length. */
+/**
+ * Mutes or unmutes the thread that starts with this message. Only that message is stored. Queries find its replies later, because a chain of replies
+ * can have any length.
+ */
 export const mute = command('mute', {
   code: 89,
   fields: { message, muted: flag },

@@ -12,7 +12,7 @@ function parseCursor(typed: string): number | null {
   return WHOLE.test(typed) ? Number(typed) : null;
 }
 
-/** With `withThreads`, each line for a client begins with the ID of its thread's first message. */
+/** Returns one page of activity entries or threads. With `withThreads`, each line for a client begins with the ID of its thread's first message. */
 function* list(asker: Asker, query: ActivityQuery, withThreads: boolean): Generator<Pause, Answer> {
   const { lines, below } = yield* asker.views.activity(asker.account, { ...query, isLate: asker.isLate });
   const older = `; older ones: ${query.of === 'threads' ? 'threads' : 'activity'}|${below}`;
@@ -50,7 +50,7 @@ export const activity = question<'activity', { readonly below: number; readonly 
   },
 );
 
-/** The threads in which the account has written, the one with the latest reply first. */
+/** Lists the threads in which the account has written, the one with the latest reply first. */
 export const threads = question<'threads', { readonly below: number }>('threads', {
   line: 'threads',
   read(rest) {

@@ -22,7 +22,7 @@ const rejectingNameAll =
       : decision;
   };
 
-/** Runs an operator's order. */
+/** Runs an order, which is an administrative command from a cluster operator, such as adding or banning a user. */
 export const admin = internalCommand('operate', {
   code: 29,
   fields: { by: text, order },

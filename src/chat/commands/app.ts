@@ -9,7 +9,7 @@ import { normalText, profileFault } from '../text/visible-text.ts';
 import { appLine } from '../views/lines.ts';
 import { listed, question } from '../views/question.ts';
 
-/** The code is typed in place of a password, so it has no bar or colon, which end a password in some protocols. */
+/** The code is typed in place of a password, so it must not contain `|` or `:`, which end a password in some protocols. */
 const CODE = /^[A-Za-z0-9_-]{16,128}$/;
 
 /** Creates an app password. A client can log in with it, but cannot manage the account. */

@@ -4,8 +4,9 @@ import { messageOrNone, text } from '../declare/field.ts';
 import { decideLogin } from './login.ts';
 
 /**
- * Logs in a device for a client that keeps no client ID, such as an IRC client. A new device starts reading after the message `after`, where another
- * device of the same client stopped. 0 means the default start for new devices. A later start would lose messages if the connection broke at once.
+ * Logs in a new device for a client that keeps no client ID, such as an IRC client. The device starts reading after the message `after`, where the
+ * client's previous device stopped. 0 selects the default start for new devices. Starting any later would lose messages if the connection broke
+ * immediately.
  */
 export const attach = internalCommand('attach', {
   code: 67,

@@ -24,7 +24,7 @@ export const changePassword = command('change-password', {
   },
 
   line: 'password|old|new',
-  /** `typed`: the present password, a bar, and the new one. */
+  /** `typed` is the current password and the new one, separated by `|`. */
   read: (rest) =>
     rest === null || !/\|./su.test(rest)
       ? fault('password takes your present password and the new one, as in password|old|new')

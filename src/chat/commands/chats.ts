@@ -5,6 +5,7 @@ import { counted, lazily, question } from '../views/question.ts';
 const starredFirst = (a: ChatSummary, b: ChatSummary): number =>
   Number(b.isStarred) - Number(a.isStarred) || newestFirst(a, b);
 
+/** Lists the account's conversations with their unread counts. */
 export const chats = question('chats', {
   line: 'chats',
   since: 2,

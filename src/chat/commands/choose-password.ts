@@ -19,7 +19,7 @@ export const choosePassword = internalCommand('choose-password', {
     if (verdict === 'refused') return changeNothing({ kind: 'not-recognized', id });
     const person = state.people.personOf(account.index);
     if (person.ban !== null) return refuse('banned', person.ban);
-    // The password is not one-time, so the line was a normal login whose password contains a bar.
+    // The password is not one-time, so the line was a normal login with `|` in its password. The node must check it again.
     if (person.chooseUntilMs === null) return changeNothing({ kind: 'check-again' });
     if (person.chooseUntilMs < state.atMs) return refuse('password-lapsed', account.name);
     if (isSsoExpired(state, person)) return refuse('rests', providerOf(state)?.name ?? '');

@@ -2,7 +2,7 @@ import { internalCommand } from '../decide/command.ts';
 import { whole } from '../declare/field.ts';
 import { clockChange } from './send.ts';
 
-/** Records a node's wall-clock time. */
+/** Records the offset between a node's wall clock and cluster time. The timestamps of lines are derived from these offsets. */
 export const clock = internalCommand('clock', {
   code: 23,
   fields: { wallTimeMs: whole },

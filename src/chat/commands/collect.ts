@@ -34,7 +34,8 @@ function collectMail(state: ChatState, from: Origin, { id }: { readonly id: stri
   const messages = new StoredMail(state.messages, account.mailbox);
   const collected = { kind: 'collected', id: idOfName(account.name), messages } as const;
   if (from.client !== undefined && from.request !== null) {
-    // The result holds the messages, whichever connection the client uses, so they take no ordinals.
+    // For a numbered request, the messages stay with its stored result, whichever connection the client uses. They get no ordinals, which are the
+    // sequence numbers of messages in flight to a connection.
     const { key } = from.client;
     return {
       result: { ...collected, upTo: 0 },

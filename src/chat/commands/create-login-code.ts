@@ -8,7 +8,7 @@ const CODE_VALID_MS = 60_000;
 /** The shortest code that a client may choose. */
 const MIN_CHARACTERS = 16;
 
-/** Makes a one-time login code for another device. It replaces the account's previous code. */
+/** Creates a one-time login code for another device. It replaces the account's previous code, which is stored as `pass`. */
 export const createLoginCode = command('make-pass', {
   code: 30,
   /** `key`: a digest of the code. */

@@ -24,7 +24,7 @@ const MAX_CHARACTERS = 33;
 
 const readRoom = lineReader('create|#room');
 
-/** Creates a room. Its founder is the first member, and owns it. */
+/** Creates a room. Its creator is the first member, and owns it. */
 export const createRoom = command('found', {
   code: 10,
   fields: {
@@ -51,6 +51,7 @@ export const createRoom = command('found', {
       return fault('create makes a room, as in create|#room; an account is made with 1|name');
     const room = readRoom(first);
     if (isFault(room)) return room;
+    // A name with characters that room names do not allow becomes the display name, and the room name is derived from it.
     const wrong = nameFault(first.slice(1), 'bad-room-name');
     const displayName = wrong === null ? '' : normalText(first.slice(1));
     if (

@@ -33,6 +33,7 @@ export const create = command('create', {
   binds: 'login',
 });
 
+/** Creates the account if registration is open to everybody. */
 function createWhereOpen(state: ChatState, from: Origin, account: NewAccount): Decision<never> {
   const { registration } = state.people;
   if (registration === 'invited') return refuse('invitation-needed', '');

@@ -2,8 +2,8 @@ import { changeNothing, internalCommand } from '../decide/command.ts';
 import { whole } from '../declare/field.ts';
 
 /**
- * Records that the client's operating system has acknowledged all bytes in flight to the connection up to this ordinal. For a plain connection, that
- * is delivery. After `hello`, a client acknowledges messages itself, so only what it collected before `hello` counts as delivered here.
+ * Records that the client's operating system has acknowledged the connection's messages up to the ordinal (sequence number) `upTo`. For a plain
+ * connection, that counts as delivery. After `hello`, a client acknowledges messages itself, so only what it collected before `hello` counts here.
  */
 export const delivered = internalCommand('delivered', {
   code: 6,

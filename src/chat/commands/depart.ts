@@ -2,7 +2,7 @@ import { internalCommand } from '../decide/command.ts';
 import { leaveSomeRooms } from '../decide/departures.ts';
 import { VERSION_WITH_DEPARTURES } from '../newest-rules.ts';
 
-/** Removes the oldest deleted account that is still in rooms from some more of them. The leader submits this until no such account is left. */
+/** Continues removing a deleted account from its rooms, oldest account first. The leader submits this until no deleted account is in a room. */
 export const depart = internalCommand('depart', {
   code: 95,
   fields: {},

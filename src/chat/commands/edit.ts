@@ -22,6 +22,7 @@ export const edit = command('edit', {
     const decision = rewriteText(state, by, body, seesMessage);
     const [rewritten, ...told] = decision.changes;
     if (rewritten === undefined) return decision;
+    // `margins` holds the metadata of messages. The file stays attached only if the new text still links to it.
     const before = state.margins.get(body.message) ?? MessageMetadata.create({ message: body.message });
     const keepsFile = before.file !== null && body.text.includes(`/files/${before.file.id}/`);
     const metadata = { ...before, edit: state.nextMessage, file: keepsFile ? before.file : null };

@@ -44,6 +44,7 @@ const deleteOwn = (
 ): Decision<'deleted'> =>
   rewrite(state, by, id, { deed: 'deleted', as: 'deleted', line: 'deletion', text: '' }, sees);
 
+/** Extends a successful deletion so that it also unpins the message. */
 function withoutPin(state: ChatState, id: MessageId, decision: Decision<'deleted'>): Decision<'deleted'> {
   const conversation = state.messages.lineHead(id)?.conversation;
   if (decision.changes.length === 0 || conversation === undefined || !isPinned(state, conversation, id))

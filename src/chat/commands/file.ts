@@ -74,6 +74,7 @@ export function fileRefusal(state: ChatState, sent: StoredFile): Decision<never>
   return null;
 }
 
+/** Sends a text to `#room`, or to the account with this name or ID. */
 export function sendTo(
   state: ChatState,
   by: Readonly<Account>,

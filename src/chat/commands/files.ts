@@ -77,6 +77,7 @@ export const files = command('files', {
   terminal: null,
 });
 
+/** Decides the message as if it had only its first line. */
 function firstLine(
   state: ChatState,
   by: Readonly<Account>,

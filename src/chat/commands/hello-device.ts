@@ -2,7 +2,7 @@ import { internalCommand } from '../decide/command.ts';
 import { client as clientField, whole } from '../declare/field.ts';
 import { helloAs } from './hello.ts';
 
-/** `hello|clientId|n|device` */
+/** The form `hello|clientId|n|device` of `hello`, which identifies the client as a device. */
 export const helloDevice = internalCommand('hello-device', {
   code: 22,
   fields: { client: clientField, floor: whole },

@@ -35,7 +35,7 @@ export const hello = command('hello', {
     const isWhole = number !== '' && others.length === 0 && (device === undefined || device === 'device');
     if (!isWhole || !CLIENT_ID.test(clientId)) return fault(HELLO_USAGE);
     const floor = Number(number);
-    // The highest number is the floor that marks expired clients. If a client chose it, snapshots of the state could not be loaded.
+    // `EXPIRED_FLOOR` is reserved for expired clients. If a client chose it, snapshots of the state could not be loaded.
     return WHOLE.test(number) && floor < EXPIRED_FLOOR
       ? { clientId, floor, as: device === undefined ? 'program' : 'device' }
       : fault('the number of hello is a whole number from 1, as in hello|clientId|1');
@@ -57,7 +57,7 @@ export function helloAs(
   floor: number,
 ): Decision<never> {
   const known = state.clients.get(client);
-  // An expired client has no kind.
+  // Refuses a known client that switches its kind. Only devices have `receivedUpTo`, and an expired client has no kind.
   if (
     known !== undefined &&
     known.floor !== EXPIRED_FLOOR &&
@@ -71,6 +71,7 @@ export function helloAs(
   if (from.client === undefined && from.login !== null) {
     changes.push({ kind: 'end-session', account: from.login, because: null });
   }
+  // An unknown client with a floor above 1 has sent commands before, so it must have been evicted.
   if (known === undefined ? floor > 1 : known.floor === EXPIRED_FLOOR) {
     // Marks the connection, so that commands sent right after the hello are not executed either.
     changes.push({ kind: 'mark-expired', at: from.at });
@@ -84,9 +85,10 @@ export function helloAs(
   }
   const account = known?.account ?? null;
   const person = account === null ? null : state.people.personOf(account);
+  // The user is back, so messages that are missed later may be emailed again.
   if (person !== null && person.mailedUpTo !== 0)
     changes.push({ kind: 'set-person', person: { ...person, mailedUpTo: 0 } });
-  // Raise the floor first: it delivers messages that would otherwise move with the client.
+  // Raise the floor first. That marks the messages in confirmed results as delivered, so that they do not move with the client.
   changes.push({ kind: 'raise-floor', client, floor }, { kind: 'move-client', client, to: from.at });
   return { result: { kind: 'hello' }, changes };
 }

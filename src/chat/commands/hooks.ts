@@ -1,7 +1,7 @@
 import { hookLine } from '../views/lines.ts';
 import { listed, question } from '../views/question.ts';
 
-/** The webhooks of a room, for its members. */
+/** Lists the webhooks of a room. Only its members may see them. */
 export const hooks = question<'hooks', { readonly room: string }>('hooks', {
   line: 'hooks|#room',
   since: 4,

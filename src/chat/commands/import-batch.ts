@@ -1,6 +1,7 @@
 /*
- * An import stores a few hundred lines of one conversation with each `bring`. Repeating one changes nothing, so an interrupted import resumes
- * without recorded progress. Rooms and accounts keep their `origin`, so a later export finds them under any name.
+ * An import stores a few hundred lines of one conversation with each command. Repeating a command changes nothing, so an interrupted import resumes
+ * without recorded progress. Rooms and accounts keep their `origin`, which is their source chat and ID there, so a later import finds them under any
+ * name.
  */
 import { changeNothing, done, internalCommand, refuse, type Decision } from '../decide/command.ts';
 import { GROUPS_PER_ROOM, noSpaceForLine, withTrim } from '../decide/limits.ts';
@@ -35,8 +36,9 @@ import { groupName } from './talk.ts';
 const beginning = oneOf('beginning', {
   /** `aside` is the new name for an existing room that has `name`. It is empty if `name` is free. */
   room: { name: text, topic: text, aside: text },
+  /** A direct conversation. */
   pair: { one: account, other: account },
-  /** `people` are the participants who have accounts. `names` lists all participants. */
+  /** A group conversation. `people` are the participants who have accounts. `names` lists all participants. */
   talk: { people: list(account), names: list(text), topic: text },
 });
 
@@ -58,8 +60,8 @@ const line = group('broughtLine', {
 });
 
 /**
- * The members and settings that a room gets when its import is complete. The first member owns it. A room that is already open only gains the members
- * who have no entry in its `places`.
+ * The members and settings that a room gets when its import is complete. The first member owns it. A room whose import was completed earlier only
+ * gains the members who have no membership record there yet.
  */
 const opening = group('opening', {
   members: list(group('opener', { account, rank: word('member', 'speaker', 'operator') })),
@@ -120,6 +122,7 @@ export const importBatch = internalCommand('bring', {
   },
 });
 
+/** Appends imported lines after those that users wrote here. Like `importBatch`, it changes nothing unless `after` matches. */
 function appendLate(
   state: ChatState,
   origin: string,
@@ -279,7 +282,10 @@ function storedLines(
   return placed;
 }
 
-/** Adds members to a fully imported room, with everything marked as read. In a room that was opened before, existing members are unchanged. */
+/**
+ * Completes a room's import by adding its members, with everything marked as read, and its settings. If it was completed before, only new members are
+ * added.
+ */
 function open(
   state: ChatState,
   index: ConversationIndex,

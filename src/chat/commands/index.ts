@@ -86,7 +86,7 @@ import { expireSsoLogins, ssoLogin } from './sso-login.ts';
 import { welcome } from './welcome.ts';
 import { who } from './who.ts';
 
-/** The commands and questions that users and clients can send, in the order of `help`. */
+/** Everything that users and clients can send, in the order of `help`. Commands go through the log, and questions only read the state. */
 export const SPOKEN = [
   create,
   login,
@@ -175,7 +175,7 @@ export const COMMANDS = SPOKEN.filter((it) => isLogged(it));
 /** The requests that a node answers from its own copy of the state. */
 export const QUESTIONS = SPOKEN.filter((it) => isQuestion(it));
 
-/** Commands that only nodes submit, or make from the line of another command. */
+/** Commands that only nodes submit, or that a node derives from the protocol line of another command. */
 const INTERNAL = [
   logout,
   delivered,
@@ -208,14 +208,14 @@ const INTERNAL = [
 /** Everything that the log may hold. */
 export const LOGGED = [...COMMANDS, ...INTERNAL] as const;
 
-/** What the log holds of a command: its kind and its fields. */
+/** The body of a command in the log: its kind and its fields. */
 export type CommandBody = (typeof LOGGED)[number] extends infer It
   ? It extends Command<infer Body>
     ? Body
     : never
   : never;
 
-/** A command as it was typed, before a node makes its fields. */
+/** A command as it was parsed from its protocol line, before a node computes its fields for the log. */
 export type TypedCommand = (typeof COMMANDS)[number] extends infer It
   ? It extends ProtocolCommand<infer _Body, infer Typed>
     ? Typed

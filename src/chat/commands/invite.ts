@@ -25,6 +25,7 @@ export const invite = command('invite', {
     if (bot !== null) return bot;
     if (place?.kind === 'banned') return refuse('banned-there', person.name);
     if (isBlocked(state, person.index, by.index)) return refuse('blocked-by', person.name);
+    // Invited, removed and banned users together are limited to the same number as members.
     const others = room.places.size - room.members;
     const { roomMembers } = state.conversations.limits;
     if (place === undefined && others >= roomMembers) return refuse('room-full', room.name, roomMembers);

@@ -3,6 +3,7 @@ import { doneInRoom, latestIn, roomCalled, roomLine, addMember, tooManyRooms } f
 import { text } from '../declare/field.ts';
 import { isBeingImported } from '../state/conversation.ts';
 
+/** Joins a room. A user who was removed from it (`barred`) needs an invitation, even if the room is open. */
 export const join = command('join', {
   code: 11,
   fields: { room: text },

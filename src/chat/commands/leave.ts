@@ -4,7 +4,7 @@ import { text } from '../declare/field.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Account } from '../state/records.ts';
 
-/** A member leaves a room, or an invited person declines. */
+/** Leaves a room, or declines an invitation to it. */
 export const leave = command('leave', {
   code: 12,
   fields: { room: text },

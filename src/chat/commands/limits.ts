@@ -4,7 +4,7 @@ import { optional, whole } from '../declare/field.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { ChatLimits } from '../state/records.ts';
 
-/** An operator changes the limits of conversations. */
+/** Sets the limits of conversations, for an operator. */
 export const configure = internalCommand('configure', {
   code: 25,
   fields: { limits: conversationLimits },
@@ -16,7 +16,7 @@ export const configure = internalCommand('configure', {
   }),
 });
 
-/** An operator changes the limits of files. */
+/** Sets the limits of files, for an operator. */
 export const limitFiles = internalCommand('limit-files', {
   code: 47,
   fields: { file: whole, inAll: whole, ofSender: whole },

@@ -1,6 +1,9 @@
 import { question } from '../views/question.ts';
 
-/** Lists accounts. `pattern`: null for all. It is compiled later, when the list is made, so that an expensive pattern does not block the parser. */
+/**
+ * Lists the accounts that match `pattern`, or all if it is null. The pattern is compiled only when the list is built, so that an expensive one does
+ * not block the parser.
+ */
 export const list = question('list', {
   line: '2',
   read: (rest) => ({ pattern: rest === null || rest.trim() === '' ? null : rest.trim() }),

@@ -39,7 +39,7 @@ export const login = command('login', {
   binds: 'login',
 });
 
-/** Checks the password, and calls `proven` if it is correct. */
+/** Evaluates the node's password check, and calls `proven` if the password was correct. */
 export function decideLogin(
   state: ChatState,
   from: Origin,

@@ -87,7 +87,7 @@ export const mailed = internalCommand('mailed', {
   },
 });
 
-/** `0|id|ticket|new`: sets a new password and logs in, with an emailed reset link. The link is valid until the password changes. */
+/** `0|id|ticket|new`: sets a new password and logs in, with the token (`ticket`) of an emailed reset link. The link is valid until the password changes. */
 export const renewPassword = internalCommand('renew-password', {
   code: 83,
   fields: { account: accountField, credentialVersion: whole, passwordHash: text },

@@ -8,7 +8,7 @@ const WHOLE = /^[0-9]{1,15}$/;
 interface People {
   /** Normalized by `folded`. Matches any part of a user's names. Empty matches everyone. */
   readonly words: string;
-  /** Only accounts that were created after this one, by its number. */
+  /** The paging cursor. Only accounts with a higher index are listed. */
   readonly after: number;
 }
 

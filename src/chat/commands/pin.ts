@@ -10,7 +10,7 @@ import { openSubject } from './subject.ts';
 export const mayPin = (room: Readonly<Room>, account: AccountIndex): boolean =>
   room.talk !== null || isOperatorOf(room, account);
 
-/** Pins a message: `pins` lists it, and it is kept however old it is. */
+/** Pins a message. The question `pins` then lists it, and it is exempt from history limits. */
 export const pin = command('pin', {
   code: 44,
   fields: { message },

@@ -8,7 +8,7 @@
  */
 import { counted, linesFor, question } from '../views/question.ts';
 
-/** The pinned messages of a conversation. */
+/** Lists the pinned messages of a conversation. */
 export const pins = question<'pins', { readonly conversation: string }>('pins', {
   line: 'pins|with',
   since: 4,

@@ -9,6 +9,7 @@ import { normalText, profileFault } from '../text/visible-text.ts';
 
 const PARTS = ['name', 'status', 'away', 'bot', 'quiet', 'until', 'hours'] as const;
 
+/** When notification pauses were added, and the error that older versions return for them. */
 const NEWER = {
   since: 5,
   until: 'profile takes name, status, away or bot, as in profile|name|Anna Müller; profile|name| clears it',
@@ -16,6 +17,7 @@ const NEWER = {
 
 const USAGE =
   'profile takes name, status, away, bot or quiet, as in profile|name|Anna Müller; profile|name| clears it';
+/** When status expiry and quiet hours were added, and the error that older versions return for them. */
 const SCHEDULES = { since: VERSION_WITH_COMMENTS, until: USAGE };
 
 /** Parses the time that the node put into the command. Returns 0 if there is none. */
@@ -51,7 +53,7 @@ export const profile = command('profile', {
         return changed({ statusUntilMs }, statusUntilMs === 0 ? by.name : isoTime(statusUntilMs));
       }
       case 'hours':
-        // Quiet hours are private, so this is not a profile change.
+        // Quiet hours are private, so they are not stored with `set-profile`.
         return done(deed, { subject: words }, [
           { kind: 'set-person', person: { ...state.people.personOf(by.index), quietHours: words } },
         ]);
@@ -62,7 +64,7 @@ export const profile = command('profile', {
       case 'quiet': {
         const quietUntilMs = timeIn(words);
         const subject = quietUntilMs === 0 ? by.name : isoTime(quietUntilMs);
-        // The pause is private, so this is not a profile change.
+        // The pause is private, so it is not stored with `set-profile`.
         return done(deed, { subject }, [
           { kind: 'set-person', person: { ...state.people.personOf(by.index), quietUntilMs } },
         ]);

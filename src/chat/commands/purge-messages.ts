@@ -19,8 +19,9 @@ const cleared = group('cleared', {
 });
 
 /**
- * Removes messages of one account, on an operator's order. A node selects them from its own copy of the state, so messages that are gone or belong to
- * another account are skipped. `ended` lists the conversations whose purge this command completes. One line there reports what was removed.
+ * Removes messages of one account, on an operator's order. A node selects them from its own replica, so messages that are gone or belong to another
+ * account are skipped. `ended` lists the conversations whose purge this command completes. If somebody may have seen the messages, such a
+ * conversation gets one line that reports the purge.
  */
 export const purgeMessages = internalCommand('unsay', {
   code: 70,
@@ -67,6 +68,7 @@ interface ByDelivery {
   readonly count: number;
 }
 
+/** Groups the account's messages by how far their delivery has got. */
 function byDelivery(state: ChatState, by: Readonly<Account>, ids: readonly MessageId[]): ByDelivery {
   const { messages, conversations, accounts } = state;
   const unread: KeptMail[] = [];
@@ -89,7 +91,7 @@ function byDelivery(state: ChatState, by: Readonly<Account>, ids: readonly Messa
   return { unread, underway, received, count };
 }
 
-/** Whether the other user is online. A device shows a message before it acknowledges it. */
+/** Whether the other user of a direct conversation is online. They may then have seen a message that their device has not acknowledged yet. */
 function isWatched(state: ChatState, by: Readonly<Account>, conversation: ConversationIndex): boolean {
   const pair = state.conversations.table.get(conversation);
   if (pair?.kind !== 'pair' || sideOf(pair, by.index) === null) return false;

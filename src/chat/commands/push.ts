@@ -22,7 +22,7 @@ export const push = command('push', {
   since: 4,
   decide(state, { index, name }, { address, key, auth }, from) {
     if (!isPushOn(state)) return refuse('push-off', '');
-    // The notifications would continue after the app password is revoked.
+    // An app password must not subscribe, because the notifications would continue after it is revoked.
     const refusal = refuseApp(from);
     if (refusal !== null) return refusal;
     const renewedMs = wallTimeNow(state);

@@ -21,6 +21,7 @@ import type { Account } from '../state/records.ts';
 const RANKS = ['operator', 'member', 'banned', 'none', 'speaker'] as const;
 type Wanted = (typeof RANKS)[number];
 
+/** When the rank `speaker` was added, and the error that older versions return for it. A speaker may post where only operators can. */
 const NEWER = {
   since: 5,
   until: 'a rank is operator, member, banned or none, as in rank|#room|name|operator',
@@ -164,7 +165,7 @@ function setRank(
   return doneInRoom(state, latestIn(state, room), `made-${wanted}`, room.name, name, changes);
 }
 
-/** Bans a person from the room, also one who was never in it. */
+/** Bans a user from the room, even if they were never in it. */
 function ban(state: ChatState, by: Person, room: Readonly<Room>, person: Person): Decision<'banned'> {
   const kept = refuseRemoval(room, by, person);
   if (kept !== null) return kept;

@@ -8,7 +8,7 @@ const WHOLE = /^[1-9][0-9]{0,15}$/;
 const LINES_PER_TURN = 10;
 const MAX_SCANNED = 1_000;
 
-/** The reactions to the messages of a conversation from one number to another; without numbers, to the newest ones. */
+/** Lists the reactions to a range of messages in a conversation. Without a range, it lists those to the newest messages. */
 export const reactions = question('reactions', {
   line: 'reactions|with',
   read(rest) {

@@ -31,7 +31,10 @@ export const reply = command('reply', {
   says: { replied: 'answered in {subject}' },
 });
 
-/** A reply that is shown only in its thread. In direct messages it is an ordinary reply, because Activity, where users find such replies, omits them. */
+/**
+ * Sends a reply that is shown only in its thread. In direct messages it is an ordinary reply, because users find such replies through Activity, which
+ * does not cover direct messages.
+ */
 export const comment = command('comment', {
   code: 86,
   fields: { message, text: textInPlace },

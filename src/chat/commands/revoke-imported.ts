@@ -16,8 +16,8 @@ export const MAX_REVOKED = 100;
 const OPERATOR = { index: accountIndex(0), name: 'an operator' };
 
 /**
- * Takes away rights in an imported room that a newer export no longer grants. It never grants one, so it may be repeated. The result names the accounts that it
- * changed.
+ * Revokes rights in an imported room that a newer export no longer grants. It never grants a right, so it is safe to repeat. The result names the
+ * accounts that it changed.
  */
 export const revokeImported = internalCommand('revoke-imported', {
   code: 92,
@@ -36,7 +36,8 @@ export const revokeImported = internalCommand('revoke-imported', {
     const room = index === undefined ? undefined : state.conversations.table.get(index);
     if (room?.kind !== 'room' || room.talk !== null || isBeingImported(room)) return NOTHING;
     const wanted = new Map(members.slice(0, MAX_REVOKED).map((it) => [it.account, it.rank]));
-    // While the room is open, people without access can invite each other.
+    // Skips webhook bots, and users who were invited here. Invitations to an open room do not count, because people without access can invite each
+    // other.
     for (const it of wanted.keys())
       if (state.hooks.has(it) || (room.entry !== 'open' && inviterOf(room.places.get(it)) !== undefined))
         wanted.delete(it);
@@ -100,7 +101,7 @@ function ownerAfter(
       ? [{ it, order: place.rank === 'operator' ? 0 : 1, since: place.since }]
       : [],
   );
-  // Imported members share `since`, and the order of `places` differs after a snapshot.
+  // The account index breaks ties, because imported members share `since`, and the order of `places` differs after a snapshot.
   return (
     candidates.toSorted((a, b) => a.order - b.order || a.since - b.since || a.it - b.it)[0]?.it ?? room.owner
   );

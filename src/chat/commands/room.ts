@@ -24,6 +24,7 @@ type RoomChange =
   | `writes-${(typeof WRITERS)[number]}`
   | `topics-${(typeof TOPIC_SETTERS)[number]}`;
 
+/** When the settings `writes` and `topics` were added, and the error that older versions return for them. */
 const NEWER = {
   since: 5,
   until: 'room changes name, entry or shows, as in room|#room|name|#new, room|#room|entry|invited',
@@ -31,6 +32,7 @@ const NEWER = {
 
 const USAGE =
   'room changes name, entry, shows, writes or topics, as in room|#room|name|#new, room|#room|writes|operators';
+/** When the setting `display` was added, and the error that older versions return for it. */
 const DISPLAY = { since: VERSION_WITH_COMMENTS, until: USAGE };
 
 const readRoom = lineReader('room|#room');

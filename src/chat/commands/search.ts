@@ -49,6 +49,7 @@ export const search = question('search', {
       next !== 0 && found.length < MAX_FOUND && looks < MAX_SCANNED;
       looks += LINES_PER_TURN
     ) {
+      // The shortlist holds the candidate lines for a range of message IDs. It is rebuilt when the search has passed that range.
       if (shortlist === undefined || next <= shortlist.downTo)
         shortlist = yield* asker.views.shortlist(asker.account, { ...query, below: next });
       const step = asker.views.search(asker.account, { ...query, below: next, shortlist }, LINES_PER_TURN);

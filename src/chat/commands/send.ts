@@ -18,7 +18,7 @@ import { wallClockOffset, withClock } from '../state/conversation-tables.ts';
 export interface Send {
   /** A name, an account ID, or a room. */
   readonly to: string;
-  /** The wall-clock time of the node that took the command. Shown to people, and used for nothing else. */
+  /** The wall-clock time of the node that received the command. It only affects the times that users see. */
   readonly wallTimeMs: number;
   /** When read from the log, the text is copied without being decoded. */
   readonly text: string | TextInPlace;
@@ -144,6 +144,7 @@ export function sendDirect(
 /** A node's clock offset is updated only if it differs by more than this, because a command may have waited that long. */
 const CLOCK_TOLERANCE_MS = 5_000;
 
+/** Returns the change that updates a node's offset between wall-clock and cluster time, or null if the stored offset is close enough. */
 export function clockChange(
   { conversations, atMs }: ChatState,
   node: ConnectionRef['node'],

@@ -1,7 +1,7 @@
 import { linesFor, question } from '../views/question.ts';
 import type { MessageId } from '../ids.ts';
 
-/** One message, by its number. */
+/** Returns one message by its ID. */
 export const show = question<'show', { readonly message: MessageId }>('show', {
   line: 'show|17',
   since: 4,

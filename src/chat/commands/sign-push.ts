@@ -2,7 +2,7 @@ import { internalCommand } from '../decide/command.ts';
 import { text } from '../declare/field.ts';
 import { PUSH_KEY } from '../state/settings-and-hooks.ts';
 
-/** Stores the key with which all nodes sign requests to push services. Only the first one counts, because browsers remember it. */
+/** Stores the key with which all nodes sign requests to push services. An existing key is never replaced, because browsers' subscriptions are tied to it. */
 export const signPush = internalCommand('sign-push', {
   code: 66,
   fields: { key: text },

@@ -2,7 +2,10 @@ import { internalCommand } from '../decide/command.ts';
 import { text } from '../declare/field.ts';
 import { UPLOAD_KEY } from '../state/message-metadata.ts';
 
-/** Stores the key with which nodes check each other's upload tickets. A node generates it, and only the first one counts. */
+/**
+ * Stores the key with which nodes sign and verify upload tickets, the tokens that authorize an upload. A node generates it, and an existing key is
+ * never replaced.
+ */
 export const signUploads = internalCommand('sign-uploads', {
   code: 55,
   fields: { key: text },

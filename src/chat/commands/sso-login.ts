@@ -41,6 +41,7 @@ export const ssoLogin = command('vouch', {
     const { people, accounts } = state;
     const own = from.login === null ? undefined : accounts.get(from.login);
     const [known] = people.byCompany.of(who.company);
+    // The caller is already logged in. Refuses if the account has another identity, or the identity belongs to another account.
     if (own !== undefined) {
       const person = people.personOf(own.index);
       if (known === undefined ? person.company !== '' : known.account !== own.index)
@@ -89,7 +90,7 @@ function logInAs(
     result: { kind: 'logged-in', name },
     changes: [
       ...(wasOpen ? endLogins(account, 'password', from) : []),
-      // Close an account that had no password, and revoke a one-time password.
+      // Disables password logins if the account had no password, or only a one-time password.
       ...(wasOpen || person.chooseUntilMs !== null
         ? [{ kind: 'set-password' as const, account: index, passwordHash: NO_PASSWORD }]
         : []),
@@ -130,7 +131,7 @@ function create(
 
 const MAX_CHARACTERS = 32;
 
-/** `ann`, `ann2`, `ann3` … */
+/** Returns the first free name among `ann`, `ann2`, `ann3` and so on. */
 function freeName(state: ChatState, wanted: string): string {
   let name = wanted;
   for (let number = 2; isTaken(state, name) || isForAll(name); number += 1)

@@ -14,7 +14,7 @@ export interface Subject {
   readonly reads: 'text' | 'deleted';
 }
 
-/** The message with this number, if the account can see it, whoever wrote it. Used from version 4 of the rules on. */
+/** Looks up a message that the account can see, whoever wrote it, or returns a refusal. Used from version 4 of the rules on. */
 export function subjectOf(
   state: ChatState,
   by: Readonly<Account>,
@@ -32,7 +32,10 @@ export function subjectOf(
   return { head, conversation: viewer.conversation, reads };
 }
 
-/** Like `subjectOf`, but refuses a deleted message, and a direct message if the other user has blocked the account. */
+/**
+ * Looks up a message that the account may react to or pin. Unlike `subjectOf`, it refuses a deleted message, and a direct message if the other user
+ * has blocked the account.
+ */
 export function openSubject(
   state: ChatState,
   by: Readonly<Account>,
@@ -48,6 +51,6 @@ export function openSubject(
     : subject;
 }
 
-/** Whether the account can see such a message. */
+/** Whether `subjectOf` finds the message for this account. */
 export const seesMessage = (state: ChatState, by: Readonly<Account>, message: MessageId): boolean =>
   !('result' in subjectOf(state, by, message));

@@ -42,6 +42,7 @@ export const talk = command('talk', {
     const missing = [by, ...others].filter(
       (it) => (known === null || memberOf(known, it.index) === null) && !isBlocked(state, it.index, by.index),
     );
+    // A new conversation is refused if all the other users block the caller.
     const blocker = known === null && missing.length === 1 ? others[0] : undefined;
     if (blocker !== undefined) return refuse('blocked-by', blocker.name);
     for (const person of missing) {

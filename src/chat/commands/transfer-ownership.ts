@@ -2,7 +2,7 @@ import { command } from '../decide/command.ts';
 import { doneInRoom, latestIn, memberForOwner, roomLine } from '../decide/rooms.ts';
 import { text } from '../declare/field.ts';
 
-/** The owner makes another member the owner. */
+/** Transfers a room from its owner to another member. */
 export const transferOwnership = command('hand-on', {
   code: 15,
   fields: { room: text, name: text },

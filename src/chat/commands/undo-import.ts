@@ -51,6 +51,7 @@ export const undoImport = internalCommand('unbring', {
   },
 });
 
+/** Whether a user has written in the conversation since its import. */
 function isWritten(state: ChatState, index: ConversationIndex): boolean {
   const { broughtMs: importedMs, lastMs } = importedEnd(state, index);
   return importedMs !== lastMs;

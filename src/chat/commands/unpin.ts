@@ -4,7 +4,7 @@ import { isPinned } from '../state/message-metadata.ts';
 import { mayPin } from './pin.ts';
 import { openSubject } from './subject.ts';
 
-/** Unpins a message. If it is older than history is kept, it is removed. */
+/** Unpins a message. If it is older than the history limits allow, it is then removed. */
 export const unpin = command('unpin', {
   code: 45,
   fields: { message },

@@ -3,7 +3,7 @@ import { fault } from '../declare/line.ts';
 
 const BYTES = /^(?:0|[1-9][0-9]{0,14})$/;
 
-/** Requests permission to upload a file of this size. The reply is a ticket for `POST /files`, which any node accepts. */
+/** Requests permission to upload a file of this size. The reply is a signed token (ticket) for `POST /files`, which any node accepts. */
 export const upload = question<'upload', { readonly bytes: number }>('upload', {
   line: 'upload|81234',
   read: (rest) =>

@@ -22,7 +22,7 @@ export const welcome = command('welcome', {
     const joined: string[] = [];
     const changes: Change[] = [];
     let founded = 0;
-    // Two names may mean one room.
+    // Two names may resolve to the same room.
     const known = new Set<string | number>();
     const names = state.people.personOf(by.index).isBot ? [] : welcomeRooms(state);
     for (const name of names) {

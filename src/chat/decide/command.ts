@@ -8,6 +8,10 @@ import type { Change } from '../state/change.ts';
 import { refused, type ChatResult, type Done, type Refusal } from '../state/result.ts';
 import { currentClient, loginThrough } from '../state/presence.ts';
 
+/*
+ * How commands are declared. One declaration defines a command's encoding in the log, its rule, its protocol line and its help. See
+ * `commands/topic.ts` for an example.
+ */
 /** The kinds of caller of a command, each with the value that the command's rule receives. */
 interface Callers {
   /** An account that is logged in. Other callers get `not-logged-in`. */
@@ -22,7 +26,7 @@ interface Callers {
 
 type Caller = keyof Callers;
 
-/** Decides a command in this state. Only reads, and returns the same result on every replica. */
+/** Computes a command's result and changes. It only reads the state, and returns the same decision on every replica. */
 export type Rule<By extends Caller, Body, Action extends string = string> = (
   state: ChatState,
   by: Callers[By],
@@ -36,6 +40,7 @@ interface RuleSpec<By extends Caller, Fields extends Codecs, Action extends stri
   readonly code: number;
   /** The fields in the log, in their order there. */
   readonly fields: Fields;
+  /** Who may submit the command. */
   readonly by: By;
   /** The first version of the rules that uses `decide`. */
   readonly since: number;
@@ -44,11 +49,11 @@ interface RuleSpec<By extends Caller, Fields extends Codecs, Action extends stri
   readonly earlier?: Readonly<Record<number, Rule<By, ValuesOf<Fields>>>>;
   /** `line`: it adds a line to a conversation, and is refused while there is no space for one. */
   readonly needs?: 'line';
-  /** What later versions of the rules added to it. */
+  /** The options or fields that later versions of the rules added to the command. */
   readonly newer?: Newer<ValuesOf<Fields>> | readonly Newer<ValuesOf<Fields>>[];
 }
 
-/** Words or fields that were added to an existing command. */
+/** Options or fields that were added to an existing command. */
 export interface Newer<Body> {
   /** The version of the rules that introduced them. Before it, a command with them is unreadable. */
   readonly since: number;
@@ -60,7 +65,7 @@ export interface Newer<Body> {
   readonly row?: { readonly line: string; readonly help: string };
 }
 
-/** A command's text in `help`. `besides`: the line of another command, whose help covers this one too. Null: only programs use it, so it is not listed. */
+/** A command's text in `help`. `besides` names the line of another command whose help covers this one too. Null hides a command that only clients use. */
 export type Help = string | { readonly besides: string } | null;
 
 /** The part of a command's declaration that describes its protocol line, help and replies. */
@@ -74,17 +79,20 @@ interface ProtocolSpec<Typed, Action extends string> {
   readonly terminal: Terminal;
   /** The reply templates, by action. They may contain `{subject}`, `{name}` and `{id}`. */
   readonly says?: Readonly<Record<Action, string>>;
-  /** `account`: the command concerns the account or the connection, not conversations. */
+  /** Set to `account` if the command concerns the account or the connection, and not conversations. */
   readonly about?: 'account';
   /** The command waits until all earlier commands of its connection are answered, either always or only if the connection may be logged in. */
   readonly alone?: 'always' | 'if-logged-in';
-  /** After the command succeeds, the node must report the connection's end to the cluster. `login`: the command also ends an earlier login. */
+  /**
+   * If set, the command creates state for the connection, so the node must report the connection's end to the cluster. With `login`, the command also
+   * ends an earlier login.
+   */
   readonly binds?: 'login' | 'mail';
   /** `false`: clients do not number the command, because it is idempotent. */
   readonly numbered?: false;
 }
 
-/** What the log holds of a command. */
+/** The body of a command in the log. */
 type BodyOf<Kind extends string, Fields extends Codecs> = { readonly kind: Kind } & ValuesOf<Fields>;
 
 /** A command as the log and the rules see it, without a protocol line. */
@@ -103,6 +111,7 @@ export interface Command<Body = unknown> {
 
 /** A command that clients can send as a protocol line. `Request` is the parsed line. */
 export interface ProtocolCommand<Body = unknown, Request = unknown> extends Command<Body> {
+  /** The command's `ProtocolSpec`, with defaults filled in. */
   readonly spoken: {
     readonly line: string;
     /** Parses the line into the request, without its kind. */
@@ -140,7 +149,7 @@ export function internalCommand<const Kind extends string, By extends Caller, Fi
   };
 }
 
-/** Declares a command. */
+/** Declares a command that clients can send as a protocol line. */
 export function command<
   const Kind extends string,
   By extends Caller,
@@ -178,7 +187,7 @@ function readerFor(kind: string, line: string, fields: Codecs): LineReader<objec
   return lineReader(line);
 }
 
-/** The outcome of a command: its result, and the changes in the order in which they are made. `Action`: the possible actions of a `done` result. */
+/** The outcome of a command: its result, and its changes in the order in which they are applied. `Action` lists the possible actions of a `done` result. */
 export interface Decision<Action extends string = string> {
   readonly result: ResultOf<Action>;
   readonly changes: readonly Change[];
@@ -217,7 +226,7 @@ export const changeNothing = <Action extends string = never>(result: ResultOf<Ac
 export const refuse = (why: Refusal, subject: string, limit = 0): Decision<never> =>
   changeNothing(refused(why, subject, limit));
 
-/** A successful decision. `deed` selects the reply template in the command's `says`, which may use `subject`, `name` and `id`. */
+/** Builds a successful decision. The first argument selects the command's reply template, which may use `subject`, `name` and `id`. */
 export const done = <const Action extends string>(
   deed: Action,
   { subject, name = '', id = 0, wallTimeMs = 0 }: Omit<Partial<Done>, 'kind' | 'deed'> & { subject: string },
@@ -227,6 +236,7 @@ export const done = <const Action extends string>(
   changes,
 });
 
+/** Looks up the connection, client and login that a command comes from. */
 export function originOf(state: ChatState, ref: ConnectionRef, request: ClientRequest | null): Origin {
   const connection = state.connection(ref);
   const client = currentClient(state, connection);
@@ -234,7 +244,7 @@ export function originOf(state: ChatState, ref: ConnectionRef, request: ClientRe
   return { at: connection?.ref ?? ref, connection, client, login, request };
 }
 
-/** Whether this connection may read and delete the account: it is logged in as it, or the account has no password. */
+/** Whether this connection may read the account's mailbox and delete the account. It must be logged in as the account, unless that has no password. */
 export const mayUse = (
   from: Origin,
   account: { readonly index: AccountIndex; readonly passwordHash: string | null },
@@ -257,10 +267,10 @@ export interface TerminalForm<Does = TerminalAction> {
 
 /** What the terminal client does besides sending a line and showing the reply. `client/terminal/typed-chat.ts` carries it out. */
 export type TerminalAction =
-  /** Ask for a password that is not shown. */
+  /** Prompt for a password without showing it. */
   | 'create'
   | 'login'
-  /** Ask a person to confirm. */
+  /** Prompt for confirmation. */
   | 'delete'
   /** Switch to this person or room, and send the text, if there is one. */
   | 'talk'
@@ -276,7 +286,7 @@ export type TerminalAction =
 export const HELP_PAGES = ['talk', 'messages', 'rooms', 'people'] as const;
 export type HelpPage = (typeof HELP_PAGES)[number];
 
-/** One form, several for a command that does several things, or none. */
+/** A command's slash commands in `conclave chat`: one, several, or none. */
 export type Terminal = TerminalForm | readonly TerminalForm[] | null;
 
 export const formsOf = (terminal: Terminal): readonly TerminalForm[] =>

@@ -9,11 +9,11 @@ import { leaving } from './rooms.ts';
 
 type Leaver = Pick<Account, 'index' | 'name'>;
 
-/** One command leaves a fifth of the rooms that an account may join, and at most this many. */
+/** One command removes the account from a fifth of the rooms that it may join, and from at most this many. */
 const MAX_ROOMS_A_STEP = 100;
 const STEPS_FOR_ALL_ROOMS = 5;
 
-/** Leaves the first rooms, and records whether any remain. Before version 6, one command leaves them all. */
+/** Removes the account from its first rooms, and records whether any remain. Before version 6 of the rules, one command removes it from all. */
 export function leaveSomeRooms(state: ChatState, who: Leaver): readonly Change[] {
   const { conversations } = state;
   const share = Math.max(1, Math.ceil(conversations.limits.roomsOfAccount / STEPS_FOR_ALL_ROOMS));

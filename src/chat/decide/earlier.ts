@@ -9,6 +9,7 @@ import { loginChanges } from './logins.ts';
 import type { AccountIndex, MessageId } from '../ids.ts';
 import { blocksOf, isHidden, memberOf } from '../state/conversation.ts';
 
+/* Rules that newer versions have replaced. They must not change, because old logs and clusters that have not upgraded still use them. */
 interface Send {
   readonly to: string;
   readonly wallTimeMs: number;
@@ -67,8 +68,8 @@ export const logInWithoutPerson = (
 });
 
 /**
- * Whether the account may read this line, when it tries to change another person's message under versions 1 to 3 of the rules. Replicas have stored results
- * that depend on it, so it must not change. `views/who-sees.ts` decides what people are shown.
+ * Whether the account may read this line, under versions 1 to 3 of the rules. It selects the refusal for changing another user's message. Replicas
+ * have stored results that depend on it, so it must not change. `views/who-sees.ts` decides what users are shown.
  */
 export function mayReadByRules(state: ChatState, account: AccountIndex, id: MessageId): boolean {
   const line = state.messages.lineHead(id);

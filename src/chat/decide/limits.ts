@@ -7,10 +7,10 @@ import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
 import type { Account } from '../state/records.ts';
 import { needsTrimming } from '../state/retention.ts';
 
-/** How far the state may exceed its limit for commands that free space: their connections, logins and results. */
+/** The fraction by which the state may exceed its limit, so that commands that free space can still store their connections, logins and results. */
 const RESERVE = 1 / 8;
 
-/** How far the state may exceed a limit while there is history, which is removed as soon as something new is stored. */
+/** The fraction by which the state may exceed a limit while it has history, because storing something new then removes old history. */
 const HISTORY_OVERSHOOT = 1 / 16;
 
 /** The refusal if the state has reached its byte limit; null if there is space. */
@@ -37,11 +37,11 @@ export function noReserve(state: ChatState): Decision<never> | null {
   return state.limitedBytes < state.limits.stateBytes * (1 + RESERVE) ? null : fullOfBytes(state);
 }
 
-/** Whether these changes free more than remembering their result takes. */
+/** Whether these changes free more space than storing their result takes. */
 export const freesSpace = (changes: readonly Change[]): boolean =>
   changes.some(({ kind }) => kind === 'deliver' || kind === 'delete-account' || kind === 'receive');
 
-/** Whether the result reports that the byte limit is reached. Nothing was decided then, so the command's number stays free. */
+/** Whether the result reports that the byte limit is reached. Such a result is not stored, so the client can retry with the same request number. */
 export const isFullOfBytes = (result: ChatResult): boolean =>
   result.kind === 'full' && result.what === 'bytes';
 
@@ -49,15 +49,15 @@ const fullOfBytes = ({ limits }: ChatState): Decision<never> =>
   changeNothing({ kind: 'full', what: 'bytes', limit: limits.stateBytes });
 
 /**
- * Limits how much of a shared resource one account may take. The share falls with the square of what is left, so something always remains for others: after a
- * hundred accounts that take all they can, about one hundredth. One account alone may fill half of a mailbox and a sixth of the message store, and own a
- * sixth of all rooms.
+ * Factors for the quota that one account may take of a shared resource (see `share`). The quota falls with the square of what is left, so something
+ * always remains for others. After a hundred accounts have taken all they can, about one hundredth is left. One account alone may fill half of a
+ * mailbox and a sixth of the message store, and own a sixth of all rooms.
  */
 const OF_MAILBOX = 2;
 const OF_STORE = 1 / 4;
 const OF_ROOMS = 1 / 4;
 
-/** The decision, or a refusal if it would exceed the account's share. */
+/** Returns the decision, or a refusal if its direct messages or new rooms would exceed the account's quota. */
 export function withinShares<Action extends string>(
   state: ChatState,
   { index: login }: Readonly<Account>,
@@ -72,6 +72,7 @@ export function withinShares<Action extends string>(
   return decision;
 }
 
+/** Checks the sender's quotas for undelivered messages, first in the recipient's mailbox and then in the whole message store. */
 function checkMailShare(state: ChatState, sender: AccountIndex, to: AccountIndex): Decision<never> | null {
   const { limits, people, conversations, messages } = state;
   const recipient = state.accounts.get(to);
@@ -91,7 +92,7 @@ function checkMailShare(state: ChatState, sender: AccountIndex, to: AccountIndex
     : null;
 }
 
-/** The refusal if the account may not own another room; null if it may. `also`: how many rooms the same command already creates. */
+/** Returns a refusal if the account may not own another room, or null. `also` is the number of rooms that the same command already creates. */
 export function checkRoomShare(
   state: ChatState,
   by: AccountIndex,
@@ -131,11 +132,12 @@ export function checkGroupShare(
     : null;
 }
 
+/** One account's quota of a resource, of which `left` out of `limit` is still free. */
 const share = (left: number, limit: number, part: number): number => (part * left * left) / limit;
 
 const isOver = (taken: number, share: number): boolean => taken > 0 && taken >= share;
 
-/** The decision, plus a bounded part of the removal of old history. */
+/** Adds a step that removes a bounded amount of old history to the decision, if any is due. */
 export const withTrim = <Action extends string>(
   state: ChatState,
   decision: Decision<Action>,

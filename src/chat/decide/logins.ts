@@ -11,9 +11,14 @@ import { isSsoExpired, providerOf } from '../state/login-and-mail.ts';
 import { noSpace } from './limits.ts';
 import { oldestClients } from '../state/presence.ts';
 
+/*
+ * Rules for logins and new accounts. An account has at most one session, which is the login of a plain connection or client, and any number of device
+ * logins.
+ */
 /** The changes that log the connection, or its client, in as this account, which may be about to be created. */
 export function loginChanges(state: ChatState, from: Origin, account: AccountIndex): readonly Change[] {
   if (from.login === account) return [];
+  // Only devices have `receivedUpTo`.
   if (from.client !== undefined && from.client.receivedUpTo !== null)
     return deviceLoginChanges(state, from, from.client.key, account);
   const changes: Change[] = [];
@@ -67,7 +72,10 @@ export function logIn(
 
 const appOf = ({ client, connection }: Origin): string => (client ?? connection)?.app ?? '';
 
-/** Records which app password, if any, a login used. Its rights depend on the latest proof, even for the same account. A new login starts with none. */
+/**
+ * Records which app password, if any, a login used. The latest credential determines the login's rights, even if the account stays the same. A new
+ * login starts without an app password.
+ */
 export const recordAppPassword = (from: Origin, account: AccountIndex, app: string): readonly Change[] =>
   app === (from.login === account ? appOf(from) : '') ? [] : [{ kind: 'set-app', at: from.at, app }];
 
@@ -95,7 +103,7 @@ export function revokeAppPassword(
 const isBy = (holder: { readonly app: string } | null | undefined, name: string): boolean =>
   nameKey(holder?.app ?? '') === nameKey(name);
 
-/** What a node found when it checked a login's password against its own replica. */
+/** The result of a node's password check. The node checks against its own replica before it submits the command, so the password stays out of the log. */
 export type LoginProof =
   /** There was no such account, or it had no password, so nothing was checked. */
   | { readonly kind: 'none' }
@@ -161,13 +169,14 @@ export function createPerson(state: ChatState, from: Origin, account: NewAccount
   return { result, changes: [...changes, { kind: 'set-person', person }] };
 }
 
-/** The display name for a new account, as supplied from outside. Empty if it matches the name or ID of an existing account. */
+/** Returns the display name that an import or a provider supplied for a new account. Returns '' if it is the name or ID of an existing account. */
 export const displayNameFor = (state: ChatState, wanted: string): string =>
   accountCalled(state, wanted) === undefined ? wanted : '';
 
 /** `@all` mentions everyone, so no new account can have this name from version 4 of the rules on. */
 export const isForAll = (name: string): boolean => nameKey(name) === 'all';
 
+/** Turns the creation of an account called `all` into a refusal. */
 export const refuseNameAll = (decision: Decision<never>): Decision<never> =>
   decision.result.kind === 'created' && isForAll(decision.result.name)
     ? changeNothing({ kind: 'name-taken', name: decision.result.name })
@@ -242,11 +251,11 @@ export const unlessBanned =
     return ban === null ? rule(state, from, body) : refuse('banned', ban);
   };
 
-/* The number of clients is limited, both per account and without one. The oldest are forgotten to make room for a new one. */
+/* The number of clients is limited, both per account and for clients without an account. The oldest are evicted to make space for a new one. */
 
 /**
- * The changes that make room for a client that logs in to an account. A forgotten client may come back and repeat commands that were executed. So the cluster
- * remembers that it existed, as long as there is room among the clients without an account.
+ * The changes that evict an account's oldest clients when another one logs in. An evicted client may come back and resend commands that were already
+ * executed. It is therefore kept as expired, for as long as there is space among the clients without an account.
  */
 function evictAccountClients(state: ChatState, from: Origin, account: AccountIndex): readonly Change[] {
   const { client } = from;
@@ -259,7 +268,7 @@ function evictAccountClients(state: ChatState, from: Origin, account: AccountInd
   return [...evictUnboundClients(state, forgotten.length, client.key), ...expired];
 }
 
-/** The changes that make room for this many clients without an account. `leaving`: a client that is about to leave them by logging in. */
+/** The changes that make space for this many clients without an account. `leaving` is a client that is about to log in, and so no longer counts. */
 export function evictUnboundClients(
   state: ChatState,
   count: number,

@@ -131,7 +131,7 @@ export function setBlock<const Action extends 'blocked' | 'unblocked'>(
  */
 const TOTAL_BLOCKS_FACTOR = 10;
 
-/** Active blocks, and the newest ended ones that still hide messages. */
+/** Drops blocks that no longer matter. Keeps the active ones, and the newest ended ones that still hide stored messages. */
 function worthKeeping(state: ChatState, blocks: readonly Block[], limit: number): readonly Block[] {
   const { forgottenTo } = state.conversations;
   let pinned: readonly MessageId[] | undefined;
@@ -145,7 +145,7 @@ function worthKeeping(state: ChatState, blocks: readonly Block[], limit: number)
   return blocks.filter((it) => it.upTo === null || kept.has(it));
 }
 
-/** The pinned messages that have outlived the history around them, ascending. */
+/** Returns the pinned messages that are older than the remaining history, in ascending order. */
 function forgottenPins({ pins, conversations }: ChatState): readonly MessageId[] {
   const ids: MessageId[] = [];
   for (const { messages } of pins.values())

@@ -12,15 +12,20 @@ import { knowsRoom, wallTimeNow } from '../state/conversation-tables.ts';
 import { Hook, NO_PASSWORD, botOf, isHookName } from '../state/settings-and-hooks.ts';
 import { GROUPS_PER_ROOM, noSpace } from './limits.ts';
 
-/* Helpers that the rules of several room commands share. */
+/*
+ * Helpers that the rules of several room commands share. A room's `places` map holds each account's membership: member, invited, removed (`barred`)
+ * or banned. A helper that returns a value or a `Decision` returns the latter as a refusal.
+ */
 
 type Someone = Readonly<Account>;
 
+/** The time of the room's latest line. */
 export const latestIn = ({ conversations }: ChatState, { index }: Readonly<Room>): number =>
   conversations.lines.latestMs(index);
 
 type NewText = Extract<Change, { readonly kind: 'say' }>['line']['text'];
 
+/** The change that adds a line to a room. */
 export const roomLine = (
   room: Room['index'],
   by: Pick<Account, 'index' | 'name'>,
@@ -32,7 +37,10 @@ export const roomLine = (
   line: { kind, sender: by.index, from: by.name, about: 0, text },
 });
 
-/** The change that makes an account a member, as of the line that records the join. `linesBefore`: how many lines the same command adds before it. */
+/**
+ * The change that makes an account a member, as of the line that records the join. `linesBefore` is the number of lines that the same command adds
+ * before that one.
+ */
 export const addMember = (
   state: ChatState,
   room: Room['index'],
@@ -61,7 +69,7 @@ export const addMember = (
 
 /**
  * The changes for a member who leaves. That member also receives the line about it. If the owner leaves, the room passes to its longest-standing
- * operator, or else to its longest-standing member. A room with only webhook bots left ends.
+ * operator, or else to its longest-standing member. If only webhook bots remain, they are deleted, and so is the room.
  */
 export function leaving(
   state: ChatState,
@@ -101,7 +109,7 @@ export const removeMember = (
     ? endingHook(room, person, by.name)
     : [
         ...leaving(state, room, person, place, by.name),
-        // The person no longer reads the room, so the line in it is not enough.
+        // The user no longer receives the room's lines, so their devices are notified directly.
         {
           kind: 'tell-devices',
           to: person.index,
@@ -109,11 +117,14 @@ export const removeMember = (
         },
       ];
 
-/** Refuses messages, invitations and ownership for the bot of a webhook; null for all other accounts. */
+/** Returns a refusal for a webhook's bot, which cannot receive messages, invitations or ownership. Returns null for all other accounts. */
 export const refuseHookBot = (state: ChatState, { index, name }: Someone): Decision<never> | null =>
   state.hooks.has(index) ? refuse('only-posts', name) : null;
 
-/** The next owner of the room. A deleted account is chosen only if no user is left, so that it can pass the room to a user who joins before it has left. */
+/**
+ * Chooses the next owner of the room. A deleted account that has not left yet is the last resort. It can then pass the room on to a user who joins
+ * meanwhile.
+ */
 function heirOf(state: ChatState, room: Readonly<Room>): AccountIndex | null {
   const isDeleted = (account: AccountIndex): boolean => state.people.departures.has(account);
   return (
@@ -144,13 +155,14 @@ export function roomCalled(state: ChatState, name: string): Readonly<Room> | nul
   return room?.kind === 'room' ? room : null;
 }
 
+/** Returns the room if the account is a member, and otherwise a refusal. */
 export function roomOfMember(state: ChatState, by: Someone, name: string): Readonly<Room> | Decision<never> {
   const room = roomCalled(state, name);
   if (room === null) return refuse('no-room', name);
   return memberOf(room, by.index) === null ? refuse('not-a-member', room.name) : room;
 }
 
-/** The room, if the account may write in it. */
+/** Returns the room if the account may post in it, and otherwise a refusal. */
 export function roomToWriteIn(state: ChatState, by: Someone, name: string): Readonly<Room> | Decision<never> {
   const room = roomOfMember(state, by, name);
   return 'result' in room ? room : (silenced(room, by) ?? room);
@@ -165,6 +177,7 @@ export function silenced(room: Readonly<Room>, { index }: Pick<Account, 'index'>
     : refuse('operators-write', room.name);
 }
 
+/** Looks up a room that the caller owns, and one of its members. Returns a refusal if either lookup fails. */
 export function memberForOwner(
   state: ChatState,
   by: Someone,
@@ -212,7 +225,7 @@ export function doneInRoom<const Action extends string>(
  * Who may do what in a room, from version 4 of the rules on. Its operators may do everything that its owner may, except appoint or dismiss operators and owners.
  */
 
-/** The room, if the account is one of its operators. */
+/** Returns the room if the account is one of its operators, and otherwise a refusal. */
 export function roomOfOperator(
   state: ChatState,
   by: Someone,
@@ -239,7 +252,7 @@ export function refuseRemoval(room: Readonly<Room>, by: Someone, person: Someone
     : null;
 }
 
-/** A member that the account may remove from the room. */
+/** Looks up a member whom the caller may remove from the room, or returns a refusal. */
 export function memberToRemove(
   state: ChatState,
   by: Someone,
@@ -256,8 +269,8 @@ export function memberToRemove(
 }
 
 /**
- * From version 4 of the rules on, a refusal about an invitation-only room reads as if the room did not exist, unless the caller has a place in it. Earlier
- * rules reveal the room, and the nodes hide that.
+ * From version 4 of the rules on, replaces a refusal that would reveal an invitation-only room with `no-room`. Callers with a membership record in
+ * the room get the real refusal. Under earlier rules, the nodes hide the room themselves.
  */
 export function hidingRooms(
   state: ChatState,

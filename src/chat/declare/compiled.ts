@@ -15,7 +15,7 @@ export class Source {
     return `$${this.#values.push(value) - 1}`;
   }
 
-  /** `label`: its name in stack traces. `text`: its parameters and body. */
+  /** Compiles the function. `label` is its name in stack traces, and `text` is its parameters and body. */
   compiled(label: string, text: string): AnyFunction {
     const names = this.#values.map((_, i) => `$${i}`);
     // oxlint-disable-next-line typescript/no-implied-eval
@@ -24,5 +24,5 @@ export class Source {
   }
 }
 
-/** The value of a field, as source text. */
+/** Returns the source text that reads a property of the object `it`. */
 export const member = (name: string): string => `it[${JSON.stringify(name)}]`;

@@ -33,17 +33,17 @@ export interface WithInitial<Value> extends Field<Value> {
 /** The value type of a field or codec. */
 export type ValueOf<F> = F extends { readonly read: (reader: ByteReader) => infer Value } ? Value : never;
 
-/** Writes or hashes nothing. */
+/** A no-op, for fields that are not written or not hashed. */
 export const nothing = (): void => {};
 
-/** A whole number from 0 to 2^53 - 1. */
+/** An integer from 0 to 2^53 - 1. */
 export const whole: Field<number> = {
   write: (writer, value) => writer.whole(value),
   read: (reader) => reader.whole(),
   hash: (digest, value) => digest.whole(value),
 };
 
-/** A whole number that may be below zero. */
+/** An integer that may be negative. */
 export const signed: Field<number> = {
   write: (writer, value) => {
     writer.byte(value < 0 ? 1 : 0);
@@ -65,10 +65,10 @@ export const text: Field<string> = {
   hash: (digest, value) => digest.text(value),
 };
 
-/** The same bytes as `text`, but read through a cache. For names and other short texts that repeat. */
+/** A text that is read through a cache, for names and other short texts that repeat. It is encoded like `text`. */
 export const name: Field<string> = { ...text, read: (reader) => reader.name() };
 
-/** The same bytes as `text`, but read without copying or decoding. */
+/** A text that is read without copying or decoding. It is encoded like `text`. */
 export const textInPlace: Field<string | TextInPlace> = {
   write: (writer, value) => writer.text(plainText(value)),
   read: (reader) => reader.textInPlace(),
@@ -90,14 +90,14 @@ export const constant = <const Value>(value: Value): WithInitial<Value> => ({
   begin: () => value,
 });
 
-/** One of these words, written as its index in the list. Append new words at the end. */
+/** An enum of strings, written as the value's index in the list. Append new values at the end. */
 export const word = <const Word extends string>(...words: readonly Word[]): Field<Word> => ({
   write: (writer, value) => writer.byte(words.indexOf(value)),
   read: (reader) => wordAt(words, reader.byte()),
   hash: (digest, value) => digest.text(value),
 });
 
-/** One of these words, or null. Null is written as 0, and a word as its index plus 1. */
+/** A nullable enum of strings. Null is written as 0, and a value as its index plus 1. */
 export const wordOrNone = <const Word extends string>(...words: readonly Word[]): Field<Word | null> => ({
   ...optional(text as unknown as Field<Word>),
   write: (writer, value) => writer.byte(value === null ? 0 : words.indexOf(value) + 1),
@@ -145,7 +145,10 @@ export const list = <Value>(field: Field<Value>): Field<readonly Value[]> => ({
   },
 });
 
-/** Adds `bytes` to the memory estimate for each value, besides the characters of its texts. For list elements. */
+/**
+ * Adds `bytes` to the memory estimate for each value, besides the characters of its texts. The estimate is computed during hashing. Use it for list
+ * elements.
+ */
 export const taking = <Value>(bytes: number, field: Field<Value>): Field<Value> => ({
   ...field,
   hash: (digest, value) => field.hash(digest.takes(bytes), value),

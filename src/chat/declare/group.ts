@@ -2,6 +2,7 @@ import { UnreadableBytesError, type ByteReader, wordAt } from '../bytes/byte-rea
 import { member, Source } from './compiled.ts';
 import { constant, nothing, type Codec, type Field, type ValueOf } from './field.ts';
 
+/* Combines fields into codecs for objects (`group`, `codecOf`) and tagged unions (`oneOf`). Their functions are generated as source text, for speed. */
 interface AnyCodec {
   readonly write: (writer: never, value: never) => void;
   readonly read: (reader: ByteReader) => unknown;
@@ -11,7 +12,7 @@ interface AnyField extends AnyCodec {
   readonly hash: (digest: never, value: never) => void;
 }
 
-/** Codecs or fields of any type, by the names of what they hold. */
+/** Codecs or fields of any type, by property name. */
 export type Codecs = Readonly<Record<string, AnyCodec>>;
 export type Fields = Readonly<Record<string, AnyField>>;
 
@@ -35,7 +36,8 @@ export interface Later<Value> extends Field<Value> {
 /**
  * Declares a field that older data does not have. While it has the value `unset`, it is omitted from snapshots and from the hash, so older ones stay
  * valid.
- * Such fields must come last in their group, and the group must come last in its snapshot item. Append new ones at the end, because each one's code
+ *
+ * Such fields must come last in their group, and the group must come last in its snapshot record. Append new ones at the end, because each one's code
  * derives from its position.
  */
 export const later = <Value>(
@@ -44,8 +46,8 @@ export const later = <Value>(
 ): Later<Value> => ({ ...field, unset });
 
 /**
- * Like `later`, but the property is optional, and is unset when omitted. Use it for values that are written as object literals, such as commands and
- * room memberships.
+ * Declares an optional property that older data does not have. It follows the rules of `later`, with undefined as the unset value. Use it for values
+ * that are written as object literals, such as commands and room memberships.
  */
 export const added = <Value>(
   field: Field<Value>,
@@ -91,7 +93,7 @@ function inOrder(fields: Fields, names: readonly string[] = Object.keys(fields))
   return Object.fromEntries(Object.entries(fields).sort(([a], [b]) => names.indexOf(a) - names.indexOf(b)));
 }
 
-/** The fields of a group and the codes of its later ones. */
+/** Lists the fields of a group, each with its code. Only fields that are declared with `later` or `added` have a code; the others get 0. */
 function withCodes(fields: Codecs): readonly (readonly [name: string, field: AnyCodec, code: number])[] {
   const entries = Object.entries(fields);
   const first = entries.findIndex(([, field]) => isLater(field));
@@ -122,7 +124,7 @@ function linesOf(fields: Codecs, method: 'write' | 'hash', source: Source): stri
   return lines.join('\n');
 }
 
-/** `(reader) => ({ name0: read0(reader), name1: read1(reader), … })` */
+/** Compiles `(reader) => ({ name0: read0(reader), name1: read1(reader), … })`. Any remaining bytes are read as `later` fields. */
 function readerOf(label: string, fields: Codecs): unknown {
   const source = new Source();
   const laters = new Map<number, readonly [name: string, field: AnyCodec & Later<unknown>]>();
@@ -175,7 +177,10 @@ export function oneOf<const Kinds extends Readonly<Record<string, Fields>>>(
   } as Field<OneOf<Kinds>>;
 }
 
-/** `(into, it) => { switch (it.kind) { case kind0: into.byte(0); write0(into, it.name0); … return; … } }`, or the same with `hash` and the kind as a text. */
+/**
+ * Compiles `(into, it) => { switch (it.kind) { case kind0: into.byte(0); write0(into, it.name0); … return; … } }`. For `hash`, the kind is hashed as
+ * a text.
+ */
 function perKind(
   label: string,
   kinds: readonly (readonly [kind: string, fields: Codecs])[],
