@@ -63,6 +63,8 @@ export interface ChatState {
   readonly features: 'unknown' | 'basics' | 'all';
   /** Whether the cluster runs version 5 of the rules or later, which adds mark-as-unread, favourites, and rooms with restricted posting. */
   readonly hasVersion5: boolean;
+  /** Whether the cluster runs version 6 of the rules or later. */
+  readonly hasVersion6: boolean;
   /** The end of do-not-disturb, as an ISO-8601 time; empty if it is off. */
   readonly quietUntil: string;
   readonly own: OwnAccount;
@@ -107,6 +109,7 @@ export const emptyState: ChatState = {
   renamed: new Map(),
   features: 'unknown',
   hasVersion5: false,
+  hasVersion6: false,
   quietUntil: '',
   own: { mail: '', company: '', lapses: '', password: 'own' },
   found: null,

@@ -248,7 +248,8 @@ export class ChatSession {
     this.#lastName = account.name;
     const refused = this.#events.draftsOf(account.name).refused();
     this.people.expire();
-    this.state.change(({ link }) => ({ ...emptyState, link, account, refused }));
+    // `!rules` may arrive before this runs.
+    this.state.change(({ link, hasVersion6 }) => ({ ...emptyState, link, hasVersion6, account, refused }));
     void this.lists.load();
     return { kind: 'done' };
   }
@@ -390,6 +391,8 @@ export class ChatSession {
         return this.activity.pushed(notice.text);
       case 'activity-marks':
         return this.activity.marked(notice.text);
+      case 'rules':
+        return this.#set({ hasVersion6: notice.version >= 6 });
       case 'profile':
         void this.people.refresh(notice.name);
         return;

@@ -13,6 +13,7 @@ export type Notice =
   | { readonly kind: 'presence'; readonly name: string; readonly now: 'online' | 'offline' }
   | { readonly kind: 'profile'; readonly name: string }
   | { readonly kind: 'activity' | 'activity-marks'; readonly text: string }
+  | { readonly kind: 'rules'; readonly version: number }
   | { readonly kind: 'pins'; readonly conversation: string }
   | {
       readonly kind: 'reactions';
@@ -45,6 +46,8 @@ export function readNotice(name: string, text: string): Notice {
     case 'activity':
     case 'activity-marks':
       return { kind: name, text };
+    case 'rules':
+      return { kind: 'rules', version: Number(text) };
     case 'pins':
       return { kind: 'pins', conversation: text.split('|', 1)[0] ?? '' };
     case 'reactions': {
