@@ -52,7 +52,7 @@ interface Waiting {
 export class PushNotices {
   readonly #parts: PushNoticesParts;
   #waiting: Waiting[] = [];
-  /** The last message of each conversation, for accounts that have paused notifications. */
+  /** Deferred notifications of accounts that have paused them. Only the last message of each conversation is kept. */
   readonly #held = new Map<string, Waiting>();
   #jobs: (() => Promise<void>)[] = [];
   #inFlight = 0;
@@ -166,8 +166,8 @@ interface PushRules {
 }
 
 /**
- * `sent`: the service has accepted it. `gone`: the subscription has expired. `later`: the service asks to try again after this time. `lost`: the notice is
- * lost, and `why` is for the log.
+ * The outcome of sending a notification. `sent`: the service has accepted it. `gone`: the subscription has expired. `later`: retry after `afterMs`.
+ * `lost`: it was dropped, and `why` is for the log.
  */
 export type Sent =
   | { readonly kind: 'sent' | 'gone' }
@@ -187,11 +187,11 @@ const SILENT_PAUSE_MS = 60_000;
 const LONGEST_SERVICE_PAUSE_MS = 3_600_000;
 const MAX_KNOWN = 1_000;
 
-/** Sends notices to the push services of browsers. */
+/** Sends notifications to the push services of browsers, and backs off from a service that is overloaded or unreachable. */
 export class PushSender {
   readonly #tokens = new PushTokens();
   readonly #ca: string | undefined;
-  /** The end of each service's pause. */
+  /** For each service's origin, the time until which it gets no requests. */
   readonly #pauses = new Map<string, number>();
 
   constructor(ca?: string) {

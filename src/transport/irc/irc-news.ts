@@ -5,17 +5,17 @@ import type { IrcContext } from './irc-context.ts';
 
 const text = z.string().max(1_000);
 const IrcNewsSchema = z.discriminatedUnion('kind', [
-  /** The reason for an action that is about to happen. Empty if there is none. */
+  /** The reason (`why`) for an upcoming action, such as a kick. `deed` identifies the action. The reason is empty if none was given. */
   z.object({ kind: z.literal('why'), deed: text, why: text }),
-  /** A guest has connected (`guest`) or left (`gone`). */
+  /** A guest has connected (`guest`) or left (`gone`). A guest is a temporary account without a password. */
   z.object({ kind: z.literal('guest'), name: text, user: text, realName: text }),
   z.object({ kind: z.literal('gone'), name: text, user: text, realName: text, why: text }),
   /** An account's client has quit. */
   z.object({ kind: z.literal('quit'), name: text, user: text, realName: text, why: text }),
   z.object({ kind: z.literal('invited'), by: text, name: text, room: text }),
-  /** A guest has become an account. */
+  /** A guest has registered a permanent account. */
   z.object({ kind: z.literal('account'), name: text }),
-  /** Somebody has read a conversation, up to this time. */
+  /** A user has read a conversation up to this time. */
   z.object({ kind: z.literal('read'), account: text, conversation: text, timeMs: z.number() }),
 ]);
 

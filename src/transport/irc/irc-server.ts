@@ -19,8 +19,9 @@ const MAX_WAITING_BYTES = 64 * 1_024;
 const MAX_HELD_BYTES = 128 * 1_024 * 1_024;
 /** A client that reads none of its pending output for this long is disconnected. */
 const STALLED_AFTER_MS = 120_000;
-/** The work for all clients in one turn of the event loop: some milliseconds. */
+/** The most lines processed for all clients in one turn of the event loop. They take a few milliseconds. */
 const LINES_PER_TURN = 512;
+/** The most lines processed for one client before the next client is served. */
 const LINES_AT_A_TIME = 64;
 /** The time budget of one turn. It is needed because one line can take a millisecond in a large chat. */
 const TURN_MS = 5;
@@ -28,13 +29,13 @@ const TURN_MS = 5;
 const LINGER_MS = 2_000;
 /** Some clients never reconnect if a connection ends this soon after its login. */
 const YOUNG_FOR_MS = 6_000;
-/** The interval between closed connections when the node stops, as checking passwords takes time on the other nodes. */
+/** The pause between closing two connections when the node stops. Each client reconnects to another node, which needs time to check its password. */
 const END_ONE_EVERY_MS = 100;
 
 export interface IrcServerParts {
   readonly context: IrcContext;
   readonly pipe: PipeServer;
-  /** Where accounts without a password may be created. It may change. */
+  /** From where guests (accounts without a password) may connect. The value may change at runtime. */
   readonly openAccounts: 'loopback' | 'everywhere' | 'nowhere';
   /** Whether this node is the leader, which deletes the abandoned guest accounts of all nodes. */
   readonly isLeader: () => boolean;
@@ -44,10 +45,10 @@ export interface IrcServerParts {
 export interface IrcAccepted {
   readonly stream: Duplex;
   readonly tcp: Socket;
-  /** It may change. */
+  /** Whether the client counts as local or remote. The value may change during the connection. */
   readonly reach: 'loopback' | 'network';
   readonly remoteAddress: string;
-  /** See `PipeListener`. */
+  /** Passed on as `PipeListener.from`. */
   readonly from?: () => string;
 }
 
@@ -138,7 +139,7 @@ export class IrcServer {
     });
   }
 
-  /** Takes no more connections, and closes the existing ones one after the other. */
+  /** Stops accepting connections, and closes the existing ones one by one, oldest first. */
   async close(): Promise<void> {
     clearInterval(this.#lookAtGuests);
     for (const server of this.#servers) server.close();
@@ -166,7 +167,7 @@ export class IrcServer {
     // This connection has no real socket.
     pipe.accept({ stream: ofChat, tcp: new Socket(), listener, remoteAddress: 'this node' });
     toChat.on('error', () => undefined).resume();
-    // An account with unread mail cannot be deleted.
+    // Request 5 deletes the account, which requires an empty mailbox. So request 4 reads the mailbox first.
     for (const name of names) toChat.write(`4|${name}123\n5|${name}123\n`);
     toChat.end();
   }
@@ -182,7 +183,7 @@ export class IrcServer {
       heldBytes += connection.heldBytes;
       if (greediest === null || connection.heldBytes > greediest.heldBytes) greediest = connection;
     }
-    // There may be thousands of clients that do not read.
+    // A limit per client is not enough, because thousands of clients may stop reading.
     if (heldBytes > MAX_HELD_BYTES) greediest?.cut();
   }
 
@@ -222,8 +223,9 @@ class IrcConnection implements SessionOutput {
   readonly #failed: (error: unknown) => void;
   readonly #guests: () => 'welcome' | 'refused';
   #isGathering = false;
-  /** The unsent bytes at the last tick, and the time since which the client has read nothing. */
+  /** The number of unsent bytes at the last tick. */
   #untakenBytes = 0;
+  /** The time since which the client has read none of its output. */
   #stalledSinceMs: number;
 
   constructor(

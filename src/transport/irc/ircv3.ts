@@ -11,7 +11,7 @@ export const CONCATENATED = 'draft/multiline-concat';
 interface OpenBatch {
   readonly reference: string;
   readonly target: string;
-  /** The tags that hold for the whole message. */
+  /** The tags that apply to the whole message. */
   readonly tags: ReadonlyMap<string, string>;
   command: string | null;
   text: string;
@@ -20,7 +20,7 @@ interface OpenBatch {
   state: 'open' | 'refused';
 }
 
-/** Makes one message of the several lines in which a client sends a long text, or one with line breaks (IRCv3, `draft/multiline`). */
+/** Combines the lines of an IRCv3 `draft/multiline` batch into one message. Clients use such a batch for a long text, or one with line breaks. */
 export class MultilineInput {
   readonly #session: IrcSession;
   #batch: OpenBatch | null = null;
@@ -134,13 +134,13 @@ export type Capability = keyof typeof CAPABILITIES;
 
 const isCapability = (name: string): name is Capability => Object.hasOwn(CAPABILITIES, name);
 
-/** Bytes of names in one line of `CAP LS`. */
+/** The most bytes of capability names in one line of `CAP LS`. */
 const LIST_BYTES = 400;
 
 /** The enabled capabilities of one client. */
 export class Capabilities {
   readonly #on = new Set<Capability>();
-  /** Version 302 of the negotiation has values, longer lists, and always `cap-notify`. */
+  /** The version of capability negotiation. Version 302 adds values and multi-line lists, and always enables `cap-notify`. */
   #version = 301;
 
   has(name: Capability): boolean {
@@ -154,7 +154,7 @@ export class Capabilities {
     const all = Object.entries(CAPABILITIES);
     if (version >= 302)
       return linesOf(all.map(([name, value]) => (value === '' ? name : `${name}=${value}`)));
-    // Older clients read a single line, and know no drafts.
+    // Older clients read only a single line, and support no draft capabilities.
     return [all.flatMap(([name]) => (name.startsWith('draft/') ? [] : name)).join(' ')];
   }
 
@@ -162,7 +162,7 @@ export class Capabilities {
     return this.#version >= 302 ? linesOf([...this.#on]) : [[...this.#on].join(' ')];
   }
 
-  /** `batch -echo-message`: applies all of it, or nothing if one does not exist. */
+  /** Handles `CAP REQ`, such as `batch -echo-message`, where a minus disables. Applies all changes, or none if any is invalid. */
   request(wishes: readonly string[]): 'taken' | 'refused' {
     const names = wishes.map((wish) => wish.replace(/^-/, ''));
     if (!names.every(isCapability)) return 'refused';
@@ -175,7 +175,7 @@ export class Capabilities {
   }
 }
 
-/** At least one line, if only an empty one. */
+/** Splits capability names into lines. An empty list yields one empty line. */
 const linesOf = (names: readonly string[]): readonly string[] =>
   names.length === 0 ? [''] : inLines(names, ' ', LIST_BYTES);
 
@@ -189,7 +189,7 @@ export class Responses {
   #label: string | null = null;
   /** Buffered lines that may turn out to be the whole reply, either one line or one batch. */
   #held: ServerLine[] = [];
-  /** The batch around an answer of several lines. */
+  /** The reference of the open `labeled-response` batch; null if there is none. */
   #around: string | null = null;
   #batches = 0;
 
@@ -210,20 +210,20 @@ export class Responses {
     }
   }
 
-  /** The whole answer is one batch, which begins with this line. */
+  /** Sends the opening line of a batch that forms the whole reply. That line gets the label. */
   beginBatch(line: ServerLine): void {
     const label = this.#label;
     this.#label = null;
     this.#write(label === null ? line : labelled(line, label));
   }
 
-  /** A reference that no other open batch of the connection has. */
+  /** Returns a batch reference that is unique on this connection. */
   newBatch(): string {
     this.#batches += 1;
     return `b${this.#batches}`;
   }
 
-  /** The answer is complete. */
+  /** Completes the reply by closing its batch, flushing the buffered lines, or sending an `ACK`. */
   end(): void {
     const label = this.#label;
     const [first, ...others] = this.#held;
@@ -255,7 +255,7 @@ const labelled = (line: ServerLine, label: string): ServerLine => ({
   tags: { label, ...line.tags },
 });
 
-/** Whether the lines are one batch so far, such as the several lines of a text. The last one may be its end. */
+/** Whether the lines so far all belong to one batch, such as a multiline message. The last line may close that batch. */
 const isOneBatch = (lines: readonly ServerLine[]): boolean => {
   const [first] = lines;
   const before = lines.at(-2);

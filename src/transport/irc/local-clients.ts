@@ -20,14 +20,14 @@ export class LocalClients {
         session.write({ source: session.maskOf(by), command: 'INVITE', params: [name, room] });
   }
 
-  /** A guest has become an account. */
+  /** Notifies the clients that have `account-notify` that a guest has registered a permanent account. */
   hasAccount(name: string): void {
     for (const session of this.#others('account-notify', name))
       if (session.watch.isNear(name))
         session.write({ source: session.maskOf(name), command: 'ACCOUNT', params: [name] });
   }
 
-  /** Sends a read mark to the user's other clients, after one client has moved it on this node or another. */
+  /** Sends a moved read mark to the user's other clients. `by` is the session that moved it, or the user's name if that happened on another node. */
   read(by: IrcSession | string, conversation: string): void {
     const name = typeof by === 'string' ? by : by.nick;
     for (const session of this.#sessions)

@@ -24,7 +24,7 @@ export class OtherNodes {
     this.#parts = parts;
   }
 
-  /** @param then called once the other nodes have the event, or after a timeout. It must not throw. */
+  /** Sends an event to all reachable nodes. @param then called once they have it, or after a timeout. It must not throw. */
   tell(news: IrcNews, then: () => void = () => undefined): void {
     const others = this.#state === 'open' ? this.#parts.others() : [];
     for (const id of this.#queues.keys()) if (!others.includes(id)) this.#queues.delete(id);

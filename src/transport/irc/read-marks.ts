@@ -6,7 +6,7 @@ const MAX_MARKS = 10_000;
 export class ReadMarks {
   readonly #marks = new RecentMap<string, number>(MAX_MARKS);
 
-  /** Marks only rise. */
+  /** Moves a mark forward. An earlier time is ignored. */
   raise(account: string, conversation: string, timeMs: number): void {
     const key = `${account} ${conversation}`.toLowerCase();
     this.#marks.set(key, Math.max(timeMs, this.#marks.get(key) ?? 0));

@@ -4,10 +4,10 @@ import type { IrcSession } from './session.ts';
 const ASK_EVERY_MS = 300;
 /** The PING interval for clients that throttle their output, such as irssi and HexChat. Frequent PONGs would delay their user's messages. */
 const ASK_RARELY_MS = 3_000;
-/** After a quiet period, even throttling clients get this many PINGs at the short interval. */
+/** Even a throttling client gets this many PINGs at the short interval within `REST_MS`. */
 const PING_BURST = 3;
 const REST_MS = 30_000;
-/** A slower PONG indicates that the client throttles its output. */
+/** A PONG that takes longer than this indicates that the client throttles its output. */
 const PROMPT_MS = 1_000;
 const MARK = 'upto-';
 
@@ -19,13 +19,14 @@ export class Receipts {
   readonly #session: IrcSession;
   #shownUpTo = 0;
   #confirmedUpTo = 0;
-  /** The last line from another user. */
+  /** The ID of the last line sent that is from another user. */
   #othersUpTo = 0;
-  /** The last direct message from another user. */
+  /** The ID of the last direct message sent that is from another user. */
   #directUpTo = 0;
-  /** Nothing from this line on is acknowledged. */
+  /** Lines from this ID on are not acknowledged. See `holdFrom`. */
   #heldFrom = Infinity;
   #unconfirmedSinceMs = 0;
+  /** The ID of the last line that the unanswered PING covers; null if no PING is pending. */
   #asking: number | null = null;
   /** The times of the last PINGs, newest first. */
   #askedAtMs: readonly number[] = [];
@@ -35,7 +36,7 @@ export class Receipts {
     this.#session = session;
   }
 
-  /** The client has had all lines up to this one before it connected. */
+  /** Starts tracking. The client received all lines up to the ID `after` before it connected. */
   begin(after: number): void {
     this.#shownUpTo = after;
     this.#confirmedUpTo = after;
@@ -51,12 +52,12 @@ export class Receipts {
     if (whose === 'direct') this.#directUpTo = this.#shownUpTo;
   }
 
-  /** This line has not been sent to the client yet, although later ones may be. */
+  /** Blocks acknowledgements from this ID on, because that line has not been sent yet although later ones may be. */
   holdFrom(id: number): void {
     this.#heldFrom = id;
   }
 
-  /** All held lines have been sent. Only a new `PING` can confirm them. */
+  /** Lifts `holdFrom` once the skipped lines have been sent. Only a new `PING` can confirm them. */
   release(): void {
     this.#confirmedUpTo = Math.min(this.#confirmedUpTo, this.#heldFrom - 1);
     this.#heldFrom = Infinity;
@@ -95,9 +96,11 @@ export class Receipts {
   #confirm(upTo: number): void {
     this.#confirmedUpTo = upTo;
     const received = Math.min(upTo, this.#heldFrom - 1);
+    // Request 6 of the pipe protocol acknowledges the lines up to this ID.
     if (received > 0) this.#session.tell(`6|${received}`);
   }
 
+  /** The time at which the next PING is due. */
   get #dueAtMs(): number {
     const [last = Number.NEGATIVE_INFINITY] = this.#askedAtMs;
     if (this.#othersUpTo <= this.#confirmedUpTo) return this.#unconfirmedSinceMs + ASK_RARELY_MS;
@@ -112,7 +115,7 @@ export class Receipts {
     this.#session.write({ command: 'PING', params: [`${MARK}${this.#asking}`] });
   }
 
-  /** The client has answered a `PING`. */
+  /** Handles a `PONG`. It is ignored unless it matches the pending `PING`. */
   answered(text: string, nowMs: number): void {
     if (this.#asking === null || text !== `${MARK}${this.#asking}`) return;
     const confirmed = this.#asking;

@@ -10,14 +10,14 @@ import { askForPassword } from './commands/services.ts';
 import { REAL_NAME_CHARACTERS, greet, welcome } from './commands/server.ts';
 import type { IrcSession } from './session.ts';
 
-/** The form of any existing account's name. */
+/** Matches the name of every existing account. New names have stricter rules (`NEW_NICK`). */
 const NICK = /^[A-Za-z0-9_.-]{1,32}$/;
 const MAX_USER_CHARACTERS = 32;
 const MAX_SASL_CHARACTERS = 4_096;
 const SASL_PIECE = 400;
 /**
- * When a machine dies, all its clients reconnect at once, and their passwords are checked one after the other. Clients give up after one or two refusals, so
- * a password may wait this long for its turn.
+ * How long a login may wait for its password check. When a machine fails, all its clients reconnect at once, and their passwords are checked one by
+ * one. Clients give up after one or two refusals, so waiting is better than refusing.
  */
 export const LOGIN_TIMEOUT_MS = 60_000;
 const IN_USE = 'Nickname is already in use';
@@ -27,7 +27,10 @@ const DELETED: ChatReply = {
   lines: [],
 };
 
-/** The registration of a client, from its first line to the welcome. */
+/**
+ * Handles IRC connection registration (`PASS`, `NICK`, `USER`, SASL), from the client's first line to the welcome. The client logs in to an account,
+ * or becomes a guest, which is a temporary account without a password.
+ */
 export class Registration {
   readonly #session: IrcSession;
   /** The requested nick; null if there is none, or it was refused. */
@@ -38,8 +41,9 @@ export class Registration {
   #password: string | null = null;
   /** Whether capability negotiation is in progress. `CAP END` finishes it. */
   #negotiates = false;
+  /** The SASL data received so far; null if no SASL exchange is in progress. */
   #sasl: string | null = null;
-  /** The client has seen everything up to this ID, on this device or another. */
+  /** The user has received all lines up to this ID, on this device or another. */
   after = 0;
 
   constructor(session: IrcSession) {
@@ -55,7 +59,7 @@ export class Registration {
     this.proceed();
   }
 
-  /** `PASS secret`, or `PASS ann@phone:secret`. */
+  /** Handles `PASS secret` or `PASS ann@phone:secret`. */
   pass(text: string): void {
     this.#password = text;
   }
@@ -93,7 +97,7 @@ export class Registration {
     this.proceed();
   }
 
-  /** Continues if the client has sent everything that is needed. */
+  /** Logs the client in or welcomes it, if it has sent everything that registration needs. */
   proceed(): void {
     const session = this.#session;
     if (session.state === 'unauthenticated') {
@@ -224,7 +228,7 @@ export class Registration {
     return reply.code === 'invalid' ? refuse('432', errorText(reply)) : session.close(errorText(reply));
   }
 
-  /** The connection becomes a device before the account exists. In the other order, others would see the guest leave and return. */
+  /** Creates a guest account. The connection registers as a device first, because otherwise other users would see the guest leave and return. */
   *createGuest(nick: string): Flow<ChatReply> {
     const session = this.#session;
     const { context } = session;
@@ -246,7 +250,7 @@ export class Registration {
     return created;
   }
 
-  /** Logs in on one of the account's devices. */
+  /** Logs in as one of the account's devices, with the pipe protocol's `attach` request. */
   *attach({ account, device, password }: Login): Flow<ChatReply> {
     const session = this.#session;
     yield* this.#requireRooms();

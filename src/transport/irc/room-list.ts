@@ -6,13 +6,13 @@ import { inLines, type ServerLine } from './irc-line.ts';
 import { read, type Steps } from './commands/command.ts';
 import type { IrcSession } from './session.ts';
 
-/** Bytes of names in one line of `NAMES`. */
+/** The most bytes of names in one line of `NAMES`. */
 const NAMES_BYTES = 380;
 const LINES_WITHIN_MS = 500;
 /** How many names of deleted accounts are kept, so that leaving several rooms produces only one QUIT. */
 const MAX_QUIT = 100;
 
-/** A room as the client knows it. */
+/** A room's name and owner, as last sent to the client. */
 interface Joined {
   readonly name: string;
   readonly owner: string | null;
@@ -22,8 +22,9 @@ interface Joined {
 export class RoomList {
   readonly #session: IrcSession;
   readonly #joined = new Map<string, Joined>();
+  /** The deleted accounts for which a QUIT has been sent. */
   readonly #quit = new Set<string>();
-  /** The time of a change that is not processed yet. */
+  /** When the account's rooms last changed; null if no refresh is pending. */
   #changedAtMs: number | null = null;
 
   constructor(session: IrcSession) {
@@ -42,7 +43,7 @@ export class RoomList {
     this.#changedAtMs = nowMs;
   }
 
-  /** Refreshes the rooms shortly after a change. The delay lets the lines arrive that name who removed the user or renamed a room. */
+  /** Refreshes the rooms shortly after a change. The delay gives the history line time to arrive that shows who removed the user or renamed the room. */
   tick(nowMs: number): void {
     if (this.#changedAtMs === null || nowMs - this.#changedAtMs < LINES_WITHIN_MS) return;
     this.#changedAtMs = null;
@@ -72,7 +73,7 @@ export class RoomList {
     }
   }
 
-  /** The account has joined this room. */
+  /** Sends a JOIN for a room that the account has joined, unless the client already has it. */
   joined(name: string): void {
     const room = this.has(name) ? null : this.find(name);
     if (room !== null && (room.role === 'owner' || room.role === 'member')) this.#join(room);
@@ -91,7 +92,7 @@ export class RoomList {
     else this.left(name, null);
   }
 
-  /** The account is not in this room any more. `by`: who removed it. */
+  /** Sends a PART or KICK for a room that the account is no longer in. `by` is the user who removed it, or null if it left. */
   left(name: string, by: string | null): void {
     if (!this.#joined.delete(name.toLowerCase())) return;
     const { nick, mask } = this.#session;
@@ -107,7 +108,7 @@ export class RoomList {
     );
   }
 
-  /** A room was renamed. Clients without support for that leave the old name and join the new one. */
+  /** Sends a `RENAME` for a renamed room. Clients without that capability get a PART for the old name and a JOIN for the new one. */
   renamed(before: string, by: string): void {
     const session = this.#session;
     const room = this.find(before);
@@ -154,7 +155,7 @@ export class RoomList {
     ];
   }
 
-  /** The name is in use again. */
+  /** Records that a deleted account's name is in use again, so that its next deletion produces a QUIT. */
   cameBack(name: string): void {
     this.#quit.delete(name.toLowerCase());
   }
@@ -266,7 +267,7 @@ const withReason = (line: ServerLine, why: string): ServerLine => ({
   params: [...line.params.slice(0, line.command === 'KICK' ? 2 : 1), why],
 });
 
-/** The sign before a member's nick. */
+/** Returns the prefix of a member's nick: `@` for an operator, `+` for a member with voice. */
 export function prefixOf(member: Pick<MemberSummary, 'role' | 'isOperator' | 'speaks'>): string {
   if (member.role === 'owner' || member.isOperator) return '@';
   return member.speaks ? '+' : '';
@@ -277,7 +278,7 @@ export const isOperator = ({ role, rank }: RoomSummary): boolean => role === 'ow
 
 export const MAX_WATCHED = 100;
 
-/** Sends a client presence changes of the users it named with `MONITOR`, and with `away-notify` of the members of its rooms. */
+/** Sends presence changes to a client. They cover the users on its `MONITOR` list and, with `away-notify`, the members of its rooms. */
 export class Watch {
   readonly #session: IrcSession;
   readonly #names = new Map<string, string>();
@@ -348,7 +349,7 @@ export class Watch {
       if (this.#session.context.chat.credentialById(`${name}123`) === undefined) this.#tell(name, 'offline');
   }
 
-  /** A guest leaves. */
+  /** Reports a guest who has left as offline. */
   gone(name: string): void {
     if (this.#here.has(name.toLowerCase())) this.#tell(name, 'offline');
   }
@@ -369,7 +370,7 @@ export class Watch {
     }
   }
 
-  /** A profile has changed: `ann|away,displayName`. */
+  /** Handles a notice of a profile change, such as `ann|away,displayName`. */
   says(text: string): void {
     const session = this.#session;
     const { capabilities } = session;
@@ -396,7 +397,7 @@ export class Watch {
     });
   }
 
-  /** Whether the client shares a room with this person, or watches them. */
+  /** Whether the client should get this user's changes, because it shares a room with them or monitors them with `extended-monitor`. */
   isNear(name: string): boolean {
     return (this.#session.capabilities.has('extended-monitor') && this.has(name)) || this.sharesRoom(name);
   }

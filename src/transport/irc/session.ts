@@ -33,9 +33,9 @@ const REGISTER_WITHIN_MS = 30_000;
 const VISIT_FOR_MS = 120_000;
 /** The most commands queued before a login. Each has at most 512 bytes. */
 const MAX_POSTPONED = 30;
-/** How long a client may take to confirm what it was sent last. */
+/** How long a closing session waits for the client to confirm the last lines. */
 const FAREWELL_MS = 1_000;
-/** After this much silence a client gets a `PING`, and after as much again its connection ends. */
+/** A client that is idle for this long gets a `PING`. After twice this time, it is disconnected. */
 const SILENT_AFTER_MS = 120_000;
 
 /** The output of a session. */
@@ -43,9 +43,9 @@ export interface SessionOutput {
   toClient(text: string): void;
   /** Opens a connection to the pipe service for this client. */
   readonly openChat: OpenChat;
-  /** Closes the client's connection once it has taken what was written. */
+  /** Closes the client's connection once it has read the pending output. */
   end(): void;
-  /** The session has work again. */
+  /** Signals that the session has work again. */
   wake?(): void;
   /** Whether the client reads more slowly than lines arrive. */
   readonly isFull: boolean;
@@ -53,11 +53,11 @@ export interface SessionOutput {
   readonly guests: 'welcome' | 'refused';
 }
 
-/** Who is logged in. */
+/** The logged-in user. */
 export interface Person {
   readonly name: string;
   readonly index: AccountIndex;
-  /** A guest's account ends with the connection. */
+  /** A guest has a temporary account without a password, which is deleted when the connection ends. */
   readonly isGuest: boolean;
 }
 
@@ -167,7 +167,7 @@ export class IrcSession {
     this.watch.tick();
   }
 
-  /** Whether so much input from this side is buffered that reading should pause. */
+  /** Whether so much input from `side` is buffered that reading should pause. */
   isBusyWith(side: 'client' | 'chat'): boolean {
     return side === 'client' ? this.#reader.heldBytes > MAX_WAITING_BYTES : this.links.isBusy;
   }
@@ -183,17 +183,17 @@ export class IrcSession {
   }
 
   #loseLink(): void {
-    // If only the second connection was lost, the client stays a guest.
+    // A guest that switches accounts has a second chat connection. If only that one was lost, the client stays a guest.
     if (this.links.lose() === 'all') this.close('this node is restarting or unavailable');
   }
 
-  /** The client has ended its input. Commands already received are still run. */
+  /** Handles the end of the client's input. Commands already received are still run. */
   inputEnded(): void {
     this.#input = 'ended';
     if (!this.#reader.hasLine && this.#pending === 0 && this.#jobs.areDone) this.clientEnded();
   }
 
-  /** The client is gone. */
+  /** Ends the session because the client has disconnected. */
   clientEnded(): void {
     this.#leave('connection closed');
   }
@@ -275,7 +275,7 @@ export class IrcSession {
     this.#output.toClient(formatIrcLine(line, this.context.server));
   }
 
-  /** A line of the answer to the present command. */
+  /** Sends a line as part of the reply to the current command. */
   answer(line: ServerLine): void {
     this.#bucket.take(COST_OF_LINE);
     this.responses.add(line);
@@ -349,7 +349,7 @@ export class IrcSession {
     this.links.first.ask(command, then);
   }
 
-  /** Closes the connection once the client has confirmed what it was sent, or has had time to. Otherwise its next connection would get that again. */
+  /** Closes the session after the client has confirmed the lines it was sent, or after a timeout. Its next connection would get unconfirmed lines again. */
   farewell(why: string, told = why): void {
     const isGuest = this.person?.isGuest !== false;
     if (this.state !== 'open' || isGuest || this.feed.receipts.areAll || this.#output.isFull) {
@@ -392,7 +392,7 @@ export class IrcSession {
   endGuest(guest: Person, why: string, then: () => void): void {
     this.#pending += 1;
     noteGone(this, guest, why, () => {
-      // Another guest may have the name a moment later.
+      // Clear this first, because another guest may take the name a moment later.
       this.leaving = null;
       this.links.endGuest(guest.name, () => {
         this.#pending -= 1;
@@ -411,7 +411,7 @@ export class IrcSession {
     return this.maskOf(this.nick);
   }
 
-  /** Shares the reason for an upcoming action with all nodes, and then calls `then`. The client's next command waits. */
+  /** Sends the reason for an upcoming action, such as a kick, to all nodes, and then calls `then`. The client's next command waits. */
   explain(deed: string, text: string, then: () => void): void {
     const { guestList, clock } = this.context;
     const why = fromIrc(text) ?? '';
@@ -436,7 +436,7 @@ export class IrcSession {
     return this.context.guestList.whyWas(deed, this.context.clock.wallTimeMs());
   }
 
-  /** Returns `ann!ann@conclave`. It is the same on all nodes, as bots recognize their owner by it. `an operator` maps to the server's name. */
+  /** Returns a hostmask such as `ann!ann@conclave`. All nodes agree on it, as bots recognize their owner by it. `an operator` maps to the server's name. */
   maskOf(name: string): string {
     return name.includes(' ') ? this.context.server : `${name}!${this.userOf(name)}@${HOST}`;
   }
@@ -449,7 +449,7 @@ export class IrcSession {
     return this.person !== null && isSameName(this.person.name, name);
   }
 
-  /** The conversations as this person sees them. Requires a login. */
+  /** Read-only access to the conversations. Requires a login. */
   get views(): ConversationViews {
     const views = this.context.chat.conversations();
     if (views === null) throw new Error('nobody is logged in to a chat without conversations');
@@ -484,7 +484,7 @@ export class IrcSession {
   }
 
   #carryOut(line: IrcLine | undefined): void {
-    // Only the client's last confirmation matters now.
+    // While the session is closing, only the PONG that confirms the last lines is processed.
     if (line === undefined || (this.#farewell !== null && line.command !== 'PONG')) return;
     this.responses.begin(this.labelOf(line.tags));
     const rest = dispatch(this, line);

@@ -8,10 +8,10 @@ const MAX_LINES = 500;
 const PAGE = 100;
 const MAX_ROOMS = 1_000;
 
-/** A topic, and who set it. */
+/** A cached topic, and the line that set it. */
 interface Known {
   readonly topic: string;
-  /** The line that set it; null: that is too far back. */
+  /** Null if the line is too far back in history. */
   readonly line: MessageId | null;
 }
 

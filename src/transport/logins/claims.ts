@@ -9,11 +9,11 @@ export type Claims = Readonly<Record<string, unknown>>;
 
 /** A user who has signed in at the provider. */
 export interface SsoUser {
-  /** A digest of the issuer and the subject. */
+  /** The user's stable identity at the provider, which is a digest of the issuer and the subject. */
   readonly company: string;
   /** Empty unless the address is verified or trusted. */
   readonly mail: string;
-  /** For a new account. */
+  /** The name to use if a new account is created. */
   readonly name: string;
   readonly displayName: string;
 }
@@ -29,14 +29,14 @@ function textIn(claims: Claims, name: string): string {
 
 const firstText = (texts: readonly string[]): string => texts.find((it) => it !== '') ?? '';
 
-/** The name of the claim that `--only` requires; empty without `--only`. */
+/** Returns the name of the claim that the operator's option `--only`, such as `groups=chat`, requires. Empty without that option. */
 export const requiredClaim = ({ only }: Provider): string => only.split('=', 1)[0] ?? '';
 
-/** Whether the claims name the user and can decide `--only`. Some ID tokens contain only the subject. */
+/** Whether the claims include the email address, the names, and the claim that `--only` requires. Some ID tokens contain only the subject. */
 export const isSufficient = (claims: Claims, provider: Provider): boolean =>
   ['email', 'name', 'preferred_username', requiredClaim(provider)].every((it) => it === '' || it in claims);
 
-/** The claim that says whether the address is verified, if there is one. */
+/** Returns the name of the claim that marks the address as verified, if there is one. */
 export const verifiedClaim = (claims: Claims): string | undefined =>
   DIFFERENCES.verifiedClaim.variants.find((it) => it in claims);
 
@@ -58,7 +58,7 @@ function isAddressAccepted({ mail }: Provider, claims: Claims): boolean {
 const usernameIn = (claims: Claims): string =>
   firstText(DIFFERENCES.username.variants.map((it) => textIn(claims, it)));
 
-/** Identifies the user to an operator. */
+/** Returns a label that identifies the user in messages for operators. */
 export const userLabel = (claims: Claims): string =>
   firstText([textIn(claims, 'email'), usernameIn(claims), textIn(claims, 'sub')]).slice(0, 100);
 
@@ -105,7 +105,7 @@ const MAX_SHOWN_CHARACTERS = 300;
 const shortened = (text: string): string =>
   text.length > MAX_SHOWN_CHARACTERS ? `${text.slice(0, MAX_SHOWN_CHARACTERS)}…` : text;
 
-/** What the provider sent for one claim, as the end of a sentence. */
+/** Describes what the provider sent for one claim. The text follows "the provider sent" in a message. */
 export function describeClaim(name: string, claims: Claims): string {
   if (name in claims) return `${name}=${shortened(JSON.stringify(claims[name]))}`;
   if (name === 'groups' && DIFFERENCES.groupOverage.variants.some((it) => it in claims))

@@ -24,10 +24,11 @@ export interface MailParts {
   readonly nowMs: () => number;
   /** Logs a failed email. `waits` means that it will be retried. */
   readonly warn: (why: string, letter: 'waits' | 'lost') => void;
-  /** The nodes that send a password link if this one cannot. */
+  /** The other nodes, which send a password reset link if this node cannot. */
   readonly peers?: ResetPeers | undefined;
 }
 
+/* A ticket is the signed token in a link. It is signed for one of these purposes, and is invalid for the others. */
 const ADDRESS = 'mail address';
 const PASSWORD = 'mailed password';
 const UNSUBSCRIBE = 'end of mail';
@@ -44,7 +45,7 @@ const PER_SECOND = 1 / 1_200;
 const RESET_BURST = 20;
 const RESETS_PER_SECOND = 1 / 60;
 
-/** Valid until the account's password changes, because an attacker with the old password may have requested it. */
+/** Confirms an email address. It is valid only until the password changes, because an attacker with the old password may have requested it. */
 interface AddressTicket {
   readonly account: AccountIndex;
   readonly mail: string;
@@ -52,7 +53,7 @@ interface AddressTicket {
   readonly untilMs: number;
 }
 
-/** Valid until the account's password changes, so it works only once. */
+/** Allows a password reset. It is valid only until the password changes, so it works only once. */
 interface PasswordTicket {
   readonly account: number;
   readonly credentialVersion: number;
@@ -72,7 +73,7 @@ const RETRY_AFTER_MS = [60_000, 600_000];
 /** A password link is retried for as long as it leaves the user time to open it. */
 const PASSWORD_RETRY_AFTER_MS = [60_000, 120_000, 300_000, 600_000, 600_000, 600_000, 600_000];
 
-/** The outcome of a reminder. `taken`: the server has it, or may have it. `refused`: it will never be accepted. */
+/** The outcome of sending a reminder of missed messages. `taken`: the server has it, or may have it. `refused`: it will never be accepted. */
 export type Outcome = 'taken' | 'refused' | 'not-now';
 
 /** An email that is sent at least once: it is retried even if the server may already have it. */
@@ -80,7 +81,7 @@ interface QueuedEmail {
   readonly letter: Email;
   /** The pauses before the remaining retries. */
   readonly retryAfterMs: readonly number[];
-  /** For a password link: the ID of its request. */
+  /** Only for a password reset link. The ID of its request in `PendingResets`. */
   readonly reset?: string;
 }
 
@@ -129,7 +130,11 @@ export class AccountMail {
     return 'sent';
   }
 
-  /** Handles a forgotten password. @param place the rate-limit key of the client's address. @param languages the browser's `accept-language`. */
+  /**
+   * Handles a forgotten password. Emails a reset link, or sign-in instructions to a single sign-on user.
+   * @param place the rate-limit key of the client's address.
+   * @param languages the browser's `accept-language`.
+   */
   wayBack(mail: string, place: string, languages?: string): Sent {
     const ready = this.#ready(mail, this.#resetLimits, place);
     if (typeof ready === 'string') return ready;
@@ -202,7 +207,7 @@ export class AccountMail {
     return 'sent';
   }
 
-  /** False if the queue is full. */
+  /** Queues an email. Returns false if the queue is full. */
   #queue(it: QueuedEmail): boolean {
     if (this.#open >= MAX_WAITING) {
       this.#parts.warn(`an email was dropped: ${MAX_WAITING} others are waiting for the mail server`, 'lost');
@@ -275,7 +280,10 @@ export class AccountMail {
     }
   }
 
-  /** Checks that email is on, and charges the rate limits. @param asker the requester's key in `paces`. */
+  /**
+   * Checks that email is on, and charges the rate limits. Returns the signing key and the site, or the reason not to send.
+   * @param asker the requester's key in `paces`.
+   */
   #ready(
     mail: string,
     paces: KeyedRateLimiter,

@@ -19,17 +19,17 @@ export interface Email {
 export interface SendOptions {
   /** Runs when the server has accepted the recipient and waits for the text. False cancels the email. */
   readonly claim?: () => Promise<boolean>;
-  /** Limits the whole exchange, for a caller who waits. */
+  /** A timeout for the whole exchange, for use when the caller is waiting for the result. */
   readonly withinMs?: number;
 }
 
-/** For each address of the server except the last. */
+/** The connect timeout for each IP address of the server except the last. */
 const CONNECT_ATTEMPT_MS = 2_000;
-/** From connecting until the server asks for the text. Servers delay their greeting, and verify recipients elsewhere. */
+/** The timeout from connecting until the server accepts DATA. It is long because servers delay their greeting, and verify recipients elsewhere. */
 const ENVELOPE_MS = 120_000;
-/** For the reply to the text, which may pass a spam filter first (RFC 5321 §4.5.3.2.6). */
+/** The timeout for the reply to the text, which may pass a spam filter first (RFC 5321 §4.5.3.2.6). */
 const CONFIRMATION_MS = 600_000;
-/** `doctor` waits a little longer than this. */
+/** The timeout of `check`. The `doctor` command waits a little longer than this. */
 export const CHECK_MS = 25_000;
 
 /** Submits emails to the operator's mail server. */
@@ -137,7 +137,7 @@ export class Mailer {
 
 const QUIT_MS = 1_000;
 
-/** When all addresses of a name fail, Node's error has no message of its own. */
+/** Unwraps the `AggregateError` that Node throws when all addresses of a name fail, because it has no message of its own. */
 const firstCause = (error: Error): Error =>
   error instanceof AggregateError ? ((error.errors[0] as Error | undefined) ?? error) : error;
 
@@ -204,7 +204,7 @@ export function failureOf(error: Error): Failure {
   const isAboutSession = command !== undefined && command !== 'RCPT TO' && command !== 'DATA';
   if (responseCode < 500 || isAboutSession) return 'temporary';
   const reply = response.slice(0, 1_000);
-  // Addresses and URLs may contain any word.
+  // Ignore addresses and URLs, because they may contain any of the keywords.
   const words = reply
     .split(/\s/)
     .filter((it) => !/@|:\/\//.test(it))

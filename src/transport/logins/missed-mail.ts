@@ -31,7 +31,7 @@ const QUICK_RETRIES = 12;
 const MAX_CONCURRENT = 2;
 /** Reminders that are being sent or wait for a connection. */
 const MAX_QUEUED = 10;
-/** Steps per turn. Most accounts take one step. */
+/** The most steps in one call of `look`. Most accounts take one step. */
 const STEPS_PER_TURN = 50;
 const CONVERSATIONS_PER_STEP = 10;
 /** The interval between scans of the absent users. */
@@ -46,7 +46,7 @@ interface Absent {
   readonly id: string;
   /** The last message covered by an email that has been sent, but not yet recorded in the log. */
   mailedUpTo: MessageId | null;
-  /** What this node has recorded in the log for an email that the server has not accepted yet. */
+  /** The last message of a claim, which this node has recorded in the log for an email that the server has not accepted yet. */
   claimedUpTo: MessageId | null;
   failures: number;
 }
@@ -55,14 +55,15 @@ interface Absent {
  * Emails users who have been away for an hour a summary of who wrote to them, where, and how often. Only the leader does this, and a new leader
  * restarts the hour.
  *
- * A reminder is sent at most once. It is recorded in the log after the server has accepted the recipient, and before the text is sent. An earlier
- * failure leaves it due for any leader. If the server rejects the text temporarily, only this leader retries.
+ * A reminder is sent at most once. The leader claims it, by recording it in the log, after the server has accepted the recipient and before the text
+ * is sent. After an earlier failure, any leader may retry. If the server rejects the text temporarily, only this leader retries.
  */
 export class MissedMail {
   readonly #parts: MissedParts;
   #absent = new Map<AccountIndex, Absent>();
-  /** Each connection sends its reminders one after another. */
+  /** One job queue per connection to the mail server. Each sends its reminders one after another. */
   readonly #lanes = Array.from({ length: MAX_CONCURRENT }, (): (() => Promise<void>)[] => []);
+  /** The accounts that the current scan has yet to check. */
   #round: readonly AccountIndex[] = [];
   /** The check of the current account, if it takes more than one step. */
   #steps: Generator<Pause, void> | null = null;
@@ -114,6 +115,7 @@ export class MissedMail {
     this.#round = this.#round.slice(taken);
   }
 
+  /** Checks one account for missed messages, and queues its reminder if that is due. */
   *#consider(
     account: AccountIndex,
     conversations: ConversationViews,
@@ -169,7 +171,7 @@ export class MissedMail {
     } else if (this.#absent.get(account) === absent) this.#absent.delete(account);
   }
 
-  /** Whether this node may send the reminder. The log accepts only one claim until the user's next visit. */
+  /** Claims the reminder in the log, and resolves to whether this node may send it. The log accepts only one claim until the user's next visit. */
   #claim(absent: Absent, account: AccountIndex, upTo: MessageId): Promise<boolean> {
     return new Promise((resolve) => {
       this.#parts.note(account, upTo, (outcome, result) => {
@@ -223,6 +225,7 @@ function missedBy(
     if (missed === 0) continue;
     count += missed;
     if (last > upTo) upTo = last;
+    // Rooms that are not open, and conversations beyond the limit, are counted but not named.
     if (isRoom && conversations.room(account, name)?.entry !== 'open') elsewhere += missed;
     else if (lines.length >= MAX_NAMED) elsewhere += missed;
     else if (isRoom) lines.push(`You were mentioned ${times(missed)} in ${linkless(name)}`);
@@ -237,7 +240,7 @@ function missedBy(
 
 const MAX_LISTED = 4;
 
-/** `ann, ben and 3 others` */
+/** Formats names as in `ann, ben and 3 others`. */
 function listed(names: readonly string[]): string {
   const over = names.length - MAX_LISTED;
   const some = over > 1 ? [...names.slice(0, MAX_LISTED), `${over} others`] : names;

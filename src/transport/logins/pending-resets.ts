@@ -15,7 +15,7 @@ const NoteSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('finished'), id: z.uuid() }),
 ]);
 
-/** A request for a password link. It has no link, because each node writes one to its own URL. */
+/** A request for a password reset link. It does not contain the link, because each node builds one with its own URL. */
 export type ResetRequest = z.output<typeof RequestSchema>;
 type Note = z.output<typeof NoteSchema>;
 
@@ -32,9 +32,9 @@ export interface ResetPeers {
 export class PendingResets {
   readonly #peers: ResetPeers | undefined;
   readonly #takeOver: (request: ResetRequest) => void;
-  /** By ID, with the timer after which this node takes over. */
+  /** The pending requests by ID. A request from a peer has the timer after which this node sends the link itself. */
   readonly #pending = new Map<string, NodeJS.Timeout | undefined>();
-  /** Notes go out in order, so that `finished` never overtakes `requested`. */
+  /** The `requested` notes of each request, one per peer. A `finished` note waits for them, so that it never arrives first. */
   readonly #announced = new Map<string, readonly Promise<unknown>[]>();
 
   constructor(peers: ResetPeers | undefined, takeOver: (request: ResetRequest) => void) {

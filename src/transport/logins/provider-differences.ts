@@ -15,7 +15,7 @@ const AUTHENTIK_SCOPES = 'goauthentik/authentik: blueprints/system/providers-oau
 
 /** What differs between providers. Every row applies to every provider, so nothing depends on recognizing a vendor. */
 export const DIFFERENCES = {
-  /** What the issuer adds to the stored URL. Authentik's ends in a slash. */
+  /** The suffix that the provider's issuer may have beyond the configured URL. Authentik's issuer ends in a slash. */
   issuerSuffix: row(['', '/'], 'goauthentik/authentik: authentik/providers/oauth2/urls.py'),
 
   /**

@@ -48,7 +48,7 @@ export interface AuthorizationRequest {
   readonly verifier: string;
 }
 
-/** Makes the provider ask who signs in, even if the browser has a session there (OpenID Connect Core §3.1.2.1). */
+/** Makes the provider show its sign-in page, even if the browser has a session there (OpenID Connect Core §3.1.2.1). */
 export type Prompt = 'select_account' | 'login';
 
 /** `all` adds the scope of the claim that `--only` requires. */
@@ -62,11 +62,12 @@ export class ProviderClient {
   readonly #nowMs: () => number;
   readonly #wallTimeMs: () => number;
   #discovered: {
+    /** The issuer that the cached discovery document belongs to. */
     readonly by: string;
     readonly sinceMs: number;
     readonly server: Oidc.ServerMetadata;
   } | null = null;
-  /** The method that the provider accepted last. */
+  /** The client authentication method that the provider accepted last. */
   #clientAuth: ClientAuth | null = null;
 
   /**
@@ -83,7 +84,7 @@ export class ProviderClient {
     this.#wallTimeMs = wallTimeMs;
   }
 
-  /** Builds the authorization URL for the browser. @param redirectUri the redirect URI. */
+  /** Builds the authorization URL for the browser, and returns it with the values that `finish` needs. */
   async begin(
     provider: Provider,
     redirectUri: string,
@@ -129,6 +130,7 @@ export class ProviderClient {
     return personFrom(provider, claims);
   }
 
+  /** Returns the ID token's claims. If some are missing, adds those of the UserInfo endpoint. */
   async #claimsFor(
     provider: Provider,
     callbackUrl: URL,
@@ -178,7 +180,7 @@ export class ProviderClient {
     throw rejection;
   }
 
-  /** Runs every step of a sign-in that needs no user. Throws a `ProviderError`. @param redirectUri the redirect URI. */
+  /** Tests the configuration by running every step of a sign-in that needs no user. Throws a `ProviderError`. */
   async check(provider: Provider, redirectUri: string): Promise<void> {
     this.#discovered = null;
     const server = await this.#serverOf(provider);
@@ -217,7 +219,7 @@ export class ProviderClient {
     });
     if (status >= 500)
       throw new ProviderError('unreachable', `its sign-in page responded with status ${status}`);
-    // Some providers report these two only in the text of a page.
+    // Some providers report a wrong client ID or redirect URI only in the text of a page.
     if (status >= 400)
       throw new ProviderError(
         'refused',
@@ -305,7 +307,7 @@ interface Mismatch {
   readonly body?: Oidc.ServerMetadata;
 }
 
-/** Some providers reject scopes that they do not list. */
+/** Returns the scopes to request. An extra scope is added only if the provider lists it, because some providers reject others. */
 function scopesFor(provider: Provider, { scopes_supported: offered = [] }: Oidc.ServerMetadata): string {
   const needed = DIFFERENCES.claimScope.variants.filter(
     ({ claim, scope }) => claim === requiredClaim(provider) && offered.includes(scope),
@@ -332,7 +334,7 @@ function isClientRejected(error: unknown): boolean {
   return status === 401 || (status !== 0 && ['invalid_client', 'unauthorized_client'].includes(code));
 }
 
-/** The library's messages are generic, and their causes name the claim or parameter. */
+/** Converts an error of the library. Uses the innermost cause's message, because that names the claim or parameter. */
 function asProviderError(error: unknown): ProviderError {
   let detail = '';
   for (let at = error; at instanceof Error; at = at.cause) {

@@ -50,6 +50,7 @@ const MAX_PROBLEM_CHARACTERS = 700;
 /** The path to which the provider sends the browser back. */
 const CALLBACK_PATH = '/login/done';
 
+/* The purposes for which keys are derived. See `keyFor`. */
 const COOKIE = 'login cookie';
 const TICKET = 'login ticket';
 
@@ -123,7 +124,7 @@ export class SingleSignOn {
     return { url, ...this.#cookieWith([seal(key, COOKIE, kept), ...others]) };
   }
 
-  /** Starts again without the optional scope, or with the prompt `login`, if the provider rejected the request. Null if neither can help. */
+  /** Restarts a sign-in that the provider rejected, without the optional scope or with the prompt `login`. Returns null if neither can help. */
   async retry(query: string, cookie: string): Promise<SignInRedirect | null> {
     const answer = new URLSearchParams(query);
     const error = answer.get('error');
@@ -135,12 +136,12 @@ export class SingleSignOn {
     return kept.prompt === 'select_account' ? this.begin(kept.for, 'login', others, kept.scopes) : null;
   }
 
-  /** Completes a sign-in, and returns a ticket for the page. Throws a `ProviderError`. @param query of the URL to which the browser returned. */
+  /** Completes a sign-in, and returns a ticket for the page. Throws a `ProviderError`. @param query the query string of the callback URL. */
   async finish(query: string, cookie: string): Promise<string> {
     const { provider, key } = this.#ready();
     const { nowMs, client } = this.#parts;
     const state = new URLSearchParams(query).get('state');
-    // An error may come without a state.
+    // An error response may lack `state`. Then the newest sign-in is used.
     const kept = this.#pending(cookie).find((it) => state === null || it.kept.state === state)?.kept;
     if (kept === undefined)
       throw new ProviderError('refused', 'it was started in another browser, or more than ten minutes ago');
@@ -189,6 +190,7 @@ export class SingleSignOn {
     });
   }
 
+  /** Joins sealed sign-ins into a cookie, and drops those that do not fit. */
   #cookieWith(sealed: readonly string[]): Omit<SignInRedirect, 'url'> {
     const cookie = sealed
       .slice(0, MAX_TABS)
@@ -284,5 +286,5 @@ const signatureOf = (key: string, use: string, payload: string): string =>
 const unlessExpired = (value: unknown, nowMs: number): unknown =>
   nowMs < (value as Expiring).untilMs ? value : null;
 
-/** The hash that replaces a code wherever others could read it. */
+/** Hashes a secret code, for use wherever others could read it. */
 export const hashOf = (code: string): string => createHash('sha256').update(code).digest('base64url');

@@ -4,7 +4,7 @@ import { encodeFrames, encodeOpening, type HeartbeatOpening } from './protocol.t
 
 /** The main connection counts as backlogged once this much is queued on it: 20 ms at 100 Mbit/s. */
 export const BACKLOG_BYTES = 256 * 1024;
-/** It stays backlogged this much longer, because the kernel's buffers hold bytes that Node no longer counts. */
+/** The main connection counts as backlogged for this much longer, because the kernel's buffers hold bytes that Node no longer counts. */
 const BACKLOG_MS = 3_000;
 const REDIAL_MS = 1_000;
 
@@ -21,14 +21,14 @@ export class HeartbeatConnection {
   #dialledAtMs = -Infinity;
   #backlogEnd: NodeJS.Timeout | null = null;
 
-  /** `main` is the open main connection, and `way` holds the credentials that it used. */
+  /** `main` is the open main connection, and `credential` is what it authenticated with. */
   constructor(main: Socket, credential: Credentials, opening: HeartbeatOpening) {
     this.#main = main;
     this.#credential = credential;
     this.#opening = opening;
   }
 
-  /** Call this before frames are written to the main connection. `queuedBytes` includes them. */
+  /** During a backlog, sends copies of the frames that may overtake it. Call this before writing them to the main connection. `queuedBytes` includes them. */
   copy(
     frames: readonly Uint8Array[],
     queuedBytes: number,

@@ -46,6 +46,7 @@ export class IncomingLinks {
   readonly #servers: Server[] = [];
   /** The unauthenticated connections, each with a function that closes it with a reason. */
   readonly #unauthenticated = new Map<Socket, (why: string) => void>();
+  /** The authenticated connections that have not been admitted yet. A peer identifies itself with a greeting, its first frame. */
   readonly #ungreeted = new Set<IncomingConnection>();
   readonly #peers = new Map<NodeId, Accepted>();
   #lastPlace = 0;
@@ -176,7 +177,7 @@ export class IncomingLinks {
       : "is older than the same node's current connection";
   }
 
-  /** A second connection of a peer replaces the first: the peer has already abandoned the first one. */
+  /** Registers an admitted connection. It replaces any earlier one of that peer, which the peer has already abandoned. */
   #admitted(greeting: Greeting, accepted: Accepted): void {
     const peer = greeting.from;
     this.#ungreeted.delete(accepted.connection);
@@ -189,9 +190,9 @@ export class IncomingLinks {
 }
 
 interface IncomingConnectionEvents {
-  /** Why this peer's connection is outdated; null if it is not. Called before the peer is answered. */
+  /** Returns the reason why this peer's connection is outdated; null if it is not. Called before the greeting is answered. */
   tooLate(peer: NodeId): string | null;
-  /** The other end is an admitted peer: frames will follow. */
+  /** The other end was admitted as a peer. Its frames follow. */
   admitted(greeting: Greeting): void;
   /** Called for a heartbeat connection. Returns its peer's main connection, if both used the same credentials. */
   mainOf(opening: HeartbeatOpening): IncomingConnection | undefined;
@@ -213,7 +214,10 @@ const STALLED_MS = 500;
 /** Without further incoming data, a pending receipt is sent after this multiple of `receiptMs`. */
 const LATEST_RECEIPT = 1.5;
 
-/** One incoming connection. It must send a greeting in time, and its later frames go to the listener. */
+/**
+ * One incoming connection. It must send a greeting in time, and its later frames go to the listener. In the other direction it sends receipts, which
+ * show the peer that its data is being read.
+ */
 class IncomingConnection {
   readonly #socket: Socket;
   readonly #options: PeerLinksOptions;
@@ -225,7 +229,7 @@ class IncomingConnection {
   #receiptAtMs = 0;
   /** Sends our clock to the peer, even while it sends nothing. */
   #clockTimer: NodeJS.Timeout | undefined;
-  /** Ties a heartbeat connection to this one, and so to the process and data folder in this one's greeting. */
+  /** The token that a heartbeat connection must present. It ties that connection to the process and data folder named in this one's greeting. */
   #heartbeatToken: string | undefined;
   #heartbeats: IncomingConnection | undefined;
   #readAtMs = -Infinity;
@@ -328,6 +332,7 @@ class IncomingConnection {
     return rest;
   }
 
+  /** Admits the peer and answers its greeting, or refuses it. */
   #judge(greeting: Greeting): void {
     const { self, versions, listener } = this.#options;
     const tooLate = this.#events.tooLate(greeting.from);

@@ -73,7 +73,7 @@ export function tcpNetwork(
   const credentials = readCredentials(options);
   const elsewhere = listenOn === undefined ? undefined : readAddress('listenOn', listenOn);
   return async (listener) => {
-    // Every greeting contains this node's name, so the recipient does not matter.
+    // Read this node's own name from a greeting. Any recipient will do.
     const { from: self, versions } = listener.greetingFor(nodeId(''));
     const own = known.get(self);
     if (own === undefined)

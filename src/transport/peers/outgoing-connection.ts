@@ -19,6 +19,7 @@ import {
 import { HeartbeatConnection } from './heartbeat-connection.ts';
 import type { PeerLinksOptions } from './peer-links.ts';
 
+/** Describes how an outgoing connection, or the attempt to open it, has ended. */
 export interface ConnectionEnd {
   readonly kind:
     | 'lost'
@@ -40,7 +41,7 @@ export interface ConnectionEnd {
 }
 
 interface OutgoingConnectionEvents {
-  /** Greetings were exchanged and admitted: frames can be sent. */
+  /** Both sides have accepted the other's greeting, so frames can be sent. */
   opened(greeting: Greeting): void;
   /** Called exactly once, except after `close`. */
   ended(end: ConnectionEnd): void;
@@ -82,7 +83,7 @@ export class OutgoingConnection {
     this.#socket = this.#dial();
   }
 
-  /** Greetings were exchanged, and it has not ended. */
+  /** Whether greetings were exchanged and the connection has not ended. */
   get isOpen(): boolean {
     return this.#state === 'open';
   }
@@ -153,6 +154,7 @@ export class OutgoingConnection {
       });
   }
 
+  /** Waits for the TLS handshake, which proves that both sides have the secret, and then sends the greeting. */
   #prove(socket: Socket): Socket {
     const unproved = (error?: Error): void => {
       if (this.#socket === socket) this.#handshakeFailed(error);
@@ -247,6 +249,7 @@ export class OutgoingConnection {
     if (clockMs !== undefined) clocks.heard(this.#peer, clockMs, 'receipt');
   }
 
+  /** Checks the peer's greeting, and opens or ends the connection. */
   #judge(greeting: Greeting, clockMs: number | undefined, token: string | undefined): void {
     const { self, versions, listener, clocks } = this.#options;
     const fits = checkGreeting(greeting, { self, from: this.#peer, versions });
@@ -345,7 +348,7 @@ export class DialOrder {
     return this.#left.shift() ?? { address: this.known[0] ?? '', nth: 0 };
   }
 
-  /** The peer has connected, and sent the address at which it listens. */
+  /** Records the address that the peer advertised when it connected to us. A new address is tried next. */
   says(address: string): void {
     if (address === this.#advertised) return;
     this.#advertised = address;
@@ -357,7 +360,7 @@ export class DialOrder {
     this.#answered = place;
   }
 
-  /** Begins another round. */
+  /** Restarts from the most likely address. A round is one pass through all addresses. */
   beginAnew(): void {
     this.#left = [];
   }
@@ -367,7 +370,7 @@ export class DialOrder {
     if (nth + 1 < Math.min(addresses, MAX_PER_NAME)) this.#left.unshift({ address, nth: nth + 1 });
   }
 
-  /** Makes this address the next one to try again. */
+  /** Queues this target to be retried next. */
   again(place: DialTarget): void {
     this.#left.unshift(place);
   }
@@ -387,7 +390,7 @@ type Addresses = Awaited<ReturnType<typeof ask>>;
 
 const ask = (name: string) => lookup(name, { all: true });
 
-/** A lookup holds a thread until a name server answers, and the disk needs threads, too. So the same name is never looked up twice at a time. */
+/** The DNS lookups in progress, so that a name is never looked up twice at once. Each lookup blocks a thread of the pool that disk I/O needs too. */
 const asked = new Map<string, Promise<Addresses>>();
 
 /** Resolves all IP addresses of a name, in the system's order. Rejects with the system's error. */

@@ -21,7 +21,7 @@ const MAX_GUESTS = 8;
  * accepted. A connection starts with a greeting from each side, followed by length-prefixed frames. While it is backlogged, a `HeartbeatConnection`
  * accompanies it.
  *
- * An admitted node that is not in the peer list is a guest. While it stays connected, it is dialled at the address in its greeting. That lets a node
+ * An admitted node may be missing from the peer list. While it stays connected, it is dialled at the address in its greeting. That lets a node
  * respond to a new leader that its log does not name yet.
  */
 export class PeerLinks implements PeerNetwork {
@@ -208,7 +208,7 @@ class OutgoingLink {
   #openedAtMs = 0;
   /** The failed attempts of this round. A round tries the peer's addresses in turn. */
   #failed: ConnectionEnd[] = [];
-  /** What was reported last, so that it is not repeated. */
+  /** The failures reported for the last round, so that they are not repeated. */
   #reported: ReadonlySet<string> = new Set();
 
   constructor(peer: NodeId, known: readonly string[], options: PeerLinksOptions) {
@@ -242,14 +242,14 @@ class OutgoingLink {
     );
   }
 
-  /** The peer has connected to us, and has sent its address. Dial it without waiting. */
+  /** Called when the peer has connected to us, with the address that it advertised. Dials it without waiting. */
   cameIn(address: string | null): void {
     if (address !== null) this.#route.says(address);
     this.#suspicion.refuted();
     this.#dialNow();
   }
 
-  /** The peer's connection to us has ended. Dial now, because a refused connection shows that its process has exited. */
+  /** Called when the peer's connection to us has ended. Dials now, because a refused connection shows that its process has exited. */
   wentOut(): void {
     if (this.#state.kind === 'closed') return;
     this.#suspicion.begin();
@@ -373,6 +373,7 @@ class OutgoingLink {
 
 /** An exiting process resets its connections just before or after it stops listening. So a dial that is reset is retried at once, up to this many times. */
 const MAX_BROKEN_OFF = 3;
+/** The range of the random delay before an exit is reported. */
 const SHORTEST_MS = 1;
 const LONGEST_MS = 4;
 

@@ -34,12 +34,12 @@ export class FrameParser {
     this.#frameBytes = limits.frameBytes;
   }
 
-  /** Some bytes of the next frame have arrived. */
+  /** Whether a frame's header has arrived, but not yet all of its content. */
   get isMidFrame(): boolean {
     return this.#missing > 0;
   }
 
-  /** All frames that this chunk completes, in order. They may be views into the chunk. */
+  /** Returns all frames that this chunk completes, in order. They may be views into the chunk. */
   push(chunk: Uint8Array): Parsed {
     const frames: Uint8Array[] = [];
     let offset = 0;
@@ -69,7 +69,7 @@ export class FrameParser {
     } else this.#missing = length;
   }
 
-  /** The frame, if this was its last part. */
+  /** Adds bytes to the current frame. Returns the frame if it is complete. */
   #pushPart(part: Uint8Array): Uint8Array | null {
     this.#missing -= part.length;
     if (this.#missing > 0) {
@@ -93,7 +93,7 @@ export function wireBytes(frames: readonly Uint8Array[]): number {
   return bytes;
 }
 
-/** Frames as they go over the wire, for one write. Small ones are joined, large ones are not copied. */
+/** Encodes frames as a list of buffers for one write. Small frames are joined, and large ones are not copied. */
 export function wirePieces(frames: readonly Uint8Array[]): readonly Uint8Array[] {
   if (wireBytes(frames) <= COPIED_BYTES) return [encodeFrames(frames)];
   return frames.flatMap((frame) => {
@@ -103,7 +103,7 @@ export function wirePieces(frames: readonly Uint8Array[]): readonly Uint8Array[]
   });
 }
 
-/** Frames as they go over the wire, in one piece. */
+/** Encodes frames, each with its length prefix, into one buffer. */
 export function encodeFrames(frames: readonly Uint8Array[]): Uint8Array {
   const wire = Buffer.allocUnsafe(wireBytes(frames));
   let offset = 0;
@@ -125,7 +125,7 @@ type Opening =
       readonly greeting: Greeting;
       /** The sender's clock; undefined if it does not send it. */
       readonly clockMs?: number | undefined;
-      /** In an answer: the sender accepts a heartbeat connection that presents this token. Releases up to 0.5.3 send none, and get none. */
+      /** Only in the accepting node's greeting. It accepts a heartbeat connection that presents this token. Releases up to 0.5.3 send none, and get none. */
       readonly heartbeatToken?: string | undefined;
     }
   | HeartbeatOpening
@@ -302,7 +302,10 @@ function range(versions: VersionRange): string {
     : `${versions.lowest} to ${versions.highest}`;
 }
 
-/** The first byte of a receipt, which the receiving end sends periodically. Its clock may follow. The first release ignores the content. */
+/**
+ * The first byte of a receipt, a frame that the accepting node sends to show that it is reading. Its clock may follow. The first release ignores the
+ * content.
+ */
 const KIND = 1;
 const CLOCK_BYTES = 8;
 

@@ -8,7 +8,7 @@ import type { PipeService } from './pipe-service.ts';
 import { AddressQuotas, isOwnMachine, rateLimitKey } from './rate-limits.ts';
 import { EVICTED, NO_PROXY_HEADER, SHUTTING_DOWN } from './failure-reasons.ts';
 
-/** Accepts sockets: finds the client behind a proxy, refuses connections above the limits, and registers the others. */
+/** Admits new sockets. It finds the client behind a proxy, refuses connections above the limits, and registers the others. */
 export class ConnectionLimits {
   readonly #service: PipeService;
   readonly #slots: ConnectionSlots;
@@ -17,7 +17,7 @@ export class ConnectionLimits {
   readonly #quotas: AddressQuotas;
   readonly #rules: ConnectionRules;
   #state: 'open' | 'closed' = 'open';
-  /** Never reset, not even by a new incarnation, so a late event of an old connection cannot affect a new one. */
+  /** The last connection number. It is never reset, not even by a new incarnation, so a late event of an old connection cannot affect a new one. */
   #lastNumber = 0;
 
   constructor(service: PipeService) {
@@ -49,7 +49,7 @@ export class ConnectionLimits {
     return introduced.rest;
   }
 
-  /** The socket has ended or closed. Returns whether its proxy header was still missing. */
+  /** Forgets a socket that has ended or closed. Returns whether its PROXY header was still missing. */
   over(socket: SocketId): boolean {
     return this.#proxied.over(socket);
   }
@@ -128,7 +128,7 @@ export const rulesBy = (options: PipeOptions): ConnectionRules => ({
   },
 });
 
-/** Extra slots reserved for addresses without a connection: this many, or this share of the limit if that is less. */
+/** Extra slots are reserved for addresses without a connection. Their number is `RESERVED_SLOTS`, or `RESERVED_SHARE` of the limit if that is less. */
 const RESERVED_SLOTS = 64;
 const RESERVED_SHARE = 1 / 16;
 
@@ -199,8 +199,8 @@ const EVICTION_GRACE_MS = 60_000;
 const POLL_EVERY_MS = 1_000;
 
 /**
- * Chooses the connection to evict when all slots are taken. Candidates have been open for a minute and are not logged in. The address with the most
- * connections goes first, and its oldest connection.
+ * Chooses the connection to evict when all slots are taken. Candidates have been open for a minute and are not logged in. It prefers the address with
+ * the most connections, and then the oldest connection.
  */
 class IdleConnections {
   readonly #slots: ConnectionSlots;
@@ -212,13 +212,14 @@ class IdleConnections {
     this.#slots = places;
   }
 
-  /** Returns the connection to close for a newcomer from `address`. `where`: which limit is reached. */
+  /** Returns the connection to evict for a new one from `address`. `where` is the limit that was reached. */
   whoMakesWay(
     address: string,
     where: 'node' | 'address',
     connections: Iterable<Connection>,
     nowMs: number,
   ): Connection | undefined {
+    // A client may evict connections of its own address or, if the node is full, of an address that has more connections.
     const mayGo = (idle: Connection): boolean =>
       idle.place === address ||
       (where === 'node' && this.#slots.countOf(idle.place) > this.#slots.countOf(address));
@@ -285,7 +286,7 @@ class Proxied {
     return { listener, address: header.address ?? address, rest: waiting.bytes.subarray(header.length) };
   }
 
-  /** The connection has ended. Returns whether its header was still missing. */
+  /** Forgets a socket that has ended. Returns whether its header was still missing. */
   over(socket: SocketId): boolean {
     return this.#waiting.delete(socket);
   }

@@ -75,8 +75,9 @@ export class Answers {
   #runnable: Job[] = [];
   /** Jobs that are paused because their connection's output buffer is full. */
   readonly #heldBack = new Map<Connection, Job>();
-  /** Patterns that wait to be compiled, and requests whose pattern is in memory. */
+  /** Searches whose pattern waits to be compiled. */
   #uncompiled: PatternSearch[] = [];
+  /** Requests whose compiled pattern is in memory. */
   readonly #withPattern = new Set<PendingRequest>();
   /** Set by the answer that has just yielded, if it waits for old messages from the disk. */
   #awaited: PendingReads | null = null;
@@ -173,7 +174,7 @@ export class Answers {
     }
     // A step without output needs no buffer space.
     if (value === '' || !this.#isFull(connection)) return 'more';
-    // Only questions are buffered. Lists and mailboxes read the rest from the state when they resume.
+    // Only a question's remaining answer is buffered. Lists and mailboxes read the rest from the state when they resume.
     const isKept = item.request.kind === 'question' && connection.answerCharacters === 0;
     this.#heldBack.set(connection, isKept ? { ...job, pieces: bufferRest(connection, pieces) } : job);
     return 'held-back';
@@ -250,6 +251,7 @@ export class Answers {
       : { lines: [publicKeyOf(push.key)], words: 'end' };
   }
 
+  /** Answers an `upload` question with a URL that allows the upload of one file. The ticket is the signed token in that URL. */
   #ticket(connection: Connection, item: PendingRequest, account: AccountIndex, bytes: number): void {
     const { views, files } = this.#context;
     const limit = views.files()?.limits.file ?? 0;
@@ -276,7 +278,7 @@ export class Answers {
 
   // ---- lists of names ----
 
-  /** `2` and `2|pattern`. The pattern is compiled later, so that an expensive one does not block the parser. */
+  /** Handles the requests `2` and `2|pattern`, which list account names. The pattern is compiled later, so that an expensive one does not block the parser. */
   list(connection: Connection, item: PendingRequest, pattern: string | null): void {
     if (pattern === null) {
       this.#readNames(connection, item, null);
@@ -309,7 +311,7 @@ export class Answers {
     this.#readNames(connection, item, { source: pattern, compiled: answer.pattern });
   }
 
-  /** The connection that has used the least work so far is next, so constant searching does not delay others. */
+  /** Dequeues the search of the connection that has used the least work so far, so that constant searching does not delay others. */
   #takeUncompiled(): PatternSearch {
     const next = this.#uncompiled.reduce((least, it) =>
       it.connection.searchSteps < least.connection.searchSteps ? it : least,

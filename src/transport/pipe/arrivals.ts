@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import type { SocketId } from './pipe-context.ts';
 import { keyOf, unacknowledgedBy } from './tcp-table.ts';
 
-/** Reading the kernel's table blocks the node for a millisecond or more. The pause after a read is this many times as long. */
+/** Reading the kernel's TCP table blocks the node for a millisecond or more. The pause after a read is the read's duration times this factor. */
 const PAUSE_AFTER_READ = { soon: 49, 'at-once': 1 };
 const SHORTEST_READ_MS = 0.5;
 /** Without the table, bytes count as arrived if the connection is still open after this time. */
@@ -17,8 +17,8 @@ interface Followed {
 type OnArrived = (id: SocketId, bytes: number, input: 'open' | 'ended') => void;
 
 /**
- * Finds out how many bytes each client's system has acknowledged. A completed write proves nothing, because the kernel also accepts bytes for a client that
- * is gone or unreachable. One read of the table serves all sockets.
+ * Determines how many bytes each client has acknowledged at the TCP level, from the kernel's TCP table (see `tcp-table.ts`). A completed write proves
+ * nothing, because the kernel also accepts bytes for a client that is gone or unreachable. One read of the table serves all sockets.
  */
 export class Arrivals {
   readonly #find: (id: SocketId) => Followed | undefined;
@@ -82,7 +82,10 @@ export class Arrivals {
   }
 }
 
-/** After the end of input, only a write reveals a reset. A failed write closes the socket. */
+/**
+ * Calls `then` if the socket is still open. It probes with an empty write, because after the end of input only a write reveals a reset. A failed
+ * write closes the socket.
+ */
 function ifOpen(tcp: Socket, then: () => void): void {
   if (!tcp.writable) return;
   tcp.write('', (error) => {

@@ -10,23 +10,23 @@ import type { PipeService } from './pipe-service.ts';
 
 const HEX_DIGITS = 32;
 
-/** What the cluster stores instead of the secret client ID. */
+/** Returns the hash that the cluster stores instead of the secret client ID. */
 export const clientKeyOf = (clientId: string): ClientKey =>
   clientKey(createHash('sha256').update(clientId).digest('hex').slice(0, HEX_DIGITS));
 
-/** What the cluster stores instead of the code of an invitation, which people may type in capitals. */
+/** Returns the stored hash of an invitation code. Case is ignored, because people may type the code in capitals. */
 export const invitationKeyOf = (code: string): string =>
   createHash('sha256').update(`invitation ${code.toLowerCase()}`).digest('hex').slice(0, HEX_DIGITS);
 
-/** What the cluster stores instead of a login code. */
+/** Returns the stored hash of a login code. */
 export const passKeyOf = (code: string): string =>
   createHash('sha256').update(`pass ${code}`).digest('hex').slice(0, HEX_DIGITS);
 
-/** What the cluster stores instead of an app password. */
+/** Returns the stored hash of an app password. */
 export const appKeyOf = (code: string): string =>
   createHash('sha256').update(`app ${code}`).digest('hex').slice(0, HEX_DIGITS);
 
-/** What the cluster stores instead of the code of a webhook. */
+/** Returns the stored hash of a webhook's code. */
 export const hookKeyOf = (code: string): string =>
   createHash('sha256').update(`hook ${code}`).digest('hex').slice(0, HEX_DIGITS);
 
@@ -34,7 +34,7 @@ export const hookKeyOf = (code: string): string =>
 export const fingerprintOf = (clientId: string, command: string): string =>
   createHmac('sha256', clientId).update(command).digest('hex').slice(0, HEX_DIGITS);
 
-/** Nicks are often reused, and each guest needs a client ID that the chat has not seen. */
+/** How many client IDs are derived per nick. Nicks are often reused, and each IRC guest needs an ID that the chat has not seen. */
 const IDS_FOR_A_GUEST = 64;
 
 /** Yields the possible client IDs of IRC guests with this nick. They are derived from a cluster secret, so only nodes can compute them. */
@@ -45,7 +45,7 @@ export function* guestIdsOf(chat: ChatViews, nick: string): Generator<string> {
     yield createHmac('sha256', secret).update(`irc guest ${id} ${nick.toLowerCase()}`).digest('base64url');
 }
 
-/** Returns the guest client of an account that is a guest, or was one before it got a password. Otherwise null. */
+/** Returns the client key that an account used as an IRC guest, even if it has a password by now. Null if there is none. */
 export function guestOf(chat: ChatViews, nick: string, account: AccountIndex): ClientKey | null {
   for (const id of guestIdsOf(chat, nick)) {
     const key = clientKeyOf(id);
@@ -56,7 +56,7 @@ export function guestOf(chat: ChatViews, nick: string, account: AccountIndex): C
 
 /** Device slots for simultaneous clients of one account that give no device name. */
 const UNNAMED_SLOTS = ['/1', '/2', '/3', '/4'] as const;
-/** A forgotten device may come back under a new key. This many keys are tried. */
+/** How many client IDs are tried for one device. A device that the cluster has forgotten needs a new ID. */
 const MAX_LIVES = 16;
 
 /** A fixed fingerprint for `attach`, so that the password is not fingerprinted. */
@@ -64,9 +64,9 @@ const FINGERPRINT = createHash('sha256').update('attach').digest('hex').slice(0,
 
 type Attach = Extract<Request, { readonly kind: 'attach' }>;
 
-/** The client ID of a device whose client cannot keep one. */
+/** A device whose client ID this node derives, because its client cannot store one. */
 interface Device {
-  /** In a form that no client can send, so it cannot be taken over without the password. */
+  /** It has a form that no client can send, so the device cannot be taken over without the password. */
   readonly clientId: string;
   readonly key: ClientKey;
   /** The device's next unused command number. */
@@ -89,7 +89,7 @@ export class Attachments {
   readonly #service: PipeService;
   /** Slots reserved for requests that are not answered yet. */
   readonly #reserved = new Map<PendingRequest, ClientKey>();
-  /** This node's own slots come first, because two nodes may assign a slot to the same user at the same time. */
+  /** The slots in order of preference. Each node prefers different ones, because two nodes may assign a slot to the same user at the same time. */
   readonly #unnamedSlots: readonly string[];
 
   constructor(service: PipeService) {
@@ -117,6 +117,7 @@ export class Attachments {
     const device =
       request.device === '' ? this.#freeSlot(account, id) : this.#deviceOf(account, request.device);
     this.#reserved.set(item, device.key);
+    // `floor` is the lowest command number whose reply the client has not received.
     const hello = { kind: 'hello-device', client: device.key, floor: device.next } as const;
     const greeted = yield* runner.submitted(item, hello, null);
     if (greeted.kind !== 'hello') return replyTo(request, greeted as ShortResult);
@@ -140,6 +141,7 @@ export class Attachments {
       : { kind: 'attach', id, proof, after };
   }
 
+  /** Picks the device for a client that gave no device name. It is a slot that is not connected, or else the least recently used one. */
   #freeSlot(account: AccountIndex, id: string): Device {
     const all = this.#unnamedSlots.map((name) => this.#deviceOf(account, name));
     const { views } = this.#service.context;

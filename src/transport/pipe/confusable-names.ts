@@ -7,7 +7,7 @@ const NAMES_PER_TURN = 2_000;
 /** Finds accounts whose names look like a new name. Indexes all names once, over several turns, and after that only new ones. */
 export class ConfusableNames {
   readonly #views: ChatViews;
-  /** Maps a name's skeleton to the name's index in creation order. */
+  /** Maps a name's skeleton to the name's index in creation order. Names that look alike have the same skeleton. */
   readonly #places = new Map<string, number>();
   #known = 0;
 
@@ -31,7 +31,7 @@ export class ConfusableNames {
     return 'ready';
   }
 
-  /** The name of the account that looks like this one; undefined if there is none. */
+  /** Returns the existing account name that looks like `name`; undefined if there is none. */
   of(name: string): string | undefined {
     const place = this.#places.get(skeleton(name));
     return place === undefined ? undefined : this.#views.freezeNames().at(place);

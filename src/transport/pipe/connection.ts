@@ -12,7 +12,10 @@ import type { Feed } from './feeds.ts';
 import { TokenBucket, rateLimitKey, type RateLimit, type Quota } from './rate-limits.ts';
 import { isCostly } from './request-traits.ts';
 
-/** The identity of a connection, as far as its own commands have shown it. */
+/**
+ * What kind of connection this is. It is `plain` until a `hello` identifies it as a client, which numbers its commands and keeps its identity across
+ * connections.
+ */
 export type Role =
   | { readonly kind: 'plain' }
   | { readonly kind: 'client'; readonly clientId: string; readonly as: 'program' | 'device' }
@@ -24,7 +27,7 @@ type Phase =
   | { readonly kind: 'open' }
   /** The client or the node has ended the input. Commands already received are executed and answered before the connection closes. */
   | { readonly kind: 'finishing'; readonly by: 'client' | 'node' }
-  /** Everything is answered. Waits until its socket has taken the replies, at most until `dueAtMs`. */
+  /** All requests are answered. Waits until the socket has accepted the replies, at most until `dueAtMs`. `farewell` is the last text to write. */
   | { readonly kind: 'draining'; readonly farewell: string; readonly dueAtMs: number }
   /** Waits until the cluster has applied the logout, at most until `dueAtMs`. */
   | { readonly kind: 'logging-out'; readonly farewell: string; readonly dueAtMs: number }
@@ -47,13 +50,14 @@ export class Connection {
   readonly socket: SocketId;
   readonly number: ConnectionNumber;
   readonly listener: PipeListener;
-  /** `address` is the client's address, for logs. `place` is its rate-limit key. Only `comesFrom` changes them. */
+  /** The client's address, for logs. Only `comesFrom` changes it. */
   address: string;
+  /** The rate-limit key of `address`. */
   place: string;
   readonly openedAtMs: number;
   readonly framer: LineFramer;
   readonly bucket: TokenBucket;
-  /** The shared limits of its address; null: none. */
+  /** The limits that it shares with other connections from its address; null if there are none. */
   quota: Quota | null;
   readonly queue = new RequestQueue();
   readonly outbox = new Outbox();
@@ -61,7 +65,7 @@ export class Connection {
   role: Role = { kind: 'plain' };
   phase: Phase = { kind: 'open' };
   socketReading: 'on' | 'paused' = 'on';
-  /** The request that blocks the next one; null: none. */
+  /** The last request that was started, while it may still block the next one. See `allowsPipelining`. */
   gate: PendingRequest | null = null;
 
   /** The number of logins and hellos whose outcome is pending or will never be known. */
@@ -69,13 +73,16 @@ export class Connection {
   /** Whether a login or hello has succeeded. If so, or while one is pending, the node must submit a logout when the connection ends. */
   isBound = false;
 
-  /** Everything in flight up to this ordinal was written, by a push or by a reply. */
+  /**
+   * All in-flight messages up to this ordinal were written, by a push or by a reply. An ordinal is a message's sequence number among those in flight
+   * to this connection.
+   */
   pushedOrdinal = 0;
-  /** The ordinal of the last in-flight message that a collect reply carried. */
+  /** The ordinal of the last in-flight message in the reply to a collect, which is the request that reads the mailbox. */
   collectedOrdinal = 0;
   /** The number of collects whose reply is not written yet. Their messages are not pushed. */
   openCollects = 0;
-  /** Messages that the reply to a collect carried. */
+  /** Messages that were sent in the reply to a collect, and so must not be pushed. */
   readonly carriedByReply = new Set<MessageId>();
   /** The ordinal in the last `delivered` command. */
   deliveredOrdinal = 0;
@@ -86,11 +93,11 @@ export class Connection {
   app = '';
   /** How far the lines of its account's conversations were written. */
   feed: Feed | null = null;
-  /** How many more of these lines its device accepts; null: any number. */
+  /** How many more feed lines the device accepts; null if there is no limit. */
   lineCredit: number | null = null;
   /** Whether the device wants all missed lines instead of a gap notice. */
   wantsAllLines = false;
-  /** Whether the kinds of its lines carry their flags. Older clients would skip such lines. */
+  /** Whether lines are sent with flags in their kind field. Older clients would skip such lines. */
   wantsFlags = false;
   /** Room lines after this message ID are pushed to a plain connection. Null until its first command about rooms. */
   readsRoomsFrom: number | null = null;
@@ -98,8 +105,9 @@ export class Connection {
   watchesPeople = false;
   /** Whether the connection gets `!activity` notices. */
   watchesActivity = false;
-  /** Whether the client waits in the password queue and gets notices of its position. `toldPlace` is the best position sent so far. */
+  /** Whether the client sent `queue`, so that it waits in the password queue and gets notices of its position. */
   wantsPlace = false;
+  /** The best queue position sent so far. */
   toldPlace = Infinity;
   /** Characters of an answer that are buffered until the socket has room. */
   answerCharacters = 0;
@@ -139,7 +147,7 @@ export class Connection {
     this.quota = quota;
   }
 
-  /** Whether it, or its address, has reached its rate limit. */
+  /** Whether the connection or its address has reached its rate limit. */
   isTooFast(nowMs: number): boolean {
     return this.bucket.isEmpty(nowMs) || this.quota?.commands.isEmpty(nowMs) === true;
   }
@@ -153,7 +161,7 @@ export class Connection {
     return this.queue.front?.progress.kind === 'streaming';
   }
 
-  /** Whether lines or requests can continue once its socket has taken what was written. */
+  /** Whether lines or requests are waiting that may continue once the output buffer has room. */
   get waitsForRoom(): boolean {
     return this.framer.hasBacklog || this.queue.nextToStart !== undefined;
   }
@@ -166,7 +174,7 @@ export class Connection {
     return phase.kind === 'open' && queue.length === 0 && isTaken && isRead;
   }
 
-  /** Whether messages were written that may not have arrived yet. False for clients, which acknowledge messages themselves. */
+  /** Whether chat messages were written that may not have arrived yet. Always false for the role `client`, which acknowledges messages itself. */
   get hasOpenMail(): boolean {
     return this.role.kind !== 'client' && this.outbox.holdsOpenMail;
   }
@@ -183,7 +191,7 @@ export class Connection {
     return framer.heldBytes + requests + outbox.bufferedBytes + this.answerCharacters;
   }
 
-  /** Whether the cluster knows of the connection, or may know of it. */
+  /** Whether the replicated state has, or may have, a record of the connection. */
   get needsLogout(): boolean {
     return this.isBound || this.openBindings > 0;
   }
@@ -255,7 +263,7 @@ export class PendingRequest {
   }
 }
 
-/** A larger ring is freed when the queue is empty. */
+/** An empty queue frees its ring buffer if the capacity is above this. */
 const KEPT_CAPACITY = 64;
 
 /** A connection's requests in arrival order. They are started and answered in that order. */
@@ -268,12 +276,12 @@ export class RequestQueue {
   #characters = 0;
   #costly = 0;
 
-  /** The length of all its commands together. */
+  /** The total length of the queued commands. */
   get characters(): number {
     return this.#characters;
   }
 
-  /** How many of its commands have a cost that grows with the state. */
+  /** How many queued commands have a cost that grows with the state. */
   get costly(): number {
     return this.#costly;
   }

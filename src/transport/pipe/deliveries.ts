@@ -15,8 +15,8 @@ interface Takeover {
 }
 
 /**
- * Reports to the cluster which messages have arrived at plain connections, as one watermark per connection. Each report is delayed by
- * `deliveredAfterMs`. The delay batches messages, and leaves time for the TCP reset that follows if the client exits with unread data.
+ * Reports to the cluster which messages have arrived at plain connections (those without a `hello`), as one watermark per connection. Each report is
+ * delayed by `deliveredAfterMs`. The delay batches messages, and leaves time for the TCP reset that follows if the client exits with unread data.
  */
 export class Deliveries {
   readonly #service: PipeService;
@@ -45,8 +45,8 @@ export class Deliveries {
   }
 
   /**
-   * Delays a login while the account's previous connection has unconfirmed messages. The login returns those to the mailbox, so without the delay it could
-   * overtake the report of a `bye` at another node, and the user would read them twice.
+   * Delays a login while the account's previous connection has unconfirmed messages, because the login returns those to the mailbox. Without the
+   * delay, it could overtake the delivery report that another node submits after a `bye`. The user would then read the messages twice.
    */
   *beforeTakeover(item: PendingRequest, account: AccountIndex): Steps<void> {
     const { views, node, clock } = this.#service.context;
@@ -104,7 +104,7 @@ export class Deliveries {
     this.gather(connection);
   }
 
-  /** The command was not executed, so report it again. */
+  /** Schedules the report again, because its command was not executed. */
   failed(connection: Connection): void {
     if (connection.phase.kind === 'gone') return;
     connection.deliveredOrdinal = 0;

@@ -20,15 +20,16 @@ const BATCHES_PER_TURN = 4;
 /** `held`: the output buffer is full. `more`: other connections go first. `loading`: a disk read is pending. */
 type Outcome = 'done' | 'held' | 'more' | 'loading';
 
-/** How far a connection has been sent its account's lines. */
+/** A connection's position in the lines of its account's conversations. */
 export interface Feed {
   readonly account: number;
+  /** The ID of the last line that was sent or skipped. */
   upTo: number;
-  /** After a long absence, only messages that no device has received are sent, up to `end`. */
+  /** The range of IDs that is skipped after a long absence. From it, only messages that no device has received are sent. */
   gap: { from: number; readonly end: number } | null;
-  /** Whether it is still to be decided if there is a gap. */
+  /** True until the feed has checked whether the device is far enough behind for a gap. */
   mayHaveGap: boolean;
-  /** The view that waits for the history file. Nothing above changes until it has finished. */
+  /** A suspended read that waits for the history file. The other fields do not change until it has finished. */
   loading: {
     readonly views: ConversationViews;
     readonly view: Generator<Pause, unknown>;
@@ -142,6 +143,7 @@ export class Feeds {
     );
   }
 
+  /** Writes batches of lines until the feed is up to date or has to wait. */
   #goOn(
     connection: Connection,
     feed: Feed,
@@ -156,7 +158,7 @@ export class Feeds {
       const query = { max: batchFor(connection), of, looks: 4 * BATCH, characters: BATCH_CHARACTERS };
       const next = this.#read(connection, feed, views, () => views.loadLines(account, feed.upTo, query));
       if (next === null) return 'loading';
-      // The credit may have been limited while the disk was reading.
+      // The device may have set a credit limit during the disk read.
       if (next.lines.length > batchFor(connection)) continue;
       this.#writeAll(connection, next.lines, format);
       feed.upTo = next.upTo;
@@ -164,14 +166,14 @@ export class Feeds {
     return 'done';
   }
 
-  /** Begins a view, or resumes the one that the same call began before. Null while it waits for the disk. */
+  /** Starts a read with `begin`, or resumes the one that was suspended at this call. Returns null while it waits for the disk. */
   #read<Result>(
     connection: Connection,
     feed: Feed,
     views: ConversationViews,
     begin: () => Generator<Pause, Result>,
   ): Result | null {
-    // A snapshot may have replaced the state.
+    // Discard the suspended read if a snapshot has replaced the state.
     const loading = feed.loading?.views === views ? feed.loading : null;
     if (loading?.reads.isDone === false && !this.#mayBlock) return null;
     const view = (loading?.view as Generator<Pause, Result> | undefined) ?? begin();

@@ -11,6 +11,7 @@ import type { Upload } from '../../file-store/upload.ts';
 import { wait, type PendingRequest, type Steps } from './connection.ts';
 import type { PipeService } from './pipe-service.ts';
 
+/** An upload ticket, which is a signed token that allows one upload, or the reason why none was issued. */
 export type TicketAnswer =
   | { readonly ticket: string }
   /** Clients retry automatically after `unavailable`. */
@@ -34,7 +35,7 @@ export function readable<Message extends { readonly text: string }>(
   files: FileService | undefined,
   reader: 'person' | 'program',
 ): Message {
-  // Nearly every message.
+  // Fast path for nearly every message.
   if (!message.text.includes('/files/')) return message;
   const text = completeFileText(message.text, files?.site ?? null);
   return { ...message, text: reader === 'person' ? plainFileText(text) : text };
@@ -46,7 +47,7 @@ type Secured = Omit<Upload, 'account'>;
 const NO_FILES = nothingDone('this node keeps no files');
 const NO_SIZE = { width: null, height: null };
 
-/** Sends files: makes sure that a majority has the bytes, and then submits the command. */
+/** Handles a request that sends files. It waits until a majority of the nodes has them, and then submits the command. */
 export function* sendFile(service: PipeService, item: PendingRequest, request: SendFile): Steps {
   const { views, files, node } = service.context;
   const { connection } = item;
@@ -54,7 +55,7 @@ export function* sendFile(service: PipeService, item: PendingRequest, request: S
   if (account === null) return NOT_LOGGED_IN;
   const uploads: Secured[] = [];
   for (const id of 'ids' in request ? request.ids : [request.id]) {
-    // A message may already have this file. The cluster knows whether this is a repetition of the same command.
+    // If a message already has this file, submit anyway. Only the cluster can detect whether this is a retry of that command.
     const sent = views.files()?.find(id) ?? null;
     if (sent === null && files === undefined) return NO_FILES;
     const known = sent === null ? yield* secured(service, item, id, account.index) : { ...sent, ...NO_SIZE };

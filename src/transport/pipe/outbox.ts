@@ -4,7 +4,10 @@ import type { PipeService } from './pipe-service.ts';
 
 /** Links an offset in a connection's output to the last in-flight message written before it. */
 interface Mark {
-  /** The total number of bytes written to the socket, up to and including the message at `ordinal`. */
+  /**
+   * The total number of bytes written to the socket, up to and including the message at `ordinal`. The ordinal is its sequence number among those in
+   * flight.
+   */
   readonly atByte: number;
   readonly ordinal: number;
   readonly atMs: number;
@@ -30,7 +33,7 @@ export class Outbox {
     return this.#writtenBytes - this.#takenBytes + this.#gathered.length;
   }
 
-  /** Everything in flight to the connection up to this ordinal has arrived. */
+  /** All in-flight messages up to this ordinal have reached the client. */
   get arrivedOrdinal(): number {
     return this.#arrivedOrdinal;
   }
@@ -40,7 +43,7 @@ export class Outbox {
     return this.#gatheredOrdinal > this.#arrivedOrdinal;
   }
 
-  /** The socket is closed: further output is dropped. */
+  /** Whether the socket is closed, so that further output is dropped. */
   get isAbandoned(): boolean {
     return this.#abandoned;
   }
@@ -54,14 +57,14 @@ export class Outbox {
     this.#gatheredOrdinal = Math.max(this.#gatheredOrdinal, ordinal);
   }
 
-  /** Takes everything that was collected. Write it now, and then call `written`. */
+  /** Removes and returns the collected text. The caller must write it now, and then call `written`. */
   takeText(characters: 'all' | 'ascii-only'): string {
     const text = this.#gathered;
     this.#gathered = '';
     return characters === 'all' ? text : asciiOnly(text);
   }
 
-  /** The text from `takeText` was written, and took this many bytes. */
+  /** Records that the text from `takeText` was written, and its size in bytes. */
   written(bytes: number, nowMs: number): void {
     if (this.#abandoned) return;
     if (bytes > 0 && this.#writtenBytes === this.#takenBytes) this.#lastProgressAtMs = nowMs;
@@ -71,7 +74,7 @@ export class Outbox {
     this.#marks.push({ atByte: this.#writtenBytes, ordinal: this.#gatheredOrdinal, atMs: nowMs });
   }
 
-  /** The socket has taken that many more bytes. */
+  /** Records that the socket has accepted `bytes` more bytes. */
   taken(bytes: number, nowMs: number): void {
     this.#takenBytes += bytes;
     this.#lastProgressAtMs = nowMs;
@@ -88,7 +91,7 @@ export class Outbox {
     if (passed > 0) this.#marks.splice(0, passed);
   }
 
-  /** Mail that was written after this time does not count as delivered, even if it arrives. */
+  /** Ensures that messages written after the time `ms` do not count as delivered, even if they arrive. */
   disownMailSince(ms: number): void {
     this.#marks = this.#marks.filter(({ atMs }) => atMs <= ms);
     this.#markedOrdinal = this.#marks.at(-1)?.ordinal ?? this.#arrivedOrdinal;
@@ -102,13 +105,13 @@ export class Outbox {
     this.#takenBytes = this.#writtenBytes;
   }
 
-  /** How long bytes have waited without the socket taking any; 0 if none wait. */
+  /** Returns how long the socket has accepted none of the pending bytes; 0 if none are pending. */
   silentMs(nowMs: number): number {
     return this.#writtenBytes > this.#takenBytes ? nowMs - this.#lastProgressAtMs : 0;
   }
 }
 
-/** Collects the output of a turn: one write to each socket, when the turn is over. */
+/** Batches the output of a turn into one write per socket, at the end of the turn. */
 export class Writes {
   readonly #service: PipeService;
   /** Connections with `waitsForFlush` set, and some that were flushed since. */
@@ -150,7 +153,7 @@ export class Writes {
     this.#flush(connection, this.#service.context.clock.nowMs());
   }
 
-  /** The socket has taken that many more bytes. */
+  /** Records that the socket has accepted `bytes` more bytes. */
   taken(connection: Connection, bytes: number): void {
     connection.outbox.taken(bytes, this.#service.context.clock.nowMs());
   }

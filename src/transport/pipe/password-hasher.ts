@@ -38,7 +38,7 @@ export class PasswordHasher {
   readonly #proven: PasswordCache;
   readonly #pool: ScryptPool;
   readonly #nowMs: () => number;
-  /** When the last check against a stored hash began, unless it succeeded. */
+  /** For each stored hash, the start time of its last check. A successful check removes the entry. */
   readonly #guessedAtMs = new RecentMap<string, number>(CACHE_SIZE);
 
   constructor(nowMs: () => number = () => performance.now(), pool = new ScryptPool()) {
@@ -109,7 +109,7 @@ const decomposed = (password: string): string => normalised(password, 'NFD');
 const normalised = (password: string, form: 'NFC' | 'NFD'): string =>
   withFewMarks(password) === password ? password.normalize(form) : password;
 
-/** The forms in which this password may have been hashed. Nearly always one. */
+/** Returns the Unicode forms in which this password may have been hashed. There is nearly always just one. */
 const formsOf = (password: string, { ofForm }: StoredHash): readonly string[] => {
   const typed = composed(password);
   return ofForm === 'normalised' ? [typed] : [...new Set([typed, password, decomposed(password)])];

@@ -95,14 +95,14 @@ export class PasswordJobs {
     return this.#running.has(job);
   }
 
-  /** The result is no longer needed. A job that has begun is finished anyway. */
+  /** Cancels a queued job. A running job is finished anyway. */
   drop(job: PasswordJobId): void {
     const question = this.#open.get(job);
     if (question !== undefined && this.#turns.remove(question.item.connection, job) === 'removed')
       this.#open.delete(job);
   }
 
-  /** Queues a waiting job again, because its connection may now belong to another class. */
+  /** Queues a waiting job again, because its connection may now belong to another class in `PasswordScheduler`. */
   requeue(job: PasswordJobId): void {
     const question = this.#open.get(job);
     if (question !== undefined && this.#turns.remove(question.item.connection, job) === 'removed')
@@ -183,12 +183,16 @@ class RoundRobin {
 }
 
 /**
- * Decides which password job runs next. It rotates among four classes of connections: new ones, new ones that sent `queue`, those whose last password
- * was right, and those whose last password was wrong or that have closed. Within a class it rotates among addresses, and then among their
- * connections. So attackers do not delay other users, even at the same address.
+ * Decides which password job runs next. It rotates among four classes of connections:
+ * - new ones
+ * - new ones that sent `queue`, and so are willing to wait
+ * - those whose last password was right
+ * - those whose last password was wrong, or that have closed
+ *
+ * Within a class it rotates among addresses, and then among their connections. So attackers do not delay other users, even at the same address.
  */
 class PasswordScheduler {
-  /** The newest first. Under overload the oldest would time out anyway, and newcomers are served. */
+  /** The newest job runs first, because under overload the oldest would time out anyway. */
   readonly #newcomers = new RoundRobin('newest');
   /** These clients do not time out, so the oldest goes first. */
   readonly #patient = new RoundRobin('oldest');

@@ -28,7 +28,7 @@ const MAX_CUTS = 4;
 /** How long a password may stay queued if its client sent `queue`. */
 const QUEUE_MS = 600_000;
 
-/** Handles requests with a password: has it hashed or checked, and submits the command. */
+/** Handles requests that contain a password. It has the password hashed or checked, and then submits the command. */
 export class PasswordRequests {
   readonly #service: PipeService;
   readonly #jobs: PasswordJobs;
@@ -45,7 +45,7 @@ export class PasswordRequests {
     const { context, reads, runner } = this.#service;
     const { quota } = item.connection;
     if (this.#whyClosed(code) !== null) {
-      // This replica may not know the invitation yet.
+      // This replica may not have applied the invitation yet.
       yield* reads.safe(item);
       const why = this.#whyClosed(code);
       if (why !== null && runner.recalled(item.connection, item) === undefined)
@@ -65,7 +65,7 @@ export class PasswordRequests {
     );
   }
 
-  /** Why an account cannot be created with this invitation; null if the cluster decides. */
+  /** Returns why no account can be created with this invitation code, or without one. Null leaves the decision to the cluster. */
   #whyClosed(code: string | null): Refusal | null {
     const people = this.#service.context.views.people();
     if (people === null) return null;
@@ -223,7 +223,7 @@ export class PasswordRequests {
     this.#jobs.drop(job);
   }
 
-  /** The socket is closed. Its requests must not delay other clients. */
+  /** Shortens the deadline and lowers the priority of a closed connection's password job, so that it does not delay other clients. */
   closed({ gate, queue }: Connection): void {
     if (gate?.progress.kind !== 'hashing') return;
     const { clock, options } = this.#service.context;

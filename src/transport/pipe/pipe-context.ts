@@ -55,13 +55,13 @@ export interface PipeContext {
   readonly companyLogins?: CompanyLoginService;
   /** Undefined if this node sends no email. */
   readonly accountMail?: AccountMailService;
-  /** Whether nodes would call this push address. `added`: the services that operators added. */
+  /** Whether nodes may call this Web Push address. `added` lists the services that operators added. */
   readonly mayPushTo?: (address: string, added: readonly string[]) => boolean;
-  /** Called for each message that this node has accepted. */
+  /** Called for each chat message that was submitted through this node, once it is applied. */
   readonly onSaid?: (id: MessageId) => void;
   /** Called with reports about attackers, for the log. */
   readonly report?: Reporter;
-  /** The nodes of this node's configuration, which clients know already. */
+  /** The nodes in this node's configuration. Clients are assumed to have this list already. */
   readonly nodes?: readonly ReachableNode[];
 }
 
@@ -79,8 +79,8 @@ export const passwordJobId = (n: number): PasswordJobId => n as PasswordJobId;
 /** The output of the service. These functions must not call the service before they return. */
 export interface PipeOutput {
   /**
-   * Writes text to the socket. `bytes`: its length in UTF-8, which is its number of characters if it is ASCII. The server calls `taken` once the socket has
-   * taken them.
+   * Writes text to the socket. `bytes` is its length in UTF-8, which equals its number of characters if it is ASCII. The server calls `taken` once
+   * the socket has accepted the bytes.
    */
   write(socket: SocketId, text: string, bytes: number): void;
   /**
@@ -88,9 +88,9 @@ export interface PipeOutput {
    * socket closes first.
    */
   follow(socket: SocketId, when: 'soon' | 'at-once'): void;
-  /** Closes the socket once it has taken what was written. The service has forgotten it. */
+  /** Closes the socket after its pending output. The service no longer tracks it. */
   end(socket: SocketId): void;
-  /** Closes the socket at once. The service has forgotten it. */
+  /** Closes the socket at once. The service no longer tracks it. */
   destroy(socket: SocketId): void;
   pauseReading(socket: SocketId): void;
   resumeReading(socket: SocketId): void;
@@ -114,17 +114,17 @@ export type PasswordAnswer =
 
 /** Describes the listener that accepted a connection. */
 export interface PipeListener {
-  /** Who can reach it. It may change. */
+  /** Whether only this machine or the network can reach the listener. The value may change at runtime. */
   readonly reach: 'loopback' | 'network';
-  /** Whether a silence may end a command without a newline. Never with TLS or WebSockets. */
+  /** With `guess`, a pause in the input may end a command that has no newline. TLS and WebSockets always use `lines`. */
   readonly framing: 'guess' | 'lines';
-  /** Clients that use TLS are only sent to TLS ports of other nodes. */
+  /** Marks a TLS listener or the node's IRC service. Clients that use TLS are only redirected to TLS ports of other nodes. */
   readonly by?: 'tls' | 'irc';
   /** The timeout for password checks on this listener, if it is longer than the command timeout. */
   readonly passwordWithinMs?: number;
   /** Returns the client address of a proxied connection, according to the currently trusted proxies. */
   readonly from?: () => string;
-  /** Languages that a browser wants, as in `accept-language`. */
+  /** The browser's `accept-language` header. */
   readonly languages?: string | undefined;
 }
 
@@ -137,11 +137,11 @@ export interface PipeOptions {
   readonly commandTimeoutMs: number;
   /** The pause that ends a command without a newline, on listeners with `guess` framing. 0 disables this. */
   readonly unframedAfterMs: number;
-  /** How long deliveries are collected before they are submitted. */
+  /** How long reports of delivered messages are batched before they are submitted. */
   readonly deliveredAfterMs: number;
-  /** A connection whose socket has taken nothing for this long, while bytes wait for it, is closed. */
+  /** A connection is closed if its socket accepts none of its pending output for this long. */
   readonly stalledAfterMs: number;
-  /** A line's length without its newline. */
+  /** The maximum length of a line, without its newline. */
   readonly maxLineBytes: number;
   /** The most characters in a pattern. */
   readonly maxPatternLength: number;
@@ -151,7 +151,7 @@ export interface PipeOptions {
   readonly outputBytesPerConnection: number;
   /** A device that is further behind gets a gap notice, and can request the missing lines. */
   readonly mostLinesBehind: number;
-  /** Approximate bytes that wait for all connections together: lines, requests and answers. Above it the slowest readers are closed. */
+  /** The approximate memory limit for the buffered lines, requests and answers of all connections. Above it, the slowest readers are closed. */
   readonly maxHeldBytes: number;
   /** The most connections to this node, in total and from one address. */
   readonly maxConnections: number;
@@ -170,11 +170,11 @@ export interface PipeOptions {
   readonly freeGuesses: number;
   /** Passwords that are hashed or checked at the same time. Each takes a thread of Node's pool and 32 MiB. */
   readonly passwordsAtOnce: number;
-  /** Patterns that are being matched at the same time; further ones wait. Each may hold some megabytes. */
+  /** The most patterns that are matched at the same time. Further ones wait, because each may hold some megabytes. */
   readonly maxActivePatterns: number;
-  /** Where accounts without a password may be made: through listeners on loopback, through all, or through none. */
+  /** The listeners through which accounts without a password may be created: those on loopback, all, or none. */
   readonly openAccounts: 'loopback' | 'everywhere' | 'nowhere';
-  /** `host:port` for IRC clients that come to the wrong port; null: there is none. */
+  /** The `host:port` that is suggested to IRC clients that connect to the wrong port; null if there is none. */
   readonly ircAddress: string | null;
 }
 

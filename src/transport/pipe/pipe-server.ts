@@ -19,7 +19,7 @@ import { closeDeadConnections } from './tcp-table.ts';
 const TICK_EVERY_MS = 10;
 /** The tick interval while nothing is pending. */
 const QUIET_TICK_EVERY_MS = 1_000;
-/** After this much silence the system sends keep-alives, and ends a connection that does not answer within some seconds. */
+/** The idle time after which TCP keep-alives start. A connection that does not answer them ends within some seconds. */
 const KEEP_ALIVE_AFTER_MS = 10_000;
 const LOOK_FOR_VANISHED_EVERY_MS = 10_000;
 /** How long an ended socket may go on sending before it is destroyed. */
@@ -54,8 +54,8 @@ interface Served {
 }
 
 /**
- * The I/O of the pipe service: sockets, timers and the password hasher. Makes no decisions. All output of one turn of the event loop goes to each socket in
- * one write.
+ * Does the I/O for `PipeService`, which makes all decisions. It owns the sockets, timers and the password hasher. All output of one turn of the event
+ * loop goes to each socket in one write.
  */
 export class PipeServer implements PipeOutput {
   readonly #options: PipeServerOptions;
@@ -293,10 +293,10 @@ const listenerOf = (server: Server): PipeListener => {
 
 /** The largest single write. Sockets only report complete writes, so small ones show the progress of a slow but steady reader. */
 const PIECE_BYTES = 64 * 1_024;
-/** Waiting text is collected up to this length, and then kept as bytes, which take half the memory and no garbage collection. */
+/** Queued text is collected up to this length, and then converted to bytes, which need half the memory and no garbage collection. */
 const GATHERED_CHARACTERS = 8 * 1_024;
 
-/** One client's socket, with the output that waits for earlier writes. */
+/** Wraps a client's socket, with one write in progress at a time and a queue for further output. */
 export class PipeSocket<Socket extends Writable> {
   readonly socket: Socket;
   readonly #onTaken: (bytes: number) => void;

@@ -74,12 +74,12 @@ export class PipeService implements LogListener<ChatResult> {
     this.#deadlines = new Deadlines(this);
   }
 
-  /** All connections, including closed ones that the cluster may still know of. */
+  /** All connections, including closed ones that are not logged out yet. */
   get all(): Iterable<Connection> {
     return this.#byNumber.values();
   }
 
-  /** Connections that are open, or still saying goodbye. */
+  /** The number of connections whose socket is still open. */
   get connections(): number {
     return this.#bySocket.size;
   }
@@ -125,7 +125,7 @@ export class PipeService implements LogListener<ChatResult> {
     this.problems.note('crowded', this.context.clock.nowMs());
   }
 
-  /** Bytes have arrived. The service keeps the buffer, so the caller must not change it. */
+  /** Handles bytes from a socket. The service keeps the buffer, so the caller must not change it. */
   received(socket: SocketId, bytes: Uint8Array): void {
     const connection = this.#bySocket.get(socket);
     if (connection?.phase.kind === 'open') this.flow.received(connection, bytes);
@@ -134,7 +134,7 @@ export class PipeService implements LogListener<ChatResult> {
     if (behindHeader !== null && behindHeader.length > 0) this.received(socket, behindHeader);
   }
 
-  /** The client has half-closed the socket, and may still be reading. */
+  /** Handles a half-close. The client sends nothing more, but may still be reading. */
   ended(socket: SocketId): void {
     if (this.#connectionLimits.over(socket)) {
       this.context.output.end(socket);
@@ -152,7 +152,7 @@ export class PipeService implements LogListener<ChatResult> {
     this.flow.finish(connection);
   }
 
-  /** The socket has closed. Its earlier commands are still executed, without a reader for the replies. */
+  /** Handles a closed socket. Its earlier commands are still executed, and the replies are dropped. */
   closed(socket: SocketId): void {
     this.#connectionLimits.over(socket);
     const connection = this.#bySocket.get(socket);
@@ -171,7 +171,7 @@ export class PipeService implements LogListener<ChatResult> {
     this.signOff.proceed(connection);
   }
 
-  /** The socket has taken that many more bytes of what was written to it. */
+  /** Called when the socket has accepted `bytes` more bytes of output. */
   taken(socket: SocketId, bytes: number): void {
     const connection = this.#bySocket.get(socket);
     if (connection === undefined) return;
@@ -183,12 +183,12 @@ export class PipeService implements LogListener<ChatResult> {
     this.signOff.proceed(connection);
   }
 
-  /** The client's system has acknowledged this many bytes in total. `input`: whether the kernel has received the end of the client's input. */
+  /** Called with the total number of bytes that the client has acknowledged over TCP. `input` is `ended` if the kernel has received the end of its input. */
   arrived(socket: SocketId, bytes: number, input: 'open' | 'ended'): void {
     const connection = this.#bySocket.get(socket);
     if (connection === undefined) return;
     const { phase } = connection;
-    // `ended` is about to be called, and decides which messages count.
+    // If the input has just ended, record nothing, because `ended` is about to be called and decides which messages count.
     if (phase.kind !== 'open' || input === 'open') connection.outbox.arrived(bytes);
     if (phase.kind === 'open') this.deliveries.gather(connection);
     else this.deliveries.submitNow(connection);
@@ -226,7 +226,7 @@ export class PipeService implements LogListener<ChatResult> {
     return isMore ? 'more' : 'idle';
   }
 
-  /** The turn is over: sends the collected output of each socket as one write. */
+  /** Ends the turn. Processes waiting lines, notices and pushes, and sends the collected output of each socket as one write. */
   flush(): void {
     this.flow.takeTurns();
     this.notices.catchUp();
@@ -406,7 +406,7 @@ export class PipeService implements LogListener<ChatResult> {
   }
 }
 
-/** What clients have done here since the process began, for metrics. */
+/** Counts of client activity since the process started, for metrics. */
 export class PipeCounts {
   connections = 0;
   refusedConnections = 0;

@@ -9,8 +9,8 @@ import type { PipeContext } from './pipe-context.ts';
 const FOR_OUTSIDERS: ReadonlySet<Refusal> = new Set(['not-a-member', 'not-invited', 'banned-from']);
 
 /**
- * Rewrites a refusal so that it reveals no private room or hidden message. The rules name them, and released rules cannot change. Outsiders get "does
- * not exist". A user who was removed or banned gets the room name that they typed, because the room may have been renamed since.
+ * Rewrites a refusal so that it reveals no private room or hidden message. The rules' own refusals do reveal them, and released rules cannot change.
+ * Outsiders get "does not exist". A user who was removed or banned gets the room name that they typed, because the room may have been renamed since.
  */
 export function hidePrivateRooms(
   { node, views }: PipeContext,
@@ -20,7 +20,7 @@ export function hidePrivateRooms(
 ): ShortResult {
   const conversations = views.conversations();
   if (result.kind !== 'refused' || conversations === null) return result;
-  // A client can fetch a remembered result after it was logged out.
+  // The account may be undefined, because a client can fetch a stored result after it was logged out.
   const account = views.connection(node, connection.number)?.account?.index;
   if (FOR_OUTSIDERS.has(result.why)) {
     if (account !== undefined && conversations.room(account, result.subject) !== null) return result;

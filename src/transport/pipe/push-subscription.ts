@@ -5,7 +5,7 @@ import type { PipeService } from './pipe-service.ts';
 
 type Push = Extract<TypedCommand, { readonly kind: 'push' }>;
 
-/** Submits a subscription, unless nodes would refuse to call its push service. The browser would otherwise wait for notifications that never come. */
+/** Submits a browser's Web Push subscription. Refuses it if nodes may not call its push service, because notifications would then never arrive. */
 export function* subscribe(
   { context, reads, runner }: PipeService,
   item: PendingRequest,

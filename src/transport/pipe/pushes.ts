@@ -36,13 +36,14 @@ const TURN_MS = 5;
 const CONNECTIONS_PER_TURN = 256;
 
 /**
- * Pushes in-flight messages to each connection, and notices that it was logged out or replaced. It reads them from the state instead of reacting to
- * applied commands, because a node that catches up by snapshot does not see those.
+ * Pushes in-flight messages to each connection, and notifies a connection that was logged out or replaced. It reads all this from the state instead
+ * of reacting to applied commands, because a node that catches up by snapshot does not see those.
  */
 export class Pushes {
   readonly #service: PipeService;
   readonly #feeds: Feeds;
   readonly #stale = new Set<Connection>();
+  /** Connections whose pushes are paused, because their output buffer is full or their credit is used up. */
   readonly #heldBack = new Set<Connection>();
   readonly #turn: TimeBudget;
   /** Until this process has an incarnation, the state still shows the previous one's connections. They have the same numbers, and must be ignored. */
@@ -54,17 +55,17 @@ export class Pushes {
     this.#turn = new TimeBudget(service.context.clock, TURN_MS, CONNECTIONS_PER_TURN);
   }
 
-  /** From now on, the state shows our own connections. */
+  /** From now on, the connections that the state lists for this node are those of this process. */
   incarnationBegan(): void {
     this.#incarnation = 'live';
   }
 
-  /** The state shows none of our connections until a new incarnation begins. */
+  /** Suspends pushes, because the state lists none of this process's connections until a new incarnation begins. */
   incarnationEnded(): void {
     this.#incarnation = 'none';
   }
 
-  /** Checks the connection when the turn ends. */
+  /** Schedules a check of the connection for the end of the turn. */
   stale(connection: Connection): void {
     this.#stale.add(connection);
     this.#service.writes.wake();
@@ -113,7 +114,7 @@ export class Pushes {
     return oneLine('ok', `[credit for ${connection.lineCredit} lines]`);
   }
 
-  /** The socket has taken bytes: held back messages may continue. */
+  /** Resumes paused pushes after the socket has accepted bytes. */
   roomAgain(connection: Connection): void {
     if (this.#heldBack.has(connection)) this.stale(connection);
   }
@@ -278,7 +279,7 @@ export class ChangeNotices {
     this.#service.writes.wake();
   }
 
-  /** The socket has taken bytes. */
+  /** Resumes pending notices after the socket has accepted bytes. */
   roomAgain(connection: Connection): void {
     if (!this.#pending.has(connection)) return;
     this.#ready.add(connection);

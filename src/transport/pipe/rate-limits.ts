@@ -106,7 +106,7 @@ const FIRST_WAIT_MS = 1_000;
 const LONGEST_WAIT_MS = 60_000;
 /** Failures are forgotten after this time without a wrong password. */
 const FORGOTTEN_AFTER_MS = 15 * 60_000;
-/** Passwords are checked slowly, so displacing an entry takes minutes. */
+/** The most entries that are kept. Passwords are checked slowly, so an attacker needs minutes to evict one. */
 const MAX_GUESSERS = 10_000;
 
 /** An address that has given wrong passwords for an account. */
@@ -116,8 +116,8 @@ interface Guesser {
 }
 
 /**
- * Slows down guessing of passwords: each wrong password from one address for one account doubles the wait before the next try. It is counted per address and
- * account, so an attacker cannot lock out an owner who connects from elsewhere. Keeps a bounded number of entries.
+ * Slows down password guessing. Each wrong password doubles the wait before the next attempt. Failures are counted per address and account, so an
+ * attacker cannot lock out an owner who connects from elsewhere. Keeps a bounded number of entries.
  */
 export class LoginThrottle {
   readonly #known = new RecentMap<string, Guesser>(MAX_GUESSERS);
@@ -127,7 +127,7 @@ export class LoginThrottle {
     this.#options = options;
   }
 
-  /** How long this address has to wait before it may try this account again; 0: not at all. */
+  /** Returns how long this address must wait before it may try this account again; 0 if it may try now. */
   waitMs(place: string, account: number, nowMs: number): number {
     const known = this.#known.get(keyOf(place, account));
     const { freeGuesses } = this.#options;

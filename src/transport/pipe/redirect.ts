@@ -16,7 +16,7 @@ export class Redirect {
   readonly #clock: PipeClock;
   #hasIncarnation = false;
   #isMember = true;
-  /** When this node stopped serving while the others went on; null: it serves. */
+  /** Since when this node has been catching up while another node leads; null if it is not. */
   #behindSinceMs: number | null = null;
 
   constructor(self: NodeId, log: OrderedLog, clock: PipeClock) {
@@ -60,8 +60,8 @@ export interface ReachableNode {
 }
 
 /**
- * Tells clients the addresses of the nodes. Nothing is sent while the cluster consists of the nodes in the configuration, as clients know the same list.
- * After that, the addresses are sent after each hello, and whenever they change.
+ * Builds the notices that give clients the addresses of the nodes. None is needed while the cluster consists of the nodes in the configuration,
+ * because clients have the same list. Once it differs, the addresses are sent after each hello, and whenever they change.
  */
 export class KnownNodes {
   readonly #configured: string;

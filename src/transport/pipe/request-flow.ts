@@ -21,8 +21,8 @@ export class RequestFlow {
   #pausing = new Set<Connection>();
   #lastTickMs = Number.NEGATIVE_INFINITY;
   /**
-   * Everything that arrived before this time has been read. Silence is measured up to this time, not until now, because the rest of a line may still be in
-   * the system's buffer.
+   * All input that arrived before this time has been read. Pauses are measured up to this time, not until now, because the rest of a line may still
+   * be in the kernel's buffer.
    */
   #readUpToMs = Number.NEGATIVE_INFINITY;
 
@@ -66,7 +66,7 @@ export class RequestFlow {
     for (let next = this.#turns.next(); next !== undefined; next = this.#turns.next()) this.advance(next);
   }
 
-  /** Bytes have come in. */
+  /** Handles bytes from the connection's socket. */
   received(connection: Connection, bytes: Uint8Array): void {
     const nowMs = this.#service.context.clock.nowMs();
     connection.framer.push(bytes);
@@ -91,6 +91,7 @@ export class RequestFlow {
     }
     if (share <= 0 && isActive(connection) && connection.framer.hasBacklog && this.#hasRoom(connection))
       this.#waitForTurn(connection);
+    // Once the input has ended and all requests are answered, send the last pushes and start closing.
     if (
       connection.phase.kind === 'finishing' &&
       connection.queue.length === 0 &&
@@ -187,7 +188,7 @@ export class RequestFlow {
       const text =
         asked !== null && item.tag === null ? formatAsNotice(asked, reply) : formatReply(item.tag, reply);
       const nodes = asked === 'hello' ? knownNodes.noticeFor(connection.listener, reply.code) : null;
-      // A refused client leaves after this reply, and must know where to go.
+      // A refused client disconnects after this reply, so it needs the other nodes' addresses first.
       if (nodes !== null && reply.code !== 'ok') writes.write(connection, nodes);
       writes.write(connection, text);
       if (nodes !== null && reply.code === 'ok') writes.write(connection, nodes);
@@ -216,7 +217,7 @@ export class RequestFlow {
   }
 }
 
-/** Returns the request's name if it needs no command number. Without a tag, its reply is a notice of that name. */
+/** Returns the request's name if it is one that clients send without a command number. Without a tag, its reply is a notice of that name. */
 function asksByName({ role }: Connection, { request }: PendingRequest): 'hello' | 'queue' | null {
   if (request.kind === 'hello' || (request.kind === 'invalid' && request.asked === 'hello')) return 'hello';
   return request.kind === 'queue' && role.kind !== 'plain' ? 'queue' : null;
@@ -262,11 +263,11 @@ export class TimeBudget {
   }
 }
 
-/** The budget of all connections in one turn of the event loop. It amounts to a few milliseconds. */
+/** The budget of all connections in one turn of the event loop, in lines. It amounts to a few milliseconds. */
 const LINES_PER_TURN = 2_048;
-/** The portion of one connection while others wait. */
+/** The most lines of one connection that are processed at a time while others wait. */
 const LINES_AT_A_TIME = 64;
-/** A long line counts as one more line for each this many characters. */
+/** A long line counts as one extra line for every 512 characters. */
 const CHARACTERS_PER_LINE = 512;
 
 /** The cost of closing a connection, in lines. */
@@ -293,7 +294,7 @@ class LineScheduler {
     return this.#waiting.size > 0;
   }
 
-  /** A new turn of the event loop. */
+  /** Resets the budget for a new turn of the event loop. */
   begin(): void {
     this.#left = LINES_PER_TURN;
   }
@@ -313,7 +314,7 @@ class LineScheduler {
     this.#waiting.add(connection);
   }
 
-  /** The next connection, as long as this turn has time. */
+  /** Dequeues the next connection; undefined if none waits or the turn's budget is used up. */
   next(): Connection | undefined {
     if (this.#left <= 0) return undefined;
     const [connection] = this.#waiting;

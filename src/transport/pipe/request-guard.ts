@@ -15,8 +15,8 @@ import { refusalText } from '../../chat/text/refusals.ts';
 import type { ConfusableNames } from './confusable-names.ts';
 
 /**
- * Refuses what versions 1 to 3 of the rules would allow but should not; null if the request may continue. Those rules cannot change, as replicas must decide
- * alike, so the node checks before it submits the command.
+ * Returns a refusal for a request that versions 1 to 3 of the rules wrongly allow; null if the request may continue. Those rules cannot change,
+ * because all replicas must decide alike. So the node checks before it submits the command.
  */
 export function guard(
   { node, views, options }: PipeContext,

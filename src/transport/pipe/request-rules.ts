@@ -10,6 +10,7 @@ import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { Connection, PendingRequest } from './connection.ts';
 import type { PipeOptions } from './pipe-context.ts';
 
+/** For each kind of request, the version of the rules that introduced it. */
 const SINCE: ReadonlyMap<string, number> = new Map(
   [...COMMANDS, ...QUESTIONS].map(({ kind, since }) => [kind, since]),
 );
@@ -31,7 +32,10 @@ const TEXT_FIELDS: ReadonlyMap<string, string | null> = new Map(
   COMMANDS.map(({ kind, spoken }) => [kind, spoken.textField]),
 );
 
-/** Returns the immediate reply to a request that is invalid, not allowed, or `help`. Returns null if the request may proceed. */
+/**
+ * Returns the immediate reply to a request that is invalid, not allowed, or `help`; null if it may proceed. `version` is the cluster's version of the
+ * rules.
+ */
 export const validate = (
   connection: Connection,
   item: PendingRequest,

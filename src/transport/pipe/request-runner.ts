@@ -104,7 +104,7 @@ export class RequestRunner {
     const rules = versionIn(views);
     const reply = validate(connection, item, options, rules);
     if (!knows(rules, request) && item.progress.kind === 'waiting') {
-      // The cluster may know the command although this node does not yet.
+      // This replica may be behind and miss an upgrade of the rules, so check again after a linearizable read.
       connection.gate = item;
       this.#service.reads.start(connection, item, () => this.#start(connection, item));
       return;
@@ -292,7 +292,7 @@ export class RequestRunner {
     this.#service.nodeCommands.sayClock();
     const answer = this.#service.submissions.submit({ connection: connection.number, request, body }, item);
     if (answer.kind === 'refused') {
-      // With most disks full, every node can only be read, so going to another one would not help.
+      // If most disks are full, every node is read-only, so trying another one would not help.
       const refused = answer.reason === 'no-room' ? busyReply : nothingDone;
       this.#settle(connection, item, refused(refusedBecause(answer)));
       return;
@@ -394,7 +394,7 @@ export class RequestRunner {
     if (connection.role.kind === 'client' && isDeduplicated(item.request)) this.#refuseRest(connection);
   }
 
-  /** The password cannot be checked now. Refuses this request and those sent after it. */
+  /** Refuses a request whose password cannot be checked now, and the requests sent after it. */
   putOff(connection: Connection, item: PendingRequest, why: string): void {
     this.#service.passwords.resetDeadline(connection, item);
     this.#withdraw(connection, item);
@@ -416,7 +416,7 @@ export class RequestRunner {
     }
   }
 
-  /** The other nodes have ended this node's incarnation. Commands that are not in doubt were certainly not executed. */
+  /** Refuses a request after the other nodes have ended this node's incarnation. Unless it is in doubt, its command was certainly not executed. */
   cutOff(connection: Connection, item: PendingRequest): void {
     if (item.progress.kind === 'streaming' || item.progress.kind === 'listing') return;
     if (this.#withdraw(connection, item) === 'withdrawn')
@@ -452,7 +452,7 @@ const roleAfterHello = (
   { clientId, as }: Extract<Request, { readonly kind: 'hello' }>,
   reply: Reply,
 ): Role => {
-  // A copy, because a slice of the text would keep the whole chunk in memory.
+  // Copy the ID, because a slice of the text would keep the whole input chunk in memory.
   if (reply.code === 'ok') return { kind: 'client', clientId: Buffer.from(clientId).toString(), as };
   if (reply.code === 'conflict' && before.kind !== 'plain') return before;
   if (reply.code === 'expired') return { kind: 'refused-client', reply };

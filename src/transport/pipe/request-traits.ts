@@ -31,7 +31,7 @@ const TRAITS = {
 /** Whether the request waits until all earlier ones of its connection are answered. Reads do, and commands that change the login. */
 export const waitsForEarlier = (connection: Connection, { kind }: Request): boolean => {
   const { alone } = TRAITS[kind];
-  // It may end an earlier login, whose deliveries must be reported first.
+  // With `if-logged-in`, the request may end an earlier login, whose deliveries must be reported first.
   return alone === 'always' || (alone === 'if-logged-in' && connection.needsLogout);
 };
 
@@ -63,6 +63,6 @@ export const allowsPipelining = (item: PendingRequest): boolean => {
     return progress.kind === 'listing' || progress.kind === 'streaming';
   const { alone } = TRAITS[request.kind];
   if (alone === 'if-logged-in') return progress.kind === 'submitted';
-  // It may still wait for the version of the rules, or for copies of a file.
+  // A request that is `reading` or `preparing` still waits for the version of the rules, or for a file to be replicated.
   return alone === 'never' && progress.kind !== 'reading' && progress.kind !== 'preparing';
 };

@@ -1,6 +1,6 @@
 import { scrypt } from 'node:crypto';
 
-/** The most memory for one hash. A stored hash chooses its own parameters. */
+/** The memory limit for one hash. It is needed because the cost parameters come from the stored hash. */
 const MAX_MEMORY_BYTES = 256 << 20;
 
 export interface ScryptJob {
@@ -15,7 +15,7 @@ export type OnKey = (key: Buffer | null) => void;
 
 /** Threads of other nodes. */
 export interface RemoteThreads {
-  /** How many there are, busy or not. Only called while passwords wait, so it may start to look for more. */
+  /** Returns the number of remote threads, busy or not. It is called only while passwords are waiting, so it may start a search for more. */
   count(): number;
   /** Starts the job on one of them. Returns false, and does not call back, if none is free. */
   run(job: ScryptJob, done: OnKey): boolean;
@@ -29,7 +29,7 @@ interface Waiting {
 
 /** Runs scrypt on a limited number of this node's threads, and on other nodes while those are busy. Never calls back before it returns. */
 export class ScryptPool {
-  /** Hashes computed here, by `local` and `peer`: whose client sent the password. */
+  /** The number of hashes computed on this node, for its own clients (`local`) and for other nodes (`peer`). */
   readonly counts = new Map([
     ['local', 0],
     ['peer', 0],
@@ -48,7 +48,7 @@ export class ScryptPool {
     return Math.max(0, this.#threads - this.#running.local - this.#waiting.length);
   }
 
-  /** The caller bounds the number of jobs. One that another node fails to finish runs here. */
+  /** Queues a job. The caller limits the number of jobs. If another node fails to finish a delegated job, it runs here. */
   run(job: ScryptJob, mayDelegate: boolean, done: OnKey): void {
     this.#waiting = [...this.#waiting, { job, mayDelegate, done }];
     this.#startWaiting();

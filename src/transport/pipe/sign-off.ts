@@ -124,7 +124,7 @@ export class Deadlines {
     const front = connection.queue.front;
     if (front !== undefined && front.dueAtMs <= nowMs) {
       if (connection.outbox.isAbandoned) {
-        // No reader is left for the reply, and others wait. All earlier requests have had their time, too.
+        // The socket is closed and others are waiting, so expire all remaining requests too. Earlier requests have had their time.
         connection.framer.discard();
         connection.queue.allowUntil(front.dueAtMs, front);
       }
@@ -134,20 +134,20 @@ export class Deadlines {
     signOff.proceed(connection);
   }
 
-  /** All requests of a connection get the same time, so those that are due come first. */
+  /** Expires the requests that are due. They are at the front of the queue, because all requests of a connection get the same timeout. */
   #expireDue(connection: Connection, nowMs: number): void {
     for (const item of connection.queue.unsettled()) {
       if (item.dueAtMs > nowMs) return;
-      // A partly written list continues, and the goodbye is sent in any case.
+      // A partly written reply continues, and `bye` is always answered.
       if (item.progress.kind === 'streaming' || item.request.kind === 'bye') continue;
       if (this.#service.answers.expire(item) === 'not-here') this.#service.runner.expire(connection, item);
     }
   }
 }
 
-/** Frees more than necessary, so that not every further byte needs another search. */
+/** Memory is reduced to this share of the limit, so that the next few bytes do not trigger another search. */
 const LEFT_OF_LIMIT = 3 / 4;
-/** Connections without a login have less to lose, and are more likely to be attackers. */
+/** Connections without a login are closed sooner by this factor, because they have less to lose and are more likely to be attackers. */
 const STRANGER_WEIGHT = 4;
 
 /**

@@ -78,6 +78,7 @@ export class Submissions {
 export class Logouts {
   readonly #service: PipeService;
   readonly #again = new Set<ConnectionNumber>();
+  /** Counts ended incarnations, so that a failed logout of an earlier one is not retried. */
   #era = 0;
 
   constructor(service: PipeService) {
@@ -144,13 +145,13 @@ export type OutsideCommand = Extract<
   }
 >;
 
-/** `null`: the limit stays as it is. */
+/** Changes to the chat's limits. `null` leaves a limit unchanged. */
 export type ChatLimitChanges = Omit<Extract<OutsideCommand, { readonly kind: 'limit-chat' }>, 'kind'>;
 
 const EVERY_MS = 1_000;
-/** A clock that differs by more than this is reported again. */
+/** The wall clock is reported again if it has jumped by more than this. */
 const CLOCK_WAS_SET_MS = 1_000;
-/** History also expires when there are no new messages. */
+/** The longest interval between `trim` commands, because history expires even when there are no new messages. */
 const TRIM_EVERY_MS = 600_000;
 const DEPART_EVERY_MS = 100;
 
@@ -170,26 +171,26 @@ export class NodeCommands {
     this.#service = service;
   }
 
-  /** Submits an outside command. Calls `done` exactly once, as do the methods below. */
+  /** Submits an `OutsideCommand`. Calls `done` exactly once, as do the methods below. */
   submit(body: OutsideCommand, done: TaskDone): void {
     this.sayClock();
     this.#submitIfKnown(this.#service.context.views.outside(), body, done);
   }
 
-  /** Submits an operator's order about people. */
+  /** Submits an operator's order about user accounts. */
   operate(by: string, order: Order, done: TaskDone): void {
-    // The order needs a date, and perhaps no client has ever connected here.
+    // The order needs a timestamp, and this node may not have reported its clock yet.
     this.sayClock();
     this.#submitIfKnown(this.#service.context.views.people(), { kind: 'operate', by, order }, done);
   }
 
-  /** Sets an operator's limits of conversations. */
+  /** Submits an operator's limits for conversations. */
   limitConversations(limits: ConversationLimits, done: TaskDone): void {
     this.sayClock();
     this.#submitIfKnown(this.#service.context.views.conversations(), { kind: 'configure', limits }, done);
   }
 
-  /** Sets an operator's limits of files. */
+  /** Submits an operator's limits for files. */
   limitFiles(limits: FileLimits, done: TaskDone): void {
     this.#submitIfKnown(this.#service.context.views.files(), { kind: 'limit-files', ...limits }, done);
   }
@@ -203,12 +204,12 @@ export class NodeCommands {
       this.#toldAheadMs = wallTimeMs - clock.nowMs();
   }
 
-  /** A new incarnation of the node: the state has forgotten its clock. */
+  /** Ensures that the clock is reported again, because the state has no clock for a new incarnation. */
   incarnationBegan(): void {
     this.#toldAheadMs = null;
   }
 
-  /** Another node's clock now drives cluster time, so the stored difference may be wrong. */
+  /** Reports the clock again, because another node's clock now drives cluster time and the stored difference may be wrong. */
   leaderChanged(): void {
     if (this.#toldAheadMs === null) return;
     this.#toldAheadMs = null;

@@ -9,7 +9,10 @@ const TABLES = { IPv4: '/proc/net/tcp', IPv6: '/proc/net/tcp6' };
  */
 const GIVEN_UP_AFTER = 7;
 
-/** An open connection: addresses, state, queues, timer, retransmissions (hexadecimal), user, and window probes (decimal). */
+/**
+ * Matches an open connection that has retransmissions (hexadecimal) or window probes (decimal). Captures the local port, the remote address and port,
+ * and both counts.
+ */
 const LINE =
   /^ *\d+: \w+:(\w{4}) (\w+):(\w{4}) 0[18] \w+:\w+ \w+:\w+ (?!00000000 +\d+ +0 )(\w{8}) +\d+ +(\d+) /gm;
 
@@ -51,13 +54,13 @@ export function unanswered(lines: string): readonly string[] {
     );
 }
 
-/** What the other end of a connection has not acknowledged, and whether it has ended its output. */
+/** The number of bytes that the other end has not acknowledged, and whether it has ended its output. */
 interface Unacknowledged {
   readonly bytes: number;
   readonly hasEnded: boolean;
 }
 
-/** The entries of the sockets that the kernel lists, by `keyOf`. Null on systems without these tables. */
+/** Reads the kernel's entries for these sockets, keyed by `keyOf`. Returns null on systems without these tables. */
 export function unacknowledgedBy(sockets: readonly Socket[]): ReadonlyMap<string, Unacknowledged> | null {
   const ports = new Set(sockets.map(({ remotePort }) => remotePort));
   const families = new Set(sockets.map(({ remoteFamily }) => remoteFamily));
@@ -70,7 +73,10 @@ export function unacknowledgedBy(sockets: readonly Socket[]): ReadonlyMap<string
   }
 }
 
-/** A connection that is open, or whose other end has ended its output: addresses, state, and bytes that were not acknowledged. */
+/**
+ * Matches a connection in state ESTABLISHED (1) or CLOSE_WAIT (8). Captures the local port, the remote address and port, the state, and the
+ * unacknowledged bytes.
+ */
 const OPEN_LINE = /^ *\d+: \w+:(\w{4}) (\w+):(\w{4}) 0([18]) (\w{8}):/gm;
 
 /** Parses a TCP table, and returns the entries whose remote port is in `ports`. */
