@@ -106,7 +106,7 @@ interface LinkAction {
 
 /** What the routes for links in emails need from the node. */
 export interface MailSource {
-  /** Null if the ticket is invalid or expired. */
+  /** Returns the action of a link, or null if its ticket (the token in the link) is invalid or expired. `end` means unsubscribe. */
   readonly linked: (what: 'confirm' | 'end', ticket: string, words: MailWords) => LinkAction | null;
   /** Submits a command to the cluster. */
   readonly tell: (body: OutsideCommand, done: TaskDone) => void;

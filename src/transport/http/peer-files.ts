@@ -31,13 +31,13 @@ const CLUSTER_HEADER = 'conclave-cluster';
 const UPLOAD_HEADER = 'conclave-upload';
 /** The checksum of the requested file, as two uploads may have the same ID. */
 const CHECKSUM_HEADER = 'conclave-checksum';
-/** Returns the node's heap limit. */
+/** The path at which a node reports its heap limit. */
 const HEAP_PATH = '/heap';
 const HEAP_HEADER = 'conclave-heap';
 const HEAP_WITHIN_MS = 3_000;
 /** Long enough for a password hash on an overloaded machine, which would otherwise be computed twice. */
 const CONFIDENTIAL_WITHIN_MS = 20_000;
-/** The client that uploads the file to another node may pause for a while. */
+/** The idle timeout between nodes. It is long, because a file is relayed while a client uploads it, and that client may pause. */
 const PEER_SILENCE_MS = 60_000;
 
 const PATH = /^\/([0-9a-f]{32})$/;
@@ -52,7 +52,7 @@ export class PeerFilesServer {
   readonly #server: Server;
   /** Handlers of one-way messages from peers, by path. They must not throw. */
   readonly takers = new Map<string, (body: string) => void>();
-  /** Handlers of requests that must be encrypted, by their paths. Each resolves with the body of the response. */
+  /** Handlers of requests that must be encrypted, by path. Each resolves with the body of the response. */
   readonly confidential = new Map<string, (body: string) => Promise<string>>();
 
   constructor(store: FileStore, clusterId: () => string | null) {
@@ -179,6 +179,7 @@ export class HttpPeers implements FilePeers {
     for (const socket of this.#sockets) socket.destroy();
   }
 
+  /** Streams a file to another node. Its metadata follows in a trailer. Rejects unless the node has stored it. */
   async bring(to: NodeId, id: string, source: FileSource): Promise<void> {
     const request = await this.#ask(to, 'PUT', id);
     try {
@@ -207,6 +208,7 @@ export class HttpPeers implements FilePeers {
     }
   }
 
+  /** Whether a node has this upload, to which no message refers yet. */
   async holdsUnsent(at: NodeId, id: string, checksum: string | null): Promise<boolean> {
     const request = await this.#ask(at, 'HEAD', id);
     if (checksum !== null) request.setHeader(CHECKSUM_HEADER, checksum);
@@ -261,6 +263,7 @@ export class HttpPeers implements FilePeers {
     }
   }
 
+  /** Connects to a node and begins a request, which the caller must end. */
   async #ask(
     node: NodeId,
     method: string,
@@ -304,7 +307,7 @@ export class HttpPeers implements FilePeers {
 
 async function opened<Opening extends Socket>(socket: Opening, event: string): Promise<Opening> {
   await once(socket, event, { signal: AbortSignal.timeout(CONNECT_WITHIN_MS) });
-  // From here on `http` handles errors. Nothing may throw in between.
+  // `http` handles errors from here on. This listener keeps an error from being thrown before it takes over.
   socket.on('error', () => undefined);
   return socket;
 }

@@ -95,7 +95,7 @@ export function addPeopleRoutes(
     }),
   );
 
-  // An export is paged. Reading the first page is recorded in the journal.
+  // An export is paged. Its first page is an operator command, which the audit journal records. The following pages are plain reads.
   const pages = new ExportPages();
   app.post<Named>('/people/:name/export', admits('operators'), async (request, reply) => {
     const { name } = request.params;
@@ -128,7 +128,7 @@ export function addPeopleRoutes(
   }
 }
 
-/** Adds a route for each order, from its declaration. */
+/** Adds a route for each order (a command that operators can submit), generated from its declaration in `ORDERS`. */
 function addOrderRoutes(app: FastifyInstance, requests: PeopleRequests, source: PeopleSource): void {
   for (const order of Object.values(ORDERS) as readonly OrderKind[])
     // An export is paged, and has its own route.
@@ -136,6 +136,7 @@ function addOrderRoutes(app: FastifyInstance, requests: PeopleRequests, source: 
       addOrderRoute(app, requests, order, source);
 }
 
+/** Adds the route of one order. It generates a secret if the order needs one, submits the order, and responds with the order's message. */
 function addOrderRoute(
   app: FastifyInstance,
   requests: PeopleRequests,
@@ -191,6 +192,7 @@ async function storedOf(secret: string, as: OrderKind['secret']): Promise<string
   }
 }
 
+/** Builds the schema of a request body from an order's declared parameters. */
 const bodyOf = (given: Readonly<Record<string, Parameter<unknown>>>): z.ZodType =>
   z.strictObject(Object.fromEntries(Object.entries(given).map(([name, it]) => [name, valueOf(it)])));
 
@@ -260,7 +262,7 @@ const OLD_RULES: AdminReply = {
     'The cluster cannot do this yet. If it has just started, try again in a moment. After an update, run npx --no conclave upgrade once all nodes run this version.',
 };
 
-/** Checks operators' requests about people, and submits their orders. */
+/** Validates operators' requests about users, and submits their orders. */
 export class PeopleRequests {
   readonly #source: PeopleSource;
   readonly #admin: Pick<AdminSource, 'note'>;
@@ -276,7 +278,7 @@ export class PeopleRequests {
     return views === null ? reply : read(views);
   }
 
-  /** Submits an order, and answers with the text from `say`. */
+  /** Validates the body, submits the order that `orderOf` builds, and responds with the result of `say` or with a refusal. */
   async take<Body>(
     request: FastifyRequest,
     reply: FastifyReply,
@@ -309,7 +311,7 @@ export class PeopleRequests {
     return reply;
   }
 
-  /** The webhooks that an account created, whose codes its owner therefore knows. */
+  /** Returns the webhooks that an account created. That user knows their codes. */
   webhooksOf(name: string): readonly WebhookSummary[] {
     return this.#source.views()?.webhooksBy(name) ?? [];
   }
@@ -360,12 +362,12 @@ const ListQuery = z.strictObject({
   name: z.string().max(64).default(''),
 });
 
-/** No characters that are easily confused when read aloud or written down. */
+/** The alphabet of one-time secrets. It omits characters that are easily confused when read aloud or written down. */
 const LETTERS = 'abcdefghjkmnpqrstuvwxyz23456789';
 const GROUPS = 3;
 const GROUP_LETTERS = 4;
 
-/** A password or code to hand to another person, such as `k7mq-2vxt-9rhd`: 59 random bits. Never contains a bar, which separates fields in commands. */
+/** Generates a password or code with 59 random bits, such as `k7mq-2vxt-9rhd`. It never contains `|`, which separates fields in commands. */
 export const oneTimeSecret = (): string =>
   Array.from({ length: GROUPS }, () =>
     Array.from({ length: GROUP_LETTERS }, () => LETTERS[randomInt(LETTERS.length)]).join(''),

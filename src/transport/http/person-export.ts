@@ -1,11 +1,11 @@
-/* What operators read about one user: the summary, and the pages of an export. */
+/* Formats a user's data for operators, as an account summary and as the pages of a full export. */
 
 import type { Pause } from '../../base/cold-store.ts';
 import { RecentMap } from '../../base/memory.ts';
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';
 import type { PersonSummary, WebhookSummary } from '../../chat/views/people-views.ts';
 
-/** The number of exports tracked. If more run at once, one may be recorded in the journal more than once. */
+/** The number of exports tracked. If more run at once, one may be recorded in the audit journal more than once. */
 const MAX_TRACKED = 100;
 
 /** Tracks how far each operator has read an export. Only the next page of the same export can be read without a new journal entry. */
@@ -29,17 +29,18 @@ const keyOf = (operator: string, name: string): string => `${operator} ${name}`;
 
 /** Messages per page. More would block the event loop for too long. */
 const LINES_OF_PAGE = 200;
+/** The rooms that are read before yielding to the event loop. */
 const ROOMS_A_TURN = 200;
 
 export interface ExportPage {
   readonly records: readonly object[];
-  /** Where the next page begins; null: this was the last one. */
+  /** Where the next page begins; null on the last page. */
   readonly next: number | null;
 }
 
 /**
- * Everything that the cluster stores about one person. The first page has the account, its blocks, rooms, browsers and webhooks. Then follows every message
- * that the account may read.
+ * Builds one page of everything that the cluster stores about a user. The first page has the account, its blocks, rooms, browsers and webhooks. Then
+ * follows every message that the account may read. Each `yield` lets the event loop run.
  */
 export function* exportPage(
   person: PersonSummary,
@@ -66,7 +67,7 @@ export function* exportPage(
   return { records: [...about, ...messages], next: last?.id ?? null };
 }
 
-/** The person's push subscriptions and webhooks. */
+/** Returns the records of the user's push subscriptions and webhooks. */
 const outside = ({ browsers }: PersonSummary, webhooks: readonly WebhookSummary[]): readonly object[] => [
   ...browsers.map(({ address, renewedMs }) => ({
     kind: 'browser',
@@ -101,7 +102,7 @@ function* aboutPerson(
 
 const timeOf = (ms: number): string | null => (ms === 0 ? null : new Date(ms).toISOString());
 
-/** A user in the format of the admin API. */
+/** Converts a user to the format of the admin API. */
 export const shown = (person: PersonSummary) => ({
   name: person.name,
   id: `${person.name}123`,

@@ -31,7 +31,7 @@ export function addReplayRoutes(app: FastifyInstance, source: AdminSource, nowMs
   const expiries = new Map<string, number>();
   const isValid = (token: unknown): token is string =>
     typeof token === 'string' && nowMs() < (expiries.get(hashOf(token)) ?? 0);
-  /** Concurrent requests share one run. */
+  /** The replay that is being rendered. Concurrent requests share it. */
   let running: Promise<string> | null = null;
 
   app.post('/replay/links', admits('operators'), (request, reply) => {
@@ -57,7 +57,7 @@ export function addReplayRoutes(app: FastifyInstance, source: AdminSource, nowMs
       }
       if (!isValid(IN_COOKIE.exec(request.headers.cookie ?? '')?.[1]))
         return sendText(reply, 401, NEEDS_LINK);
-      // The run has its own time limit.
+      // Disable the idle timeout, because rendering has its own time limit.
       request.raw.socket.setTimeout?.(0);
       try {
         const page = await (running ??= source.replayPage().finally(() => (running = null)));

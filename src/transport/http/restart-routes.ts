@@ -3,7 +3,7 @@ import { NodeName, badRequest, send, type AdminReply, type AdminSource } from '.
 import { admits } from './admin-guard.ts';
 import type { StatusSource } from './node-status.ts';
 
-/** Long enough for the holder to stop its node. From then on, the other machines see that it is down. */
+/** How long a permit lasts. It is enough for the holder to stop its node. From then on, the other machines see that the node is down. */
 export const PERMIT_MS = 30_000;
 
 interface Permit {

@@ -23,8 +23,8 @@ const NOT_YET: AdminReply = {
 };
 
 /**
- * `POST /settings` changes shared settings atomically. A value of null resets one. No shared setting restricts requests with an operator key, so an
- * operator can always undo a change.
+ * Adds `POST /settings`, which atomically changes shared settings (those stored in the log for all nodes). A value of null resets one. No shared
+ * setting restricts requests with an operator key, so an operator can always undo a change.
  */
 export function addSettingsRoute(app: FastifyInstance, source: AdminSource): void {
   app.post('/settings', admits('operators'), async (request, reply) => {
@@ -62,6 +62,7 @@ function errorIn(changes: Changes, nodes: readonly string[]): string | null {
   return null;
 }
 
+/** Returns the confirmation for the operator, with the command that undoes the changes. */
 function describe(changes: Changes, before: SharedValues): string {
   const defaults = withDefaults({});
   const changed = new Map(changes);

@@ -60,7 +60,7 @@ export function slackTexts(messages: readonly unknown[], most: number, context?:
   return reader.upTo(reader.messages(messages)).join('\n');
 }
 
-/** Yields lines. Budgets for parts and characters bound its work, whatever the shape of the message. */
+/** Converts Slack messages to lines of text. Budgets for parts and characters bound its work, whatever the shape of the message. */
 class SlackReader {
   readonly #most: number;
   readonly #context: SlackContext | undefined;
@@ -82,6 +82,7 @@ class SlackReader {
     }
   }
 
+  /** Collects lines until their total length exceeds the character limit. */
   upTo(lines: Iterable<string>): readonly string[] {
     const taken: string[] = [];
     let characters = 0;
@@ -107,7 +108,7 @@ class SlackReader {
       }
   }
 
-  /** With blocks, Slack shows `text` only in notifications. It is kept if it adds to the blocks. */
+  /** Returns the lines of a message's `text` and `blocks`. With blocks, Slack shows `text` only in notifications, so it is kept only if it adds something. */
   #body({ text, blocks, bot_id: bot }: Fields): readonly string[] {
     const words = this.upTo(this.#words(text));
     // An export stores a plain message twice: as `text`, and as `rich_text` blocks.
@@ -168,7 +169,7 @@ class SlackReader {
     if (username === '' || !asText(footer).startsWith(username)) yield* this.#words(footer);
   }
 
-  /** The lines of all blocks, or parts of one. */
+  /** Yields the lines of a list of blocks, or of a block's elements. */
   *#blocks(parts: unknown, level: number): Lines {
     if (level <= MAX_LEVELS) for (const part of this.#objects(parts)) yield* this.#block(part, level);
   }
@@ -203,6 +204,7 @@ class SlackReader {
     }
   }
 
+  /** Reads a block of any type by its field names. */
   *#named(block: Fields, level: number): Lines {
     for (const name of Object.keys(block).slice(0, MAX_KEYS)) {
       const value = block[name];
@@ -217,7 +219,7 @@ class SlackReader {
     }
   }
 
-  /** A part of formatted text: lines, a list, a quote or code. */
+  /** Reads one part of rich text, which is a paragraph, a list, a quote or code. */
   *#rich(part: Fields, level: number): Lines {
     if (level > MAX_LEVELS) return;
     const { type, style, elements } = part;
@@ -237,6 +239,7 @@ class SlackReader {
     else for (const line of lines) yield type === 'rich_text_quote' ? `> ${line}` : line;
   }
 
+  /** Yields the labels of interactive controls, and the alternative texts of images. */
   *#controls(parts: unknown, level: number): Lines {
     if (level > MAX_LEVELS) return;
     for (const part of this.#objects(parts)) {
@@ -288,6 +291,7 @@ class SlackReader {
     return keys;
   }
 
+  /** Yields the objects in an array, and charges each element to the budget of parts. */
   *#objects(value: unknown): Generator<Fields, void> {
     if (!Array.isArray(value)) return;
     for (const one of value as readonly unknown[]) {
@@ -302,7 +306,7 @@ const lineOf = (lines: Lines): string => [...lines].join(' ');
 
 const withoutMarks = (line: string): string => line.replace(/[*_~`\s]/g, '');
 
-/** Whether the first lines have all words of the second, apart from list numbers and the names that Slack gives to controls. */
+/** Whether `first` contains all words of `second`, apart from list numbers and the names that Slack gives to controls. */
 function repeats(first: readonly string[], second: readonly string[]): boolean {
   const wordsIn = (lines: readonly string[]): readonly string[] =>
     lines
@@ -332,7 +336,7 @@ const MARKUP =
   /<((?:[@#](?=\w)|!(?=(?:here|channel|everyone|group|subteam|date)\b)|[a-z][a-z0-9+.-]{0,20}:\/\/|mailto:|tel:)[^<>\n]*)>|&(?:lt|gt|amp);/gi;
 const ENTITIES: Readonly<Record<string, string>> = { '&lt;': '<', '&gt;': '>', '&amp;': '&' };
 
-/** Slack's `*bold*`, which would be italic here. */
+/** Matches Slack's `*bold*`, which Conclave would show as italic. */
 export const BOLD = /(?<![\w*])\*(?=[^\s*])([^*\n]{1,2000})(?<=\S)\*(?![\w*])/g;
 const VERBATIM = /```[^]*?```|`[^`\n]*`|https?:\/\/[^\s|>]*/;
 const BOLD_OR_VERBATIM = new RegExp(`${VERBATIM.source}|${BOLD.source}`, 'g');

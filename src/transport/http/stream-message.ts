@@ -6,7 +6,7 @@
  */
 export type StreamMessage = About | Happened | Sample;
 
-/** The node and its cluster. The first message of a stream, repeated when the members have changed. */
+/** Describes the node and its cluster. It is the first message of a stream, and is repeated when the members change. */
 export interface About {
   readonly kind: 'about';
   readonly node: string;
@@ -130,7 +130,7 @@ export interface StreamTraffic {
   readonly entries: number;
 }
 
-/** Measured since the previous sample. */
+/** Throughput and latency since the previous sample. */
 export interface StreamMeters {
   readonly overMs: number;
   /** Client commands in the entries that were appended on this node. */
@@ -186,7 +186,8 @@ export interface Copies {
 }
 
 /**
- * Counts the nodes that have every file. Nothing more is certain, because a node reports how many files it lacks, not which.
+ * Assesses how well files are replicated, by counting the nodes that have every file. Nothing more is certain, because a node reports how many files
+ * it lacks, not which.
  *
  * Files that no node has are ignored. So are those of the last minute, which a majority had when they were sent and which are still being copied. But
  * once a node lacks older files, recent ones count too, because it may have been in that majority and lost its disk since. This function is pure.
@@ -199,7 +200,7 @@ export function assessCopies(holders: readonly FileHolder[]): Copies {
   if (first === undefined || known.every(({ count }) => count === 0))
     return { spare: null, lacking: [], lost: 0 };
   const newest = known.reduce((one, other) => (other.appliedIndex > one.appliedIndex ? other : one), first);
-  // A node that is far behind has no record of some files yet.
+  // Counts the files that a lagging node has no record of yet, without those of the last minute.
   const unheardBy = ({ count }: FilesStatus): number =>
     Math.max(0, newest.count - (newest.recent ?? 0) - count);
   // A file that one node has is not lost, even if the others do not know of that copy yet.
@@ -209,6 +210,7 @@ export function assessCopies(holders: readonly FileHolder[]): Copies {
   );
   const lackOf = (files: FilesStatus, missing: number): number =>
     Math.max(0, missing - lost) + unheardBy(files);
+  // True if all nodes have caught up, and lack only files that are recent or lost.
   const isSettled = known.every((files) => {
     const { missing, overdue = missing, lost: lostHere = 0 } = files;
     return files.isCatchingUp !== true && lackOf(files, Math.min(missing, overdue + lostHere)) === 0;
@@ -265,7 +267,7 @@ export interface Link {
   readonly state: 'open' | 'closed';
 }
 
-/** The buttons. `bring-back` undoes whatever was done to a node. */
+/** The actions behind the buttons on the page of `conclave up`. `bring-back` undoes whatever was done to a node. */
 export type ControlAction = 'kill' | 'pause' | 'cut-off' | 'bring-back';
 
 /** The values of `ControlAction`. */

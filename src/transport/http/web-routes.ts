@@ -17,9 +17,9 @@ const TYPES: Readonly<Record<string, string>> = {
   '.png': 'image/png',
   '.webmanifest': 'application/manifest+json',
 };
-/** This script connects pages to nodes that were added after they loaded, so it is served with the current Content Security Policy. */
+/** The script that connects open pages to nodes added after they loaded. It is therefore served with the current Content Security Policy. */
 const CONNECTIONS = '/connections.js';
-/** Fetches pages and files on behalf of the browser. */
+/** The service worker, which fetches pages and files on behalf of the browser. */
 const SERVICE_WORKER = '/service-worker.js';
 const FOREVER = 'public, max-age=31536000, immutable';
 
@@ -30,7 +30,7 @@ export function addWebRoutes(
   facts: () => PageFacts,
 ): void {
   const compressed = new Compressed();
-  /** Includes the files of earlier builds, which open pages may still load. */
+  /** Caches files by path. It keeps those of earlier builds, which open pages may still load. */
   const files = new Map<string, Buffer>();
 
   const sendPage = (reply: FastifyReply, html: string): FastifyReply => {
@@ -93,7 +93,7 @@ interface PageFacts {
   readonly mail?: 'sent' | 'none';
 }
 
-/** Inserts the facts into a page as meta tags. */
+/** Inserts the embedded data into a page as meta tags. */
 function pageHtml(html: string, known: PageFacts): string {
   const { nodes, registration, mayUsersInvite = false, company = null, mail = 'none' } = known;
   const meta = (name: string, content: string): string =>
@@ -207,7 +207,7 @@ export class Compressed {
     gzip: new WeakMap<Buffer, Promise<Buffer>>(),
   };
 
-  /** @param accepted the header Accept-Encoding. */
+  /** Returns the file in the best encoding that the client accepts. @param accepted the `Accept-Encoding` header. */
   async bytes(
     file: Buffer,
     accepted: string | undefined,

@@ -111,7 +111,7 @@ export class LivenessCheck {
   }
 }
 
-/** Where the connections of a WebSocket route come from. */
+/** What a WebSocket handler needs to determine where a client connects from. */
 interface Callers {
   /** Who can reach this HTTP server now, if no proxy is in between. */
   readonly reach: () => 'loopback' | 'network';
@@ -133,7 +133,7 @@ interface PipeSocketParts extends Callers {
   readonly pipe: PipeServer;
 }
 
-/** The pipe service for web pages, and for other programs that use WebSockets: `ws://HOST:PORT/pipe`. */
+/** Serves the pipe protocol at `ws://HOST:PORT/pipe`, for web pages and other WebSocket clients. */
 export const pipeSocketHandler =
   ({ pipe, ...callers }: PipeSocketParts): SocketHandler =>
   (socket, tcp, request) => {
@@ -189,7 +189,7 @@ interface IrcSocketParts extends Callers {
   readonly irc: IrcServer;
 }
 
-/** IRC for clients in browsers: `ws://HOST:PORT/irc`. */
+/** Serves IRC at `ws://HOST:PORT/irc`, for clients in browsers. */
 export const ircSocketHandler =
   ({ irc, ...callers }: IrcSocketParts): SocketHandler =>
   (socket, tcp, request) => {
@@ -203,7 +203,7 @@ export const ircSocketHandler =
 const BINARY = 'binary.ircv3.net';
 const LINE_END = Buffer.from('\r\n');
 
-/** A WebSocket with the interface of an IRC connection. A message is one line without its end, in both directions (IRCv3, WebSocket). */
+/** Adapts a WebSocket to the byte stream that the IRC server expects. In both directions, a message is one line without CRLF (IRCv3, WebSocket). */
 class IrcWebSocket extends Duplex {
   readonly #socket: WebSocket;
 

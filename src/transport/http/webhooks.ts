@@ -15,11 +15,11 @@ import { CURRENT_WITHIN_MS, answerWithin } from './admin-answers.ts';
 import { KeyedRateLimiter } from './http-limits.ts';
 import { isObject, asText, slackText, slackTexts } from './slack-text.ts';
 
-/** Alerts of many machines may come in one body. */
+/** The body limit is high, because one body may carry the alerts of many machines. */
 const MAX_BODY_BYTES = 256 * 1_024;
 /** Shorter than Alertmanager's timeout. Gitea gives up after 5 s and never retries, but its message is still posted. */
 const ANSWER_WITHIN_MS = 6_000;
-/** Larger bodies are parsed one per turn of the event loop. */
+/** Larger bodies are parsed one per iteration of the event loop. */
 const SMALL_BODY_CHARACTERS = 2_000;
 const URL = '/hooks/:code';
 
@@ -28,7 +28,10 @@ interface Coded {
   readonly Params: { readonly code: string };
 }
 
-/** Webhooks skip the checks of `Host` and `Origin`: programs elsewhere may know this node by any name, and browsers do not add the code by themselves. */
+/**
+ * Whether this is a webhook request. Those skip the `Host` and `Origin` checks, because senders may use any name for this node, and a browser never
+ * adds the secret code by itself.
+ */
 export const isHookRequest = ({ routeOptions }: FastifyRequest): boolean => routeOptions.url === URL;
 
 /**
@@ -144,15 +147,15 @@ const HEX_DIGITS = Array.from({ length: 256 }, (_, byte) => Number.parseInt(Stri
 const hexDigit = (byte = 0): number => HEX_DIGITS[byte] ?? NaN;
 
 /**
- * The text of a posted body: JSON as for Slack, the same in a form field `payload`, or plain text. `curl -d` labels any text as a form, so the format is
- * recognized by the body. Empty: there is no text.
+ * Extracts the text of a posted body, or returns an empty string if it has none. The body is JSON in Slack's format, such JSON in the form field
+ * `payload`, or plain text. The format is detected from the body, because `curl -d` labels any text as a form.
  * @param type the `Content-Type`.
  */
 export function postedText(body: unknown, type = ''): string {
   let text = '';
   if (typeof body === 'string') text = textIn(payloadIn(body) ?? body, type);
   else if (isObject(body)) text = slackText(body, MAX_BYTES);
-  // A character takes at least a byte, and CRLF becomes one.
+  // Bound the work before the exact cut. Twice the limit is enough, because a character takes at least a byte, and CRLF shrinks to one.
   const start = text.trim().slice(0, 2 * MAX_BYTES + 2);
   return cut(start.replaceAll(/\r\n?/g, '\n'));
 }
@@ -197,7 +200,7 @@ function textIn(body: string, type: string): string {
   return slackTexts(Array.isArray(message) ? message : [message], MAX_BYTES);
 }
 
-/** Undefined if the text is not JSON. Scripts put raw line breaks and Windows paths between the quotes, which is accepted. */
+/** Parses JSON, or returns undefined. It tolerates raw line breaks and Windows paths in strings, which scripts often send. */
 function valueIn(text: string): unknown {
   try {
     return JSON.parse(escaped(text.trim()));
@@ -234,6 +237,7 @@ function beginsEscape(bytes: Buffer, at: number): boolean {
   return true;
 }
 
+/** Truncates a text to `MAX_BYTES`, with an ellipsis at the end. */
 function cut(text: string): string {
   const bytes = Buffer.from(text);
   if (bytes.length <= MAX_BYTES) return text;

@@ -4,8 +4,9 @@ import { clientKeyOf, guestIdsOf, guestOf } from '../pipe/client-identity.ts';
 import type { IrcContext } from './irc-context.ts';
 
 /*
- * A guest's account is deleted when its connection ends. That can fail if the node dies, or the client leaves while the account is being created. The
- * leader then deletes it a little later. It recognizes such accounts by their client IDs, which are derived from the nick and a cluster secret.
+ * A guest is an IRC client without a password, which gets a temporary account. That account is deleted when the connection ends. The deletion can
+ * fail if the node dies, or the client leaves while the account is being created. The leader then deletes the account a little later. It recognizes
+ * such accounts by their client IDs, which are derived from the nick and a cluster secret.
  */
 
 /** Picks an unused client ID for a guest at random, so that two nodes admitting the same nick at once rarely collide. */
@@ -18,16 +19,16 @@ export function guestId({ chat, newId }: Pick<IrcContext, 'chat' | 'newId'>, nic
 export const POLL_EVERY_MS = 1_000;
 /** The grace period, in which the guest's own node or the next client with this nick may clean up first. */
 const LEFT_FOR_MS = 10_000;
-/** The most accounts in one scan, and the most without a password, which each take a millisecond of hashing. */
+/** The limits of one scan, for all accounts and for those without a password. Each of the latter takes a millisecond of hashing. */
 const MAX_NAMES = 1_000;
 const MAX_WITHOUT_PASSWORD = 8;
 /** The most accounts deleted at a time. */
 const MAX_AT_ONCE = 50;
 
-/** Finds accounts of guests who are gone. */
+/** Finds the accounts of guests who have disconnected, by scanning all accounts in batches. */
 export class AbandonedGuests {
   readonly #chat: ChatViews;
-  /** When each of them was first seen without a connection. */
+  /** When each guest's account was first seen without a connection. */
   readonly #since = new Map<string, number>();
   #place = 0;
 
@@ -61,6 +62,7 @@ export class AbandonedGuests {
 
   /** Returns the account if it has no password and is offline, and otherwise null. */
   #accountLeft(name: string): AccountIndex | null {
+    // In the pipe protocol, an account's ID is its name followed by `123`.
     const credential = this.#chat.credentialById(`${name}123`);
     if (credential === undefined || credential.passwordHash !== null) return null;
     return this.#chat.conversations()?.isOnline(credential.account) === false ? credential.account : null;

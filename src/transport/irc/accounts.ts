@@ -5,7 +5,10 @@ import { ask, askWithRetries, untilCurrent, type Flow } from './flow.ts';
 import { isSameName } from './irc-context.ts';
 import type { IrcSession, Person } from './session.ts';
 
-/* Logins, nick changes and new accounts. */
+/*
+ * Logins, nick changes and new accounts for IRC clients. A guest is a client with a temporary account that has no password. Strings such as
+ * `join|#room` are commands of the pipe protocol.
+ */
 
 /** The form of a new account's name, valid both in IRC and in the chat. */
 export const NEW_NICK = /^[A-Za-z_][A-Za-z0-9_-]{0,31}$/;
@@ -27,13 +30,13 @@ export function loginOf(name: string, password: string): Login | null {
   return account === undefined || /[|\s]/.test(account) ? null : { account, device, password };
 }
 
-/** Why a login was refused. The chat does not distinguish an unknown name from a wrong password. */
+/** Returns the error text for a refused login. The chat does not distinguish an unknown name from a wrong password. */
 export const whyNoLogin = (reply: ChatReply): string =>
   reply.code === 'not-found' ? 'Wrong name or password' : errorText(reply);
 
 /**
  * Logs in a client that has no login yet, or is a guest.
- * @param answer writes the reply, which must precede the welcome or the new nick. It gets null, or the reason of the failure.
+ * @param answer writes the reply, which must precede the welcome or the new nick. It gets null on success, or else the reason of the failure.
  */
 export function* logIn(session: IrcSession, login: Login, answer: (why: string | null) => void): Flow {
   const { registration, person } = session;
@@ -44,7 +47,7 @@ export function* logIn(session: IrcSession, login: Login, answer: (why: string |
     answer(null);
     return registration.proceed();
   }
-  // A guest must not take over another guest's account.
+  // A guest must not take over another guest's account. An account's ID is its name followed by `123`.
   if (session.context.chat.credentialById(`${login.account}123`)?.passwordHash === null)
     return answer(`${login.account} is a guest. Enter the name and password of your account`);
   const { mask } = session;
@@ -54,7 +57,7 @@ export function* logIn(session: IrcSession, login: Login, answer: (why: string |
   return announceNick(session, mask);
 }
 
-/** `NICK` after the welcome. */
+/** Handles `NICK` after the welcome. Only a guest can change its nick, which moves it to a new guest account. */
 export function* changeNick(session: IrcSession, nick: string): Flow {
   const { person, mask, registration } = session;
   if (person === null || session.isMe(nick)) return undefined;
@@ -65,7 +68,7 @@ export function* changeNick(session: IrcSession, nick: string): Flow {
   return reply.code === 'ok' ? announceNick(session, mask) : session.reply('432', nick, errorText(reply));
 }
 
-/** What people put behind their nick to say that they are away, as in `ann|away`. */
+/** Matches the suffixes that people add to their nick to show that they are away, as in `ann|away`. */
 const AWAY_NICK =
   /^[|_`^-]+\[?(away|afk|brb|bbl|out|off|gone|busy|lunch|dinner|food|work|sleep|zzz+|nacht|weg)\]?$/i;
 
@@ -135,7 +138,7 @@ export function noteGone(
 
 // ---- new accounts ----
 
-/** `REGISTER account email password` */
+/** Handles `REGISTER account email password`. */
 export function* register(session: IrcSession, account: string, password: string): Flow {
   const { person, registration } = session;
   const name = account === '*' ? (person?.name ?? registration.nick ?? '') : account;
@@ -167,11 +170,12 @@ export function* createAccount(
   const { person, registration } = session;
   if (person !== null) return answer(yield* keepGuest(session, person, password));
   yield* untilCurrent(session);
+  // Pipe command `1` creates an account.
   const created = yield* askWithRetries(session, `1|${name}|${password}`);
   if (created.code !== 'ok') return answer(created);
   const attached = yield* registration.attach({ account: name, device: '', password });
   answer(created);
-  // `welcome` joins the default rooms. If the login failed, the account exists, and the usual login can try again.
+  // The pipe command `welcome` joins the default rooms. If the login failed, the account still exists, and the usual login can try again.
   if (attached.code === 'ok') yield* ask(session, 'welcome');
   else registration.pass(password);
   return registration.proceed();

@@ -1,7 +1,7 @@
 import { withoutBrackets } from '../../chat/text/read-replies.ts';
 import type { IrcSession } from './session.ts';
 
-/** Receives the pipe service's output on one connection. */
+/** Receives the output of the pipe service (the chat's own line protocol, to which IRC commands are translated) on one connection. */
 export interface ChatListener {
   received(text: string): void;
   /** The service has ended the connection. */
@@ -29,7 +29,7 @@ export interface ChatReply {
   readonly lines: readonly string[];
 }
 
-/** A push from the pipe service. */
+/** A line that the pipe service sends without a request. */
 export type ChatPush =
   | { readonly kind: 'line'; readonly text: string }
   | { readonly kind: 'notice'; readonly word: string; readonly rest: string };
@@ -52,12 +52,17 @@ export class ChatLink implements ChatListener {
   >();
   #next = 1;
   #settledBelow = 1;
-  /** For a `client`, the service stores each command's result until the link acknowledges it. */
+  /** For a `client`, the service stores each command's result until the link acknowledges it. A `stranger` has not identified itself as a client yet. */
   #as: 'stranger' | 'client' = 'stranger';
   /** Text received from the service. The unprocessed part starts at `#from`. */
   #buffer = '';
   #from = 0;
-  /** `ended`: the service has closed the connection. `cut-off`: the pending commands have been failed, too. `over`: closed from this side. */
+  /**
+   * The state of the connection.
+   * - `ended`: the service has closed the connection.
+   * - `cut-off`: the service has closed it, and the pending commands have been failed.
+   * - `over`: this side has closed it.
+   */
   #state: 'open' | 'ended' | 'cut-off' | 'over' = 'open';
 
   constructor(open: OpenChat, onPush: (push: ChatPush) => void) {
@@ -156,6 +161,7 @@ export class ChatLink implements ChatListener {
    */
   endGuest(name: string, deleted: () => void = () => undefined): void {
     this.#onPush = () => undefined;
+    // Pipe command `6` acknowledges messages up to an ID, and `5` deletes an account. An account's ID is its name followed by `123`.
     this.ask(`6|${Number.MAX_SAFE_INTEGER}`, () => undefined);
     this.ask(`5|${name}123`, () => {
       this.end();
@@ -170,6 +176,7 @@ export class ChatLink implements ChatListener {
     this.#pipe.write(`settle|${oldest}\n`);
   }
 
+  /** Dispatches a line by its prefix. `@` marks a conversation's line, `!` a notice, and `#` the reply to a numbered command. */
   #line(line: string): void {
     if (line.startsWith('@')) this.#onPush({ kind: 'line', text: line.slice(1) });
     else if (line.startsWith('!')) {
@@ -251,7 +258,7 @@ export class ChatLinks {
     return this.#links.some((it) => it.hasEnded) || (this.#links.length === 1 && this.first.isCutOff);
   }
 
-  /** Fails the pending commands of a connection that the service has closed. Returns `one` if another connection remains. */
+  /** Fails the pending commands of a connection that the service has closed. Returns whether the client has lost `one` of two connections, or `all`. */
   lose(): 'all' | 'one' {
     const remains = this.#links.length > 1 ? 'one' : 'all';
     this.#links.find((it) => it.hasEnded)?.cutOff();
@@ -308,7 +315,7 @@ export function takePush(session: IrcSession, push: ChatPush): void {
       session.close('replaced by another connection with the same device name');
       return;
     case 'logged-out':
-      // Before the login is answered, this concerns an earlier login of the same device.
+      // Ignore it while a login is still pending, because it then concerns an earlier login of the same device.
       if (session.person === session.leaving) return;
       session.close(WHY[push.rest] ?? 'you were logged out');
       return;
@@ -319,6 +326,7 @@ export function takePush(session: IrcSession, push: ChatPush): void {
   }
 }
 
+/** The closing message for each reason of a `logged-out` notice. */
 const WHY: Readonly<Record<string, string>> = {
   deleted: 'your account was deleted',
   password: 'you were logged out: the password was changed, or this app password was revoked',

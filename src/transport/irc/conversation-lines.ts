@@ -11,7 +11,7 @@ import type { PersonCard } from '../../chat/views/people-views.ts';
 
 /** The default reason of a KICK, which clients display after the name. */
 export const NO_REASON = 'no reason given';
-/** Older lines get their time as text, for clients without `server-time`. */
+/** Lines older than this get their time as a text prefix, for clients without `server-time`. */
 const OLD_AFTER_MS = 60_000;
 
 /** The IRC mode change for each room event. */
@@ -28,7 +28,7 @@ const MODES: Readonly<Partial<Record<RoomEvent['kind'], string>>> = {
   'writes-operators': '+m',
 };
 
-/** A line of a conversation as IRC messages; none if IRC has no equivalent. */
+/** Converts a line of a conversation (a message or an event) to IRC messages. Returns none if IRC has no equivalent. */
 export function conversationLines(session: IrcSession, line: Line): readonly ServerLine[] {
   const { capabilities } = session;
   const { from, conversation, kind, text, about } = line;
@@ -78,7 +78,7 @@ export function conversationLines(session: IrcSession, line: Line): readonly Ser
       if (done !== null && mode !== undefined)
         return event('MODE', conversation, mode, ...('name' in done ? [done.name] : []));
       return [
-        // An archived room.
+        // IRC has no archived rooms, so archiving is shown as mode +m.
         ...(done?.kind === 'writes-nobody' ? event('MODE', conversation, '+m') : []),
         ...textLines(session, line, 'NOTICE', text),
       ];
@@ -93,7 +93,7 @@ export function conversationLines(session: IrcSession, line: Line): readonly Ser
       return [
         {
           tags: tagsOf(session, line),
-          // An operator of the room may have done it.
+          // If a room operator deleted the message, `text` holds that operator's name.
           source: session.maskOf(text === '' ? from : text),
           command: 'REDACT',
           params: [target, `${about}`, ...[session.whyWas(actions.deleted(about))].filter(Boolean)],
@@ -197,13 +197,13 @@ function tagsOf(session: IrcSession, line: Line, place = 0): Readonly<Record<str
   };
 }
 
-/** A person's profile, by the exact name. `ann123` is ann's ID in the chat, not a nick. */
+/** Returns the profile of the user with exactly this name. `views.card` also accepts account IDs such as `ann123`, which are not nicks. */
 export function cardOf({ views }: IrcSession, name: string): PersonCard | null {
   const card = views.card(name);
   return card !== null && isSameName(card.name, name) ? card : null;
 }
 
-/** The account with this name, if its owner logs in with a password; null for guests and other accounts without one. */
+/** Returns `name` if that account has a password. Returns null for guests and other accounts without one. */
 export function accountOf({ context }: IrcSession, name: string): string | null {
   const hash = context.chat.credentialById(`${name}123`)?.passwordHash ?? null;
   return hash === null ? null : name;
@@ -219,7 +219,7 @@ export function awayText({ away, isOnline }: PersonCard): string | null {
 export const realNameOf = ({ context }: IrcSession, { name, displayName }: PersonCard): string =>
   displayName === '' ? (context.guestList.guest(name)?.realName ?? name) : displayName;
 
-/** For how many messages the last known reactions are kept, to find out who has changed one. */
+/** The number of messages whose reactions are cached, in order to detect which reaction has changed. */
 const MAX_REMEMBERED = 100;
 
 /** A message's reactions, each in the form `👍 ann`. */
@@ -237,12 +237,13 @@ export class Reactions {
     this.#session = session;
   }
 
-  /** A reaction was added or removed: `#lobby|17|👍 3 ann,bob`. */
+  /** Handles the notice that a message's reactions have changed, such as `#lobby|17|👍 3 ann,bob`. */
   changed(text: string): void {
     const session = this.#session;
     if (session.state !== 'open') return;
     const [conversation = '', number = ''] = text.split('|');
     const id = Number(number);
+    // `line` is only looked up for a client without tags, which gets a NOTICE instead of `TAGMSG`.
     const line = session.capabilities.has('message-tags')
       ? null
       : session.views.line(session.account, id as Line['id']);

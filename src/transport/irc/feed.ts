@@ -8,7 +8,7 @@ import { read, type Steps } from './commands/command.ts';
 import { Receipts } from './receipts.ts';
 import type { IrcSession } from './session.ts';
 
-/** The size of a page when a client gets what it missed. */
+/** The page size for loading missed messages. */
 const PAGE = 100;
 /** If more messages were missed, only the last ones of each conversation are shown. */
 const MAX_MISSED = 5_000;
@@ -16,12 +16,12 @@ const MAX_MISSED = 5_000;
 const FEWEST_OF_ONE = 50;
 /** Missed messages are searched for only among this many of the chat's latest IDs. */
 const MAX_LOOKED_AT = 100_000;
-/** The work charged for examining one line, which includes reading its text. */
+/** The cost of examining one line against the client's rate limit. It includes reading the line's text. */
 const WORK_PER_LINE = 10;
-/** The most characters buffered while the feed is held. */
+/** The limit of characters buffered while the feed is paused. */
 const MAX_HELD = 64 * 1_024;
 
-/** How long a client with `chathistory` has to fetch the messages in its mailbox. */
+/** How long a client with `chathistory` has to fetch its mailbox (the direct messages that the account has not received yet). */
 const FETCH_WITHIN_MS = 10_000;
 
 /** A range of line IDs. `after` is exclusive, and `upTo` inclusive. */
@@ -30,7 +30,7 @@ interface Range {
   readonly upTo: number;
 }
 
-/** Sends a client the lines of its conversations, in the order of IDs. */
+/** Sends an IRC client the lines of its conversations in ID order, beginning with those that it missed. `hold` pauses it, and `release` resumes it. */
 export class Feed {
   readonly #session: IrcSession;
   /** Lines buffered until the client has been sent its rooms, or while its own message is being submitted. */
@@ -38,6 +38,7 @@ export class Feed {
   #heldCharacters = 0;
   /** Lines that did not fit into the buffer. They are read from history later. */
   #unheld: Range | null = null;
+  /** The number of `hold` calls without a `release`. The feed starts paused, until `open`. */
   #holds = 1;
   /** IDs of lines sent on this connection. They are echoed in the reply, if at all, so the feed skips them. */
   readonly #own = new Set<number>();
@@ -54,7 +55,7 @@ export class Feed {
   /** Starts the feed once the client has been sent its rooms. */
   open(): void {
     const { capabilities, registration, views } = this.#session;
-    // Such a client requests missed messages itself, and would otherwise get them twice.
+    // A client with `chathistory` requests missed messages itself, and would otherwise get them twice.
     const fetchesMissed = capabilities.has('draft/chathistory');
     const after = fetchesMissed ? views.last : registration.after;
     this.#shownUpTo = after;
@@ -65,6 +66,7 @@ export class Feed {
     this.release();
   }
 
+  /** Gives the client time to fetch its mailbox. If nothing is waiting there, acknowledges everything up to `upTo` with pipe command `6`. */
   #awaitFetch(upTo: number): void {
     const session = this.#session;
     const ids = session.views.unreceived(session.account).filter((id) => id <= upTo);
@@ -74,7 +76,7 @@ export class Feed {
     this.receipts.holdFrom(first);
   }
 
-  /** The client was sent these lines in reply to `CHATHISTORY`. */
+  /** Records that the client was sent these lines in reply to `CHATHISTORY`. */
   fetched(ids: readonly MessageId[]): void {
     for (const id of ids) this.#unfetched?.ids.delete(id);
   }
@@ -136,8 +138,8 @@ export class Feed {
   }
 
   /**
-   * Handles a gap notice by reading the skipped lines from history. Not needed for clients with `chathistory`, or before `open`, which sends all
-   * missed lines.
+   * Handles the notice that the pipe service has skipped lines, by reading them from history. This is not needed for clients with `chathistory`, or
+   * before `open`, which sends all missed lines.
    */
   gap(text: string): void {
     if (this.#session.state !== 'open' || this.#session.capabilities.has('draft/chathistory')) return;
@@ -146,7 +148,7 @@ export class Feed {
     else this.#unheld = { after: Math.min(after, this.#unheld?.after ?? after), upTo };
   }
 
-  /** The time of the last line that the account has read in this conversation; 0: none. */
+  /** Returns the time of the last line that the account has read in this conversation, or 0 if there is none. */
   readTimeOf(conversation: string): number {
     const { views, account } = this.#session;
     const chat = views.chatCalled(account, conversation);
@@ -189,7 +191,7 @@ export class Feed {
     this.receipts.shown(line.id, this.#session.isMe(line.from) ? 'own' : whose);
   }
 
-  /** A message from before version 2 of the rules is only in the mailbox. */
+  /** Looks up a line in history, then in the mailbox. A message from before version 2 of the rules is only in the mailbox. */
   #find(id: MessageId): Line | null {
     const { views, account } = this.#session;
     return views.line(account, id) ?? views.waiting(account, id - 1, id, 1)[0] ?? null;
@@ -199,7 +201,7 @@ export class Feed {
     for (const it of this.#linesOf(line)) this.#session.write(it);
   }
 
-  /** The line as IRC messages, without what the client knows already from an answer or another line. */
+  /** Converts a line to IRC messages, and updates the client's room list. Omits what the client was already sent in a reply or another line. */
   #linesOf(line: Line): readonly ServerLine[] {
     const session = this.#session;
     const { rooms, capabilities } = session;
@@ -258,7 +260,7 @@ export class Feed {
   *#showMissed({ after, upTo }: Range): Steps {
     const session = this.#session;
     const { views, account, capabilities, responses } = session;
-    // This device may be behind what the client has already been sent.
+    // The range may begin before lines that the client has already been sent.
     const seen = Math.max(after, this.#shownUpTo);
     const start = Math.max(seen, upTo - MAX_LOOKED_AT);
     const missed = new Map<string, MessageId[]>();
@@ -270,7 +272,7 @@ export class Feed {
       ids.push(id);
       count += 1;
     };
-    // The receipt removes messages from the mailbox, so none of these may be left out.
+    // Collect mailbox messages from before the scanned range. The acknowledgment removes them from the mailbox, so none may be left out.
     const unreceived = new Set(views.unreceived(account));
     for (const id of unreceived) {
       const line = id > seen && id <= start ? yield* read(session, () => this.#find(id)) : null;
@@ -278,6 +280,7 @@ export class Feed {
       add(line.conversation, id);
       yield;
     }
+    // Scan the range page by page.
     for (let from = start; from < upTo; yield) {
       const { lines } = yield* views.loadLines(account, from, { max: PAGE, of: 'all', looks: Infinity });
       session.chargeWork(WORK_PER_LINE * lines.length);
@@ -287,6 +290,7 @@ export class Feed {
         else if (id <= upTo && (isSaid(kind) || (kind === 'edit' && about <= start))) add(conversation, id);
       from = lines.length < PAGE ? upTo : (lines.at(-1)?.id ?? upTo);
     }
+    // Send one batch per conversation. If there are too many messages, send only the latest ones and those in the mailbox.
     const most = Math.max(FEWEST_OF_ONE, Math.floor(MAX_MISSED / Math.max(1, missed.size)));
     const isAll = start === seen && count <= MAX_MISSED;
     for (const [conversation, ids] of missed) {
@@ -321,7 +325,7 @@ export class Feed {
 
 const isSaid = (kind: Line['kind']): boolean => kind === 'text' || kind === 'edited' || kind === 'notice';
 
-/** `18|#room|ann|2026-01-31T12:00:01.000Z|text|0|hi` */
+/** Parses a pushed line, such as `18|#room|ann|2026-01-31T12:00:01.000Z|text|0|hi`. */
 function lineOf(text: string): Line {
   const fields = text.split('|');
   const [id = '', conversation = '', from = '', time = '', kind = '', about = ''] = fields;

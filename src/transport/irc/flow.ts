@@ -4,6 +4,7 @@ import { wait, type Steps } from '../pipe/connection.ts';
 import type { ChatReply } from './chat-link.ts';
 import type { IrcSession } from './session.ts';
 
+/** A coroutine. Each `yield` hands `run` a function that starts an operation, and resumes the coroutine from its callback. */
 export type Flow<Result = void> = Steps<Result>;
 
 /** How long a login is retried while there is no leader. After that, the client should try another node. */
@@ -19,7 +20,7 @@ export function run(flow: Flow): void {
   resume();
 }
 
-/** The chat's reply to a command. */
+/** Sends a command to the chat, and returns its reply. */
 export const ask = (session: IrcSession, command: string): Flow<ChatReply> =>
   wait((done) => session.ask(command, done));
 

@@ -1,6 +1,6 @@
 import { RecentMap } from '../../base/memory.ts';
 
-/** A guest's names, as sent in `NICK` and `USER`. Accounts use their profile instead. */
+/** The names that a guest (a client with a temporary account) sent in `NICK` and `USER`. Regular accounts use their profile instead. */
 export interface Guest {
   readonly name: string;
   readonly user: string;
@@ -41,17 +41,17 @@ export class GuestList {
     this.#here.set(guest.name.toLowerCase(), guest);
   }
 
-  /** Undefined for everybody but guests. */
+  /** Returns the guest with this name, or undefined if the name is not a guest's. */
   guest(name: string): Guest | undefined {
     return this.#here.get(name.toLowerCase());
   }
 
-  /** A guest has become an account. */
+  /** Removes a guest, for example because its account has got a password. */
   forget(name: string): void {
     this.#here.delete(name.toLowerCase());
   }
 
-  /** A guest's account is deleted. */
+  /** Removes a guest whose account is deleted, and records it for `WHOWAS`. */
   leave(guest: Gone): void {
     this.forget(guest.name);
     this.#gone = [guest, ...this.#gone].slice(0, MAX_GONE);
@@ -75,7 +75,7 @@ export class GuestList {
     return reason !== undefined && nowMs - reason.atMs < REASON_FOR_MS ? reason.why : '';
   }
 
-  /** The guests of this name, the most recent first. */
+  /** Returns the past guests with this name, the most recent first. */
   gone(name: string): readonly Gone[] {
     const key = name.toLowerCase();
     return this.#gone.filter((it) => it.name.toLowerCase() === key);

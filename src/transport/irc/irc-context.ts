@@ -9,9 +9,9 @@ import type { OtherNodes } from './other-nodes.ts';
 
 /** What the IRC connections of one node share. */
 export interface IrcContext {
-  /** The node's replica: who is in which room, what was said, who is online. */
+  /** Read access to this node's copy of the chat, with its rooms, messages and presence. */
   readonly chat: ChatViews;
-  /** Whether the replica holds all that was stored before this node started. */
+  /** Whether this node has caught up with everything that was stored before it started. */
   readonly isCurrent: () => boolean;
   readonly clock: PipeClock;
   /** Generates a unique client ID. */
@@ -22,7 +22,7 @@ export interface IrcContext {
   readonly startedAtMs: number;
   /** The web page where people create accounts and see what IRC cannot show; null if it is not configured. */
   readonly page: string | null;
-  /** Where browsers reach this node, for the addresses of files; null if it is unknown. */
+  /** The URL at which browsers reach this node, for links to files; null if it is unknown. */
   readonly site: string | null;
   readonly guestList: GuestList;
   readonly topics: TopicSetters;

@@ -1,4 +1,4 @@
-/** What IRC clients of this node did since it started, for its metrics. */
+/** Counts the activity of this node's IRC clients since it started, for metrics. */
 export class IrcCounts {
   /** Logins by result, which is `ok` or the chat's refusal code. */
   readonly logins = new Map<string, number>();

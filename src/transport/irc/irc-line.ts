@@ -5,23 +5,23 @@ import { safeLines, safeLine, visibleText } from '../../chat/text/visible-text.t
 /** A line of IRC: `@tags :source COMMAND param :last param`. */
 export interface IrcLine {
   readonly tags: ReadonlyMap<string, string>;
-  /** In capitals. */
+  /** The command, in upper case. */
   readonly command: string;
   readonly params: readonly string[];
 }
 
-/** A line to a client. */
+/** A line that the server sends to a client. */
 export interface ServerLine {
   readonly tags?: Readonly<Record<string, string>>;
-  /** null: it comes from the server. */
+  /** The sender. If null or absent, it is the server. */
   readonly source?: string | null;
   readonly command: string;
   readonly params: readonly string[];
 }
 
-/** Bytes of a line without its tags, with `\r\n`. */
+/** The maximum size of a line, including CRLF but without its tags. */
 export const LINE_BYTES = 512;
-/** Bytes of the tags that a client may send, with their `@` and space. */
+/** The maximum size of the tags that a client may send, including their `@` and space. */
 const CLIENT_TAG_BYTES = 4_096;
 
 const NO_TAGS: ReadonlyMap<string, string> = new Map();
@@ -123,7 +123,10 @@ const MESSAGE_COMMANDS: ReadonlySet<string> = new Set(['PRIVMSG', 'NOTICE']);
  */
 const MESSAGE_BYTES = LINE_BYTES - 1;
 
-/** Returns the bytes available for text. `line` excludes the source prefix from the limit. `piece` includes it, and applies to split texts. */
+/**
+ * Returns the bytes available for a message's text. `line` is for a text that fits in one line. `piece` is for a split text, and leaves room for the
+ * source prefix.
+ */
 export function roomForText(
   command: string,
   target: string,
@@ -146,6 +149,7 @@ function middleParam(text: string): string {
 /** The delimiter of CTCP requests and actions. */
 const CTCP = '\u{1}';
 
+/** Escapes control characters in a line's last parameter, but keeps the delimiters of a CTCP message. */
 function shownIn(command: string, text: string): string {
   // A PONG must echo the client's token unchanged.
   if (command === 'PONG') return text;
@@ -164,26 +168,26 @@ const needsColon = (text: string): boolean => text === '' || text.startsWith(':'
 export type ReadLine =
   | { readonly kind: 'line'; readonly text: string }
   | { readonly kind: 'too-long' }
-  /** `head`: its readable beginning, which has the command. */
+  /** `head` is the line's readable beginning, which contains the command. */
   | { readonly kind: 'not-utf8'; readonly head: string };
 
 const AT = 0x40;
 const SPACE = 0x20;
 const MAX_BYTES = CLIENT_TAG_BYTES + LINE_BYTES;
 
-/** Reads the lines of an IRC client one at a time, because waiting lines take far more memory than their bytes. */
+/** Splits an IRC client's input into lines on demand, because queued lines would take far more memory than their bytes. */
 export class LineReader {
   readonly #decoder = new TextDecoder('utf-8', { fatal: true });
   readonly #splitter = new LineSplitter(MAX_BYTES);
   /** The next line, once it has been found. */
   #peeked: SplitLine | null = null;
 
-  /** The bytes that wait to be read. */
+  /** The number of buffered bytes. */
   get heldBytes(): number {
     return this.#splitter.heldBytes + (this.#peeked?.bytes.length ?? 0);
   }
 
-  /** Whether a whole line waits. */
+  /** Whether a complete line is buffered. */
   get hasLine(): boolean {
     return this.#peek() !== null;
   }
@@ -273,7 +277,7 @@ export function toMultiline(text: string, bytes: number): readonly Piece[] | nul
   return pieces.length > 1 ? pieces : null;
 }
 
-/** A message with more lines than this would fill everybody's screen. */
+/** The limit of IRC lines for one message. More would fill everybody's screen. */
 const MAX_LINES = 100;
 /** Replaces line breaks in a message with more than `MAX_LINES` lines. */
 const BREAK = ' ⏎ ';
@@ -310,6 +314,7 @@ export function firstCharacters(text: string, most: number): string {
   return text.slice(0, new Graphemes(text).borderAt(0, length));
 }
 
+/** Splits one line into pieces of at most `bytes` bytes. Breaks after a space if there is one in the second half of the piece. */
 function split(line: string, bytes: number): readonly string[] {
   if (Buffer.byteLength(line) <= bytes) return [line];
   const letters = new Graphemes(line);

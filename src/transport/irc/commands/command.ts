@@ -4,7 +4,7 @@ import type { IrcSession } from '../session.ts';
 
 /** The handler of an IRC command. */
 export interface IrcCommand {
-  /** `open`: requires a login. */
+  /** When the command is allowed. `open` means only after a login. */
   readonly when: 'always' | 'open';
   /** The minimum number of parameters. */
   readonly params: number;
@@ -28,13 +28,13 @@ export function refuse(session: IrcSession, code: string, subject: string, text:
   else session.answer({ command: 'NOTICE', params: [session.nick, `${subject}: ${text}`] });
 }
 
-/** Whether `target` names this server. IRC clients see only one server, so every existing nick names it, too. */
+/** Whether `target` names this server. IRC clients see only one server, so every existing nick names it, too. `NAME123` is an account's ID. */
 export const isThisServer = ({ context }: IrcSession, target: string): boolean =>
   matcherOf(target)(context.server) || context.chat.credentialById(`${target}123`) !== undefined;
 
 export const listOf = (text: string): readonly string[] => text.split(',').filter((it) => it !== '');
 
-/** Whether a text matches a mask, with `*` for any characters and `?` for one, in any case. Takes linear time even with many stars. */
+/** Returns a case-insensitive matcher for a mask, with `*` for any characters and `?` for one. Takes linear time even with many stars. */
 export function matcherOf(mask: string): (text: string) => boolean {
   const wanted = mask.toLowerCase();
   return (text) => {
@@ -64,7 +64,7 @@ export function matcherOf(mask: string): (text: string) => boolean {
 /** Long work as a generator. Each step does a small part, such as one line of a reply. */
 export type Steps = Generator<Pause, void, undefined>;
 
-/** Runs a view, which may be repeated, and yields while it needs the disk. */
+/** Reads from the chat's state, and yields while history is loaded from disk. `view` may be called more than once. */
 export const read = <Result>(
   session: IrcSession,
   view: (views: ConversationViews) => Result,

@@ -17,7 +17,7 @@ import type { MessageId } from '../../../chat/ids.ts';
 export const messageCommands: Commands = {
   PRIVMSG: { when: 'open', params: 0, run: (session, params, tags) => say(session, 'PRIVMSG', params, tags) },
   NOTICE: { when: 'open', params: 0, run: (session, params, tags) => say(session, 'NOTICE', params, tags) },
-  /** An old way to talk to services. */
+  /** An old command for messages to services. */
   SQUERY: { when: 'open', params: 0, run: (session, params, tags) => say(session, 'PRIVMSG', params, tags) },
   TAGMSG: { when: 'open', params: 1, run: react },
   REDACT: { when: 'open', params: 2, run: redact },
@@ -29,6 +29,7 @@ type Tags = ReadonlyMap<string, string>;
 /** The first version of the chat's rules with notices, replies and reactions. */
 const SINCE = 4;
 
+/** Handles `PRIVMSG` and `NOTICE`. */
 function say(
   session: IrcSession,
   command: Command,
@@ -97,6 +98,7 @@ function answerCtcp(session: IrcSession, targets: string, text: string): void {
   }
 }
 
+/** Sends a message to one room or user, through the matching command of the pipe protocol. */
 function sayTo(
   session: IrcSession,
   command: Command,
@@ -117,6 +119,7 @@ function sayTo(
   }
   const written = escapeText(text);
   const about = command === 'PRIVMSG' ? replyTargetOf(session, target, tags) : null;
+  // Pipe command `3` sends an ordinary message.
   let order = about === null ? `3|${target}` : `reply|${about}`;
   if (command === 'NOTICE') order = `notice|${target}`;
   session.act(
@@ -140,7 +143,7 @@ function replyTargetOf(session: IrcSession, target: string, tags: Tags): number 
   return line.conversation.toLowerCase() === name.toLowerCase() ? id : null;
 }
 
-/** `@+draft/react=👍;+draft/reply=17 TAGMSG #lobby`. Other tags, such as those for typing, are not passed on. */
+/** Handles a reaction, as in `@+draft/react=👍;+draft/reply=17 TAGMSG #lobby`. Other tags, such as those for typing, are not forwarded. */
 function react(session: IrcSession, [target = '']: readonly string[], tags: Tags): void {
   const isRoom = target.startsWith('#');
   if (isRoom ? session.rooms.find(target) === null : cardOf(session, target) === null) {
@@ -178,7 +181,7 @@ export const historyCommands: Commands = {
   MARKREAD: { when: 'open', params: 0, run: markRead },
 };
 
-/** The work charged for examining one line, which includes reading its text. */
+/** The cost of examining one line against the client's rate limit. It includes reading the line's text. */
 const WORK_PER_LINE = 10;
 
 /** A position in a conversation, as exclusive message ID bounds for paging backwards (`before`) and forwards (`after`). */
@@ -259,6 +262,7 @@ function parsePosition(reader: HistoryReader, text: string): HistoryPosition | n
   return Number.isNaN(timeMs) ? null : reader.positionAt(timeMs);
 }
 
+/** Handles `CHATHISTORY` (IRCv3), which sends a page of a conversation's history. */
 function* history(session: IrcSession, params: readonly string[]): Steps {
   const [word = '', target = '', ...rest] = params;
   const direction = word.toUpperCase();
@@ -334,7 +338,7 @@ function* history(session: IrcSession, params: readonly string[]): Steps {
   session.feed.fetched(ids);
 }
 
-/** History leaves out deleted lines and those about others. Joins and parts are only for clients that asked for them. */
+/** Returns the filter for history. It omits deleted lines and lines that refer to other lines. Events such as joins need `draft/event-playback`. */
 const wantedBy =
   ({ capabilities }: IrcSession) =>
   ({ kind }: Line): boolean =>
@@ -345,6 +349,7 @@ const wantedBy =
 
 const EVENTS: ReadonlySet<Line['kind']> = new Set(['joined', 'left', 'topic', 'owner', 'room']);
 
+/** Sends the lines of the items, one item per step. They are wrapped in an IRCv3 batch if the client supports batches. */
 function* inBatch<Item>(
   session: IrcSession,
   kind: readonly string[],
@@ -399,6 +404,7 @@ function* targets(session: IrcSession, [from = '', to = '', count = '']: readonl
   ]);
 }
 
+/** Handles `MARKREAD`, which reports or advances the read mark of a conversation. */
 function markRead(session: IrcSession, [target, mark]: readonly string[]): void {
   if (target === undefined) {
     session.fail('MARKREAD', 'NEED_MORE_PARAMS', 'Expected a conversation');
@@ -425,6 +431,7 @@ function markRead(session: IrcSession, [target, mark]: readonly string[]): void 
     session.ask(`read|${target}|${after}`, () => session.rooms.mark(target));
     return;
   }
+  // The chat's own read mark does not move, so the user's other IRC clients are notified from here.
   session.rooms.mark(target);
   context.localClients.read(session, target);
   context.otherNodes.tell({ kind: 'read', ...read });

@@ -8,7 +8,7 @@ import { serviceCalled } from './services.ts';
 import { isThisServer, listOf, matcherOf, refuse, type Steps, type Commands } from './command.ts';
 import type { IrcSession } from '../session.ts';
 
-/** Each this many characters of a mask add one unit to the work charged for a comparison. */
+/** Comparing a name with a mask costs one extra unit of the client's rate limit per this many characters of the mask. */
 const CHARACTERS_PER_WORK_UNIT = 10;
 /** The most people in the answer to one `WHO`. */
 const MAX_FOUND = 500;
@@ -56,6 +56,7 @@ const NO_SERVER = '*';
 const flagsOf = (card: PersonCard, rank: string): string =>
   `${awayText(card) === null ? 'H' : 'G'}${rank}${card.isBot ? 'B' : ''}`;
 
+/** Handles `WHO`. Options such as `%tcn,7` (WHOX) select the fields of the reply by letter, and give a token to echo. */
 function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]): Steps {
   const [, wanted = '', token = '0'] = /^[^%]*%([a-z]*)(?:,(\w+))?/i.exec(options) ?? [];
   const say = (card: PersonCard, room: string, rank: string): void => {

@@ -85,7 +85,7 @@ function refuseEntry(session: IrcSession, name: string): void {
   else session.reply('473', name, 'Cannot join the channel: you must be invited (+i)');
 }
 
-/** Sends an error reply and returns `outside` if the client is not in the room. Otherwise returns null. */
+/** Checks that the client is in the room. If it is not, sends an error reply and returns `outside`. Otherwise returns null. */
 function outside(session: IrcSession, name: string): 'outside' | null {
   if (session.rooms.has(name)) return null;
   if (session.rooms.find(name) === null) session.reply('403', name, 'No such channel');
@@ -107,6 +107,7 @@ function part(session: IrcSession, name: string, why = ''): void {
 
 export function topic(session: IrcSession, [name = '', text]: readonly string[]): void {
   const room = session.rooms.find(name);
+  // Anyone may read the topic of an open room. Everything else needs membership.
   if (text === undefined && room !== null && room.entry === 'open') session.rooms.topic(room);
   else if (outside(session, name) !== null || room === null) return;
   else if (text === undefined) session.rooms.topic(room);
@@ -138,7 +139,7 @@ export function invite(session: IrcSession, [name, room]: readonly string[]): vo
     });
 }
 
-/** `KICK #a ann,bob :why`, or a room for each of them. */
+/** Handles `KICK #a ann,bob :why`. The command names either one room, or one room per nick. */
 export function kick(session: IrcSession, [rooms = '', names = '', why = '']: readonly string[]): void {
   const people = listOf(names);
   const from = listOf(rooms);
@@ -168,7 +169,7 @@ function kickOne(session: IrcSession, room: string, name: string, why: string): 
     );
 }
 
-/** Part of `draft/channel-rename`. */
+/** Handles `RENAME`, which is part of `draft/channel-rename`. */
 function rename(session: IrcSession, [before = '', after = '', why = '']: readonly string[]): void {
   if (outside(session, before) !== null) return;
   const room = session.rooms.find(before);
@@ -210,7 +211,7 @@ const INSTEAD: Readonly<Record<string, string>> = {
   k: 'Room keys are not supported. Use +i to require an invitation',
   l: 'Member limits are not supported. Use +i to require an invitation',
 };
-/** These need version 5 of the chat's rules. */
+/** The modes that need version 5 of the chat's rules. */
 const SINCE_5 = /[mtv]/;
 
 /** The modes that a room has, as in `+int`. */
@@ -307,7 +308,7 @@ function setVoice(session: IrcSession, room: string, sign: ModeChange['sign'], n
     );
 }
 
-/** A ban is for an account: `bob`, or `bob!*@*`. */
+/** Sets or lifts a ban. The mask must name one account, as `bob` or `bob!*@*`. */
 function ban(session: IrcSession, room: string, sign: ModeChange['sign'], mask: string): void {
   const [name = ''] = mask.split('!');
   const card = /[*?@]/.test(name) ? null : cardOf(session, name);
@@ -360,12 +361,12 @@ function userMode(session: IrcSession, name: string, wishes: readonly ModeChange
     }
 }
 
-/** Matching one room against a `LIST` query costs one extra unit of work per this many characters of the query. */
+/** Matching one room against a `LIST` query costs one extra unit of the client's rate limit per this many characters of the query. */
 const CHARACTERS_PER_WORK_UNIT = 10;
 
 type Filter = (room: { readonly name: string; readonly members: number }) => boolean;
 
-/** `LIST`, `LIST #a,#b`, or with conditions: `LIST *help*,!#test*,>3` (`ELIST=MNU`). */
+/** Handles `LIST`, `LIST #a,#b`, and lists with conditions such as `LIST *help*,!#test*,>3` (`ELIST=MNU`). */
 function* list(session: IrcSession, [text = '']: readonly string[]): Steps {
   const wishes = listOf(text);
   const conditions = wishes.flatMap((it) => conditionOf(it) ?? []);

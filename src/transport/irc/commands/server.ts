@@ -65,6 +65,7 @@ export const loginCommands: Commands = {
   },
 };
 
+/** Handles `CAP`, the negotiation of IRCv3 capabilities. */
 function negotiate(session: IrcSession, [word = '', ...rest]: readonly string[]): void {
   const { capabilities, registration, nick } = session;
   const name = session.state === 'open' ? nick : (registration.nick ?? '*');
@@ -113,6 +114,7 @@ const modesBy = (version: number): Readonly<Record<'rooms' | 'all' | 'named' | '
     ? { rooms: 'ins', all: 'bions', named: 'bo', members: '(o)@' }
     : { rooms: 'imnst', all: 'bimnostv', named: 'bov', members: '(ov)@+' };
 
+/** Returns the `RPL_ISUPPORT` (005) tokens for a version of the rules. */
 const supportedBy = (version: number): readonly string[] => [
   'AWAYLEN=100',
   'BOT=B',
@@ -163,7 +165,7 @@ export function welcome(session: IrcSession): void {
 export function greet(session: IrcSession): void {
   const { context, nick } = session;
   const { server, version } = context;
-  // A client that asked for another nick learns its own from the first line.
+  // The first line carries the client's actual nick, which may differ from the one that it requested.
   session.reply('001', `Welcome to ${NETWORK}, ${nick}`);
   session.reply('002', `Your host is ${server}, running Conclave ${version}`);
   session.reply('003', `This server was started at ${new Date(context.startedAtMs).toISOString()}`);
@@ -323,7 +325,7 @@ const COMMANDS: readonly (readonly [string, string])[] = [
   ['QUIT', 'Ends this connection. Your account stays in its rooms.'],
 ];
 
-/** The first line is a title. */
+/** The help texts by topic. The first line of each is its title. */
 const HELP = new Map<string, readonly string[]>([
   ...COMMANDS.map(([typed, does]) => [typed.replace(/ .*/, '').toLowerCase(), [typed, does]] as const),
   [

@@ -34,7 +34,7 @@ const aliasOf = (service: Service): Commands[string] => ({
   run: (session, params) => runService(session, service, params.join(' ')),
 });
 
-/** `/ns identify secret`, and the like. */
+/** Shortcuts for messages to services, such as `/ns identify secret`. */
 export const serviceCommands: Commands = {
   NS: aliasOf('NickServ'),
   NICKSERV: aliasOf('NickServ'),
@@ -83,7 +83,7 @@ interface ServiceCommand {
   readonly does?: string;
   /** The version of the rules that introduced the command. HELP omits it under older rules. */
   readonly since?: number;
-  /** `everybody`: also for those who are not logged in yet. */
+  /** Set if the command also works before a login. */
   readonly for?: 'everybody';
   readonly run: (said: ServiceCall) => void;
 }
@@ -99,7 +99,7 @@ function help({ context }: IrcSession, service: Service, say: ServiceCall['say']
     if (typed !== null && since <= context.chat.rulesVersion) say(`${word} ${typed}: ${does}`);
 }
 
-/** For commands of other networks that have no equivalent. */
+/** Builds a command that exists on other networks but has no equivalent here. It only replies with `what`. */
 const instead = (words: readonly string[], what: string): ServiceCommand => ({
   words,
   typed: null,
@@ -124,7 +124,7 @@ export function askForPassword(session: IrcSession, nick: string): void {
 
 // ---- NickServ ----
 
-/** `IDENTIFY secret`, `IDENTIFY ann secret`; a password may have spaces. */
+/** Handles `IDENTIFY secret` and `IDENTIFY ann secret`. A password may have spaces, so the first word counts as an account only if that exists. */
 function identify({ session, say, rest }: ServiceCall): void {
   const { person, context } = session;
   if (person?.isGuest === false) {
@@ -134,6 +134,7 @@ function identify({ session, say, rest }: ServiceCall): void {
   const [first = ''] = rest.split(' ', 1);
   const behind = rest.slice(first.length).trim();
   const named = behind === '' ? null : loginOf(first, behind);
+  // In the pipe protocol, an account's ID is its name followed by `123`.
   const isKnown = named !== null && context.chat.credentialById(`${named.account}123`) !== undefined;
   const login = isKnown ? named : loginOf(session.nick, rest);
   if (rest === '' || login === null) {
@@ -158,7 +159,7 @@ function registerNick({ session, say, rest, words }: ServiceCall): void {
   }
 }
 
-/** `SET PASSWORD old new` */
+/** Handles `SET PASSWORD old new`. */
 function set({ session, say, words }: ServiceCall): void {
   const [what = '', old, chosen, ...others] = words;
   if (!/^PASS(WORD|WD)?$/i.test(what)) say('Only the password can be set here: SET PASSWORD old new');
