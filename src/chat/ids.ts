@@ -12,9 +12,9 @@ declare const conversationIndexBrand: unique symbol;
 export type AccountIndex = number & { readonly [accountIndexBrand]: true };
 /** A message's number, in the order in which the cluster accepted messages, from 1. */
 export type MessageId = number & { readonly [messageIdBrand]: true };
-/** A connection, counted by its node within one incarnation, from 1. */
+/** A connection's sequence number, from 1. Each node counts its own, and starts again with each incarnation (run of the node). */
 export type ConnectionNumber = number & { readonly [connectionNumberBrand]: true };
-/** What is stored of a client's secret `clientId`: the first 32 hex digits of its SHA-256. */
+/** The stored form of a client's secret `clientId`, which is the first 32 hex digits of its SHA-256. */
 export type ClientKey = string & { readonly [clientKeyBrand]: true };
 /** A conversation's creation index, from 1. Rooms and direct conversations share one sequence. */
 export type ConversationIndex = number & { readonly [conversationIndexBrand]: true };

@@ -29,10 +29,11 @@ type Decide = (
 /** The decision for a command that a release with only these rules could not read. */
 const UNREADABLE = changeNothing({ kind: 'unreadable' });
 
-/** For tests of a version that is not released yet. */
+/** Builds the rules of one version from the declarations of all commands. Exported for tests of a version that is not released yet. */
 export function rulesOfVersion(version: number): Rules {
   const known = new Map<string, Decide>();
   for (const command of LOGGED as readonly unknown[] as readonly Command[]) {
+    // Use the command's newest rule that this version includes.
     const began = Math.max(...[...command.rules.keys()].filter((it) => it <= version));
     const rule = command.rules.get(began);
     if (rule === undefined) continue;
@@ -42,7 +43,7 @@ export function rulesOfVersion(version: number): Rules {
   return (state, ref, { request, body }) => known.get(body.kind)?.(state, ref, request, body) ?? UNREADABLE;
 }
 
-/** Treats commands that use newer fields as unreadable, and remembers no result, exactly as a release with only this version would. */
+/** Treats commands that use newer fields as unreadable, and stores no result for them, exactly as a release with only this version would. */
 function unlessNewer({ newer }: Command, version: number, decide: Decide): Decide {
   const unknown = newer.filter(({ since }) => since > version);
   return unknown.length === 0
@@ -98,20 +99,20 @@ function decideWith({ by, needs }: Command, rule: AnyRule): Decide {
   }
 }
 
-/** Rooms, history and devices. */
+/** The version that introduced rooms, history and devices. */
 export const VERSION_WITH_CONVERSATIONS = 2;
-/** Registration, passwords that change, operators' orders, and a share for each sender. */
+/** The version that introduced registration, password changes, operators' orders, and a quota of unread messages per sender. */
 export const VERSION_WITH_PEOPLE = 3;
-/** Display names, reactions, replies, pins, ranks, levels, files, webhooks and push notifications. */
+/** The version that introduced display names, reactions, replies, pins, ranks, notification levels, files, webhooks and push notifications. */
 export const VERSION_WITH_METADATA = 4;
 
 /**
- * Every version of the rules, oldest first. A replica applies an old entry by the rules of its time. Any change to the outcome of a command needs a
- * new version at the end. Earlier versions never change.
+ * Every version of the rules, oldest first. A replica applies an old entry by the version that was in force at that entry. Any change to the outcome
+ * of a command needs a new version at the end. Earlier versions never change.
  */
 export const RULES: readonly Rules[] = Array.from({ length: NEWEST }, (_, i) => rulesOfVersion(i + 1));
 
-/** The node must stop, because it would apply commands by other rules than the replicas that support this version. */
+/** The cluster uses a version of the rules that this release lacks. The node must stop, or its state would diverge from the other replicas. */
 export class UnknownRulesError extends Error {
   override readonly name = 'UnknownRulesError';
   readonly code = 'CHAT_UNKNOWN_RULES';
@@ -124,7 +125,7 @@ export class UnknownRulesError extends Error {
   }
 }
 
-/** Decides a command, if its connection may send one. A client's numbered command is decided exactly once. */
+/** Decides a command, if its connection may send one. A client (a connection that sent `hello`) numbers its commands, and each is decided once. */
 export function decideRequest(state: ChatState, from: Origin, decide: () => Decision): Decision {
   const standing = from.connection?.standing.kind ?? 'none';
   switch (standing) {
@@ -144,7 +145,10 @@ export function decideRequest(state: ChatState, from: Origin, decide: () => Deci
   }
 }
 
-/** A client's numbered command is decided if its number is new, and its result remembered until the floor passes it. */
+/**
+ * Deduplicates a client's numbered command. A new number is decided, and a repeated one returns the stored result. The result is stored until the
+ * client's floor, the lowest number whose reply it may still lack, passes that number.
+ */
 function decideOnce(
   state: ChatState,
   client: Readonly<Client>,
@@ -182,11 +186,11 @@ function decideOnce(
   };
 }
 
-/** The result without its messages. While the result is remembered, the client's record holds them under its number. */
+/** Strips the messages from a result before it is stored. The client's record holds them in `held`, under the request number. */
 const withoutMessages = (result: ChatResult): ChatResult =>
   result.kind === 'collected' ? { ...result, messages: NO_MAIL } : result;
 
-/** Rebuilds a remembered result as it was first returned. */
+/** Rebuilds a stored result as it was first returned. */
 export function rememberedResult(
   state: ChatState,
   client: Readonly<Client>,

@@ -2,13 +2,14 @@ import { messageId } from '../ids.ts';
 import { emojiOf } from '../text/letters.ts';
 import { echo } from '../text/visible-text.ts';
 
-/** What is wrong with a line, in words for the person who typed it. */
+/** A parse error in a request line of the pipe protocol. `fault` is the message for the user who typed it. */
 export interface Fault {
   readonly fault: string;
   /** Set if the text mentions a feature of a later version of the rules. Before that version, users get the earlier text. */
   readonly newer?: Later;
 }
 
+/** `since` is the version of the rules that introduces the feature. `until` is the error text for earlier versions. */
 interface Later {
   readonly since: number;
   readonly until: string;
@@ -22,15 +23,15 @@ export const fault = (why: string, newer?: Later): Fault =>
 
 export const isFault = (it: object): it is Fault => 'fault' in it;
 
-/** A part of a line. */
+/** One `|`-separated argument of a request line. */
 interface Part {
-  /** The field that it fills. */
+  /** The field of the command that receives the parsed value. */
   readonly field: string;
   /** Its name in error messages. */
   readonly what: string;
-  /** `rest`: everything up to the end of the line, as it is. */
+  /** Where the argument ends: at the next `|`, or at the end of the line. A `rest` argument is not trimmed. */
   readonly extent: 'up-to-bar' | 'rest';
-  /** Undefined if the text is not valid for this part. */
+  /** Parses the argument. Returns undefined if the text is not valid. */
   readonly read: (typed: string) => unknown;
 }
 
@@ -38,7 +39,7 @@ const WHOLE = /^[1-9][0-9]{0,15}$/;
 
 const filled = (typed: string): string | undefined => (typed === '' ? undefined : typed);
 
-/** The placeholders for the parts of a line in a declaration, such as `invite|#room|name`. */
+/** The argument types, by their placeholder in a line template such as `invite|#room|name`. */
 const PARTS: Readonly<Record<string, Part>> = {
   /** The `#` may be left out. */
   '#room': {
@@ -48,9 +49,9 @@ const PARTS: Readonly<Record<string, Part>> = {
     read: (typed) => (/^#?$/.test(typed) ? undefined : typed.startsWith('#') ? typed : `#${typed}`),
   },
   name: { field: 'name', what: 'the name', extent: 'up-to-bar', read: filled },
-  /** A room, or a person, that a text is for. */
+  /** The recipient of a message, which is a room or a user. */
   to: { field: 'to', what: 'the name', extent: 'up-to-bar', read: filled },
-  /** A room, or a person. */
+  /** A conversation, named by its room or by the other user. */
   with: { field: 'conversation', what: 'the conversation', extent: 'up-to-bar', read: filled },
   /** The number of a message. */
   '17': {
@@ -69,7 +70,7 @@ const PARTS: Readonly<Record<string, Part>> = {
   text: { field: 'text', what: 'the text', extent: 'rest', read: filled },
 };
 
-/** The word that a line begins with. */
+/** Returns the command word of a line, which is the text before the first `|`. */
 export const wordOf = (line: string): string => line.split('|', 1)[0] ?? '';
 
 const partsOf = (line: string): readonly Part[] =>

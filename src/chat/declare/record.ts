@@ -3,13 +3,18 @@ import { member, Source } from './compiled.ts';
 import { nothing, type WithInitial, type Codec, type Field } from './field.ts';
 import { group, type Fields, type ValuesOf } from './group.ts';
 
-/** A field that has this value in a new record. */
+/*
+ * Declares the record types of the replicated state. Each record has two encodings. Its "item" is its entry in a snapshot. Its "fact" is its
+ * contribution to the state's hash (`state-hash.ts`).
+ */
+
+/** Declares a field that has this value in a new record. */
 export const initially = <Value>(value: Value, field: Field<Value>): WithInitial<Value> => ({
   ...field,
   begin: () => value,
 });
 
-/** A field that is in neither the snapshot item nor the fact of its record, because it is derived, or stored as separate items. */
+/** Declares a field that is neither written nor hashed with its record, because it is derived, or stored as separate items. */
 export const derived = <Value>(begin: () => Value, copy?: (value: Value) => Value): WithInitial<Value> => ({
   write: nothing,
   read: begin,
@@ -18,13 +23,13 @@ export const derived = <Value>(begin: () => Value, copy?: (value: Value) => Valu
   ...(copy !== undefined && { copy }),
 });
 
-/** A field that is in the fact of its record, but not in its snapshot item, because another item holds it. */
+/** Declares a field that is hashed with its record, but not written in its snapshot item, because another item holds it. */
 export const notInItem = <Value>(value: Value, hash: Field<Value>['hash']): WithInitial<Value> => ({
   ...derived(() => value),
   hash,
 });
 
-/** A field that is in the snapshot item of its record, but not in its fact, because it changes often and has a fact of its own. */
+/** Declares a field that is written in its record's snapshot item, but hashed as a separate fact, because it changes often. */
 export const notInHash = <Value>(value: Value, field: Field<Value>): WithInitial<Value> => ({
   ...initially(value, field),
   hash: nothing,
@@ -41,10 +46,10 @@ type Given<F> = ValuesOf<{
 
 /** A record type of the state, with its codec, constructor, copy function and fact. */
 export interface Stored<Value, New = Value> extends Codec<Value> {
-  /** Its code in snapshots. */
+  /** The code that identifies its items in snapshots. */
   readonly item: number;
   readonly create: (given: New) => Value;
-  /** A copy that can be changed while the old one stays as it is. */
+  /** Returns a copy that can be changed without affecting the original. */
   readonly copy: (it: Readonly<Value>) => Value;
   /** The record's contribution to the state's hash and size. Use it immediately, because the object is reused. */
   readonly fact: (it: Readonly<Value>) => Fact;
@@ -59,6 +64,7 @@ export type Of<Kind, Fixed extends PropertyKey = never> =
     : never;
 
 interface Codes {
+  /** The code that identifies the record's items in snapshots. */
   readonly item: number;
   /** The code of its fact in the state's hash. */
   readonly fact: number;
@@ -69,7 +75,7 @@ interface Codes {
 const scratch = new FactDigest();
 const labels = new Map<string, string>();
 
-/** Reserves a code. Throws if another kind has it. Codes never change, and two kinds with the same code would be confused. */
+/** Reserves a code, and throws if another record type has it. Codes never change, and two types with the same code would be confused. */
 export function claimCode(what: 'item' | 'fact', code: number, label: string): void {
   const other = labels.get(`${what} ${code}`);
   if (other !== undefined) throw new Error(`${other} and ${label} have the same ${what}: ${code}.`);
@@ -77,8 +83,8 @@ export function claimCode(what: 'item' | 'fact', code: number, label: string): v
 }
 
 /**
- * Declares a record of the state. Its type, snapshot item, hash, `create` and `copy` all derive from its fields. `hashed` is the order in which the
- * fields are hashed, if a release has fixed one that differs from the item's.
+ * Declares a record type of the state. Its type, snapshot item, hash, `create` and `copy` all derive from its fields. The fields are hashed in the
+ * order of their declaration, unless `hashed` gives another order to keep the hash of a released version.
  */
 export function record<F extends Fields>(
   label: string,
@@ -116,6 +122,7 @@ export function factOf<const F extends readonly Pick<Field<never>, 'hash'>[]>(
   return source.compiled(`fact_${label}`, text) as (...values: HashedBy<F>) => Fact;
 }
 
+/** The tuple of the value types that these fields hash. */
 type HashedBy<F extends readonly unknown[]> = {
   [Place in keyof F]: F[Place] extends { readonly hash: (digest: FactDigest, value: infer Value) => void }
     ? Value

@@ -1,6 +1,6 @@
 import type { BytesInPlace } from '../bytes/byte-writer.ts';
 
-/** What a fact adds to a state's hash and to its size. */
+/** A fact is one hashed unit of the replicated state, such as an account or a message. It has a 64-bit hash, in two halves, and a size. */
 export interface Fact {
   readonly low: number;
   readonly high: number;
@@ -36,7 +36,7 @@ export class FactDigest implements Fact {
     return this;
   }
 
-  /** A whole number, not above 2^53 - 1. */
+  /** Mixes in a whole number up to 2^53 - 1. */
   whole(value: number): this {
     const low = value | 0;
     const high = value > 0xffff_ffff ? Math.floor(value / 0x1_0000_0000) | 0 : 0;
@@ -70,7 +70,7 @@ export class FactDigest implements Fact {
     return this;
   }
 
-  /** A text, by its UTF-16 code units if it is short, and by its UTF-8 bytes if it is not. */
+  /** Mixes in a text. A short text is hashed by its UTF-16 code units, and a long one by its UTF-8 bytes. */
   text(value: string): this {
     this.whole(value.length);
     if (value.length > SHORT_TEXT) return this.#longText(value);
@@ -91,7 +91,7 @@ export class FactDigest implements Fact {
     return this.whole(0);
   }
 
-  /** Bytes, four at a time. */
+  /** Mixes in bytes, four at a time. */
   raw(value: Uint8Array): this {
     this.whole(value.length);
     let a = this.#a;
@@ -135,6 +135,7 @@ export class FactDigest implements Fact {
     return this.whole(0);
   }
 
+  /** Mixes in the 32-bit words from `start` to `end`. */
   #words(view: DataView, start: number, end: number): void {
     let a = this.#a;
     let b = this.#b;
@@ -187,13 +188,13 @@ export class FactDigest implements Fact {
     return this.whole(written);
   }
 
-  /** Adds to the fact's memory, for an element of a list. */
+  /** Adds to the fact's memory estimate, such as for an element of a list. */
   takes(bytes: number): this {
     this.#bytes += bytes;
     return this;
   }
 
-  /** A text or null. Null hashes differently from the empty text. */
+  /** Mixes in a text or null. Null hashes differently from the empty text. */
   optionalText(value: string | null): this {
     return value === null ? this.whole(0) : this.whole(1).text(value);
   }
@@ -237,6 +238,7 @@ export class StateHash {
     this.#bytes -= fact.bytes;
   }
 
+  /** Copies the hash, but not the byte count. */
   copy(): StateHash {
     const copy = new StateHash();
     copy.#low = this.#low;
@@ -250,7 +252,7 @@ export class StateHash {
   }
 }
 
-/** Mixes 32 bits, so that each acts on all others. */
+/** Mixes 32 bits, so that each input bit affects every output bit. */
 export function avalanche(lane: number): number {
   let mixed = Math.imul(lane ^ (lane >>> 16), 0x85ebca6b);
   mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35);

@@ -4,6 +4,7 @@ import { Person } from '../state/people.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 import { DAY_MS, passwordInstructions, newName, order, passwordDays } from './order.ts';
 
+/** Creates an account with a one-time password. The user has `forMs` to replace it with their own. */
 export const add = order('add', {
   fields: { name: text, passwordHash: text, forMs: whole },
   decide(state, { name, passwordHash, forMs }, from) {
@@ -14,7 +15,7 @@ export const add = order('add', {
       createdMs: wallTimeNow(state),
       chooseUntilMs: state.atMs + forMs,
     };
-    // The new account is not logged in anywhere.
+    // The changes of `createAccount` are not used, because the new account must not be logged in anywhere.
     const changes = [
       { kind: 'create-account', name, passwordHash },
       { kind: 'set-person', person },

@@ -2,6 +2,7 @@ import { endLogins } from '../decide/logins.ts';
 import { text } from '../declare/field.ts';
 import { aboutAccount, note, order, webhookReminder } from './order.ts';
 
+/** Bans an account and ends its logins. `note` is the reason, which the user sees. */
 export const ban = order('ban', {
   fields: { name: text, note: text },
   decide: aboutAccount((state, account, { note }) => {

@@ -3,6 +3,7 @@ import { text, word } from '../declare/field.ts';
 import { aboutAccount, oneOfWords, order } from './order.ts';
 import { UNREAD_MAIL, unreadOf } from './unread-mail.ts';
 
+/** Deletes a batch of an account's undelivered direct messages, either those to it (`kept`) or those from it (`sent`). */
 export const clear = order('clear', {
   fields: { name: text, mail: word(...UNREAD_MAIL) },
   decide: aboutAccount((state, account, { mail: which }) => {

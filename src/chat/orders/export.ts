@@ -1,7 +1,7 @@
 import { text } from '../declare/field.ts';
 import { aboutAccount, order } from './order.ts';
 
-/** Only records the export in the audit log. `transport/http/people-routes.ts` serves the data. */
+/** The order to export a user's data. It only writes the audit entry. `transport/http/people-routes.ts` serves the data. */
 export const exportPerson = order('export', {
   fields: { name: text },
   decide: aboutAccount(() => ({ changes: [] })),

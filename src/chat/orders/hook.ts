@@ -5,7 +5,7 @@ import { isBeingImported } from '../state/conversation.ts';
 import { hookOf } from '../state/settings-and-hooks.ts';
 import { ofDecision, order, words } from './order.ts';
 
-/** Creates a webhook in any room, or replaces the code of an existing one. */
+/** Creates a webhook in any room, or replaces the secret code in an existing webhook's URL. `key` is the digest of that code. */
 export const hook = order('hook', {
   since: 4,
   fields: { room: text, name: text, key: digest },

@@ -1,6 +1,6 @@
 /*
- * Each order of operators is one file, with its log fields, rule, route, reply and command line. To add one, copy the nearest, add its kind to
- * `AUDIT_KINDS` (`state/people.ts`), and list it here.
+ * An order is a command from an operator of the cluster. Each is declared in one file, with its log fields, rule, route, reply and command line. To
+ * add one, copy the most similar order, add its kind to `AUDIT_KINDS` (`state/people.ts`), and list it here.
  */
 import type { Origin, Decision } from '../decide/command.ts';
 import type { Codec } from '../declare/field.ts';

@@ -7,6 +7,7 @@ import { addressesIn } from '../state/login-and-mail.ts';
 import { MAX_INVITATIONS } from '../state/people.ts';
 import { DAY_MS, note, number, order } from './order.ts';
 
+/** Creates an invitation to sign up, and drops those that are used up or expired. `key` is the digest of its secret code. */
 export const invite = order('invite', {
   fields: { key: digest, uses: whole, forMs: whole, note: text, inviter: added(account) },
   decide(state, { key, uses, forMs, note, inviter }) {
@@ -56,4 +57,5 @@ export const invite = order('invite', {
   },
 });
 
+/** How many accounts an invitation can create. Each of the email addresses in `to` can create at least one. */
 const accountsFor = (uses: number, to = ''): number => Math.max(uses, addressesIn(to).length);

@@ -6,11 +6,12 @@ import { accountCalled, type AuditKind } from '../state/people.ts';
 import type { PeopleViews } from '../views/people-views.ts';
 import type { Account } from '../state/records.ts';
 
-/** The outcome of a successful order. It is recorded in the audit log. */
+/** The outcome of a successful order, which is a command from an operator of the cluster. It is recorded in the audit log. */
 export interface OrderResult {
   /** The account or other thing that the order changed. */
   readonly subject: string;
   readonly changes: readonly Change[];
+  /** Details for the audit entry. */
   readonly note?: string;
   /** How many items the order affected. */
   readonly count?: number;
@@ -23,6 +24,7 @@ export interface Parameter<Value> {
   readonly usual?: Value;
   /** The highest value of a number. */
   readonly most?: number;
+  /** The allowed values, if the type is `word`. */
   readonly words?: readonly Value[];
   /** The help text in `conclave people`. */
   readonly about: string;
@@ -32,6 +34,7 @@ export interface Parameter<Value> {
 
 /** A valid name for a new account. */
 export const newName: Parameter<string> = { type: 'new-name', about: '' };
+/** An optional text. Defaults to the empty text. */
 export const note = (about: string): Parameter<string> => ({ type: 'note', usual: '', about });
 /** A required text. */
 export const words = (about: string): Parameter<string> => ({ type: 'note', about });
@@ -44,7 +47,7 @@ export const number = (most: number, usual: number, about: string): Parameter<nu
   usual,
   about,
 });
-/** A date or time, in milliseconds of the displayed clock. Defaults to 0. */
+/** A date or time, in wall-clock milliseconds. Defaults to 0. */
 export const time = (about: string): Parameter<number> => ({ type: 'time', usual: 0, about });
 export const oneOfWords = <const Word extends string>(
   words: readonly Word[],
@@ -60,13 +63,16 @@ type PartsOf<Path extends string> = Path extends `${string}:${infer Part}/${infe
     ? Part
     : never;
 
+/** The values passed to an order, from its path and its declared parameters. */
 type ArgumentsOf<Path extends string, G> = { readonly [Part in PartsOf<Path>]: string } & {
   readonly [Name in keyof G]: G[Name] extends Parameter<infer Value> ? Value : never;
 };
 
+/** The declaration of an order. It defines the log encoding, the rule, the HTTP route and the command line. */
 interface Declared<F extends Codecs, Path extends string, G extends OrderParameters> {
   /** The fields in the log, in their order there. */
   readonly fields: F;
+  /** The rule, which every replica runs. `by` is the operator's name. It returns a `Decision` for a refusal, which gets no audit entry. */
   readonly decide: (
     state: ChatState,
     order: ValuesOf<F>,
@@ -83,6 +89,7 @@ interface Declared<F extends Codecs, Path extends string, G extends OrderParamet
   readonly words: string;
   /** The help text in `conclave people`. */
   readonly help: string;
+  /** The parameters, by name. Those in `path` need no declaration. */
   readonly given?: G;
   /** The kind of secret that the node generates. It is shown once, and only its hash is stored. */
   readonly secret?: 'password' | 'code' | 'hook';
@@ -103,16 +110,17 @@ interface Declared<F extends Codecs, Path extends string, G extends OrderParamet
       readonly page: string | null;
       /** The distinct URLs of the page on all nodes. */
       readonly pages: readonly string[];
-      /** Webhooks that the subject has made. */
+      /** The webhooks that the affected user has created. */
       readonly webhooks: readonly { readonly room: string; readonly name: string }[];
     },
     given: ArgumentsOf<Path, G>,
   ) => string;
 }
 
+/** The first version of the rules that has orders. */
 const FIRST_SINCE = 3;
 
-/** An order that operators may give. */
+/** A declared order. Its argument types are erased, so that different orders fit in one table. */
 export interface OrderKind<Kind extends AuditKind = AuditKind, F extends Codecs = Codecs> extends Omit<
   Declared<F, string, OrderParameters>,
   'decide' | 'from' | 'says' | 'fields' | 'validate' | 'since'

@@ -11,7 +11,7 @@ const servicesGiven: Parameter<string> = {
   about: "up to ten, such as 'push.example.org:443'; '' for none",
 };
 
-/** Allows push services besides those of the browser makers. They may have private addresses. */
+/** Sets the push services that nodes may contact besides those of the browser makers. These services may have private addresses. */
 export const pushServices = order('push-services', {
   since: 4,
   fields: { services: text },

@@ -8,6 +8,7 @@ const MESSAGES = {
   closed: 'Only operators can create accounts now.',
 } as const;
 
+/** Sets who may create an account. */
 export const registration = order('registration', {
   fields: { registration: word(...REGISTRATIONS) },
   decide: (_state, { registration }) => ({

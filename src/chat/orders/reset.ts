@@ -3,6 +3,7 @@ import { refuseHookBot } from '../decide/rooms.ts';
 import { text, whole } from '../declare/field.ts';
 import { aboutAccount, DAY_MS, passwordInstructions, order, passwordDays } from './order.ts';
 
+/** Replaces an account's password with a one-time password that is valid for `forMs`, and ends the account's logins. */
 export const reset = order('reset', {
   fields: { name: text, passwordHash: text, forMs: whole },
   decide: aboutAccount((state, account, { passwordHash, forMs }) => {

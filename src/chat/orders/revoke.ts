@@ -2,6 +2,7 @@ import { refuse } from '../decide/command.ts';
 import { whole } from '../declare/field.ts';
 import { order } from './order.ts';
 
+/** Revokes an invitation to sign up, by its number. */
 export const revoke = order('revoke', {
   fields: { invitation: whole },
   decide: ({ people }, { invitation }) =>

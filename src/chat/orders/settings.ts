@@ -24,7 +24,7 @@ export const settings = order('settings', {
   decide(state, { values }) {
     const after = new Map(sharedSettings(state));
     const isMove = values.some(({ name }) => name === MOVED_FROM);
-    // A late or repeated move must not overwrite what an operator has changed since.
+    // The initial values are copied from one node's file. A late or repeated copy must not overwrite what an operator has changed since.
     if (isMove && after.has(MOVED_FROM)) return changeNothing({ kind: 'ordered', subject: '', count: 0 });
     for (const { name, value } of values)
       if (value === null) after.delete(name);
@@ -45,7 +45,7 @@ export const settings = order('settings', {
     };
   },
 
-  // It has a route and a command of its own.
+  // This order has its own route and command line, so the fields below are mostly placeholders.
   method: 'POST',
   path: '/settings',
   words: '',

@@ -5,6 +5,7 @@ import { hookOf } from '../state/settings-and-hooks.ts';
 import { withHash } from './hook.ts';
 import { ofDecision, order } from './order.ts';
 
+/** Deletes a webhook in any room. Its messages stay. */
 export const unhook = order('unhook', {
   since: 4,
   fields: { room: text, name: text },

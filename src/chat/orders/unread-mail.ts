@@ -5,12 +5,15 @@ import type { ChatState } from '../state/chat-state.ts';
 import type { Account } from '../state/records.ts';
 import type { KeptMail } from '../state/change-mail.ts';
 
+/** Selects an account's undelivered direct messages: those in its mailbox (`kept`), or those that it sent to others (`sent`). */
 export const UNREAD_MAIL = ['kept', 'sent'] as const;
 export type UnreadMail = (typeof UNREAD_MAIL)[number];
 
-/** The most messages that one command removes. Repeat the order to remove more. `MAX_SCANNED` limits the lines that it scans. */
+/** The most messages that one command removes. The order is repeated to remove more. */
 export const MAX_CLEARED = 5_000;
+/** Replaces `MAX_CLEARED` from `VERSION_WITH_DEPARTURES` on. */
 const MAX_CLEARED_IN_STEPS = 500;
+/** A command scans no further conversation once it has scanned this many lines. */
 const MAX_SCANNED = 50_000;
 const LINES_AT_A_TIME = 256;
 

@@ -16,13 +16,15 @@ export type FramedLine =
   | { readonly kind: 'not-utf8'; readonly head: string };
 
 /**
- * How a connection marks the end of a command. `guessing`: not known yet. `unframed`: its first bytes came without a newline, as the original client
- * sends them. `framed`: a newline was seen. That state is final.
+ * How a connection marks the end of a command.
+ * - `guessing`: not known yet.
+ * - `unframed`: by a pause. The first command came without a newline, as the original client sends it.
+ * - `framed`: by a newline. This state is final.
  */
 type Framing = 'guessing' | 'unframed' | 'framed';
 
 export interface FramerOptions {
-  /** Without the newline. */
+  /** The maximum length of a line, without its newline. */
   readonly maxLineBytes: number;
   /** Milliseconds of silence that end a command without a newline. With 0, only a newline ends a command. */
   readonly unframedAfterMs: number;
@@ -35,7 +37,7 @@ export interface FramerOptions {
 export class LineFramer {
   readonly #options: FramerOptions;
   readonly #splitter: LineSplitter;
-  /** Complete lines that were decoded together, and the offset of the next one. */
+  /** Complete ASCII lines that were decoded together, and the offset of the next one. */
   #plain = '';
   #plainAt = 0;
   /** The unread bytes of a chunk that is not ASCII. Its lines are decoded one by one. */
@@ -63,11 +65,12 @@ export class LineFramer {
     );
   }
 
+  /** How many bytes are buffered. */
   get heldBytes(): number {
     return this.#plain.length + this.#splitter.heldBytes;
   }
 
-  /** A cheap check whether `next` might return a line. `false` is certain. */
+  /** A cheap check whether `next` might return a line. If it is false, `next` certainly returns null. */
   get mayHaveLine(): boolean {
     return this.hasBacklog || (this.#framing !== 'framed' && this.#splitter.isInLine);
   }
@@ -96,8 +99,9 @@ export class LineFramer {
   }
 
   /**
-   * The next complete line, or null. A pause is counted from the call that read the last byte, because the socket is not read while bytes wait.
-   * @param silentUntilMs every byte that arrived before this time has been pushed.
+   * Returns the next complete line, or null. A pause is measured from the call that consumed the last byte, because the socket is not read while
+   * bytes are buffered.
+   * @param silentUntilMs every byte that arrived before this time has been passed to `push`.
    */
   next(nowMs: number, silentUntilMs: number): FramedLine | null {
     if (this.#plainAt < this.#plain.length) return this.#nextPlain();
@@ -148,6 +152,7 @@ export class LineFramer {
     return isTooLong ? { kind: 'too-long', head: text } : { kind: 'line', text, endedBy: 'newline' };
   }
 
+  /** Returns the buffered bytes as a line, although no newline ended them. */
   #rest(endedBy: 'pause' | 'end-of-input'): FramedLine | null {
     if (this.#framing !== 'framed') this.#framing = 'unframed';
     const line = this.#splitter.endLine();

@@ -63,6 +63,7 @@ function toLatin(name: string): string {
 /** Returns a key that is equal for confusable names, such as `mal`, `maI` and `ma1`. The case of other letters is ignored. */
 export const skeleton = (name: string): string => seenAs(toLatin(name), 'l');
 
+/** Replaces look-alike ASCII characters with one form each. `one` is the letter that the digit 1 is read as. */
 const seenAs = (name: string, one: 'l' | 'i'): string => {
   const looks = name
     .replaceAll('1', one)
@@ -93,7 +94,7 @@ export function looksOfficial(name: string): boolean {
 /** Whether IRC clients treat this exact name as a service, and may send it a password. */
 export const isService = (name: string): boolean => SERVICES.has(name.toLowerCase()) || endsInServ(name);
 
-/** No real person has such a name, so it is refused even where the limits for strangers are off. */
+/** Whether the name ends like `NickServ`. No real person has such a name, so it is refused even where the limits for clients are off. */
 export const endsInServ = (name: string): boolean => name.toLowerCase().endsWith('serv');
 
 /** A compiled pattern of this size takes well under a millisecond per name, and no hand-typed pattern is larger. */
@@ -154,5 +155,5 @@ export const passwordFault = (password: string, name: string): string | null => 
     : null;
 };
 
-/** Many passwords are the name and a number, like the account's ID. */
+/** Strips trailing digits, because many passwords are the name followed by a number, like the account's ID. */
 const withoutNumber = (text: string): string => text.replace(/(?<!\d)\d+$/, '');

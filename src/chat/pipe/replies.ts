@@ -22,19 +22,19 @@ interface SentFacts {
   readonly state: 'pushed' | 'kept' | 'said';
 }
 
-/** The name that the rules gave a room. */
+/** The machine-readable name that the rules chose for a new room or a group conversation. */
 interface TalkFacts {
   readonly room: string;
 }
 
-/** The reply to one command, with the texts of part 1 of the protocol. */
+/** The reply to one command. Its texts are defined in part 1 of docs/protocol.md. */
 export interface Reply {
   readonly code: ReplyCode;
   /** Lines before the last. */
   readonly before: readonly string[];
   /** The last line, and usually the only one. */
   readonly text: string;
-  /** Machine-readable data. It is a separate line in a tagged reply, and is omitted from an untagged one. */
+  /** Machine-readable data. It is a separate line if the request had a tag, such as `#7|`, and is omitted otherwise. */
   readonly facts: SentFacts | TalkFacts | null;
 }
 
@@ -141,10 +141,11 @@ function wordsOf(request: Request, kind: keyof typeof REPLIES): readonly [ReplyC
   return REPLIES[kind];
 }
 
-/** The reply to `2|pattern` where no name matches. */
+/** The reply to `2|pattern` (list accounts) if no name matches. */
 export const noMatchReply = (pattern: string): Reply =>
   oneLine('not-found', `Account matched to: ${visibleText(pattern)} doesn't exist`);
 
+/** The text of the sent message, as the reply quotes it. */
 function textIn(request: Request): string {
   if (request.kind === 'file' || request.kind === 'answer')
     return `${request.caption} with a file`.trimStart();
@@ -168,7 +169,7 @@ const sentReply = (request: Request, result: Extract<ChatResult, { kind: 'sent' 
   };
 };
 
-/** Lazily yields the lines of the reply to `4`. */
+/** Lazily yields the lines of the reply to `4`, the command that reads the mailbox. */
 export function* collectedLines(id: string, messages: Iterable<Message>): Iterable<string> {
   yield `undelivered message for user ID ${visibleText(id)}: `;
   for (const { from, text } of messages) yield* linesOf(from + SENDS, text);
@@ -245,7 +246,7 @@ export const formatReply = (tag: string | null, reply: Reply): string => {
 /** A line of a tagged reply. The code `+` means that more lines follow. */
 const taggedLine = (tag: string, code: ReplyCode | '+', text: string): string => `#${tag}|${code}|${text}\n`;
 
-/** Formats the reply to an untagged `hello` or `queue`. It is a notice, because a program reads the connection. */
+/** Formats the reply to an untagged `hello` or `queue` as a notice, a line that begins with `!`, because a program reads the connection. */
 export const formatAsNotice = (name: 'hello' | 'queue', { code, text }: Reply): string =>
   `!${name}|${code}|${text}\n`;
 
@@ -280,7 +281,7 @@ export function* textOf(tag: string | null, lines: Iterable<string>): Generator<
   return last === null ? text : text + written(last, 'ok');
 }
 
-/** Why a connection was logged out without asking for it. */
+/** Why a connection was logged out although it did not request it. */
 type Because = Exclude<LoggedOutBecause, null>;
 
 const REASONS: Readonly<Record<Because, string>> = {
@@ -291,7 +292,10 @@ const REASONS: Readonly<Record<Because, string>> = {
   lapsed: 'sign in with your company again, the last time is too long ago',
 };
 
-/** @param app the name of the app password that the connection logged in with. A password change ends such logins too. */
+/**
+ * The human-readable logout notice.
+ * @param app the name of the app password that the connection logged in with. A password change ends such logins too.
+ */
 export const loggedOutNotice = (because: Because, app = ''): string =>
   `You have been logged out: ${because === 'password' && app !== '' ? `the password for ${app} has ended` : REASONS[because]}\n`;
 
@@ -305,36 +309,36 @@ export const nodesNotice = (nodes: readonly { readonly id: string; readonly clie
   `!nodes|${nodes.map(({ id, client }) => `${id} ${client}`).join(',')}\n`;
 export const leaderNotice = (leader: NodeId): string => `!leader|${leader}\n`;
 
-/** To a client that waits for a password check: its position in the queue, from 1, and the estimated wait in seconds. */
+/** Sent to a client that waits for a password check. It has the position in the queue, from 1, and the estimated wait in seconds. */
 export const placeNotice = (place: number, seconds: number): string => `!place|${place}|${seconds}\n`;
 
-/** To a device: the lines between these IDs were skipped. */
+/** Reports to a device that the lines between these IDs were skipped. */
 export const gapNotice = (after: number, upTo: number): string => `!gap|${after}|${upTo}\n`;
-/** To a device: how long conversations are kept. */
+/** Reports the retention limits of conversations to a device. */
 export const historyNotice = ({ historyDays, historyLines }: ConversationLimits): string =>
   `!history|days=${historyDays};lines=${historyLines}\n`;
-/** To a device, from version 6 of the rules on: at its login, and again when it may have missed a change. */
+/** Reports the version of the rules and the Activity marks to a device, from version 6 on. Sent at login, and when it may have missed a change. */
 export const standingNotices = (account: AccountIndex, views: ConversationViews): string =>
   views.rules < VERSION_WITH_COMMENTS
     ? ''
     : `!rules|${views.rules}\n${activityMarksNotice(views.activityMarks(account))}`;
-/** To a device: what its account has read of Activity, and the threads that it has muted. */
+/** Reports to a device what its account has read in Activity (the list of mentions and replies), and which threads it has muted. */
 export const activityMarksNotice = ({ readUpTo, opened, muted }: ActivityMarks): string =>
   `!activity-marks|${readUpTo}|${opened.join()}|${muted.join()}\n`;
-/** To a device: its list of conversations may have changed, and should be fetched again. */
+/** Reports to a device that its list of conversations may have changed, and should be fetched again. */
 export const CHANGED_NOTICE = '!changed|\n';
-/** To a device: how far its account has read a conversation, and how far others have received it. */
+/** Reports to a device how far its account has read a conversation, and how far others have received it. */
 export const marksNotices = ({ name, readUpTo, receivedUpTo }: ChatSummary): string =>
   `!read|${name}|${readUpTo}\n!received|${name}|${receivedUpTo}\n`;
-/** To a device: all reactions that a message has now. */
+/** Reports all current reactions to a message to a device. */
 export const reactionsNotice = (it: MessageReactions): string =>
   `!reactions|${it.conversation}|${it.id}|${reactionFields(it)}\n`;
-/** To a device: the messages that are pinned in a conversation now. */
+/** Reports a conversation's currently pinned messages to a device. */
 export const pinsNotice = ({ conversation, messages }: PinnedMessages): string =>
   `!pins|${conversation}|${messages.join(',')}\n`;
 export const presenceNotice = (name: string, isOnline: boolean): string =>
   `!${isOnline ? 'online' : 'offline'}|${name}\n`;
-/** To connections that watch `people`: a profile has changed, and should be fetched again. */
+/** Reports to connections that watch `people` that a profile has changed, and should be fetched again. */
 export const profileNotice = (name: string): string => `!profile|${name}\n`;
 /** The human-readable form of `presenceNotice`. */
 export const presenceLine = (name: string, isOnline: boolean): string =>

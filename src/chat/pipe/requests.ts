@@ -5,34 +5,34 @@ import { refusalText } from '../text/refusals.ts';
 import { echo } from '../text/visible-text.ts';
 import type { Reply } from './replies.ts';
 
-/** A question about conversations. */
+/** A question, which is a read-only request, about conversations. */
 export type Asked = Exclude<TypedQuestion, { readonly kind: 'list' }>;
 
-/** What one line asks for. */
+/** The request in one line of the pipe protocol (docs/protocol.md). */
 export type Request =
   | TypedCommand
   | Extract<TypedQuestion, { readonly kind: 'list' }>
-  /** About conversations. Answered from the node's own copy of the state. */
+  /** A read-only request about conversations. It is answered from the node's own copy of the state. */
   | { readonly kind: 'question'; readonly question: Asked }
   | { readonly kind: 'bye' }
   /** The greeting of an IRC client. */
   | { readonly kind: 'irc' }
   | { readonly kind: 'help' }
-  /** The client accepts that its password checks are queued, and is sent its position. */
+  /** The client opts in to having its password checks queued, and is then sent its position in the queue. */
   | { readonly kind: 'queue' }
-  /** A device accepts this many more lines. With `all`, no lines are skipped, however far behind it is. */
+  /** Flow control. A device accepts this many more lines. With `all`, no lines are skipped, however far behind it is. */
   | { readonly kind: 'credit'; readonly lines: number; readonly all: boolean }
   /** Requests that lines include their flags. */
   | { readonly kind: 'flags' }
-  /** A login on a device that the node keeps for the account, as IRC clients cannot keep a client ID. */
+  /** Logs in on a device that the node manages for the account, because IRC clients cannot store a client ID. */
   | {
       readonly kind: 'attach';
       readonly id: string;
-      /** Empty: the first free device. */
+      /** The device to use. Empty selects the first free one. */
       readonly device: string;
       readonly password: string | null;
     }
-  /** `why` is human-readable. `asked` marks a failed `hello`, whose reply is a notice. */
+  /** A malformed request. `why` is the error for the user. `asked` marks a failed `hello`, whose reply is formatted as a notice. */
   | {
       readonly kind: 'invalid';
       readonly why: string;
@@ -149,7 +149,7 @@ const parseCommand = (command: string, { maxPatternLength }: ParseLimits): Reque
     : request;
 };
 
-/** Reads commands for the connection itself, and rejects unknown ones. */
+/** Parses the commands that only concern the connection itself, and rejects unknown ones. */
 const parseOther = (word: string, rest: string | null): Request => {
   const lower = word.toLowerCase();
   switch (lower) {
@@ -176,7 +176,7 @@ const parseOther = (word: string, rest: string | null): Request => {
   }
 };
 
-/** The reply to an unknown command. */
+/** The `invalid` request for an unknown command word. */
 export const noCommand = (word: string): Invalid =>
   invalid(refusalText('no-command', { subject: echo(word) }));
 
@@ -189,6 +189,7 @@ const invalid = (why: string, asked: 'hello' | 'other' = 'other'): Invalid => ({
 /** The minimum width of the command column in `help`. */
 const MIN_COLUMN_WIDTH = 20;
 
+/** Caches the `help` reply per version of the rules. */
 const HELP = new Map<number, Reply>();
 
 /** Returns the `help` reply for a version of the rules. None of its lines looks like a message, which begins with a name and a colon. */
@@ -199,6 +200,7 @@ export function helpFor(version: number): Reply {
 }
 
 function writeHelp(version: number): Reply {
+  // One row per command of this version, and one per later addition to a command that this version includes.
   const rows = SPOKEN.flatMap(({ since, spoken: { line, help }, ...it }) => [
     ...(since <= version && typeof help === 'string' ? [{ line, help }] : []),
     ...('newer' in it ? it.newer.flatMap((newer) => (newer.since <= version ? (newer.row ?? []) : [])) : []),

@@ -32,7 +32,7 @@ export function* snapshotPieces(state: FrozenState): Generator<Uint8Array, undef
   yield* filler.rest();
 }
 
-/** Writes one item after the other into the same writer. */
+/** Writes each item of the snapshot, in the order that `snapshot-format.ts` describes. Yields whenever `writer` holds a complete item. */
 function* writtenItems(state: FrozenState, writer: ByteWriter): Generator<void> {
   const begin = (kind: number): void => beginItem(writer, kind);
   begin(ITEM.head);
@@ -137,6 +137,7 @@ function writeHead(
   writer: ByteWriter,
   { rules, limits: inForce, nameList, messages, clientUses, hash, conversations, people }: FrozenState,
 ): void {
+  // Use the oldest format that can represent this state.
   const older = conversations.firstLine === 0 ? FORMAT : WITH_CONVERSATIONS;
   const withApps = rules < VERSION_WITH_COMMENTS ? WITH_APPS : WITH_FLAGS;
   const withMetadata = rules < FIRST_WITH_APPS ? WITH_METADATA : withApps;
@@ -150,7 +151,7 @@ function writeHead(
   writer.text(hash);
 }
 
-/** Writes the conversation items, one after the other into the same writer. */
+/** Writes the items of all conversations. Yields whenever `writer` holds a complete item. */
 function* writtenConversations(it: FrozenConversations, writer: ByteWriter): Generator<void> {
   const begin = (kind: number): void => {
     writer.clear();
@@ -202,6 +203,7 @@ class PieceFiller {
 
   /** Appends an item. Yields each full piece, which is valid until the next is requested. */
   *add(item: Uint8Array): Generator<Uint8Array> {
+    // The item's length comes first, as a varint.
     let length = item.length;
     while (length >= 0x80) {
       if (this.#fill((length & 0x7f) | 0x80)) yield this.#piece;
@@ -217,7 +219,7 @@ class PieceFiller {
     }
   }
 
-  /** What is left for the last piece, if anything. */
+  /** Yields the last, partly filled piece, if there is one. */
   *rest(): Generator<Uint8Array> {
     if (this.#at > 0) yield this.#piece.subarray(0, this.#at);
   }

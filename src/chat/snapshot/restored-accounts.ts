@@ -20,7 +20,7 @@ import { chatResult, type ChatResult } from '../state/result.ts';
 import type { ClientKey, ConnectionNumber, MessageId, NodeId } from '../ids.ts';
 import { inFlightEntry } from '../state/containers/message-lists.ts';
 
-/** Restores accounts and their mailboxes from the items of a snapshot. */
+/** Restores accounts and their mailboxes from a snapshot. Each method reads one kind of item (`snapshot-format.ts`). */
 export class AccountBuilder {
   readonly #state: ChatState;
   readonly #mail: MailPlacer;
@@ -51,6 +51,7 @@ export class AccountBuilder {
     if (this.#owner.mailbox.size > 0) throw new SnapshotError('a mailbox is in it twice');
   }
 
+  /** Reads message IDs into the mailbox that was read last. */
   kept(reader: ByteReader): void {
     if (this.#owner === null) throw new SnapshotError('a message is kept in no mailbox');
     const { index, mailbox } = this.#owner;
@@ -68,7 +69,7 @@ export class AccountBuilder {
   }
 }
 
-/** Messages that a client holds under one of its numbers, as they are read item by item. */
+/** The mailbox messages that one stored result of a client holds, collected from several items. */
 interface Holding {
   readonly client: Client;
   readonly number: number;
@@ -76,14 +77,14 @@ interface Holding {
   readonly messages: MessageId[];
 }
 
-/** Restores clients, their results and the messages that these hold from the items of a snapshot. */
+/** Restores clients and their stored results from a snapshot. Each public method but `finishClient` reads one kind of item. */
 export class ClientBuilder {
   readonly #state: ChatState;
   readonly #mail: MailPlacer;
   #client: Client | null = null;
   /** The login of the client that was read last. It is applied once it is clear whether the client is a device. */
   #login: Account | null = null;
-  /** What is held for the result that was read last, while it is still being read. */
+  /** The messages of the result that was read last, until all of its items have been read. */
   #holding: Holding | null = null;
 
   constructor(state: ChatState, mail: MailPlacer) {
@@ -116,7 +117,7 @@ export class ClientBuilder {
     hash.add(Client.fact(client));
   }
 
-  /** The client that was read last is a device. */
+  /** Reads the item that marks the last client as a device. */
   device(reader: ByteReader, conversations: ConversationBuilder): void {
     const client = this.#client;
     if (client === null || client.receivedUpTo !== null) throw new SnapshotError('a device is no client');
@@ -141,6 +142,7 @@ export class ClientBuilder {
     if (account !== 0) this.#holding = { client, number, owner: this.#mail.owner(account), messages: [] };
   }
 
+  /** Reads IDs of the mailbox messages that the last result holds. */
   held(reader: ByteReader): void {
     if (this.#holding === null) throw new SnapshotError('a message is held by no result');
     const { messages, owner } = this.#holding;
@@ -169,6 +171,7 @@ export class ClientBuilder {
     this.#state.hash.add(heldFact(client.key, number, held));
   }
 
+  /** Makes a result share its names with the accounts, to save memory. */
   #internNames(result: ChatResult): ChatResult {
     if (result.kind !== 'sent') return result;
     const { sender, recipient } = result;
@@ -193,7 +196,7 @@ export class ConnectionBuilder {
     this.#mail = mail;
   }
 
-  /** The connections that follow are this node's. */
+  /** Sets the node to which the following connections belong. */
   node(node: NodeId): void {
     this.#node = node;
     this.#connection = null;
@@ -210,7 +213,7 @@ export class ConnectionBuilder {
     nodes.get(ref.node)?.connections.add(ref.number, connection);
     hash.add(Connection.fact(connection));
     hash.add(ordinalFact(connection));
-    // Messages may have arrived for it while its node did not apply entries, so the node must look at it.
+    // Mark the connection as dirty, because messages may have arrived for it while its node did not apply entries.
     this.#state.touch(ref);
     this.#connection = connection;
     this.#lastInFlight = 0;

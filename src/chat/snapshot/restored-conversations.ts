@@ -24,7 +24,7 @@ import { countAsUnread } from '../state/change-lines.ts';
 import { avalanche } from '../declare/state-hash.ts';
 import { nameKey } from '../state/people.ts';
 
-/** Restores conversations, and the lists of their lines, from the items of a snapshot. */
+/** Restores conversations, and the lists of their lines, from a snapshot. Most methods read one kind of item (`snapshot-format.ts`). */
 export class ConversationBuilder {
   /** The metadata of the restored messages. */
   readonly margins: RestoredMetadata;
@@ -108,6 +108,7 @@ export class ConversationBuilder {
   /** Adds a restored message to the conversation that it names, if any. */
   message(id: MessageId, line: CheckedLine | null): void {
     const { firstLine, lines } = this.#state.conversations;
+    // Every message from `firstLine` on belongs to a conversation, and no earlier one does.
     if ((line === null) !== (firstLine === 0 || id < firstLine))
       throw new SnapshotError(`message ${id} is of a conversation, and cannot be, or is of none`);
     if (line === null) return;
@@ -186,8 +187,8 @@ const WORK_OF_A_LINE = 100;
 const WORK_OF_A_STEP = 20_000;
 
 /**
- * Stores the messages of a snapshot, and checks the references to undelivered ones. In this class, a message's "place" is the mailbox, in-flight
- * queue or client's result that refers to it.
+ * Stores the messages of a snapshot, and checks the references to undelivered ones. Each undelivered message must have exactly one reference, from a
+ * mailbox, an in-flight queue or a client's result.
  */
 export class MailPlacer {
   readonly #state: ChatState;
@@ -195,7 +196,7 @@ export class MailPlacer {
   /** `#stored` counts the messages that belong to no conversation. `#placed` counts the references to such messages. */
   #stored = 0;
   #placed = 0;
-  /** Order-independent checksums over the IDs of the stored messages, and over the IDs that have a place. */
+  /** Order-independent checksums over the IDs of the stored messages, and over the referenced IDs. */
   #storedIds = 0;
   #placedIds = 0;
   /** The lowest and highest ID of the conversation lines that are still undelivered. */
@@ -207,7 +208,7 @@ export class MailPlacer {
     this.#conversations = conversations;
   }
 
-  /** Reads records up to the end of the item, and stores them as they are. */
+  /** Reads message records up to the end of the item, and stores them unchanged. */
   records(reader: ByteReader): void {
     const { messages, hash } = this.#state;
     messages.fillRun(reader.part(reader.leftBytes), (record, fact) => {
@@ -233,8 +234,8 @@ export class MailPlacer {
   }
 
   /**
-   * Throws unless each message outside a conversation has exactly one place. The checksums show that the IDs match. Looking up every message would
-   * take longer than the rest of the restore.
+   * Throws unless each message outside a conversation has exactly one reference. The checksums show that the IDs match. Looking up every message
+   * would take longer than the rest of the restore.
    */
   checkPlaces(): void {
     if (this.#stored !== this.#placed)
@@ -265,7 +266,7 @@ export class MailPlacer {
     }
   }
 
-  /** The writable account with this index. Use it immediately. */
+  /** Returns the account with this index for writing, and throws if the snapshot lacks it. Use it immediately. */
   owner(index: number): Account {
     const account = this.#state.accounts.write(accountIndex(index));
     if (account === undefined) throw new SnapshotError(`it names account ${index}, which is not in it`);
@@ -287,6 +288,7 @@ export class MailPlacer {
     this.#lastWaiting = Math.max(this.#lastWaiting, id);
   }
 
+  /** Validates the ID of a restored message, and adds it to its conversation or to the checksum of stored messages. */
   #note(id: MessageId, line: CheckedLine | null): void {
     const { messages } = this.#state;
     if (!Number.isInteger(id) || id < 1 || id > messages.length || messages.has(id))

@@ -36,6 +36,7 @@ export const FIRST_WITH_METADATA = 4;
 
 /** The format that adds group conversations, app passwords, single sign-on, email, and the data of imports and room operators. */
 export const WITH_APPS = 7;
+/** The version of the rules that introduced the data of `WITH_APPS`. */
 export const FIRST_WITH_APPS = 5;
 
 /** The format that adds flags on lines, and the records and fields of version 6 of the rules. */
@@ -75,7 +76,7 @@ export const ITEM = {
   people: PeopleScalars.item,
 } as const;
 
-/** These bytes are not a state that this program can restore. Nothing was changed by them. */
+/** The snapshot is damaged, or this release cannot read it. The live state was not changed. */
 export class SnapshotError extends Error {
   override readonly name = 'SnapshotError';
   readonly code = 'CHAT_SNAPSHOT';
@@ -93,10 +94,10 @@ const FIRST_CAPACITY = 64 * 1_024;
 /** Reassembles items from pieces that were cut at arbitrary offsets. */
 export class ItemSplitter {
   readonly #visit: ItemVisitor;
-  /** The beginning of an incomplete item, with its length. The buffer is reused, to spare the garbage collector. */
+  /** The beginning of an incomplete item, including its length prefix. The buffer is reused, to spare the garbage collector. */
   #held = new Uint8Array(FIRST_CAPACITY);
   #heldBytes = 0;
-  /** How many bytes must be held before the item is examined again. */
+  /** How many bytes must be buffered before the item is examined again. */
   #neededBytes = 0;
   /** The start offset of the item whose length was read last. */
   #start = 0;
@@ -106,7 +107,7 @@ export class ItemSplitter {
     this.#visit = visit;
   }
 
-  /** Whether no incomplete item is held. */
+  /** Whether no incomplete item is buffered. */
   get isEmpty(): boolean {
     return this.#heldBytes === 0;
   }
@@ -138,6 +139,7 @@ export class ItemSplitter {
     return at;
   }
 
+  /** Visits the buffered item if it is complete, and otherwise updates `#neededBytes`. */
   #lookAgain(): void {
     const bytes = this.#heldBytes;
     const end = this.#endOf(this.#held, 0, bytes);
@@ -147,7 +149,7 @@ export class ItemSplitter {
     } else this.#neededBytes = end ?? bytes + 1;
   }
 
-  /** Appends a copy to the held bytes. The buffer grows with the bytes received, not with the length that the item claims. */
+  /** Appends a copy to the buffer. The buffer grows with the bytes received, not with the length that the item claims. */
   #hold(part: Uint8Array): void {
     const bytes = this.#heldBytes + part.length;
     if (bytes > this.#held.length) {

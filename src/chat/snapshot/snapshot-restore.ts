@@ -26,7 +26,7 @@ export class SnapshotRestore implements StateRestore {
   #builder: StateBuilder | null;
   #deriving: Generator<undefined, void> | null = null;
 
-  /** `checkRules` throws for a version of the rules that this program does not have. `install` puts the state in place. */
+  /** `checkRules` throws for a version of the rules that this release lacks. `install` replaces the live state with the restored one. */
   constructor(empty: ChatState, checkRules: (version: number) => void, install: (state: ChatState) => void) {
     const builder = new StateBuilder(empty, checkRules);
     this.#builder = builder;
@@ -70,7 +70,7 @@ export class SnapshotRestore implements StateRestore {
   }
 }
 
-/** The kinds of items in the order of their sections. */
+/** The section of each kind of item. Sections must appear in ascending order. */
 const SECTION: Readonly<Record<number, number>> = {
   [ITEM.head]: 0,
   [ITEM.account]: 1,
@@ -110,6 +110,7 @@ class StateBuilder {
   readonly #connections: ConnectionBuilder;
   /** The section that is being read; -1 before the head. */
   #section = -1;
+  /** The hash from the snapshot's head, which the restored state must match. */
   #hash = '';
 
   constructor(empty: ChatState, checkRules: (version: number) => void) {
@@ -220,6 +221,7 @@ class StateBuilder {
   #enterSection(section: number): void {
     const isFirst = this.#section === -1;
     const isOnlyOne = section === 0 || section === LAST_SECTION;
+    // Sections ascend, the head comes first, and the head and the end occur only once.
     if (section < this.#section || isFirst !== (section === 0) || (isOnlyOne && section === this.#section)) {
       throw new SnapshotError('an item is of an unknown kind, or not in its place');
     }

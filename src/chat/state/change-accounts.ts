@@ -36,6 +36,7 @@ export function createAccount(state: ChatState, name: string, passwordHash: stri
   state.hash.add(Account.fact(account));
 }
 
+/** Deletes the account and the records that belong to it. `by` is the requesting connection, which gets no logout notice. */
 export function deleteAccount(state: ChatState, index: AccountIndex, by: ConnectionRef): void {
   deliverAllOf(state, index, by);
   endSession(state, index, loginOf(state, state.connection(by)) === index ? null : 'deleted');
@@ -71,6 +72,7 @@ export function endHook(state: ChatState, bot: AccountIndex): void {
   deleteAccount(state, bot, NOBODY);
 }
 
+/** Logs the account in at this connection. If the connection has a client, the client holds the login, and is sent the mailbox. */
 export function beginSession(state: ChatState, account: AccountIndex, at: ConnectionRef): void {
   const client = currentClient(state, state.connection(at));
   if (client === undefined) {
@@ -95,12 +97,14 @@ export function beginSession(state: ChatState, account: AccountIndex, at: Connec
   flushMailbox(state, account, at, 'push');
 }
 
+/** Records the name of the app password with which this connection, or its client, logged in. */
 export function setApp(state: ChatState, at: ConnectionRef, app: string): void {
   const client = currentClient(state, state.connection(at));
   if (client === undefined) state.alterConnection(at, (it) => void (it.app = app));
   else state.alterClient(client.key, (it) => void (it.app = app));
 }
 
+/** Ends the account's session, which is its one login that is not a device. Undelivered pushed messages return to the mailbox. */
 export function endSession(state: ChatState, account: AccountIndex, because: LoggedOutBecause): void {
   const session = state.accounts.get(account)?.session ?? null;
   if (session === null) return;
@@ -158,7 +162,7 @@ function removeConnection(state: ChatState, at: ConnectionRef): void {
   node.touched.delete(at.number);
 }
 
-/** Binds the client to this account, or to none, instead of its previous one. */
+/** Binds the client to this account, or to none. A client is bound to the account that it last logged in to, and counts against its limit. */
 function bindClient(state: ChatState, key: ClientKey, to: AccountIndex | null): void {
   const from = state.clients.get(key)?.boundTo ?? null;
   if (from === to) return;
@@ -175,7 +179,7 @@ function bindClient(state: ChatState, key: ClientKey, to: AccountIndex | null): 
   if (account !== undefined) account.clients = [...account.clients, key];
 }
 
-/** Takes the client out of the list of clients that it is in. */
+/** Removes the client from the account's list of bound clients. */
 function leaveAccount(state: ChatState, key: ClientKey, from: AccountIndex | null): void {
   const account = from === null ? undefined : state.accounts.write(from);
   if (account !== undefined) account.clients = account.clients.filter((it) => it !== key);
@@ -213,7 +217,7 @@ export function moveClient(state: ChatState, key: ClientKey, to: ConnectionRef):
     it.connection = to;
   });
   const client = state.clients.get(key);
-  // A device reads what it has not received from its own position.
+  // A device needs no push of the mailbox, because it reads the missed lines from its own position.
   if (client === undefined || client.account === null || client.receivedUpTo !== null) return;
   flushMailbox(state, client.account, to, 'push');
 }
@@ -225,7 +229,7 @@ export function forgetClient(state: ChatState, key: ClientKey): void {
   const isDevice = client.receivedUpTo !== null;
   if (client.account !== null && !isDevice) endSession(state, client.account, null);
   for (const number of [...client.held.keys()].sort((a, b) => a - b)) returnHeld(state, key, number);
-  // Last, because what it has received does not go back to the mailbox.
+  // The device is logged out last, so that the messages which it has received do not return to the mailbox.
   if (isDevice) forgetDevice(state, key);
   const left = state.clients.get(key) ?? client;
   if (left.connection !== null) leaveConnection(state, left.connection, 'forgotten');
@@ -250,6 +254,7 @@ export function expireClient(state: ChatState, key: ClientKey): void {
   });
 }
 
+/** Raises the lowest request number whose reply the client may still lack. Results below it are dropped, and their messages count as delivered. */
 export function raiseFloor(state: ChatState, key: ClientKey, floor: number): void {
   const before = state.clients.get(key)?.floor;
   if (before === undefined || floor <= before) return;
@@ -268,6 +273,7 @@ export function raiseFloor(state: ChatState, key: ClientKey, floor: number): voi
   }
 }
 
+/** Stores the result of a client's numbered request, so that a retry gets the same reply. */
 export function remember(state: ChatState, key: ClientKey, number: number, remembered: Remembered): void {
   const client = state.clients.write(key);
   if (client === undefined) return;
@@ -282,6 +288,7 @@ export function markExpired(state: ChatState, at: ConnectionRef): void {
   });
 }
 
+/** Marks a connection as having lost its client, and returns its undelivered pushed messages to the mailbox. */
 function leaveConnection(state: ChatState, at: ConnectionRef, as: 'replaced' | 'forgotten'): void {
   state.alterConnection(at, (it) => {
     it.standing = { kind: as };
@@ -296,7 +303,8 @@ export function makeDevice(state: ChatState, key: ClientKey): void {
 
 /**
  * Logs a device in, without ending any other login. The device starts before the account's oldest unreceived message, or resumes from its position if
- * it was last logged in to the same account. `after` is, for a new device, how far another device of the same client has read; 0: nothing.
+ * it was last logged in to the same account.
+ * @param after for a new device, how far another device of the same client has read; 0 if there is none.
  */
 export function beginDeviceLogin(
   state: ChatState,
@@ -372,7 +380,7 @@ export function dropSubscriptions(
   for (const { address } of subscriptionsOf.of(account)) subscriptions.delete(address);
 }
 
-/** Adds an app password. The new credential version makes earlier password checks run again, so a lagging node refuses no valid login. */
+/** Adds an app password. Raising the credential version makes earlier password checks run again, so that a lagging node refuses no valid login. */
 export function makeApp(state: ChatState, app: AppPassword): void {
   state.apps.set(app);
   state.alterAccount(app.account, (it) => void (it.credentialVersion += 1));

@@ -43,11 +43,12 @@ export function sendDirect(
   deliverNew(state, to, id, pushTo);
 }
 
-/** Adds a line to a direct conversation for devices only. */
+/** Adds a line to a direct conversation without putting it in a mailbox, so that only devices receive it. */
 export function sendToDevices(state: ChatState, to: AccountIndex, line: NewLine): void {
   addPairLine(state, to, line, 'received');
 }
 
+/** Adds a line to the direct conversation of sender and recipient, which is created if needed. */
 function addPairLine(
   state: ChatState,
   to: AccountIndex,
@@ -102,7 +103,7 @@ export function markRead(
   if (moves || state.conversations.table.get(index)?.kind === 'pair') state.news.marks(account, index);
 }
 
-/** Marks the texts of others as unread again, from this message on. */
+/** Marks other users' messages as unread again, from this message on. */
 export function markUnread(
   state: ChatState,
   account: AccountIndex,
@@ -141,6 +142,7 @@ function setMarks(state: ChatState, index: ConversationIndex, account: AccountIn
   state.hash.add(placeFact(index, account, marked));
 }
 
+/** Replaces the account's list of blocks against other accounts. */
 export function setBlocks(state: ChatState, account: AccountIndex, blocks: readonly Block[]): void {
   const { conversations, hash } = state;
   for (const block of blocksOf(state, account)) hash.remove(blockFact(account, block));
@@ -198,7 +200,7 @@ export function addClearingLine(state: ChatState, index: ConversationIndex, text
   for (const account of there) news.renamed(account);
 }
 
-/** Changes an account's place in the room, or removes it. The room ends with its last member. */
+/** Sets or removes an account's entry in the room, which is a membership, an invitation or a ban. The room ends with its last member. */
 export function setPlace(
   state: ChatState,
   index: ConversationIndex,
@@ -249,13 +251,13 @@ export function setRoom(state: ChatState, index: ConversationIndex, to: RoomSett
   for (const account of presence.inRoom(index)) news.renamed(account);
 }
 
-/** Stores in each member's place what they can read now, so that a change of the room's history visibility does not take it away. */
+/** Stores in each membership how far back the member can read now, so that a change of the room's history visibility does not reduce that. */
 export function keepReading(state: ChatState, index: ConversationIndex): void {
   const room = state.conversations.table.write(index);
   if (room?.kind !== 'room') return;
   for (const [account, place] of room.places) {
     if (place.kind !== 'member') continue;
-    // In a place, 0 would mean that nothing from before joining may be read.
+    // Use 1 for "everything", because a `readsFrom` of 0 would mean that nothing from before joining may be read.
     const readsFrom = messageId(firstReadable(room, place) || 1);
     if (readsFrom >= place.since || readsFrom === place.readsFrom) continue;
     const kept = { ...place, readsFrom };

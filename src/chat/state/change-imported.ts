@@ -69,7 +69,10 @@ export function importLines(
   showFrom(state, index, before, messageId(state.messages.length));
 }
 
-/** Appends imported lines after those that were written here, as new unread lines with the current time. `lateMs` keeps the original time of the last. */
+/**
+ * Appends imported lines after those that users wrote in this chat, as new unread lines with the current time. The conversation's `lateMs` records
+ * the original time of the last one.
+ */
 export function appendLateLines(
   state: ChatState,
   index: ConversationIndex,
@@ -110,7 +113,7 @@ const MAX_EVENTS = 256;
 export interface ImportedEnd {
   /** The time of the last imported line; 0: none is stored any more. */
   readonly broughtMs: number;
-  /** The time of the last line. It equals `broughtMs` unless somebody has written here since. Events such as joins do not count. */
+  /** The time of the last line. It equals `broughtMs` unless a user has written in this chat since. Events such as joins do not count. */
   readonly lastMs: number;
   /** The event lines that were ignored for `lastMs`. */
   readonly news: readonly MessageId[];
@@ -149,7 +152,7 @@ function lineAt(state: ChatState, index: ConversationIndex, wallTimeMs: number):
   return state.messages.line(messageId(id))?.wallTimeMs === wallTimeMs ? messageId(id) : 0;
 }
 
-/** The first line that was written at this time or later, by bisection; above all IDs if there is none. */
+/** Finds the first line written at this time or later, by binary search. Returns an ID above all others if there is none. */
 export function firstLineSince(state: ChatState, index: ConversationIndex, wallTimeMs: number): number {
   let high = state.messages.length + 1;
   const lines = state.conversations.lines.of(index);

@@ -44,7 +44,7 @@ export const timeOfLine = (
   offsetMs = conversations.offsetMs,
 ): number => Math.max(atMs + offsetMs, latestMs + 1, 0);
 
-/** Adds a line. `waiting`: it is also in a mailbox. Returns its ID, or null if there is no such conversation. */
+/** Adds a line, and returns its ID, or null if there is no such conversation. A `waiting` line has not reached its recipient yet. */
 export function addLine(
   state: ChatState,
   index: ConversationIndex,
@@ -71,8 +71,8 @@ export function addLine(
 }
 
 /**
- * Removes the oldest lines above the limit, at most this many, except those that still wait in a mailbox. Pinned lines stay, and do not count. Returns
- * whether more lines are above the limit.
+ * Removes at most `max` of the oldest lines above `limit`, and stops at one that is still undelivered. Pinned lines stay, and do not count. Returns
+ * `longer` if there are more lines to remove.
  */
 export function shorten(
   state: ChatState,
@@ -96,7 +96,7 @@ export function shorten(
 /** The kind of a message after an edit. A notice stays a notice, so that no bot replies to it. */
 export type Rewritten = 'edited' | 'deleted' | 'notice';
 
-/** Changes a stored line. */
+/** Replaces the text of a stored line after an edit or a deletion. */
 export function rewrite(state: ChatState, id: MessageId, as: Rewritten, text: string): void {
   const line = state.messages.line(id);
   const before = state.messages.factOf(id);
@@ -113,7 +113,7 @@ export function rewrite(state: ChatState, id: MessageId, as: Rewritten, text: st
   rewrites.set(line.conversation, (rewrites.get(line.conversation) ?? 0) + 1);
 }
 
-/** Removes a line. A conversation ends with its last line, but a room only if it has no members any more. */
+/** Removes a line. A conversation is removed with its last line, except for a room that still has members. */
 export function dropLine(state: ChatState, id: MessageId): void {
   const index = state.messages.lineHead(id)?.conversation;
   if (index !== undefined && !state.messages.isWaiting(id)) uncountAsHistory(state, index, id);
@@ -139,7 +139,7 @@ function latestOf({ conversations, messages }: ChatState, index: ConversationInd
   return last === undefined ? 0 : (messages.line(last)?.wallTimeMs ?? 0);
 }
 
-/** Removes the conversation. */
+/** Removes the conversation's record and its index entries. */
 function removeConversation(state: ChatState, conversation: Readonly<Conversation>): void {
   const { conversations, hash } = state;
   const place = conversations.ended.indexOf(conversation.index);
@@ -154,7 +154,7 @@ function removeConversation(state: ChatState, conversation: Readonly<Conversatio
   conversations.lines.close(conversation.index);
 }
 
-/** Nobody can read the conversation any more. Its lines are removed step by step, and then the conversation itself. */
+/** Ends a conversation that nobody can read any more. Its lines are removed step by step (`retention.ts`), and then the conversation itself. */
 export function endConversation(state: ChatState, index: ConversationIndex): void {
   const { conversations } = state;
   const conversation = conversations.table.get(index);
@@ -173,6 +173,7 @@ export function endConversation(state: ChatState, index: ConversationIndex): voi
     });
 }
 
+/** Runs `alter` on a writable copy of the conversation, and updates the state's hash. */
 export function alterConversation(
   state: ChatState,
   index: ConversationIndex,

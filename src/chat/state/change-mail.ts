@@ -22,13 +22,21 @@ export interface NewMail {
   /** The account whose mailbox it is for. */
   readonly account: AccountIndex;
   /** The sender's name. */
+  /** When it was sent. */
   readonly from: string;
   readonly wallTimeMs: number;
   readonly text: string | TextInPlace;
+  /** The connection to push it to; null: it goes into the mailbox. */
   readonly pushTo: ConnectionRef | null;
 }
 
-/* The functions below move messages that were not received yet. Each is in exactly one place: in a mailbox, in flight to a connection, or held by a result. */
+/*
+ * The functions below move direct messages that were not received yet. Each such message is in exactly one of three places:
+ * - in a mailbox ("kept");
+ * - in flight to a connection, under an ordinal, which is a sequence number of that connection;
+ * - "held" by the stored result of a client's request, until the client confirms that it got the reply.
+ * Messages in the last two places are "outstanding".
+ */
 
 export function storeMessage(state: ChatState, { account, from, wallTimeMs, text, pushTo }: NewMail): void {
   const id = state.nextMessage;
@@ -61,7 +69,7 @@ export function flushMailbox(
   putInFlight(state, account, takeMailbox(state, account), to, by);
 }
 
-/** Holds the whole mailbox for the client's numbered command. */
+/** Moves the whole mailbox into the stored result of the client's request with this number. */
 export function holdMailbox(
   state: ChatState,
   account: AccountIndex,
@@ -77,7 +85,7 @@ export function holdMailbox(
   owner.outstanding += held.messages.length;
 }
 
-/** Marks the messages in flight to the connection, up to an ordinal, as delivered. `by` selects pushed ones, collected ones or both. */
+/** Marks the messages in flight to the connection, up to an ordinal, as delivered. `by` selects those pushed, those fetched (`collect`), or both. */
 export function deliver(
   state: ChatState,
   at: ConnectionRef,
@@ -106,14 +114,14 @@ export function deliverAllOf(state: ChatState, account: AccountIndex, at: Connec
     completeDelivery(state, at, entry);
 }
 
-/** Marks the messages that a client held under a number as delivered. */
+/** Marks the messages that the result of this request holds as delivered. */
 export function deliverHeld(state: ChatState, client: ClientKey, number: number): void {
   const held = takeHeld(state, client, number);
   if (held === undefined) return;
   for (const message of held.messages) receiveOutstanding(state, held.account, message);
 }
 
-/** Returns the messages that a client held under a number to the mailbox. */
+/** Returns the messages that the result of this request holds to the mailbox. */
 export function returnHeld(state: ChatState, client: ClientKey, number: number): void {
   const held = takeHeld(state, client, number);
   if (held !== undefined) putBack(state, held.account, held.messages);
@@ -160,7 +168,7 @@ function putBack(state: ChatState, index: AccountIndex, ids: readonly MessageId[
   if (online !== undefined) flushMailbox(state, index, online.ref, 'push');
 }
 
-/** The furthest position of the account's devices. */
+/** The highest message ID that any of the account's devices has received. */
 const reachedDevices = (state: ChatState, { devices }: Readonly<Account>): number =>
   Math.max(...devices.map((key) => state.clients.get(key)?.receivedUpTo ?? 0));
 
@@ -251,7 +259,7 @@ function received(state: ChatState, by: AccountIndex, id: MessageId): void {
   if (fact !== undefined) state.hash.remove(fact);
 }
 
-/** A message of a conversation has been received. It becomes history, or is removed if it is too old. */
+/** Handles the receipt of a conversation's line. It becomes history, or is removed if retention has already passed it. */
 function lineReceived(state: ChatState, by: AccountIndex, id: MessageId): void {
   const head = state.messages.lineHead(id);
   if (head === undefined) return;
@@ -287,13 +295,14 @@ export function dropMail(state: ChatState, account: AccountIndex, id: MessageId)
   dropLine(state, id);
 }
 
+/** Marks all of the account's undelivered messages as received, wherever they are. */
 export function emptyMailbox(state: ChatState, account: AccountIndex): void {
   for (const at of connectionsWith(state, account)) deliverAllOf(state, account, at);
   for (const [client, number] of holdersOf(state, account)) deliverHeld(state, client, number);
   receiveKept(state, account, messageId(state.messages.length));
 }
 
-/** Connections to which mail of this account is on its way. */
+/** The connections that have messages of this account in flight. */
 function connectionsWith({ nodes }: ChatState, account: AccountIndex): readonly ConnectionRef[] {
   const found: ConnectionRef[] = [];
   for (const { connections } of nodes.values())

@@ -108,6 +108,7 @@ const CHANGES = {
   /** Messages in flight to the requesting connection count as read. */
   'delete-account': (state: ChatState, it: Has<{ account: AccountIndex; by: ConnectionRef }>) =>
     deleteAccount(state, it.account, it.by),
+  /** Records that a deleted account still has to leave its rooms, which takes several commands. */
   'begin-departure': (state: ChatState, it: Has<{ account: AccountIndex; name: string }>) =>
     state.people.departures.set({ account: it.account, name: it.name }),
   'end-departure': (state: ChatState, it: Has<{ account: AccountIndex }>) =>
@@ -133,7 +134,7 @@ const CHANGES = {
     state.alterConnection(it.at, () => {});
     flushMailbox(state, it.account, it.at, 'collect');
   },
-  /** The whole mailbox is held for the client under the number of its command. */
+  /** Moves the whole mailbox into the stored result of the client's request with this number. */
   hold: (state: ChatState, it: Has<{ account: AccountIndex; client: ClientKey; number: number }>) =>
     holdMailbox(state, it.account, it.client, it.number),
   /** Marks the messages in flight to the connection up to this ordinal as delivered. `by` selects pushed ones, collected ones or both. */
@@ -145,19 +146,20 @@ const CHANGES = {
   'drop-mail': (state: ChatState, { mail }: Has<{ mail: readonly KeptMail[] }>) => {
     for (const { account, message } of mail) dropMail(state, account, message);
   },
-  /** Messages on their way to a connection that is reading the mailbox count as read; the rest of the mailbox is removed. */
+  /** Messages in flight to a connection that is reading the mailbox count as read. The rest of the mailbox is removed. */
   'empty-mailbox': (state: ChatState, it: Has<{ account: AccountIndex }>) => emptyMailbox(state, it.account),
 
   'create-client': (state: ChatState, it: Has<{ client: ClientKey }>) => createClient(state, it.client),
-  /** The client moves to this connection, from wherever it was. */
+  /** Moves the client to this connection from its previous one. */
   'move-client': (state: ChatState, it: Has<{ client: ClientKey; to: ConnectionRef }>) =>
     moveClient(state, it.client, it.to),
   'forget-client': (state: ChatState, it: Has<{ client: ClientKey }>) => forgetClient(state, it.client),
   /** Like `forget-client`, but the client stays recorded as expired, among the clients that are bound to no account. */
   'expire-client': (state: ChatState, it: Has<{ client: ClientKey }>) => expireClient(state, it.client),
-  /** Never lowers the floor. Drops the results below it, and marks messages collected under a number below it as delivered. */
+  /** Raises the lowest request number whose reply the client may still lack. Drops the results below it, and marks their messages as delivered. */
   'raise-floor': (state: ChatState, it: Has<{ client: ClientKey; floor: number }>) =>
     raiseFloor(state, it.client, it.floor),
+  /** Stores the result of a client's numbered request, so that a retry gets the same reply. */
   remember: (state: ChatState, it: Has<{ client: ClientKey; number: number; remembered: Remembered }>) =>
     remember(state, it.client, it.number, it.remembered),
   /** Marks the connection as belonging to a client that the cluster does not know. */
@@ -171,7 +173,7 @@ const CHANGES = {
   ) => beginDeviceLogin(state, it.client, it.account, it.after),
   'end-device-login': (state: ChatState, it: Has<{ client: ClientKey; because: LoggedOutBecause }>) =>
     endDeviceLogin(state, it.client, it.because),
-  /** The device has received all of its account's lines up to this message. */
+  /** Records that the device has received all of its account's lines up to this message. */
   receive: (state: ChatState, it: Has<{ client: ClientKey; upTo: MessageId }>) =>
     receive(state, it.client, it.upTo),
 
@@ -187,14 +189,14 @@ const CHANGES = {
   /** Adds a line that reports what a cluster operator removes from the conversation. */
   'say-cleared': (state: ChatState, it: Has<{ conversation: ConversationIndex; text: string }>) =>
     addClearingLine(state, it.conversation, it.text),
-  /** Removes lines that wait in no mailbox, without a trace. */
+  /** Removes lines that are in no mailbox, and leaves no deletion marker. */
   'drop-lines': (state: ChatState, { messages }: Has<{ messages: readonly MessageId[] }>) => {
     for (const id of messages) dropLine(state, id);
   },
   /** Changes a stored line. */
   rewrite: (state: ChatState, it: Has<{ message: MessageId; as: Rewritten; text: string }>) =>
     rewrite(state, it.message, it.as, it.text),
-  /** The message was deleted by its sender: removes it from the mailbox, if it is still there. */
+  /** Removes a message that its sender deleted from the recipient's mailbox, if it is still there. */
   'take-back': (state: ChatState, it: Has<{ from: AccountIndex; message: MessageId }>) =>
     takeBack(state, it.from, it.message),
   /** Sets the last edit, the reactions and the file of a stored message. */
@@ -223,7 +225,7 @@ const CHANGES = {
 
   /** Creates the room with the next index. */
   'found-room': (state: ChatState, it: Has<{ room: NewRoom }>) => addRoom(state, it.room),
-  /** `null`: removes the account's place. The room ends with its last member. */
+  /** Sets an account's membership, invitation or ban, or removes it with null. The room ends with its last member. */
   'set-place': (
     state: ChatState,
     it: Has<{ room: ConversationIndex; account: AccountIndex; place: Place | null }>,
@@ -231,6 +233,7 @@ const CHANGES = {
   /** Creates a direct conversation for imported lines. */
   'found-pair': (state: ChatState, it: Has<{ one: AccountIndex; other: AccountIndex; origin: string }>) =>
     void openPair(state, it.one, it.other, it.origin),
+  /** Appends imported lines with their original times. */
   'bring-lines': (
     state: ChatState,
     it: Has<{ conversation: ConversationIndex; lines: readonly ImportedLine[] }>,
@@ -241,6 +244,7 @@ const CHANGES = {
   ) => appendLateLines(state, it.conversation, it.lines),
   'revoke-place': (state: ChatState, it: Has<{ room: ConversationIndex; account: AccountIndex }>) =>
     revokePlace(state, it.room, it.account),
+  /** Removes an imported conversation, to undo an import. */
   'end-brought': (state: ChatState, it: Has<{ conversation: ConversationIndex; most: number }>) =>
     endImported(state, it.conversation, it.most),
   'set-owner': (state: ChatState, it: Has<{ room: ConversationIndex; owner: AccountIndex }>) =>
@@ -252,11 +256,13 @@ const CHANGES = {
     setRoom(state, it.room, it.to),
   /** Preserves what members may read when the room's history visibility changes. The change of that setting must follow. */
   'keep-reading': (state: ChatState, it: Has<{ room: ConversationIndex }>) => keepReading(state, it.room),
+  /** Sets an account's notification level and star for a conversation. */
   'set-level': (state: ChatState, it: Has<{ level: Level }>) => setLevel(state, it.level),
 
   'set-clock': (state: ChatState, it: Has<{ node: NodeId; offsetMs: number }>) =>
     setClock(state, it.node, it.offsetMs),
   'set-conversation-limits': setConversationLimits,
+  /** Removes a bounded amount of old history. */
   trim: (state: ChatState) => trim(state),
 
   'set-person': ({ people }: ChatState, it: Has<{ person: Person }>) => people.persons.set(it.person),
@@ -282,6 +288,7 @@ const CHANGES = {
     subscriptions.delete(it.address),
   'drop-subscriptions': (state: ChatState, it: Has<{ account: AccountIndex }>) =>
     dropSubscriptions(state, it.account),
+  /** Revokes the account's one-time login code. */
   'drop-pass': ({ people }: ChatState, { account }: Has<{ account: AccountIndex }>) => {
     const person = people.personOf(account);
     if (person.pass !== null) people.persons.set({ ...person, pass: null });
@@ -301,6 +308,7 @@ const CHANGES = {
   },
   'drop-invitation': ({ people }: ChatState, it: Has<{ number: number }>) =>
     people.invitations.delete(it.number),
+  /** Appends an entry to the audit log. */
   'note-deed': ({ people }: ChatState, it: Has<{ deed: AuditEntry }>) => people.note(it.deed),
 } as const;
 
@@ -313,12 +321,15 @@ export type Change = {
   [Kind in keyof Changes]: { readonly kind: Kind } & FieldsOf<Changes[Kind]>;
 }[keyof Changes];
 
-/** Carries out a decided change. Cannot fail. */
+/** Applies one change of a decision to the state. Cannot fail. */
 export function carryOut(state: ChatState, change: Change): void {
   (CHANGES[change.kind] as (state: ChatState, change: Change) => void)(state, change);
 }
 
-/** Messages belong to conversations from version 2 of the rules on, and count against their sender's quota from version 3 on. */
+/**
+ * Switches to a version of the rules, and records the first message to which each newly enabled feature applies. Messages belong to conversations
+ * from version 2 on, and count against their sender's quota from version 3 on.
+ */
 function setRules(
   state: ChatState,
   it: Has<{ version: number; withConversations: boolean; withPeople: boolean; withMargins: boolean }>,

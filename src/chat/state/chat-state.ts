@@ -56,7 +56,7 @@ import type { ColdStore } from '../../base/cold-store.ts';
 import { VERSION_WITH_HISTORY_ON_DISK } from '../newest-rules.ts';
 import { viewed } from '../bytes/byte-writer.ts';
 
-/** Nothing is allowed before the cluster is founded. */
+/** The limits before the cluster is created, which allow nothing. */
 const NO_LIMITS: ChatLimits = {
   mailboxMessages: 0,
   storedMessages: 0,
@@ -68,8 +68,8 @@ const NO_LIMITS: ChatLimits = {
 };
 
 /**
- * The tables of the chat, and the hash of the facts in them. Only the functions that carry out a `Change` change them; whatever adds or removes a fact
- * updates the hash.
+ * The replicated state of the chat, which consists of its tables and their hash. The hash is the sum of the hashes of all facts, such as an account
+ * or a message (`records.ts`). Only the functions that apply a `Change` modify the tables, and they must update the hash.
  */
 export class ChatState {
   limits = NO_LIMITS;
@@ -88,20 +88,22 @@ export class ChatState {
   /** The clients that are bound to no account, in no particular order. */
   readonly unboundClients = new Set<ClientKey>();
   readonly nodes = new Map<NodeId, NodeRecord>();
-  /** The nodes with connections that were touched since the last `takeConcerned`. A hint, not part of the state. */
+  /** The nodes with connections that were marked as dirty since the last `takeConcerned`. A hint, not part of the state. */
   readonly dirtyNodes = new Set<NodeId>();
-  /** The rooms with new lines whose readers have not been touched yet. A hint, not part of the state. */
+  /** The rooms with new lines whose readers' connections have not been marked as dirty yet. A hint, not part of the state. */
   readonly roomsWithNews = new Set<ConversationIndex>();
-  /** Counts the uses of clients, so that clients can be ordered by their last use. */
+  /** A logical clock that counts the uses of clients, so that clients can be ordered by their last use. */
   clientUses = 0;
   readonly conversations = new ConversationTables();
-  /** Tables that snapshots write and read as they are declared. */
+  /** The tables whose hashing and snapshot encoding follow from their record declarations. */
   readonly tables = new StoredTables(this.hash);
   readonly people = new PeopleTables(this.tables);
+  /** The reactions, last edit and file of each message that has any. */
   readonly margins = this.tables.of(MessageMetadata, (it) => it.message);
-  /** Derived. */
+  /** Derived: the files of messages. */
   readonly files = new FileIndex();
   readonly pins = this.tables.of(Pins, (it) => it.conversation);
+  /** Notification levels and stars, per conversation and account. */
   readonly levels = this.tables.of(Level, (it) => levelKey(it.conversation, it.account));
   readonly hooks = this.tables.of(Hook, (it) => it.account);
   readonly hooksIn = this.hooks.indexedBy((it) => it.room);
@@ -109,6 +111,7 @@ export class ChatState {
   readonly subscriptions = this.tables.of(Subscription, (it) => it.address);
   readonly subscriptionsOf = this.subscriptions.indexedBy((it) => it.account);
   readonly settings = this.tables.of(Setting, (it) => it.name);
+  /** App passwords. */
   readonly apps = this.tables.of(AppPassword, appKey);
   readonly appsOf = this.apps.indexedBy((it) => it.account);
   readonly activityMarks = this.tables.of(ActivityMarks, (it) => it.account);
@@ -139,6 +142,7 @@ export class ChatState {
     return this.nodes.get(ref.node)?.connections.get(ref.number);
   }
 
+  /** Returns the connection for writing. It is copied first if a frozen state shares it. */
   writeConnection(ref: ConnectionRef): Connection | undefined {
     return this.nodes.get(ref.node)?.connections.write(ref.number);
   }
@@ -149,6 +153,7 @@ export class ChatState {
     this.dirtyNodes.add(ref.node);
   }
 
+  /** Runs `alter` on the writable account, and updates the hash. */
   alterAccount(index: AccountIndex, alter: (account: Account) => void): void {
     const account = this.accounts.write(index);
     if (account === undefined) return;
@@ -158,6 +163,7 @@ export class ChatState {
     this.presence.markDirty(index);
   }
 
+  /** Runs `alter` on the writable client, and updates the hash. */
   alterClient(key: ClientKey, alter: (client: Client) => void): void {
     const client = this.clients.write(key);
     if (client === undefined) return;
@@ -168,7 +174,7 @@ export class ChatState {
     this.hash.add(Client.fact(client));
   }
 
-  /** Alters a connection's standing and login, and touches it. Creates the connection's record if there is none yet. */
+  /** Runs `alter` on the writable connection, updates the hash, and marks the connection as dirty. Creates its record if there is none yet. */
   alterConnection(ref: ConnectionRef, alter: (connection: Connection) => void): void {
     const connection = this.writeConnection(ref) ?? this.#beginConnection(ref);
     if (connection === undefined) return;
@@ -178,7 +184,7 @@ export class ChatState {
     this.touch(ref);
   }
 
-  /** Sixteen hex digits: the maintained sum of facts, mixed with a few values that are cheaper to add here than to maintain. */
+  /** The state's hash, as 16 hex digits. It is the running sum of the facts, plus a few values that are cheaper to add here than to keep updated. */
   hashOfAll(): string {
     return withScalars(this.hash, {
       rules: this.rules,
@@ -196,7 +202,7 @@ export class ChatState {
     return this.hash.bytes + this.messages.chunkBytes + this.nameList.chunkBytes;
   }
 
-  /** The part of `bytes` that does not count against `limits.stateBytes`. The index of history and its margins always count. */
+  /** The part of `bytes` that does not count against `limits.stateBytes`. The index of history and the messages' metadata always count. */
   get exemptBytes(): number {
     return this.rules < VERSION_WITH_HISTORY_ON_DISK ? 0 : this.conversations.history.lineBytes;
   }
@@ -265,7 +271,7 @@ function withScalars(sum: StateHash, it: Scalars): string {
   return hash.toHex();
 }
 
-/** All of the state at one moment: what a snapshot is made of. */
+/** An immutable view of the whole state at one moment, from which a snapshot is written. */
 export interface FrozenState {
   /** The maintained hash at that moment. */
   readonly hash: string;

@@ -12,7 +12,7 @@ const PAGES_OF_SLAB = 16;
 const SHORTLIST_LINES = 8_000;
 const SHORTLIST_PAGES = 128;
 
-/** A view is repeated for each page that it lacks. One that needs more pages, or more reads of cold messages, blocks instead. */
+/** `read` runs its view again for each uncached page. It blocks instead after this many attempts, or after `MAX_HITS` cached reads in one. */
 const MAX_ATTEMPTS = 256;
 const MAX_HITS = 10_000;
 
@@ -37,7 +37,10 @@ interface SlabLines {
 const isUnprepared = (slab: MessageSlab | undefined): slab is MessageSlab =>
   slab !== undefined && slab.cold !== null && slab.searchTexts === undefined;
 
-/** Reads of cold messages that do not block, and the upkeep of cold slabs. Nothing here changes the state. */
+/**
+ * Reads messages from disk without blocking, and maintains cold slabs. A slab is a block of stored messages, and is cold once it has moved to the
+ * history file. Nothing here changes the state.
+ */
 export class ColdMessages {
   readonly #index: MessageIndex;
   readonly #heap: MessageHeap;
@@ -59,7 +62,7 @@ export class ColdMessages {
     return this.#heap.slabs.reduce((sum, it) => sum + (isUnprepared(it) ? it.usedBytes : 0), 0);
   }
 
-  /** Brings up to a few hundred messages into the cache. Does not yield if they are in memory. Returns whether it yielded. */
+  /** Loads up to a few hundred messages into the cache. Does not yield if they are in memory. Returns whether it yielded. */
   *load(ids: readonly MessageId[]): Generator<Pause, boolean> {
     if (this.isEmpty) return false;
     for (let round = 0; round < 2; round++) {
@@ -75,14 +78,15 @@ export class ColdMessages {
   }
 
   /**
-   * Returns the result of `view`, from the same turn. Yields instead of blocking, and then runs the view again, so it must have no side effects.
-   * @param likely the messages that it probably reads. They are loaded together, which saves attempts.
+   * Runs `view` and returns its result in the same event loop turn. On a cache miss, it yields until the read is done and then runs `view` again, so
+   * `view` must have no side effects.
+   * @param likely the messages that `view` probably reads. They are loaded together, which saves attempts.
    */
   *read<Result>(view: () => Result, likely?: () => readonly MessageId[]): Generator<Pause, Result> {
     for (let attempt = 0, hits = -1; !this.isEmpty && attempt < MAX_ATTEMPTS; attempt++) {
       const result = withoutBlocking(view);
       if (!(result instanceof CacheMiss)) return result;
-      // Without progress, the cache has dropped what the view read before.
+      // If the view got no further than last time, the cache has evicted what it read before.
       if (result.hits <= hits || result.hits > MAX_HITS) break;
       ({ hits } = result);
       yield result.reads;
@@ -101,6 +105,7 @@ export class ColdMessages {
     const slabs = new Map<MessageSlab, SlabLines>();
     let pages = 0;
     let downTo = 0;
+    // Take lines until the budget of lines or pages is used up, and count them per cold slab.
     for (const id of descending) {
       taken.push(id);
       const slab = this.#heap.at(slabOf(this.#index.find(id)));
@@ -115,6 +120,7 @@ export class ColdMessages {
       break;
     }
     const pending = new PendingReads();
+    // Where a slab has many of these lines, scan its search texts instead of reading each line.
     for (const [{ searchTexts }, lines] of slabs) {
       if (word === '' || lines.count < PAGES_OF_SLAB || !searchTexts) continue;
       const finish = pending.add();
@@ -134,7 +140,7 @@ export class ColdMessages {
     return { ids, downTo };
   }
 
-  /** Prepares the search texts of one cold slab, the newest first. Returns false, and does not call back, if all have them. */
+  /** Prepares the search texts (`search-texts.ts`) of the newest cold slab that lacks them. Returns false, and does not call back, if there is none. */
   prepareSearch(prepare: PrepareSearch, done: () => void): boolean {
     const slab = this.#heap.slabs.findLast(isUnprepared);
     if (slab === undefined) return false;
@@ -148,8 +154,8 @@ export class ColdMessages {
   }
 
   /**
-   * Replaces the first cold slab above this number that still holds deleted text. Calls back with its number. Returns false, and does not call back, if
-   * there is none.
+   * Erases deleted text from the first cold slab above this number that still holds any, by rewriting the slab. Calls back with its number. Returns
+   * false, and does not call back, if there is none.
    */
   eraseAfter(after: number, done: (number: number) => void): boolean {
     const number = this.#heap.slabs.findIndex((it, at) => at > after && it?.cold && it.hasWaste);

@@ -1,8 +1,11 @@
-/* Runs a view without blocking on the disk: the first read that is not cached aborts it, and the caller runs it again when that read has finished. */
+/*
+ * Runs a read-only function (a view) without blocking on the disk. Its first uncached read aborts it, and the caller runs it again when that read has
+ * finished.
+ */
 
 import { PendingReads, type ColdBytes, type ColdWindow } from '../../base/cold-store.ts';
 
-/** The view needs bytes that are being read. */
+/** Aborts a view that needs bytes which are still being read from disk. */
 export class CacheMiss {
   readonly reads = new PendingReads();
   /** The number of cached reads before the miss, which shows how far the view got. */
@@ -12,7 +15,7 @@ export class CacheMiss {
 /** Set while `withoutBlocking` runs a view. */
 let attempt: CacheMiss | null = null;
 
-/** The view can be aborted at any read of a message, so it must not change anything before its last one. */
+/** Returns the result of `view`, or a `CacheMiss`. Any read of a message can abort the view, so it must change nothing before its last read. */
 export function withoutBlocking<Result>(view: () => Result): Result | CacheMiss {
   const miss = new CacheMiss();
   attempt = miss;
@@ -26,7 +29,7 @@ export function withoutBlocking<Result>(view: () => Result): Result | CacheMiss 
   }
 }
 
-/** `cold.window`, which blocks only outside of `withoutBlocking`. */
+/** Reads a range of cold bytes. If they are not cached, it aborts the view inside `withoutBlocking`, and blocks elsewhere. */
 export function windowOf(cold: ColdBytes, at: number, bytes: number): ColdWindow {
   if (attempt !== null) {
     if (!cold.prefetch(at, bytes, attempt.reads)) throw attempt;

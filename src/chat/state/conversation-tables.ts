@@ -29,7 +29,7 @@ import { grown } from '../../base/memory.ts';
 export type Hour = ValueOf<typeof Hour>;
 export const Hour = record('hour', { item: 16, fact: 24, bytes: 50 }, { hour: whole, first: message });
 
-/** How far a node's wall clock is ahead of cluster time. */
+/** Hashes how far a node's wall clock is ahead of cluster time. */
 export const clockFact = factOf('clock', { fact: 23, bytes: 0 }, node, signed);
 
 export const conversationLimitsFact = factOf(
@@ -51,17 +51,17 @@ export const ConversationScalars = record(
   { item: 14, fact: 28, bytes: 0 },
   {
     limits: notInHash(DEFAULT_CONVERSATION_LIMITS, conversationLimits),
-    /** From this message on, messages belong to conversations; 0: they do not yet. */
+    /** The first message that belongs to a conversation; 0: the cluster's rules have no conversations yet. */
     firstLine: whole,
-    /** How many conversations there ever were. */
+    /** How many conversations were ever created. */
     ever: whole,
     /** History is removed up to this message. Earlier messages that still wait for their recipient are removed once received. */
     forgottenTo: whole,
-    /** From this conversation on, some may exceed the line limit because it was lowered; 0: none does. */
+    /** The next conversation to shorten after the line limit was lowered; 0: none exceeds the limit. */
     thinningFrom: whole,
     /** Added to cluster time, it gives the wall-clock time that users see. */
     offsetMs: signed,
-    /** From this message on, `MessageMetadata` records hold a message's last edit; 0: not yet. */
+    /** From this message on, `MessageMetadata` records hold a message's last edit; 0: the cluster's rules have no metadata yet. */
     marginsFrom: later(0, messageOrNone),
   },
 );
@@ -79,10 +79,10 @@ export class ConversationTables implements ConversationScalars {
   marginsFrom: MessageId | 0 = 0;
   /** How far each node's wall clock is ahead of cluster time, as last reported. */
   clocks: ReadonlyMap<NodeId, number> = new Map();
-  /** Ascending. */
+  /** The first message of each hour, ascending. */
   hours: readonly Hour[] = [];
 
-  /* What follows is derived. */
+  /* The fields below are derived, and are not in snapshots. */
 
   readonly lines = new LineIndex();
   readonly history = new HistoryShare();
@@ -97,9 +97,9 @@ export class ConversationTables implements ConversationScalars {
   readonly #formerRooms = new Map<string, ConversationIndex>();
   /** Rooms by `#` and their display name. No other room can take that as a name. */
   readonly #displayedRooms = new Map<string, ConversationIndex>();
-  /** Imported conversations by their origin. */
+  /** Imported conversations by their origin, which is their identity in the export. */
   readonly #byOrigin = new Map<string, ConversationIndex>();
-  /** Group conversations by their accounts. Imports can create several for the same accounts. */
+  /** Group conversations ("talks") by their accounts. Imports can create several for the same accounts. */
   readonly #talks = new Map<string, readonly ConversationIndex[]>();
   #talkCount = 0;
   /** How many group conversations each account has created. */
@@ -112,7 +112,7 @@ export class ConversationTables implements ConversationScalars {
   /** Conversations that nobody can read any more, ascending. Their lines are removed step by step. */
   ended: readonly ConversationIndex[] = [];
 
-  /** Up to which message everything that an account wrote in a conversation has been received. A cache for views; no decision depends on it. */
+  /** Per conversation and sender, the ID up to which all of the sender's messages were received. A cache for views; no decision depends on it. */
   readonly receipts = new Map<ConversationIndex, Map<AccountIndex, MessageId | 0>>();
 
   /** How often texts of a conversation were changed or deleted. For caches of views; no decision depends on it. */
@@ -153,7 +153,7 @@ export class ConversationTables implements ConversationScalars {
     return this.#memberships[of].get(account) ?? 0;
   }
 
-  /** The account has become a member of the room, or ceased to be one. */
+  /** Updates the member counts after the account has joined (1) or left (-1) the room. */
   countMember(room: Room, account: AccountIndex, by: 1 | -1): void {
     room.members += by;
     addTo(room.talk === null ? this.#memberships.rooms : this.#memberships.talks, account, by);
@@ -185,7 +185,7 @@ export class ConversationTables implements ConversationScalars {
     return this.#rooms.values();
   }
 
-  /** Conversations of which this account is a side, or in which it has a place. In no particular order. */
+  /** The account's direct conversations, and the rooms in which it is a member, invited or banned. In no particular order. */
   of(account: AccountIndex): readonly ConversationIndex[] {
     return this.#ofAccount.get(account) ?? NONE;
   }
@@ -254,7 +254,7 @@ export class ConversationTables implements ConversationScalars {
     else this.#talks.set(talk.join(), others);
   }
 
-  /** The account has become a participant of this conversation. */
+  /** Adds the conversation to the list that `of` returns for the account. */
   joined(account: AccountIndex, conversation: ConversationIndex): void {
     const before = this.#ofAccount.get(account);
     if (before === undefined) return void this.#ofAccount.set(account, [conversation]);
@@ -262,6 +262,7 @@ export class ConversationTables implements ConversationScalars {
     before.push(conversation);
   }
 
+  /** Removes the conversation from the account's list, by moving the last element into its position. */
   parted(account: AccountIndex, conversation: ConversationIndex): void {
     const before = this.#ofAccount.get(account);
     if (before === undefined) return;
@@ -317,8 +318,8 @@ function pairKey(a: AccountIndex, b: AccountIndex): number | string {
 const GONE = '~';
 
 /**
- * An account's name for a conversation: `#room`, the other person's name, or `name~number` if that account is deleted, as another one may have the name by
- * now.
+ * An account's name for a conversation, which is `#room` or the other user's name. If that user's account is deleted, it is `name~number`, because
+ * another account may have the name by now.
  */
 export function nameFor(
   state: ChatState,
@@ -349,6 +350,7 @@ export function conversationCalled(
   return (index === undefined ? undefined : conversations.table.get(index)) ?? 'no-conversation';
 }
 
+/** Resolves `name~number` to the deleted account that this account has a direct conversation with. */
 function deletedAccount(state: ChatState, account: AccountIndex, name: string): AccountIndex | null {
   if (!name.includes(GONE)) return null;
   for (const index of state.conversations.of(account)) {
@@ -358,7 +360,7 @@ function deletedAccount(state: ChatState, account: AccountIndex, name: string): 
   return null;
 }
 
-/** Whether the room exists, as far as the account may know. Invitation-only rooms are hidden from accounts without a place in them. */
+/** Whether the room exists and is visible to the account. Invitation-only rooms are hidden unless it is a member, invited or banned. */
 export function knowsRoom({ conversations }: ChatState, account: AccountIndex, name: string): boolean {
   const index = conversations.roomCalled(name);
   const room = index === undefined ? undefined : conversations.table.get(index);
@@ -400,7 +402,7 @@ export function setClock({ conversations, hash }: ChatState, node: NodeId, offse
 
 const FIRST_SIZE = 4_096;
 
-/** How much of the state is history: lines that wait in no mailbox. Derived from the messages. */
+/** Counts the messages and bytes of history, which is all lines that wait in no mailbox. Derived from the messages. */
 class HistoryShare {
   #messages = 0;
   #bytes = 0;
@@ -475,7 +477,7 @@ export function countAsHistory(
   if (fact !== undefined) history.add(conversation, fact.bytes);
 }
 
-/** Call this before the line changes. */
+/** Removes a line from the history's counts. Call this before the line changes. */
 export function uncountAsHistory(
   { conversations: { history }, messages }: ChatState,
   conversation: ConversationIndex,

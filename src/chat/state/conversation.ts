@@ -48,13 +48,14 @@ export const Pair = record(
     kind: constant('pair'),
     first: side,
     second: side,
-    /** From this message on, the other side's texts are marked unread again; 0: only the read mark applies. */
+    /** From this message on, the other side's messages are marked unread again; 0: only the read mark applies. */
     firstUnreadFrom: later(0, messageOrNone),
     secondUnreadFrom: later(0, messageOrNone),
-    /** The first line that devices receive unrequested, if the earlier lines were imported; 0: all lines. */
+    /** The first line that is pushed to devices, if the earlier lines were imported; 0: all lines are pushed. */
     shownFrom: later(0, messageOrNone),
+    /** The conversation's identity in the export that it was imported from; empty: not imported. */
     origin: later('', text),
-    /** The original time of the last line that an import appended behind lines that were written here; 0: none. */
+    /** The original time of the last line that an import appended after lines written in this chat; 0: none. */
     lateMs: later(0, whole),
   },
 );
@@ -85,15 +86,15 @@ export const place = oneOf('place', {
     rank: later<Rank>('member', word(...RANKS)),
     /** The first message that the member may read, if that is older than their join; otherwise 0. */
     readsFrom: later(0, messageOrNone),
-    /** May write where only operators may. */
+    /** Whether the member may write in a room where otherwise only operators may. */
     speaks: later(false, flag),
-    /** From this message on, the texts of others are marked unread again; 0: only `readUpTo` applies. */
+    /** From this message on, other users' messages are marked unread again; 0: only `readUpTo` applies. */
     unreadFrom: later(0, messageOrNone),
-    /** Whose invitation they accepted. */
+    /** The user whose invitation the member accepted. */
     invitedBy: added(account),
   },
   invited: { by: added(account) },
-  /** Removed: they need an invitation to come back. */
+  /** Removed from the room, and needs an invitation to come back. */
   barred: {},
   /** Banned, until an operator of the room lifts it. */
   banned: {},
@@ -119,7 +120,9 @@ export const Room = record(
     shows,
     owner: account,
     topic: initially('', text),
+    /** The number of members. */
     members: derived(() => 0),
+    /** The status of each account that is a member, invited, barred or banned. */
     places: derived(
       () => new Map<AccountIndex, Place>(),
       (it) => new Map(it),
@@ -136,11 +139,11 @@ export const Room = record(
     begunBy: later<AccountIndex | 0>(0, accountOrNone),
     /** The room's identity in the export, by which imports find it under any name; empty: not imported. */
     origin: later('', text),
-    /** The first line that devices receive unrequested, if the earlier lines were imported; 0: all lines. */
+    /** The first line that is pushed to devices, if the earlier lines were imported; 0: all lines are pushed. */
     shownFrom: later(0, messageOrNone),
-    /** Shown instead of the name, in any letters and without `#`; empty: none. It also finds the room. */
+    /** Shown instead of the name, in any script and without `#`; empty: none. The room can be looked up by it too. */
     displayName: later('', text),
-    /** The original time of the last line that an import appended behind lines that were written here; 0: none. */
+    /** The original time of the last line that an import appended after lines written in this chat; 0: none. */
     lateMs: later(0, whole),
   },
   [
@@ -184,7 +187,7 @@ export const copyConversation = (it: Readonly<Conversation>): Conversation =>
 export const conversationFact = (it: Readonly<Conversation>): Fact =>
   it.kind === 'pair' ? Pair.fact(it) : Room.fact(it);
 
-/** The fact of an account's status in a room. */
+/** Hashes an account's status in a room, as one fact of the state's hash. */
 export const placeFact = factOf('place', { fact: 22, bytes: 150 }, conversation, account, place);
 
 /** The side of this account, if it has one. */
@@ -193,7 +196,7 @@ export function sideOf({ first, second }: Readonly<Pair>, account: AccountIndex)
   return second.account === account ? second : null;
 }
 
-/** The other account; the same account for notes to oneself. */
+/** The other participant's side. For notes to oneself, it has the same account. */
 export const otherSide = ({ first, second }: Readonly<Pair>, account: AccountIndex): Side =>
   first.account === account ? second : first;
 
@@ -208,14 +211,14 @@ export const memberOf = (room: Readonly<Room>, account: AccountIndex): Member | 
   return place?.kind === 'member' ? place : null;
 };
 
-/** Whose invitation gave an account its place; undefined if it came otherwise, or before version 6 of the rules. */
+/** The user who invited this member or invitee; undefined if there was no invitation, or it was before version 6 of the rules. */
 export const inviterOf = (place: Place | undefined): AccountIndex | undefined =>
   place?.kind === 'member' ? place.invitedBy : place?.kind === 'invited' ? place.by : undefined;
 
 /** How far an account has read a conversation. */
 export interface Marks {
   readonly readUpTo: MessageId;
-  /** From this message on, the texts of others are marked unread again; 0: only `readUpTo` applies. */
+  /** From this message on, other users' messages are marked unread again; 0: only `readUpTo` applies. */
   readonly unreadFrom: MessageId | 0;
 }
 
@@ -287,7 +290,7 @@ export function setLevel(state: ChatState, level: Level): void {
   state.news.renamed(level.account);
 }
 
-/** The account has left the conversation, or chose the default. */
+/** Removes the account's level and star, because it has left the conversation or chosen the default. */
 export function dropLevel(
   { levels }: ChatState,
   conversation: ConversationIndex,
@@ -297,13 +300,13 @@ export function dropLevel(
 }
 
 /**
- * One account blocks another: it gets no direct messages from it, and does not see its lines in rooms. The block covers a range of messages, so whether a
- * line is hidden never changes, on any device.
+ * One account's block against another. The blocker gets no direct messages from that account, and does not see its lines in rooms. A block covers a
+ * range of message IDs, so whether a line is hidden never changes, on any device.
  */
 export type Block = ValueOf<typeof block>;
 export const block = group('block', {
   whom: account,
-  /** The last message before it. */
+  /** The last message before the block began. */
   after: whole,
   /** The last message before the block ended; null: it is active. Ended blocks are only kept if they hide a message, so this is never 0. */
   upTo: orNone(whole),
@@ -341,7 +344,7 @@ export function blocksAgainst(blocks: readonly Block[], whom: AccountIndex): rea
   return index.get(whom) ?? NONE;
 }
 
-/** Whether the first account blocks the second now. */
+/** Whether `account` currently blocks `by`. */
 export const isBlocked = (state: ChatState, account: AccountIndex, by: AccountIndex): boolean =>
   // Blocks are rare.
   state.conversations.blocks.size > 0 &&
@@ -365,7 +368,7 @@ export function isHidden(blocks: readonly Block[], sender: AccountIndex, id: num
 export type ConversationLimits = ValueOf<typeof conversationLimits>;
 export const conversationLimits = group('conversationLimits', {
   rooms: whole,
-  /** Members of one room. As many accounts again may be invited or barred. */
+  /** Members of one room. The same number of further accounts may be invited or barred. */
   roomMembers: whole,
   /** Rooms that one account is in. */
   roomsOfAccount: whole,

@@ -57,11 +57,11 @@ function detailsOf<S extends Service>({ settings }: WithSettings, service: S): D
 export const isOn = ({ settings }: WithSettings, service: Service): boolean =>
   settings.get(service)?.value === 'on';
 
-/** Null: single sign-on is off. */
+/** The provider's configuration; null if single sign-on is off. */
 export const providerOf = (state: WithSettings): Provider | null =>
   isOn(state, 'login') ? detailsOf(state, 'login') : null;
 
-/** Null: no mail is sent. */
+/** The mail server's configuration; null if email is off. */
 export const mailServerOf = (state: WithSettings): MailServer | null =>
   isOn(state, 'mail') ? detailsOf(state, 'mail') : null;
 

@@ -65,7 +65,7 @@ export interface LineHead {
   readonly flags: number;
 }
 
-/** The first bytes of a message with a head. Older messages begin with the length of a name, which is never encoded like this. */
+/** The first bytes of a message that has a `LineHead`. Older messages begin with the length of a name, which is never encoded like this. */
 const MARK = [0x80, 0x00] as const;
 
 const isLine = ({ view, start, end }: BytesInPlace): boolean =>
@@ -190,10 +190,10 @@ export class StoredMail implements Mail {
   }
 }
 
-/** A client may ask for the same held messages again and again. It gets the same object while that is being read, so repeats cost nothing. */
+/** Caches the `Mail` of a stored result while it is being read. A client may retry the same request many times, and the retries then cost nothing. */
 const readNow = new WeakMap<Held, WeakRef<Mail>>();
 
-/** The messages that a numbered result holds. */
+/** The mailbox messages that the stored result of a client's request holds. */
 export function heldMail(store: MessageStore, held: Held | undefined): Mail {
   if (held === undefined) return NO_MAIL;
   const before = readNow.get(held)?.deref();

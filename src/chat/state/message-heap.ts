@@ -3,21 +3,25 @@ import { SLAB_BYTES } from '../../base/memory.ts';
 import type { MessageIndex } from './message-index.ts';
 import { MessageSlab, recordBytes } from './message-slab.ts';
 
-/** Slabs are compacted when there is more waste than data, and more than this. */
+/** Slabs are compacted when their waste (removed messages) exceeds both their live data and this size. */
 const WASTE_BYTES = 8 * 1_024 * 1_024;
 
+/** The most unused slab buffers that are kept for reuse. */
 const MAX_SPARE = 16;
 
 /** The slabs at one moment. The bytes that they held then never change. */
 export type FrozenSlabs = readonly (MessageSlab | undefined)[];
 
-/** The slabs that hold the messages, numbered from 1. The newest is written to. Old ones move to the cold store, if there is one. */
+/**
+ * Manages the slabs, the blocks of memory that hold messages. They are numbered from 1, and only the newest is written to. Old slabs move to the cold
+ * store on disk, if there is one.
+ */
 export class MessageHeap {
   readonly #slabs: (MessageSlab | undefined)[] = [undefined];
   readonly #freeNumbers: number[] = [];
   #newest = 0;
   #slab = MessageSlab.empty(0);
-  /** Bytes of the records in all slabs but the newest, and what of them is still in use. */
+  /** The bytes of the records in all slabs but the newest, and how many of them are still in use. */
   #sealedBytes = 0;
   #sealedLiveBytes = 0;
   readonly #index: MessageIndex;
@@ -110,6 +114,7 @@ export class MessageHeap {
     this.#slabs[number] = slab;
   }
 
+  /** Seals the current slab, and starts a new one of this size. */
   #open(bytes: number): void {
     const [before, number] = [this.#slab, this.#newest];
     this.#sealedBytes += before.usedBytes;
@@ -124,6 +129,7 @@ export class MessageHeap {
     if (this.#cold !== null) this.#coolDownTo(this.#cold.warmBytes);
   }
 
+  /** Moves the oldest full slabs to the cold store, until those in memory take at most `warmBytes`. */
   #coolDownTo(warmBytes: number): void {
     for (const number of this.#warm) {
       const slab = this.#slabs[number];

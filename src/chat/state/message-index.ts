@@ -94,7 +94,7 @@ export class MessageIndex {
     page.spots[slotOf(id)] = spotOf(slabOf(spot), offsetOf(spot)) + (state === 'waiting' ? WAITING : 0);
   }
 
-  /** Marks a stored message as not received, and returns its location; 0 if it is not stored, or is marked already. */
+  /** Marks a stored message as waiting for its recipient. Returns its location, or 0 if it is not stored or is marked already. */
   beginWaiting(id: MessageId): Spot {
     const page = this.#writable(id);
     const spot = page?.spots[slotOf(id)] ?? 0;
@@ -109,7 +109,7 @@ export class MessageIndex {
     if (this.#pages.has(page)) return id;
     this.#passed = page === this.#lastPassed + 1 ? this.#passed + 1 : 0;
     this.#lastPassed = page;
-    // A long gap, as in a cluster restored from a backup, is crossed in one step. By then, scanning all pages costs no more than the skips so far.
+    // Cross a long gap, as in a cluster restored from a backup, in one step. By now, scanning all pages costs no more than the skips so far.
     const next = this.#passed > this.#pages.size ? Math.max(page + 1, this.#pageAfter(page) - 1) : page + 1;
     return messageId(next * PAGE + 1);
   }

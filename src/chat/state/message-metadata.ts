@@ -56,8 +56,8 @@ export type StoredFile = ValueOf<typeof storedFile>;
 const NO_REACTIONS: readonly Reaction[] = [];
 
 /**
- * What is stored about a message besides its text: reactions, edits, a file. Most messages have none, and cost nothing for it. Immutable: replaced as a
- * whole. Removed with its message.
+ * What is stored about a message besides its text: its reactions, last edit and file. Most messages have no such record, and pay nothing for it. The
+ * record is immutable, and is removed with its message.
  */
 export type MessageMetadata = ValueOf<typeof MessageMetadata>;
 export const MessageMetadata = record(
@@ -65,7 +65,7 @@ export const MessageMetadata = record(
   { item: 26, fact: 34, bytes: 200 },
   {
     message,
-    /** The line with which the message was last edited; 0: it reads as it was written. */
+    /** The line that announced the message's last edit; 0: it was never edited. */
     edit: initially(0, messageOrNone),
     reactions: initially(NO_REACTIONS, list(reaction)),
     file: initially(null, optional(storedFile)),
@@ -176,10 +176,11 @@ export function dropPin(state: ChatState, conversation: ConversationIndex, messa
 
 /** The limits for files on the nodes' disks, in bytes. They are cluster settings. */
 export interface FileLimits {
-  /** One file. */
+  /** The limit for one file. */
   readonly file: number;
+  /** The limit for all files together. */
   readonly inAll: number;
-  /** The files that one account sent, together. */
+  /** The limit for all files that one account has sent. */
   readonly ofSender: number;
 }
 
@@ -190,7 +191,7 @@ const DEFAULT_LIMITS: FileLimits = { file: 25 * 2 ** 20, inAll: 10 * GIGABYTE, o
 /** The most files that one command removes. */
 const MAX_DROPS = 64;
 
-/** The setting that holds the key for upload tickets. */
+/** The setting that holds the key for upload tickets. A ticket permits one upload, and any node can check it with this key. */
 export const UPLOAD_KEY = 'files.key';
 
 const settingOf = (limit: keyof FileLimits): string => `files.${limit}`;
@@ -210,8 +211,8 @@ export const hasTooManyFiles = (state: ChatState): boolean =>
   state.files.bytes > 0 && state.files.bytes > fileLimits(state).inAll;
 
 /**
- * Removes the oldest files above the limits, both of the sender, who has just sent one, and in total. Their messages stay. A sender that exceeds its share
- * only displaces its own files.
+ * Removes the oldest files until both the total and the quota of `sender`, who has just sent one, are within their limits. Their messages stay. A
+ * sender that exceeds its quota only displaces its own files.
  */
 export function evictFiles(state: ChatState, sender: AccountIndex | null): void {
   const { files, margins } = state;
@@ -232,7 +233,10 @@ interface Share {
   readonly messages: IdList;
 }
 
-/** Files that were added or removed since the last call. `everything`: too many changes, so read all files. A hint, not part of the state. */
+/**
+ * The files that were added or removed since the last `takeNews`. After too many changes it is `everything`, and the caller must check all files. A
+ * hint, not part of the state.
+ */
 export type FileChanges =
   | { readonly kind: 'everything' }
   | { readonly kind: 'some'; readonly came: readonly string[]; readonly went: readonly string[] };
@@ -258,7 +262,7 @@ export class FileIndex {
     return this.#byId.entries();
   }
 
-  /** What has changed since the last call. */
+  /** Returns and resets the changes since the last call. */
   takeNews(): FileChanges {
     const news = this.#changes;
     this.#changes = new Map();
@@ -292,7 +296,7 @@ export class FileIndex {
     return this.#shares.get(sender)?.messages.first;
   }
 
-  /** The message must be newer than all others with files. */
+  /** Adds a message's file. The message must be newer than all others with files. */
   add(message: MessageId, sender: AccountIndex, { id, bytes }: StoredFile): void {
     const share = this.#shares.get(sender) ?? { bytes: 0, messages: new IdList() };
     this.#shares.set(sender, share);
@@ -316,7 +320,7 @@ export class FileIndex {
     this.tell(id, false);
   }
 
-  /** Notes that a file was added or removed. Pictures are reported here too, although they are not in the index. */
+  /** Records that a file was added or removed. Profile pictures are recorded here too, although they are not in the index. */
   tell(id: string, isThere: boolean): void {
     this.#changes?.set(id, isThere);
     if ((this.#changes?.size ?? 0) > MAX_CHANGES) this.#changes = null;

@@ -15,7 +15,7 @@ import { putLineHead, type LineHead } from './message-codec.ts';
 import { messageFactBytes, messageFactCopied } from './records.ts';
 import type { Fact, FactDigest } from '../declare/state-hash.ts';
 
-/** The header before a message's bytes holds its ID (f64), the two lanes of its fact (i32), and its length in bytes (u32). */
+/** The size of a record's header. It holds the message's ID (f64), the two halves of its hash (i32 each), and its length in bytes (u32). */
 const HEAD_BYTES = 20;
 const AT_LOW = 8;
 const AT_HIGH = 12;
@@ -54,6 +54,7 @@ export function readRecord(view: DataView, at: number, end: number, into: SlabRe
 
 const lengthAt = (view: DataView, at: number): number => view.getUint32(at + AT_LENGTH, true);
 
+/** Reads the fact (hash and size) of a message from its record's header. The returned object is reused. */
 function factAt(view: DataView, at: number): Fact {
   found.low = view.getInt32(at + AT_LOW, true);
   found.high = view.getInt32(at + AT_HIGH, true);
@@ -62,9 +63,11 @@ function factAt(view: DataView, at: number): Fact {
 }
 
 /**
- * A large piece of memory that messages are written into, one after the other. Written bytes never change, so frozen versions of the store can share them.
- * Removed messages only count as waste. A message's bytes are those of `encodeMessage`. A full slab can move to a cold store: single messages are
- * then read from there, and `read` and `part` need a copy from `loadSync` or `load`.
+ * A large block of memory to which messages are appended, in the format of `encodeMessage`. Written bytes never change, so frozen versions of the
+ * store can share them. Removed messages stay, and count as waste.
+ *
+ * A full slab can move to the cold store on disk. Single messages are then read from there, and `read` and `part` only work on a copy from `loadSync`
+ * or `load`.
  */
 export class MessageSlab {
   #bytes: Uint8Array;
@@ -86,9 +89,12 @@ export class MessageSlab {
     this.#liveBytes = liveBytes;
   }
 
-  /** @param used memory of this size that `moveTo` has freed. */
+  /**
+   * Creates an empty slab.
+   * @param used a buffer of this size to reuse, which `moveTo` has freed.
+   */
   static empty(size: number, used?: Uint8Array): MessageSlab {
-    // Records are padded with zeros. Shared memory is filled element by element, so wide ones are quicker.
+    // Clear a reused buffer, because records are padded with zeros. Shared memory is filled element by element, so 32-bit elements are faster.
     if (used !== undefined) new Uint32Array(used.buffer, 0, size >> 2).fill(0);
     return new MessageSlab(used ?? uncountedBytes(size), 0, 0);
   }
@@ -186,7 +192,7 @@ export class MessageSlab {
     this.#view = NO_BYTES;
   }
 
-  /** A view of the slab that stays in memory. Blocks on the disk if the slab is cold. */
+  /** Returns an in-memory copy of the slab, which shares its bytes unless the slab is cold. Blocks on the disk if it is. */
   loadSync(): MessageSlab {
     this.#isLent = true;
     return this.#copyWith(this.#cold?.readAllSync() ?? this.#bytes);
@@ -259,7 +265,7 @@ export class MessageSlab {
     return to;
   }
 
-  /** A text that is long, or not ASCII. Names are neither. */
+  /** The slow path of `#putText`, for a text that is long or not ASCII. Account names are neither. */
   #putAnyText(at: number, text: string): number {
     const encoded = utf8.encode(text);
     const to = putWhole(this.#bytes, at, encoded.length);

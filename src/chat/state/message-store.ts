@@ -38,18 +38,21 @@ export class MessageStore {
   #live = 0;
   #latestBytes = 0;
 
-  /** @param store holds old messages; with null, all stay in memory. No result depends on it, but any read of a message may block on it, or throw. */
+  /**
+   * @param store the disk storage for old messages; with null, all stay in memory. No result depends on it, but any read of a message may block on
+   * it, or throw.
+   */
   constructor(store: ColdStore | null = null) {
     this.#heap = new MessageHeap(this.#index, store);
     this.cold = new ColdMessages(this.#index, this.#heap, store);
   }
 
-  /** How many messages there ever were: the last one's ID. */
+  /** How many messages were ever stored, which is also the ID of the last one. */
   get length(): number {
     return this.#length;
   }
 
-  /** How many of them are still stored. */
+  /** How many messages are still stored. */
   get live(): number {
     return this.#live;
   }
@@ -112,12 +115,12 @@ export class MessageStore {
     return this.#index.beginWaiting(id) !== 0;
   }
 
-  /** This ID, or a higher one if nothing between them is stored. */
+  /** Skips a gap of removed messages. Returns this ID, or a higher one if no message from this ID up to that one is stored. */
   passGone(id: MessageId): MessageId {
     return this.#index.passGone(id);
   }
 
-  /** Stores a message under the next ID. Returns its fact, which must be used immediately. */
+  /** Stores a message under the next ID. Returns its fact (its hash and size), which must be used immediately. */
   append(from: string, wallTimeMs: number, text: TextInPlace): Fact {
     return this.#append(null, from, wallTimeMs, text, 'received');
   }
@@ -133,7 +136,7 @@ export class MessageStore {
     return this.#append(head, from, wallTimeMs, text, state);
   }
 
-  /** What the message that was stored last takes in memory. */
+  /** The memory estimate of the message that was stored last. */
   get latestBytes(): number {
     return this.#latestBytes;
   }
@@ -192,7 +195,7 @@ export class MessageStore {
     }
   }
 
-  /** Removes a message. Returns its fact, to be used at once. */
+  /** Removes a message. Returns its fact, which must be used immediately. */
   remove(id: MessageId): Fact | undefined {
     const spot = this.#index.find(id);
     const [number, at] = [slabOf(spot), offsetOf(spot)];

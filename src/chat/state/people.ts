@@ -34,7 +34,7 @@ const pass: Field<LoginCode | null> = {
   hash: (digest, value) => value !== null && loginCodeFields.hash(digest, value),
 };
 
-/** A time, or null, which is written as 0. */
+/** A time or null. Null is written as 0, and a time as its value plus 1. */
 const timeOrNone: Field<number | null> = {
   write: (writer, value) => writer.whole(value === null ? 0 : value + 1),
   read: (reader) => {
@@ -55,7 +55,7 @@ export const Person = record(
     createdMs: initially(0, whole),
     /** The time of the last login; 0: none recorded. */
     loginMs: initially(0, whole),
-    /** The cluster time until which the temporary password from an operator lets the user choose a new one; null: the password is the user's own. */
+    /** The cluster time at which the one-time password from an operator expires; null: the user chose the password. */
     chooseUntilMs: initially(null, timeOrNone),
     /** Why the account is banned; null: it is not. */
     ban: initially(null, optional(text)),
@@ -74,7 +74,7 @@ export const Person = record(
     /** The cluster time of the last single sign-on. */
     companyMs: later(0, whole),
     mail: later('', text),
-    /** True if an operator or an import set the address, false if the user did. Only if true does a single sign-on with that address find the account. */
+    /** True if an operator or an import set the address, false if the user did. A single sign-on finds the account by its address only if true. */
     isMailGiven: later(false, flag),
     /** Missed messages up to this one were emailed, and the user has not been back since; 0: no such email. */
     mailedUpTo: later(0, messageOrNone),
@@ -91,7 +91,7 @@ export const Person = record(
   },
 );
 
-/** A deleted account that still has places in rooms. It leaves them in bounded steps. */
+/** A deleted account that has not left all of its rooms yet. It leaves a bounded number per command. */
 export type Departure = ValueOf<typeof Departure>;
 export const Departure = record('departure', { item: 35, fact: 43, bytes: 100 }, { account, name: text });
 
@@ -130,15 +130,16 @@ export const PeopleScalars = record(
   'people',
   { item: 22, fact: 33, bytes: 0 },
   {
-    /** From this message on, unread messages count against their sender's quota; 0: the cluster does not store people yet. */
+    /** From this message on, unread messages count against their sender's quota; 0: the cluster's rules have no `Person` records yet. */
     countedFrom: whole,
     registration: word(...REGISTRATIONS),
+    /** How many invitations, and how many audit entries, were ever created. */
     invitationsEver: whole,
     deedsEver: whole,
   },
 );
 
-/** Lets people create accounts while registration is by invitation. */
+/** A secret code that lets people create accounts while registration is by invitation. */
 export type Invitation = ValueOf<typeof Invitation>;
 export const Invitation = record(
   'invitation',
@@ -159,7 +160,7 @@ export const Invitation = record(
   },
 );
 
-/** Append new kinds at the end, because a kind's index is its stored code. */
+/** The kinds of operators' orders, as the audit log stores them. Append new kinds at the end, because a kind's index is its stored code. */
 export const AUDIT_KINDS = [
   'add',
   'reset',
@@ -185,7 +186,7 @@ export const AUDIT_KINDS = [
 ] as const;
 export type AuditKind = (typeof AUDIT_KINDS)[number];
 
-/** An entry of the journal, the audit log of what operators did. */
+/** An entry of the audit log, which records what operators did. */
 export type AuditEntry = ValueOf<typeof AuditEntry>;
 export const AuditEntry = record(
   'deed',
@@ -203,11 +204,11 @@ export const AuditEntry = record(
   },
 );
 
-/** How many journal entries, and how many invitations, are kept. */
+/** How many audit entries, and how many invitations, are kept. */
 export const MAX_AUDIT_ENTRIES = 1_000;
 export const MAX_INVITATIONS = 1_000;
 
-/** All people of the state, and what is derived from them. */
+/** The tables of users, invitations and the audit log, and the data derived from them. */
 export class PeopleTables implements PeopleScalars {
   countedFrom = 0;
   registration: Registration = 'open';
@@ -219,11 +220,11 @@ export class PeopleTables implements PeopleScalars {
   /** People by the `mailKey` of their email address, if they have one. */
   readonly byMail;
   readonly invitations;
-  /** The newest entries of the journal. */
+  /** The newest entries of the audit log. */
   readonly journal;
   readonly departures;
 
-  /** Derived. */
+  /** Derived: each sender's unread messages, for the quota. */
   readonly shares = new SenderShares();
 
   constructor(tables: StoredTables) {
@@ -246,7 +247,7 @@ export class PeopleTables implements PeopleScalars {
     return found.sort((a, b) => a.account - b.account);
   }
 
-  /** Appends an entry to the journal, and drops the oldest one beyond the limit. */
+  /** Appends an entry to the audit log, and drops the oldest one beyond the limit. */
   note(deed: AuditEntry): void {
     this.journal.delete(deed.number - MAX_AUDIT_ENTRIES);
     this.journal.set(deed);
@@ -260,7 +261,7 @@ export class PeopleTables implements PeopleScalars {
 
 const FIRST_SIZE = 4_096;
 
-/** Counts each account's unread messages, in total and per recipient. Derived from the messages. */
+/** Counts the unread messages that each account has sent, in total and per recipient. Derived from the messages. */
 class SenderShares {
   /** Unread messages of each sender. */
   #messages = new Uint32Array(FIRST_SIZE);
@@ -315,7 +316,7 @@ const ID_SUFFIX = '123';
 /** The maximum size of the cache of lookups by name. */
 const NAME_CACHE_SIZE = 4_096;
 
-/** The ID of the account with this name. */
+/** The ID of the account with this name. The pipe protocol defines it as the name followed by `123`. */
 export const idOfName = (name: string): string => name + ID_SUFFIX;
 
 /** The lookup key of a name or ID. Only ASCII letters are lowercased, because a name can contain no other letters. */

@@ -70,12 +70,12 @@ function isOlder(a: Readonly<Client>, b: Readonly<Client>): boolean {
   return aIsIdle === bIsIdle ? a.lastUse < b.lastUse : aIsIdle;
 }
 
-/** An account's messages that were not received yet, in order: those in its mailbox, in flight to connections, and held by results. */
+/** An account's unreceived messages, in order. They are in its mailbox, in flight to connections, or held by clients' stored results. */
 export function unreceivedBy(state: ChatState, index: AccountIndex): readonly MessageId[] {
   const account = state.accounts.get(index);
   if (account === undefined) return [];
   const kept = account.mailbox.after(0, Infinity);
-  // Rare: another connection is reading the mailbox right now.
+  // Messages are rarely outside the mailbox here. It happens while another connection is reading it.
   return account.outstanding === 0 ? kept : [...kept, ...outstandingOf(state, index)].sort((a, b) => a - b);
 }
 
@@ -117,7 +117,7 @@ export class Presence {
     this.#dirty.clear();
   }
 
-  /** The account has joined the room, or left it. */
+  /** Updates the room's set of online members after the account has joined or left, or has gone online or offline. */
   roomChanged(state: ChatState, room: ConversationIndex, account: AccountIndex): void {
     const record = state.conversations.table.get(room);
     const isMember = record?.kind === 'room' && memberOf(record, account) !== null;
@@ -154,7 +154,7 @@ function isAccountOnline(state: ChatState, index: AccountIndex): boolean {
   return account.devices.some((key) => (state.clients.get(key)?.connection ?? null) !== null);
 }
 
-/** Touches the connections of the account's devices, because their views may have changed. */
+/** Marks the connections of the account's devices as dirty, so that their nodes check for something to send. */
 export function touchDevices(state: ChatState, account: AccountIndex): void {
   const devices = state.accounts.get(account)?.devices ?? [];
   for (const key of devices) {
@@ -163,7 +163,7 @@ export function touchDevices(state: ChatState, account: AccountIndex): void {
   }
 }
 
-/** Touches all connections that show the account's rooms: those of its devices and of its session. */
+/** Marks all connections that show the account's rooms as dirty. They are those of its devices and of its session. */
 export function touchReader(state: ChatState, account: AccountIndex): void {
   touchDevices(state, account);
   const record = state.accounts.get(account);
@@ -171,7 +171,7 @@ export function touchReader(state: ChatState, account: AccountIndex): void {
   if (at !== undefined) state.touch(at.ref);
 }
 
-/** Touches the readers of all rooms with new lines. Done once for many commands, so that a line costs the same in a room of any size. */
+/** Marks the readers of all rooms with new lines as dirty. Runs once for many commands, so that a line costs the same in a room of any size. */
 export function touchReaders(state: ChatState): void {
   if (state.roomsWithNews.size === 0) return;
   const readers = new Set<AccountIndex>();
@@ -185,9 +185,9 @@ export function touchReaders(state: ChatState): void {
 export interface ChangeSet {
   /** Accounts that went online or offline. */
   readonly presence: ReadonlySet<AccountIndex>;
-  /** Conversations in which an account's read mark or place has changed, or others have received what it wrote. */
+  /** Per account, the conversations in which its read mark or membership has changed, or in which others have received its messages. */
   readonly marks: ReadonlyMap<AccountIndex, ReadonlySet<ConversationIndex>>;
-  /** Accounts whose list of conversations has changed, because an account was deleted or a room has changed. */
+  /** Accounts whose devices must reload their list of conversations, such as after an account was deleted or a room has changed. */
   readonly renamed: ReadonlySet<AccountIndex>;
   /** Messages whose reactions have changed. */
   readonly reactions: ReadonlySet<MessageId>;
@@ -268,7 +268,7 @@ export class PendingChanges {
     for (const it of this.#pending.values()) it.history = true;
   }
 
-  /** What has changed since the node's last call; null: nothing. On the first call, anything may have changed. */
+  /** Returns and resets the changes since the node's last call; null if there are none. The first call reports that anything may have changed. */
   take(node: NodeId): ChangeSet | null {
     const before = this.#pending.get(node);
     if (before === undefined) {

@@ -56,6 +56,7 @@ import type { BytesInPlace } from '../bytes/byte-writer.ts';
 /** The copy-on-write version field that every record in a `RecordTable` has. */
 export const version = derived(() => 0);
 
+/** Why a login was ended. `lapsed` means that the single sign-on expired. */
 const loggedOutBecause = wordOrNone('elsewhere', 'deleted', 'password', 'operator', 'lapsed');
 export type LoggedOutBecause = ValueOf<typeof loggedOutBecause>;
 
@@ -63,7 +64,7 @@ const connectionRef = group('connectionRef', { node, number: connectionNumber })
 /** Identifies a connection of its node's current incarnation. The state holds none of earlier incarnations. */
 export type ConnectionRef = ValueOf<typeof connectionRef>;
 
-/** Where an account is logged in. A client keeps its login while it has no connection. */
+/** Where an account is logged in, apart from its devices. A client keeps its login while it has no connection. */
 export type Session =
   | { readonly kind: 'connection'; readonly at: ConnectionRef }
   | { readonly kind: 'client'; readonly client: ClientKey };
@@ -91,7 +92,7 @@ export const Account = record(
     name: text,
     /** null: the account has no password. */
     passwordHash: optional(text),
-    /** Grows with each new password. */
+    /** Increases with each new password, so that a check of an older password can be detected. */
     credentialVersion: initially(1, whole),
     mailbox: derived(
       () => new IdList(),
@@ -101,7 +102,7 @@ export const Account = record(
     outstanding: derived(() => 0),
     /** Not written with the account. In a snapshot, each client and connection records its own login. */
     session: notInItem<Session | null>(null, hashSession),
-    /** The clients that are bound to it, in no particular order. */
+    /** The clients that last logged in to this account (see `boundTo`), in no particular order. */
     clients: derived(() => NO_CLIENTS),
     /** Devices among these clients that are logged in as this account. */
     devices: derived(() => NO_CLIENTS),
@@ -115,7 +116,7 @@ const standing = oneOf('standing', {
   current: { client },
   /** Its client has moved to another connection. */
   replaced: {},
-  /** Its client was forgotten to make room. */
+  /** Its client was evicted to stay within a limit of clients. */
   forgotten: {},
   /** It sent `hello` for a client that the cluster does not know. */
   expired: {},
@@ -174,6 +175,7 @@ const login: Field<AccountIndex | null> = {
   read: (reader) => (flag.read(reader) ? accountIndex(0) : null),
 };
 
+/** A program that identified itself with `hello`. It keeps its login across connections, and numbers its requests so that retries are safe. */
 export type Client = Of<typeof Client, 'key' | 'results' | 'held'>;
 export const Client = record(
   'client',
@@ -194,10 +196,12 @@ export const Client = record(
     lastUse: initially(0, whole),
     /** The ID up to which a device has received all of its account's lines; null: the client is not a device. */
     receivedUpTo: derived<MessageId | null>(() => null),
+    /** The stored results of its requests, by request number. */
     results: derived(
       () => new Map<number, Remembered>(),
       (it) => new Map(it),
     ),
+    /** The mailbox messages that those results hold, by request number. */
     held: derived(
       () => new Map<number, Held>(),
       (it) => new Map(it),
@@ -226,7 +230,7 @@ export const sameConnection = (a: ConnectionRef | null, b: ConnectionRef): boole
   a !== null && a.number === b.number && a.node === b.node;
 
 /**
- * The limits that `apply` uses. They are part of the state. They come from the configuration when the cluster is founded, and then stay the same on
+ * The limits that `apply` uses. They are part of the state. They come from the configuration when the cluster is created, and are then the same on
  * every replica.
  */
 export type ChatLimits = ValueOf<typeof limits>;
@@ -236,9 +240,9 @@ export const limits = group('limits', {
   /** Stored messages in total. */
   storedMessages: whole,
   accounts: whole,
-  /** Clients (protocol part 2) that one account keeps; the oldest idle one is forgotten. */
+  /** Clients (protocol part 2) per account. Above this, the oldest idle one is evicted. */
   clientsPerAccount: whole,
-  /** Clients that have never logged in, in total; the oldest idle one is forgotten. */
+  /** Clients that have never logged in, in total. Above this, the oldest idle one is evicted. */
   clientsWithoutAccount: whole,
   /** Request numbers at or above its floor that one client may have outstanding. The protocol specifies 1,024. */
   outstandingPerClient: whole,
@@ -279,10 +283,10 @@ export const messageFactCopied = (
 /** The `bytes` of a message's fact. */
 export const messageFactBytes = (length: number): number => MESSAGE.bytes + length;
 
-/** A message is in an account's mailbox. */
+/** The fact that a message is in an account's mailbox. */
 export const keptFact = factOf('kept', { fact: 3, bytes: 0 }, account, message);
 
-/** A message is in flight to a connection. */
+/** The fact that a message is in flight to a connection. */
 export const inFlightFact = (to: ConnectionRef, it: InFlightEntry): Fact =>
   (it.by === 'push' ? pushedFact : collectedFact)(to.node, to.number, it.ordinal, it.message, it.account);
 
@@ -290,21 +294,21 @@ const inFlight = [node, connectionNumber, whole, message, account] as const;
 const pushedFact = factOf('pushed', { fact: 4, bytes: 0 }, ...inFlight);
 const collectedFact = factOf('collected', { fact: 5, bytes: 0 }, ...inFlight);
 
-/** The last ordinal assigned on a connection. It is separate from the connection's own fact because it changes with every push. */
+/** The fact of a connection's last ordinal. It is separate from the connection's own fact because it changes with every push. */
 export const ordinalFact = ({ ref, lastOrdinal }: Readonly<Connection>): Fact =>
   ordinalOf(ref.node, ref.number, lastOrdinal);
 
 const ordinalOf = factOf('ordinal', { fact: 7, bytes: 0 }, node, connectionNumber, whole);
 
-/** The remembered result of a client's numbered command. */
+/** The fact of the stored result of a client's numbered request. */
 export const resultFact = factOf('result', { fact: 9, bytes: 130 }, client, whole, {
   hash: (digest: FactDigest, it: Remembered) => chatResult.hash(digest.text(it.fingerprint), it.result),
 });
 
-/** Messages that a client collected under a number. */
+/** The fact of the mailbox messages that the result of a client's request holds. */
 export const heldFact = factOf('held', { fact: 10, bytes: 130 }, client, whole, held);
 
-/** What a device has received. */
+/** The fact of a device's position, the ID up to which it has received its lines. */
 export const deviceFact = factOf('device', { fact: 26, bytes: 0 }, client, message);
 
 export const nodeFact = factOf('node', { fact: 11, bytes: 20_000 }, node, whole);

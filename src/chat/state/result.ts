@@ -59,8 +59,11 @@ const deed: Field<string> = {
 };
 
 /**
- * The result of a command. It is plain data, from which the pipe protocol builds the reply, together with the request line. The results of a client's
- * numbered commands are remembered until its floor passes them, and are stored in snapshots as declared here. Append new kinds at the end.
+ * The result of a command. It is plain data, from which the pipe protocol builds the reply, together with the request line. Append new kinds at the
+ * end.
+ *
+ * The result of a client's numbered command is stored for retries, also in snapshots. It is dropped when the client's floor, the lowest number whose
+ * reply it may still lack, passes that number.
  */
 export const chatResult = oneOf(
   'result',
@@ -71,7 +74,7 @@ export const chatResult = oneOf(
     'logged-in': { name: text },
     /** The ID is unknown or the password is wrong. */
     'not-recognized': { id: text },
-    /** The account has changed since its password was checked, or the password was not checked. Check again and resubmit. Never remembered. */
+    /** The account has changed since its password was checked, or the password was not checked. Check again and resubmit. Never stored. */
     'check-again': {},
     'logged-out': {},
     sent: {
@@ -85,37 +88,40 @@ export const chatResult = oneOf(
     'mailbox-full': { recipient: text, limit: whole },
     'not-logged-in': {},
     /**
-     * `upTo`: the messages are in flight to this connection under ordinals up to this one. The node submits `delivered` with it once the socket has
-     * accepted the reply. It is 0 for a client's command, whose result holds the messages until the client's floor has passed its number. Those
-     * messages are remembered separately from the result.
+     * The contents of a mailbox. The messages are in flight to this connection, under ordinals up to `upTo`. The node submits `delivered` with that
+     * value once the socket has accepted the reply.
+     *
+     * For a client's command, `upTo` is 0, and the client's record holds the messages until its floor has passed the command's number. They are
+     * stored separately from the result.
      */
     collected: { id: text, messages: derived(() => NO_MAIL), upTo: whole },
+    /** The mailbox is empty. */
     'nothing-kept': {},
-    /** `4` or `5` for an ID that no account has. */
+    /** `4` (read the mailbox) or `5` (delete the account) named an ID that no account has. */
     'no-account': { id: text },
-    /** `4` or `5` on an account with a password, not logged in as it. */
+    /** `4` or `5` named an account that has a password, and the sender is not logged in to it. */
     'login-first': {},
     deleted: {},
     'mailbox-not-empty': {},
     hello: {},
-    /** The client was forgotten, or was never known under a number above 1. Nothing that it sends is executed. */
+    /** The client was evicted, or is unknown and began with a request number above 1. Nothing that it sends is executed. */
     expired: {},
     /** The number is below the client's floor, so the command is not executed. */
     'below-floor': { floor: whole },
     /** The number was used for another command. */
     conflict: {},
-    /** More numbers outstanding above the floor than are remembered. */
+    /** The request number is too far above the client's floor, so that more results would have to be stored than the limit allows. */
     'too-many-outstanding': { limit: whole },
-    /** The client has moved to another connection; this one may do nothing more for it. */
+    /** The client has moved to another connection, so this connection may send nothing more for it. */
     replaced: {},
     acknowledged: {},
-    /** `6` on a connection without a client. */
+    /** `6` (acknowledge) came from a connection that has not sent `hello`. */
     'not-a-client': {},
-    /** The cluster's limit on accounts, stored messages or bytes of state is reached. The result for bytes is never remembered. */
+    /** The cluster's limit on accounts, stored messages or bytes of state is reached. The result for bytes is never stored. */
     full: { what: word('accounts', 'messages', 'bytes'), limit: whole },
     /** This version could not read the command, or a faulty version produced it. */
     unreadable: {},
-    /** Bookkeeping (`delivered`): no client waits for it. */
+    /** The result of an internal command, such as `delivered`. No client waits for it. */
     noted: {},
     /** A command of version 2 of the rules or later was carried out. */
     done: {

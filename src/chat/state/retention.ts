@@ -8,14 +8,14 @@ const HOURS_A_DAY = 24;
 const HOUR_MS = 3_600_000;
 /** The share of the state's message and byte limits that history may use. Above it, the oldest lines are removed. */
 export const HISTORY_SHARE = 1 / 2;
-/** Above this total, mailboxes included, history is removed faster, so that no command is refused because of it. */
+/** Above this share of a limit, mailboxes included, history is removed faster, so that no command is refused because of history. */
 export const NEARLY_FULL = 7 / 8;
-/** Where the text of history is exempt from the limit, imports stop at this share of it, well before they would displace other lines. */
+/** If the text of history is exempt from the byte limit, imports stop at this share of the limit, well before they would displace other lines. */
 export const IMPORT_SHARE = 3 / 4;
 /** The most lines that one command may examine, and remove. */
 const MAX_SCANNED = 256;
 const MAX_DROPS = 64;
-/** Above its share, each command that stores a message removes a few, so history shrinks gradually. */
+/** While history exceeds `HISTORY_SHARE`, each command that stores a message removes this many, so history shrinks gradually. */
 const DROPS_FOR_SHARE = 4;
 
 type LimitKind = 'messages' | 'bytes';
@@ -126,7 +126,7 @@ function forget(state: ChatState, upTo: number, maxDrops: number): void {
   }
 }
 
-/** The message was unpinned. Removes it if only the pin kept it. */
+/** Unpins a message, and removes it if only the pin kept it from expiring. */
 export function unpin(state: ChatState, conversation: ConversationIndex, message: MessageId): void {
   dropPin(state, conversation, message);
   const { messages, conversations } = state;
@@ -140,6 +140,7 @@ function isPinnedAnywhere(state: ChatState, id: MessageId): boolean {
   return head !== undefined && isPinned(state, head.conversation, id);
 }
 
+/** Drops the `Hour` records that no kept message needs. */
 function forgetHours({ conversations, hash }: ChatState): void {
   const { hours, forgottenTo } = conversations;
   // Keeps the last hour that begins at or before the oldest kept message, so that the message's age stays known.

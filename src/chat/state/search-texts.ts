@@ -1,5 +1,6 @@
 /*
- * The texts of one slab, normalized for searching and concatenated. One `indexOf` then replaces decoding and folding 2,000 messages.
+ * The search texts of a slab (a block of stored messages) are its texts, normalized for searching and concatenated. One `indexOf` then replaces
+ * decoding and normalizing 2,000 messages.
  * Layout: the number of texts, the end of each text, the offset of each message in its slab (all u32), then the texts in UTF-8.
  */
 
@@ -10,7 +11,7 @@ import { newSlabRecord, readRecord } from './message-slab.ts';
 
 const U32 = 4;
 
-/** @param slab the records of a slab. */
+/** Builds the search texts from the records of a slab. */
 export function searchTextsOf(slab: Uint8Array): Uint8Array {
   const view = new DataView(slab.buffer, slab.byteOffset, slab.length);
   const record = newSlabRecord();

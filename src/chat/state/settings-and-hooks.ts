@@ -11,7 +11,7 @@ export type WithSettings = Pick<ChatState, 'settings'>;
 /** The name of the setting that lists the rooms which new accounts join. */
 export const WELCOME = 'welcome';
 export const MAX_WELCOME_ROOMS = 5;
-/** The default. */
+/** The rooms that new accounts join if `WELCOME` was never set. */
 const DEFAULT_ROOMS: readonly string[] = ['#general'];
 
 /** The words of a setting that is a list; undefined: it was never set. */
@@ -140,7 +140,7 @@ export const RESTORED = 'restored from a backup';
 /** The ban reason after `conclave people hooks off`. */
 export const WEBHOOKS_OFF = 'webhooks are off';
 
-/** What has been off since the chat was restored. */
+/** The features that a restore turned off, and that no operator has turned on or off since. */
 export interface Undecided {
   readonly push: boolean;
   /** How many webhooks reject posts. */
@@ -188,6 +188,6 @@ export function undecidedText({ push, webhooks, login, mail }: Undecided): strin
     : `was restored from a backup. In case this is a rehearsal, ${inWords(isOff)}. To decide, run ${inWords(remedies)}`;
 }
 
-/** `a, b and c` */
+/** Joins words as in `a, b and c`. */
 const inWords = (words: readonly string[]): string =>
   [words.slice(0, -1).join(', '), ...words.slice(-1)].filter((it) => it !== '').join(' and ');

@@ -92,7 +92,7 @@ export function plainFileText(text: string): string {
 
 const UNITS = ['bytes', 'kB', 'MB', 'GB'] as const;
 
-/** `812 bytes`, `81 kB`, `3.4 MB`. */
+/** Formats a size, such as `812 bytes`, `81 kB` or `3.4 MB`. */
 export function sizeInWords(bytes: number): string {
   let value = bytes;
   let unit = 0;

@@ -43,7 +43,7 @@ interface WebAddress {
 
 /**
  * Parses the URL that begins at `start`, or returns null. Only http and https become links.
- * @param open marks that are open, such as `**`. The URL ends where one of them closes.
+ * @param open the markup delimiters that are open, such as `**`. The URL ends where one of them closes.
  */
 export function webAddressAt(text: string, start: number, open: readonly string[] = []): WebAddress | null {
   SCHEME.lastIndex = start;
@@ -55,6 +55,7 @@ export function webAddressAt(text: string, start: number, open: readonly string[
   const after = server + lengthOf(PORT, text, server);
   const name = text.slice(from, after);
   // Only the host is validated, because the rest cannot make a URL invalid.
+  // Without a scheme, the host needs two dots, as in `www.example.com`.
   if (server === from || (isBare && !/\..*\./.test(name)) || !URL.canParse(`http://${name}`)) return null;
   const around = text.charAt(start - 1);
   const ends = AROUND.test(around) ? [...open, around === '‘' ? '’' : around] : open;
@@ -127,6 +128,7 @@ export function mailAddressAround(text: string, sign: number, from: number): Spa
     start -= 1;
   }
   const before = text.charAt(start - 1);
+  // The scan hit its limit in the middle of the local part.
   const isCut = LOCAL_PART_CHAR.test(before) && !isUnspaced(before);
   while (start < sign && !isWordChar(text.charAt(start))) start += 1;
   const end = hostEnd(text, sign + 1);
@@ -156,6 +158,7 @@ export function phoneAt(
   const typed = all.replaceAll(/\D/g, '').length > MAX_DIGITS ? (all.split(/ [/–-] /)[0] ?? '') : all;
   const end = start + typed.length;
   const goesOn =
+    // The digits are part of something longer, such as a word, a time or an amount.
     /^(?:[\p{L}\p{N}:@%€$£]|[.,/-]\d)/u.test(text.slice(end, end + 2)) && !isUnspaced(charAt(text, end));
   const groups = typed.match(/\d+/g) ?? [];
   const digits = groups.join('');
@@ -189,7 +192,7 @@ export interface Code {
   readonly kind: 'code' | 'block';
 }
 
-/** Backticks in a row. */
+/** A run of consecutive backticks. */
 interface Run {
   readonly start: number;
   /** The offset from the start of its line. */
@@ -229,6 +232,7 @@ export function codeIn(text: string): readonly Code[] {
   return found;
 }
 
+/** Finds all runs of backticks, and links each to the later runs that could close it. */
 function runsIn(text: string): readonly Run[] {
   const runs: Run[] = [];
   let offset = 0;
@@ -276,6 +280,7 @@ function lineBetween(text: string, run: Run, end: Run): Code | null {
     : { start: run.start, end: end.start + end.length, text: code, kind: 'code' };
 }
 
+/** Returns the code between two fences. It is inline if it has no line break and shares its line with other text. */
 function blockBetween(text: string, run: Run, end: Run): Code | null {
   const isCut = run.quote !== 0 && end.quote !== run.quote;
   const typed = isCut ? '' : text.slice(run.start + run.length, end.start);
@@ -312,6 +317,7 @@ export function splitProse(text: string): readonly string[] {
       quiet.push(code);
       next += 1;
     }
+    // Skip a match inside the previous URL or inside code.
     const isQuiet = index < (quiet.at(-1)?.end ?? 0) || index > (codes[next]?.start ?? Infinity);
     if (isQuiet || isWordChar(visibleBefore(text, index))) continue;
     const address = webAddressAt(text, index);

@@ -25,8 +25,8 @@ interface ListItem {
 export const CODE = '\0';
 
 /*
- * Marks open and close at word boundaries, and their content does not begin or end with a space. Smileys, formulas and file names use the same
- * characters, so ambiguous marks stay plain text.
+ * Parses inline markup. A mark is a delimiter such as `*`, `_`, `**` or `~~`. Marks open and close at word boundaries, and their content does not
+ * begin or end with a space. Smileys, formulas and file names use the same characters, so ambiguous marks stay plain text.
  */
 
 const MARK = /[*_~]/;
@@ -45,14 +45,19 @@ const PICTURE = /\p{Extended_Pictographic}/u;
 const OPENS = /[\p{Ps}\p{Pi}\p{Pf}–—]/u;
 /** Punctuation that ends a sentence or clause, in any script. */
 const CLOSES = /[\p{Pe}\p{Pi}\p{Pf},;!?–—]|(?![\0-\u{a0}])\p{Po}/u;
+/** Punctuation that may come directly before a closing mark. */
 const ENDS_WORDS = /[\p{Pe}\p{Pi}\p{Pf}\p{Sc}"'.,;:!?%°+™®]|(?![\0-\u{a0}])\p{Po}/u;
+/** Punctuation that may come between an opening mark and the first letter. */
 const BEGINS_WORDS = /[\p{Ps}\p{Pi}\p{Pf}\p{Sc}"'¿¡…@#§/*_~-]/u;
+/** Symbols and arrows, which may be followed by a space before the first letter. */
 const BEFORE_SPACE = /[\p{So}\u2190-\u21ff]/u;
 /** The most characters between a mark and the first letter, or between a mark and the word boundary. */
 const MAX_BESIDE = 4;
 
+/** Whether the character counts as content: a letter, digit, emoji or code placeholder. */
 const isWords = (char: string): boolean =>
   char === CODE || isWordChar(char) || isUnspaced(char) || PICTURE.test(char);
+/** Whether the character is a word boundary, so that a mark beside it needs no space. */
 const isFree = (char: string): boolean =>
   char.trim() === '' || isUnspaced(char) || WIDE.test(char) || PICTURE.test(char);
 
@@ -75,6 +80,7 @@ function mayOpen(text: string, start: number, end: number): boolean {
   return isEdge && beginsWords(text, end);
 }
 
+/** Whether content follows at `start`, after at most a few punctuation characters. */
 function beginsWords(text: string, start: number): boolean {
   let at = start;
   for (let passed = 0; passed <= MAX_BESIDE; passed += 1) {
@@ -133,7 +139,7 @@ class InlineParser {
   #at = 0;
   /** The text before this offset is already in `#parts`. */
   #taken = 0;
-  /** The next mail address. */
+  /** The range of the next email address. */
   #mail: Span | null = null;
   /** The offset at which the search for the next `@` resumes. */
   #mailFrom = 0;
@@ -150,7 +156,7 @@ class InlineParser {
     return joined(this.#parts);
   }
 
-  /** @returns whether the position has advanced. */
+  /** Parses whatever begins at the current position. Returns whether the position has advanced. */
   #readPart(): boolean {
     const char = this.#text.charAt(this.#at);
     if (this.#mail !== null && this.#mail.start <= this.#at && this.#takeMail(this.#mail)) return true;
@@ -211,7 +217,7 @@ class InlineParser {
       const opener = this.#unwindTo(kinds);
       const used = opener.count === 3 && left === 3 ? 1 : Math.min(opener.count, left);
       const { type, bit } = MARKS[sign.repeat(used)] ?? { type: 'italic', bit: 0 };
-      // `(*o*)` is a face.
+      // `(*o*)` is a smiley, not italics.
       const isFace =
         this.#at - opener.end < 2 &&
         this.#text.charAt(opener.end - 2) === '(' &&
@@ -271,12 +277,13 @@ class InlineParser {
     this.#note(within);
   }
 
+  /** Records in the innermost opener that these marks were used inside it. */
   #note(bits: number): void {
     const last = this.#openers.at(-1);
     if (last !== undefined) last.within |= bits;
   }
 
-  /** `[words](https://example.com)` */
+  /** Parses the end of a link such as `[words](https://example.com)`. */
   #takeNamedLink(opener: Opener): boolean {
     const text = this.#text;
     const start = this.#at + 2;
@@ -351,12 +358,14 @@ class InlineParser {
     return true;
   }
 
+  /** Emits the pending plain text before the current position. */
   #takeWords(): void {
     if (this.#taken < this.#at)
       this.#parts.push({ type: 'words', text: this.#text.slice(this.#taken, this.#at) });
     this.#taken = this.#at;
   }
 
+  /** Skips a match of the sticky pattern, which stays pending plain text. */
   #pass(pattern: RegExp): boolean {
     pattern.lastIndex = this.#at;
     const length = pattern.exec(this.#text)?.[0].length ?? 0;

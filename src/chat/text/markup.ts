@@ -51,7 +51,10 @@ class BlockParser {
     this.#codes = codes.values();
   }
 
-  /** @param leastItems the fewest items that form a list. */
+  /**
+   * Parses a text into blocks and inline markup.
+   * @param leastItems the fewest items that form a list.
+   */
   read(text: string, depth: number, leastItems = 2): readonly Markup[] {
     const lines = text.split('\n');
     const parts: Markup[] = [];
@@ -107,7 +110,7 @@ class BlockParser {
   }
 }
 
-/** Some lines that are a quote, a list, a heading or a table. */
+/** The consecutive lines of a quote, a list, a heading or a table. */
 interface Block {
   readonly type: 'quote' | 'list' | 'heading' | 'table';
   readonly lines: readonly string[];
@@ -125,7 +128,7 @@ function blockAt(lines: readonly string[], at: number, leastItems: number): Bloc
   return ITEM.test(first) ? listAt(lines, at, leastItems) : tableAt(lines, at);
 }
 
-/** A header, a row such as `|---|--:|` with as many cells, and all following lines with a bar. */
+/** Parses a table. It has a header, a delimiter row such as `|---|--:|` with as many cells, and all following lines that contain a bar. */
 function tableAt(lines: readonly string[], at: number): Block | null {
   const [header = '', delimiters = ''] = lines.slice(at, at + 2);
   if (!header.includes('|') || !delimiters.includes('|')) return null;
@@ -184,7 +187,7 @@ function itemsOf(lines: readonly string[]): readonly Item[] {
   return items.map(({ number, lines: own }) => ({ number, text: own.join('\n') }));
 }
 
-/** How an action is stored: `/me waves`. IRC clients send and receive it as a CTCP ACTION. */
+/** The prefix of a stored action, as in `/me waves`. IRC clients send and receive it as a CTCP ACTION. */
 export const ME = '/me ';
 
 /** Returns a message as one line without markup, for previews and notifications. A file is shown as its name, and an action begins with `*`. */

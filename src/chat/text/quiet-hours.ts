@@ -1,5 +1,6 @@
 /*
- * Daily quiet hours, written as `22:00-07:00 Europe/Berlin`. Never call this from `apply`: time zone data differs between versions of Node.
+ * The daily hours in which a user's notifications pause, written as `22:00-07:00 Europe/Berlin`. Never call this from `apply`, because time zone data
+ * differs between versions of Node.
  */
 
 const HOURS = /^([01]\d|2[0-3]):([0-5]\d)-([01]\d|2[0-3]):([0-5]\d) ([A-Za-z][\w/+-]{0,63})$/;

@@ -21,7 +21,7 @@ export function namesInList(text: string): readonly string[] {
   return prefix === undefined || text === prefix ? [] : text.slice(prefix.length).split(',');
 }
 
-/** Between the sender and the text, in the reply to `4`. */
+/** Separates the sender from the text in the reply to `4`, the command that reads the mailbox. */
 export const SENDS = ' sends: ';
 
 export function messageInMailboxLine(line: string): { readonly from: string; readonly text: string } {

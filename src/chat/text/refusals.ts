@@ -43,7 +43,7 @@ export const REFUSALS = {
   'too-many-rooms-of-yours': ['full', 'you are already in {limit} rooms, the limit: leave one first'],
   'room-full': ['full', '{subject} is full ({limit} people)'],
   'too-many-blocked': ['full', 'you have already blocked {limit} people, the limit'],
-  /** A device sent `hello` as a program, or a program as a device. */
+  /** A client ID that belongs to a device was used for a client that is not a device, or the reverse. */
   'other-kind-of-client': ['conflict', 'this client ID belongs to another kind of client: use a new one'],
   'no-conversation': ['not-found', 'you have not talked to {subject} yet'],
   'not-yourself': ['invalid', 'you cannot block yourself'],
@@ -124,7 +124,7 @@ export const REFUSALS = {
   'too-many-apps': ['full', 'you have {limit} app passwords already, the limit: end one first'],
   'no-provider': ['denied', 'nobody logs in through a company here'],
   'other-login': ['conflict', 'you are logged in as {subject}, who is somebody else there: log out first'],
-  /** `subject`: the provider's display name. */
+  /** The single sign-on has expired. `subject`: the provider's display name. */
   rests: ['denied', 'sign in with {subject} on the web page: the last time is too long ago'],
   /** `subject`: the invalid address of the provider here, and of the mail server in the next one. */
   'no-such-provider': [
@@ -246,6 +246,7 @@ export interface ReadRefusal {
   readonly limit: string;
 }
 
+/** All refusal texts, split at their placeholders. Built on first use. */
 let sentences: readonly (readonly [reason: string, parts: readonly string[]])[] | undefined;
 
 /** Parses the reason from a reply's text, in linear time. Returns null if the text is not declared here. */
@@ -267,7 +268,7 @@ export function refusalIn(text: string): ReadRefusal | null {
   return null;
 }
 
-/** @param parts alternating literal text and placeholder names. @returns null if the text does not match. */
+/** Returns the values of a template's placeholders in a text, or null if it does not match. The template alternates literal text and placeholder names. */
 function matchTemplate(
   [start = '', ...others]: readonly string[],
   text: string,

@@ -7,8 +7,9 @@ const MANY = /(\p{M}{30})\p{M}+/gu;
  */
 export const withFewMarks = (text: string): string => text.replaceAll(MANY, '$1');
 
-/** Texts of these characters only need lower case. Most texts are like this. */
+/** Matches texts that need no normalization besides lower case, which is most texts. */
 const PLAIN = /^[\0-\x7fа-зик-я\u3041-\u3096\u30a1-\u30fa\u30fc\u4e00-\u9fff\uac00-\ud7a3]*$/;
+/** Matches runs of the characters that `PLAIN` does not allow. */
 const OTHERS = /[^\0-\x7fа-зик-я\u3041-\u3096\u30a1-\u30fa\u30fc\u4e00-\u9fff\uac00-\ud7a3]+/g;
 /** Combining marks, which belong to the letter before them. */
 const ATTACHED = /[\p{M}\u1100-\u11ff\uff9e\uff9f]/u;

@@ -94,13 +94,13 @@ function shardOf(key: string | number): number {
   return (hash ^ (hash >>> 15)) & (SHARDS - 1);
 }
 
-/** What a table holds: an object that is changed in place, as long as no frozen version can see it. */
+/** A record of a `RecordTable`. It is changed in place as long as no frozen version shares it. */
 interface TableRecord {
   /** The version of the table in which this object was made. Written only by the table, and not part of the state. */
   version: number;
 }
 
-/** Records under keys. Use `get` to read a record, and `write` to change it, which leaves frozen versions as they were. */
+/** A copy-on-write table of mutable records. Use `get` to read a record, and `write` to change it without affecting frozen versions. */
 export class RecordTable<K extends string | number, R extends TableRecord> {
   readonly #records = new CowMap<K, R>();
   readonly #copy: (record: Readonly<R>) => R;
@@ -109,7 +109,7 @@ export class RecordTable<K extends string | number, R extends TableRecord> {
   #lastKey: K | null = null;
   #last: R | undefined;
 
-  /** `copy` makes a record that can be changed while the old one stays as it is. */
+  /** `copy` returns a record that can be changed without affecting the original. */
   constructor(copy: (record: Readonly<R>) => R) {
     this.#copy = copy;
   }
@@ -122,7 +122,7 @@ export class RecordTable<K extends string | number, R extends TableRecord> {
     return this.#find(key);
   }
 
-  /** The record for writing. Change it immediately, and do not keep it. */
+  /** Returns the record for writing, copied first if a frozen version shares it. Change it immediately, and do not keep it. */
   write(key: K): R | undefined {
     const record = this.#find(key);
     if (record === undefined || record.version === this.#version) return record;
@@ -163,9 +163,9 @@ export class RecordTable<K extends string | number, R extends TableRecord> {
   }
 }
 
-/** Small, because one old item keeps its whole chunk in memory. */
+/** Items per chunk. Few, because one old item keeps its whole chunk in memory. */
 const CHUNK = 64;
-/** What a chunk takes in memory, besides its items. */
+/** The memory of a chunk, besides its items. */
 const CHUNK_BYTES = 800;
 
 interface Chunk<T> {
@@ -173,6 +173,7 @@ interface Chunk<T> {
   readonly version: number;
   readonly index: number;
   readonly items: (T | undefined)[];
+  /** How many of its items have not been cleared. */
   live: number;
 }
 
@@ -191,7 +192,7 @@ export class ChunkedList<T> {
     return this.#length;
   }
 
-  /** How many of them have not been cleared. */
+  /** How many items have not been cleared. */
   get live(): number {
     return this.#live;
   }

@@ -167,7 +167,7 @@ export class IdList {
     }
   }
 
-  /** The first chunk that ends with this ID or a higher one. The number of chunks stands for the tail. */
+  /** The index of the first chunk that ends with this ID or a higher one. An index equal to the number of chunks means the tail. */
   #chunkWith(id: number): number {
     let low = 0;
     let high = this.#chunks.length;
@@ -179,6 +179,7 @@ export class IdList {
     return low;
   }
 
+  /** The array of a chunk or of the tail, and the range in it that belongs to this list. */
   #part(chunk: number): {
     readonly ids: readonly MessageId[];
     readonly start: number;
@@ -223,6 +224,7 @@ export class LineIndex {
   readonly #newOf = new Float64Array(BATCH);
   #pendingCount = 0;
 
+  /** Creates the empty list of a new conversation. */
   open(conversation: ConversationIndex): void {
     while (this.#lists.length <= conversation) this.#lists.push(undefined);
     this.#lists[conversation] = new IdList();
@@ -242,17 +244,17 @@ export class LineIndex {
     return this.#lists[conversation] !== undefined;
   }
 
-  /** How many lines it has. */
+  /** The conversation's number of lines. */
   size(conversation: ConversationIndex): number {
     return this.#sizes[conversation] ?? 0;
   }
 
-  /** The time of its last line; 0 if it has none. The next line must be later. */
+  /** The time of the conversation's last line; 0 if it has none. The next line must be later. */
   latestMs(conversation: ConversationIndex): number {
     return this.#latestMs[conversation] ?? 0;
   }
 
-  /** The ID of its last line; 0 if it has none. */
+  /** The ID of the conversation's last line; 0 if it has none. */
   lastId(conversation: ConversationIndex): number {
     return this.#lastIds[conversation] ?? 0;
   }
@@ -272,7 +274,7 @@ export class LineIndex {
     this.#sizes[conversation] = this.size(conversation) + 1;
   }
 
-  /** Adds lines that are not its last ones. */
+  /** Inserts lines that are older than the conversation's last line. */
   addOlder(conversation: ConversationIndex, ids: readonly MessageId[]): void {
     const lines = this.of(conversation);
     lines.putBack(ids);
@@ -286,7 +288,7 @@ export class LineIndex {
     this.#lastIds[conversation] = lines.last ?? 0;
   }
 
-  /** The current list of its lines. Read it immediately. */
+  /** The current list of the conversation's lines. Read it immediately. */
   of(conversation: ConversationIndex): IdList {
     this.#flush();
     return this.#lists[conversation] ?? NO_LINES;
@@ -300,18 +302,20 @@ export class LineIndex {
 }
 
 export const inFlightEntry = group('inFlight', {
+  /** The message's sequence number on this connection. */
   ordinal: whole,
+  /** Whether the node pushed the message, or the user fetched it from the mailbox. */
   by: word('push', 'collect'),
   /** The account whose mailbox it returns to if it is not delivered. */
   account,
   message,
 });
-/** A message on its way to a connection. Immutable. */
+/** A message that was sent to a connection, and whose delivery is not confirmed yet. Immutable. */
 export type InFlightEntry = ValueOf<typeof inFlightEntry>;
 
 const COMPACT_FROM = 64;
 
-/** What is in flight to one connection, ordinals ascending. Nearly always added to at the end and taken from the front. */
+/** The messages in flight to one connection, by ascending ordinal. Entries are nearly always added at the end and taken from the front. */
 export class InFlightQueue {
   #entries: InFlightEntry[];
   /** The index of the first entry. Earlier ones were already removed. */

@@ -90,9 +90,9 @@ class StoredTable<K extends Key, V> {
 
 /** The records of a table at one moment. */
 export interface FrozenTable {
-  /** Writes one item after the other into the same writer. */
+  /** Writes each record as a snapshot item. Yields whenever `writer` holds a complete item. */
   written(writer: ByteWriter): Generator<void>;
-  /** Adds their facts. */
+  /** Adds all records to the hash. */
   sum(into: StateHash): void;
 }
 
@@ -135,7 +135,7 @@ export class StoredTables {
     return table;
   }
 
-  /** The table that has this item in snapshots. */
+  /** The table whose snapshot items have this code. */
   withItem(code: number): Pick<StoredTable<Key, unknown>, 'read'> | undefined {
     return this.#tables.get(code);
   }
@@ -160,12 +160,12 @@ class TableIndex<By extends Key, K extends Key, V> {
     this.#get = get;
   }
 
-  /** How many different values the field has. */
+  /** How many distinct values the indexed field has. */
   get size(): number {
     return this.#keys.size;
   }
 
-  /** The different values of the field, in no particular order. */
+  /** The distinct values of the indexed field, in no particular order. */
   fields(): readonly By[] {
     return [...this.#keys.keys()];
   }
