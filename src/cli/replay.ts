@@ -29,7 +29,7 @@ export interface Replay {
   readonly violations: readonly string[];
 }
 
-/** `conclave replay`: writes a page that shows the last election step by step. */
+/** `conclave replay`: reruns the recorded inputs of each node's Raft core, and writes a page that shows the last election step by step. */
 export async function replayCommand(file: string, options: ReplayOptions): Promise<number> {
   if (options.link === true && options.from !== undefined)
     throw new CliError('--link is for the running cluster, and cannot be combined with --from.');
@@ -50,7 +50,7 @@ export async function replayCommand(file: string, options: ReplayOptions): Promi
   return violations.length === 0 ? EXIT.ok : EXIT.failed;
 }
 
-/** Registers one token on all nodes, so that a link also works through a proxy that picks any of them. */
+/** Prints a link to the replay page of each node. All nodes get the same token, so that a link also works through a proxy that picks any node. */
 async function printLinks(options: ClusterOptions): Promise<number> {
   const credentials = operatorCredentials(options);
   const { answers, members } = await askCluster(options, credentials);
@@ -114,9 +114,10 @@ export function replay({ recordings, missing }: Recordings): Replay {
   return { page: pageOf(story, { notes, violations }, recordings), title: story.title, warnings, violations };
 }
 
-/** A recording from a bug report may hold any text. */
+/** Replaces control characters, because a recording from a bug report may hold any text. */
 const printable = (text: string): string => text.replaceAll(/\p{C}/gu, '?');
 
+/** Runs a file operation, and turns its failure into a `CliError`. */
 function onFile<T>(verb: string, path: string, act: () => T): T {
   try {
     return act();

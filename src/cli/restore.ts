@@ -92,7 +92,7 @@ const RIGHTS_OF_THE_BACKUP = [
   '  bans, deleted accounts, password changes, sign-outs, removals from rooms, revoked invitations and webhooks, closed registration.',
 ];
 
-/** Whether a folder has ever been part of a cluster. A node that only waited for others has a folder too. */
+/** Whether a folder has ever been part of a cluster. A node that only waited for its peers has a folder, but no cluster. */
 function belongsToCluster({ path }: NodeFolder): boolean {
   const identity = readIdentity(new NodeDisk(path));
   return identity !== null && (identity.clusterId !== null || identity.forgotCluster);
@@ -182,8 +182,8 @@ const isBefore = (a: FolderEnd, b: FolderEnd): boolean =>
   a.term === b.term ? a.index < b.index : a.term < b.term;
 
 /**
- * Reports up to when the data is complete. Everything acknowledged before the last entry was written precedes it in the log. The time is moved back,
- * because a leader that was cut off may have kept writing for an election timeout while others took over.
+ * Reports up to what time the data is complete. Everything that was acknowledged before the last entry was written precedes that entry in the log.
+ * The reported time is earlier than that entry's, because a partitioned leader may have kept writing for an election timeout after another took over.
  */
 function describeLoss({ atMs, problem }: FolderChat, { timings }: ClusterConfig): readonly string[] {
   const lost = problem === null ? [] : [`Anything later is lost from its disk: ${problem}`];
@@ -192,6 +192,7 @@ function describeLoss({ atMs, problem }: FolderChat, { timings }: ClusterConfig)
   return [`All messages sent before ${sure} are there. Later ones may be missing.`, ...lost];
 }
 
+/** Whether `--without` names every node that could continue the old cluster. */
 const areGivenUp = (rivals: readonly Rival[], without = ''): boolean => {
   const given = without.split(',').map((name) => name.trim());
   return rivals.every(({ node }) => given.includes(node));
@@ -275,7 +276,7 @@ export function rivalsOf(
     });
 }
 
-/** A node of this machine that neither answers nor has a data folder is gone. */
+/** Whether an address belongs to this machine. A local node that neither responds nor has a data folder is gone for good. */
 const isHere = (http: Address | undefined): boolean => http !== undefined && isThisMachine(http.host);
 
 /** A node's data folder on this machine. */
@@ -291,7 +292,7 @@ function foldersHere(config: ClusterConfig): readonly NodeFolder[] {
     .filter(({ path }) => existsSync(path));
 }
 
-/** @throws {CliError} if a node still uses one of them. */
+/** @throws {CliError} if a running node holds the lock on one of the folders. */
 function assertUnused(folders: readonly NodeFolder[]): void {
   for (const { node, path } of folders) {
     try {

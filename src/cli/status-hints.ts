@@ -19,8 +19,8 @@ const NO_SECRET =
   'the cluster has no secret, so traffic between nodes is not encrypted. To create one: npx --no conclave secret new';
 
 /**
- * Whether a node without a secret has remote peers, but does not warn about it. That is the case in 0.3.0. Earlier versions have no secrets, and warn
- * once they are upgraded.
+ * Whether a node has remote peers and no secret, but reports no warning about that. Version 0.3.0 behaves this way. Earlier versions do not support
+ * secrets, and warn once they are upgraded.
  */
 const lacksSecretWarning = ({ keys, members, alarms }: NodeStatus): boolean =>
   keys === null &&
@@ -30,6 +30,7 @@ const lacksSecretWarning = ({ keys, members, alarms }: NodeStatus): boolean =>
     return host !== '' && host !== 'localhost' && !isLoopback(host);
   });
 
+/** Compares the secret files of the running nodes. */
 export function judgeKeys(up: readonly NodeStatus[]): KeysVerdict {
   const files = new Map<string, string[]>();
   for (const { node, keys } of up) {
@@ -117,7 +118,7 @@ function whyRestarted(waiting: readonly WaitingSetting[], node: string): string 
 export function upgradeHints(answers: readonly NodeAnswer[]): readonly string[] {
   const members = membersOf(answers);
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
-  // Skip nodes that have just started, because they have yet to read the cluster's format from their log.
+  // Skip nodes that have just started, because they have not yet read the cluster's data format from their log.
   const current = up.filter(({ incarnation }) => incarnation !== null);
   if (current.length === 0) return [];
   const written = Math.max(...current.map(({ versions }) => versions.writes));

@@ -56,7 +56,7 @@ const HEADINGS = [
 const NUMBERS = new Set(['TERM', 'COMMIT', 'APPLIED', 'LAST', 'LAG', 'CONN', 'PID']);
 const HASH_LETTERS = 8;
 
-/** The verdict, then a table of all nodes, then hints and warnings. Pure. */
+/** Renders the summary line, a table of all nodes, and then hints and warnings. Pure. */
 export function renderStatus(answers: readonly NodeAnswer[], verdict: Verdict, paint: Colours): string {
   const commit = Math.max(
     0,
@@ -84,7 +84,7 @@ export function renderStatus(answers: readonly NodeAnswer[], verdict: Verdict, p
 
 const STYLES = { ok: 'green', degraded: 'yellow', down: 'red', unknown: 'red' } as const;
 
-/** `degraded`: the cluster works, but tolerates fewer failures than its size allows, or a voter is missing. */
+/** Returns the first word of the summary. `degraded` means that the cluster works, but tolerates fewer failures than its size allows, or lacks a voter. */
 function stateOf(
   answers: readonly NodeAnswer[],
   { healthy, spare, followers }: Verdict,
@@ -95,7 +95,7 @@ function stateOf(
 }
 
 function cellsOf(answer: NodeAnswer, commit: number): readonly string[] {
-  // A node that rejected the key was never queried, so it may be healthy.
+  // A node that rejected this command's key did not report its status, so it may be healthy.
   const role = answer.kind === 'down' && answer.isUnproved === true ? 'unknown' : 'down';
   if (answer.kind === 'down') return [answer.node, role, ...HEADINGS.slice(3).map(() => '-'), answer.why];
   const { status } = answer;
@@ -137,10 +137,11 @@ function noteOf(status: NodeStatus): string {
 export interface Verdict {
   /** Whether a majority follows a leader, and the cluster accepts writes. */
   readonly healthy: boolean;
-  /** `leader n2, term 7, can lose 1 more node` */
+  /** The summary, such as `leader n2, term 7, can lose 1 more node`. */
   readonly line: string;
   /** How many more nodes can fail without stopping the chat or losing a file. */
   readonly spare: number;
+  /** How well the uploaded files are replicated. */
   readonly copies: Copies;
   readonly leader: string | null;
   readonly term: number | null;
@@ -328,7 +329,7 @@ function warningsAbout(up: readonly NodeStatus[]): readonly string[] {
   ];
 }
 
-/** With two working clusters, each side advises emptying the other. Following both would delete everything. */
+/** Filters out the nodes' own warnings about a second cluster. Each side advises emptying the other, and following both would delete everything. */
 const isNotOfSplit = (alarm: string): boolean => !alarm.includes('belongs to another cluster');
 
 const refusesFiles = ({ disk, diskFull }: NodeStatus): readonly string[] =>
@@ -358,6 +359,7 @@ function unreachedThoughUp({ unreached }: NodeStatus, up: readonly NodeStatus[])
   return unreached.filter(({ node }) => up.some((other) => other.node === node)).map(({ why }) => why);
 }
 
+/** Returns the warning for a node that has reported a `doubt`, or that is recovering and may not vote. */
 function doubtOf({ standing, doubt }: NodeStatus): readonly string[] {
   if (doubt !== null) return [doubt];
   return standing === 'recovering' ? ['recovering, and not voting until the other nodes readmit it'] : [];

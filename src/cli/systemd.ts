@@ -7,12 +7,12 @@ import type { RunningNode } from '../node/start-node.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
 
 const POLL_EVERY_MS = 100;
-/** A node that reaches no majority still counts as started, because only other machines can help it. */
+/** After this time, a node counts as started even without a majority, because only other machines can change that. */
 const READY_WITHIN_MS = 30_000;
 
 /**
- * Makes `systemctl start` and `restart` return once this node votes, so that a rolling restart never has two nodes down. systemd listens on a datagram socket, which
- * Node.js cannot open, so `systemd-notify` sends the message. Does nothing unless systemd is waiting. Never rejects.
+ * Makes `systemctl start` and `restart` return once this node votes, so that a rolling restart never has two nodes down. It runs `systemd-notify`,
+ * because Node.js cannot open systemd's datagram socket. Does nothing unless systemd is waiting. Never rejects.
  */
 export async function notifyReady(
   node: Pick<RunningNode, 'status'>,
@@ -34,8 +34,8 @@ export async function notifyReady(
 }
 
 /**
- * A new cluster's first node waits for the others, which are started after it, so it counts as ready. A restarted node has caught up once it has applied its own
- * incarnation: before that, its commit index may be old.
+ * The first node of a new cluster counts as ready while it waits, because the others are started after it. A restarted node is ready once it has
+ * applied the log entry that records this run (its incarnation). Before that, its commit index may be stale.
  */
 const isReady = ({ standing, leader, incarnation }: NodeStatus): boolean =>
   standing === 'starting' || (standing === 'voting' && leader !== null && incarnation !== null);

@@ -40,7 +40,8 @@ export async function upCommand(options: StartOptions): Promise<number> {
   await preflight(config, config.nodes);
   // In a terminal, the routine lines of a start would push the summary off the screen.
   const startupLog = process.stdout.isTTY && config.log.level === 'info' ? 'warnings' : 'all';
-  // Nodes log the notices about a configured data folder themselves, unless those lines are hidden.
+  // Nodes log the notices about a configured data folder themselves. Print them here if the folder was set otherwise, or if those log lines are
+  // hidden.
   if (config.dataDirBy !== 'file' || startupLog === 'warnings')
     for (const notice of config.notices ?? []) process.stdout.write(`${notice}\n`);
   const launched = launchCluster({
@@ -73,7 +74,7 @@ interface LaunchOptions {
   readonly folder: string;
   readonly paint: Colours;
   readonly write: (text: string) => void;
-  /** Which of the held-back log lines are printed after the summary. Default: all. */
+  /** Log lines are buffered during startup. This selects which of them are printed after the summary. Default: all. */
   readonly startupLog?: 'all' | 'warnings';
   /** A script to run instead of Conclave, for tests. */
   readonly program?: string;
@@ -205,7 +206,7 @@ class TerminalCluster implements LaunchedCluster {
 
   #exited(ended: NodeProcess, { code, signal }: NodeExit): void {
     this.#buttons.controls.changed();
-    // A node that was killed from the page can be brought back there, even if it was the last one.
+    // A node that was killed from the cluster page can be restarted there, so keep running even if it was the last one.
     if (this.#ending !== null || this.#buttons.controls.hasKilled(ended)) return;
     const { failure } = ended;
     if (code === EXIT.unusable && failure !== null) return this.#cannotStart(ended, failure.sentence);
@@ -251,7 +252,7 @@ interface BannerFacts {
   readonly nodes: readonly BannerNode[];
   /** The nodes that were started, but are not members. */
   readonly outsiders: readonly UnlistedNode[];
-  /** `leader n2, term 7, can lose 1 more node` */
+  /** The summary of the cluster's health, such as `leader n2, term 7, can lose 1 more node`. */
   readonly verdict: string;
   /** The one-time link to the cluster page. */
   readonly clusterPage: string;
@@ -319,12 +320,13 @@ const COLOURS: readonly Style[] = ['cyan', 'magenta', 'yellow', 'blue', 'green',
 
 const MAX_HELD_LINES = 1_000;
 
-/** Merges the nodes' logs, with each node's name before its lines. Holds them back until the start has succeeded or gone wrong. */
+/** Merges the nodes' logs, and prefixes each line with its node's name. Lines are buffered until startup has succeeded or failed. */
 class NodeOutput {
   readonly #nodes: readonly NodeId[];
   readonly #paint: Colours;
   readonly #write: (text: string) => void;
   readonly #width: number;
+  /** The buffered lines; null once buffering has ended. */
   #held: (readonly [node: NodeId, line: string])[] | null = [];
   #passesWarnings = false;
 
@@ -336,20 +338,20 @@ class NodeOutput {
     this.#width = Math.max(...nodes.map((node) => node.length));
   }
 
-  /** Prints or holds a line of a node's output, which need not be JSON. */
+  /** Prints or buffers a line of a node's output, which need not be JSON. */
   nodeLine(node: NodeId, line: string): void {
     if (this.#held === null || (this.#passesWarnings && !isRoutine(line)))
       this.#write(`${this.#prefix(node)} ${formatLogLine(line, this.#paint)}\n`);
     else if (this.#held.push([node, line]) >= MAX_HELD_LINES) this.release();
   }
 
-  /** For a slow start: holds back only routine lines from now on. */
+  /** Prints the buffered warnings, and from now on buffers only routine lines. Called when startup is slow. */
   passWarnings(): void {
     this.#passesWarnings = true;
     for (const [node, line] of this.#held?.splice(0) ?? []) this.nodeLine(node, line);
   }
 
-  /** Prints the lines that were held back, and holds no more. */
+  /** Prints the buffered lines, and stops buffering. */
   release(which: LaunchOptions['startupLog'] = 'all'): void {
     const held = this.#held ?? [];
     this.#held = null;

@@ -58,6 +58,7 @@ export function addressRule(written: unknown, example = 'such as "127.0.0.1:6666
   if (typeof written !== 'string') return `${rule}, ${example}`;
   const { text, how } = correctedAddress(written);
   if (parseAddress(text) !== undefined && text !== written) return `${rule}: "${text}", ${how.join(' and ')}`;
+  // The pattern matches a port that is too large.
   return /.:\d*[6-9]\d{4,}$|.:\d{6,}$/.test(text)
     ? `${rule} with a port of at most 65535`
     : `${rule}, ${example}`;

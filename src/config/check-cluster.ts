@@ -208,7 +208,7 @@ function keysAt(path: KeyPath): readonly string[] {
   return found instanceof z.ZodObject ? Object.keys(found.shape) : [];
 }
 
-/** Every key of the groups, as `['timings', 'tickMs']`. */
+/** Returns the path of every key in a group of settings, such as `['timings', 'tickMs']`. */
 function allKeyPaths(): readonly (readonly string[])[] {
   return Object.keys(ClusterFileSchema.shape).flatMap((group) => keysAt([group]).map((key) => [group, key]));
 }

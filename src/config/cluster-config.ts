@@ -17,6 +17,7 @@ export interface ClusterConfig {
   readonly openAccounts: ClusterFile['openAccounts'];
   readonly timings: Readonly<ClusterFile['timings']>;
   readonly limits: Readonly<ClusterFile['limits']>;
+  /** The limits per client address. */
   readonly strangers: Readonly<ClusterFile['strangers']>;
   readonly log: Readonly<ClusterFile['log']>;
   readonly storage: Readonly<ClusterFile['storage']>;
@@ -26,9 +27,9 @@ export interface ClusterConfig {
   readonly tls?: CertificateFiles | null;
   /** `file`: written by an operator, to create or locate a cluster. `joined`: saved by a node that joined an existing cluster. */
   readonly origin: 'file' | 'joined';
-  /** The text that it was resolved from. */
+  /** The text of the configuration file. */
   readonly text?: string;
-  /** The settings of the log, if they have replaced those of the file. */
+  /** The shared settings from the Raft log, if they have replaced those of the file. */
   readonly shared?: Readonly<Record<string, unknown>> | undefined;
   /** The error in the file. It is set only if these are the last valid settings, used instead of the file's. */
   readonly fault?: string;

@@ -122,7 +122,7 @@ export function parseJson(written: string, file: string, advice = ''): unknown {
     throw new ConfigError({ file, key: null, what: `${explain(error, text)} ${advice}`.trimEnd() });
   refuseRepeatedKeys(text, file);
   try {
-    // Unlike the lenient parser, this one treats `__proto__` as any other key.
+    // Prefer `JSON.parse`, which unlike the lenient parser treats `__proto__` like any other key.
     return JSON.parse(text) as unknown;
   } catch {
     return value;
@@ -145,7 +145,7 @@ function refuseRepeatedKeys(text: string, file: string): void {
   });
 }
 
-/** `error` is the first parse error, or null if deep nesting overflowed the recursive parser. */
+/** Parses JSON with comments. `error` is the first parse error, null if deep nesting overflowed the recursive parser, or undefined on success. */
 function parseLeniently(text: string): {
   readonly value?: unknown;
   readonly error: ParseError | null | undefined;

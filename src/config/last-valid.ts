@@ -27,6 +27,7 @@ export const savedSettingsFile = (nodeFolder: string): string =>
 export function saveSettings(saved: z.output<typeof Saved>): void {
   const path = savedSettingsFile(saved.folder);
   const contents = `${JSON.stringify({ about: ABOUT, ...saved }, null, 2)}\n`;
+  // If nothing has changed, only update the modification time, by which the newest saved settings are chosen.
   if (textOf(path) === contents) return utimesSync(path, new Date(), new Date());
   try {
     if (!existsSync(dirname(path))) {
@@ -57,7 +58,7 @@ export function lastValidConfig(fault: ConfigError, search: Search = {}): Cluste
     (fault instanceof RepeatedKeyError ? withLastOfRepeated(text, fault.file, search) : null);
   if (config === null) return null;
   const dataDirBy = search.dataDir === undefined ? 'file' : 'option';
-  // A node that joined needs the broken file only to find its folder.
+  // A node that joined has its own `joined.json`, and needs the broken file only to find its folder. It gets no `fault`.
   return { ...config, dataDirBy, ...(config.file === fault.file && { fault: fault.message }) };
 }
 
@@ -77,7 +78,7 @@ function newestSaved(file: string, dataDirs: readonly string[], node?: string): 
   const found = [...new Set(dataDirs)].flatMap((dataDir) =>
     (node === undefined ? namesIn(dataDir) : [node]).flatMap((id) => readSaved(file, dataDir, id) ?? []),
   );
-  // Only a configuration file names the nodes that `up` starts.
+  // Without a node ID, the caller needs the list of nodes that `up` starts. Only a configuration file has that list, not `joined.json`.
   const usable = found.filter(({ config }) => node !== undefined || config.origin === 'file');
   return usable.toSorted((a, b) => b.usedAtMs - a.usedAtMs)[0]?.config ?? null;
 }
@@ -102,7 +103,10 @@ function readSaved(
   }
 }
 
-/** Releases up to 0.5.1 saved no settings, and used the last value of a repeated key. Their nodes must start after an upgrade. */
+/**
+ * Resolves a file with a repeated key by using the key's last value, if the node has run before. Releases up to 0.5.1 did that and saved no settings,
+ * and their nodes must start after an upgrade.
+ */
 function withLastOfRepeated(text: string, file: string, search: Search): ClusterConfig | null {
   try {
     const lastValues = JSON.stringify(parse(text));
@@ -146,7 +150,7 @@ function possibleDataDirs(text: string, file: string): readonly string[] {
 const isPath = (word: string): boolean =>
   !/^(\d*|null|true|false)$/.test(word) && !Object.hasOwn(ClusterFileSchema.shape, word);
 
-/** The default, and the folder that systemd makes for the unit. */
+/** The default data folders, and the one that systemd creates for the unit. */
 const usualDataDirs = (file: string): readonly string[] => [
   resolve(dirname(file), 'data'),
   resolve('data'),
@@ -170,6 +174,7 @@ export function loadLeniently(path: string, onFault: (fault: ConfigError) => voi
   }
 }
 
+/** Builds a configuration from the node addresses and paths that can still be parsed in a broken file. */
 function legiblePart(file: string): ClusterConfig | null {
   try {
     // This parser skips what it cannot read.
@@ -184,7 +189,7 @@ function legiblePart(file: string): ClusterConfig | null {
   }
 }
 
-/** The values of these keys, even if the keys are misspelled. */
+/** Returns the values of these keys, even if the keys are misspelled in the object. */
 function pick(from: unknown, keys: readonly string[]): Readonly<Record<string, unknown>> {
   const entries = Object.entries(from ?? {});
   const valueOf = (key: string): unknown =>
@@ -192,7 +197,7 @@ function pick(from: unknown, keys: readonly string[]): Readonly<Record<string, u
   return Object.fromEntries(keys.map((key) => [key, valueOf(key)]));
 }
 
-/** Empty if it is not a readable file. A pipe could block. */
+/** Returns a file's text, or an empty string unless it is a readable regular file. Reading a pipe could block. */
 function textOf(file: string): string {
   try {
     return statSync(file).isFile() ? readText(file) : '';

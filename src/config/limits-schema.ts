@@ -265,7 +265,7 @@ function addNetwork(list: BlockList, text: string): boolean {
   return true;
 }
 
-/** The addresses and networks that a setting names. */
+/** Matches addresses against a setting that lists IP addresses and networks. The list is parsed again when the setting changes. */
 export class Networks {
   readonly #written: () => readonly string[];
   #known: readonly string[] = [];
@@ -276,7 +276,7 @@ export class Networks {
     this.#written = written;
   }
 
-  /** False for a text that is not an address. */
+  /** Whether the address is in the list. False for a text that is not an IP address. */
   has(address: string): boolean {
     const written = this.#written();
     if (written !== this.#known) {

@@ -152,7 +152,7 @@ export function joinedFilePath(dataDir: string, node: NodeId): string {
 interface Joining {
   readonly dataDir: string;
   readonly self: NodeId;
-  /** The members and this node itself, if it was not one of them yet. */
+  /** The cluster's members, plus this node if it was not a member yet. */
   readonly nodes: readonly NodeConfig[];
   readonly settings: NodeSettings;
   /** The paths of the cluster's secret and the certificate on this machine. */
@@ -210,8 +210,10 @@ export function resolveJoined(text: string, file: string, dataDir: string): Clus
 }
 
 /**
- * Resolves new contents of a configuration's file. A data folder that did not come from the file is kept.
- * @throws {ConfigError}
+ *
+ * * Resolves a configuration again from the new contents of its file. A data folder that did not come from the file is kept.
+ * * @throws {ConfigError}
+ *
  */
 export function readAgain(
   { file, origin, dataDir, dataDirBy }: ClusterConfig,
@@ -238,7 +240,7 @@ export function settingsOf({
 /** The node keys that exist only in configuration files, and that other nodes pass on to clients. */
 export const ADVERTISED = ['publicUrl', 'https', 'clientTls'] as const;
 
-/** What `doctor` compares between nodes. Each of `ADVERTISED` has a value for each node. Nodes that join ignore those. */
+/** Returns the settings that `doctor` compares between nodes. Each key in `ADVERTISED` maps node IDs to values. Joining nodes ignore those keys. */
 export function comparedSettings(
   config: ClusterConfig,
 ): NodeSettings & Readonly<Record<(typeof ADVERTISED)[number], object>> {

@@ -20,7 +20,7 @@ const ClientLimitsSchema = LimitsSchema.pick({
   outputBytesPerConnection: true,
 });
 
-/** For all nodes. `n1.publicUrl` overrides it for one. */
+/** The setting `publicUrl` applies to all nodes. A name such as `n1.publicUrl` overrides it for one node. */
 const PUBLIC_URL = 'publicUrl';
 
 const inGroup = <Value>(group: string, values: Readonly<Record<string, Value>>): [string, Value][] =>
@@ -29,13 +29,13 @@ const inGroup = <Value>(group: string, values: Readonly<Record<string, Value>>):
 const SCHEMAS: ReadonlyMap<string, z.ZodType> = new Map<string, z.ZodType>([
   [PUBLIC_URL, NodeSchema.shape.publicUrl],
   ['openAccounts', OpenAccountsSchema],
-  // The chat's rules read it, so it has no key in the file.
+  // Only the chat's rules read this setting, so it has no key in the file.
   ['invitationsPerUser', z.number().int().min(0).max(100).default(0)],
   ...inGroup<z.ZodType>('strangers', StrangersSchema.shape),
   ...inGroup<z.ZodType>('limits', ClientLimitsSchema.shape),
 ]);
 
-/** The node in a name such as `n1.publicUrl`. */
+/** Returns the node ID in a setting name such as `n1.publicUrl`; null for any other name. */
 export function nodeIn(name: string): string | null {
   const node = name.slice(0, -`.${PUBLIC_URL}`.length);
   return name === `${node}.${PUBLIC_URL}` && NODE_ID_PATTERN.test(node) ? node : null;
@@ -48,7 +48,7 @@ export const isShared = (name: string): boolean => schemaOf(name) !== undefined;
 
 const defaultOf = (name: string): unknown => schemaOf(name)?.parse(undefined);
 
-/** A value as `conclave settings` shows and takes it. */
+/** Formats a value as `conclave settings` prints and accepts it. */
 export const valueText = (value: unknown): string =>
   value === undefined || value === null ? '' : [value].flat().map(String).join(',');
 
@@ -65,7 +65,7 @@ export const withDefaults = (values: SharedValues): SharedValues => ({
   ...values,
 });
 
-/** Only the values that this release accepts. A later one may store others. */
+/** Drops the values that this release does not accept. A later release may have stored them. */
 export const validOnly = (values: SharedValues): SharedValues =>
   Object.fromEntries(
     Object.entries(values).filter(([name, value]) => schemaOf(name)?.safeParse(value).success === true),
@@ -81,6 +81,7 @@ export function withShared(config: ClusterConfig, shared: SharedValues | null): 
   const groupOf = (group: string, { shape }: z.ZodObject): object =>
     Object.fromEntries(Object.keys(shape).map((key) => [key, all[`${group}.${key}`]]));
   const limits = { ...config.limits, ...groupOf('limits', ClientLimitsSchema) };
+  // Keep the file's line limit if the shared one would produce frames above `peerFrameBytes`.
   if (longestFrame(limits) > limits.peerFrameBytes) limits.lineBytes = config.limits.lineBytes;
   return {
     ...config,
@@ -96,6 +97,7 @@ export function withShared(config: ClusterConfig, shared: SharedValues | null): 
   };
 }
 
+/** Returns the shared settings of a configuration as name and value. Public URLs are listed per node, unless all are equal. */
 function valuesIn({ nodes, openAccounts, strangers, limits }: ClusterConfig): readonly [string, unknown][] {
   const urls = nodes.map(({ id, publicUrl }): [string, unknown] => [`${id}.${PUBLIC_URL}`, publicUrl]);
   const isOneUrl = new Set(nodes.map(({ publicUrl }) => publicUrl)).size === 1;
@@ -117,12 +119,15 @@ export const sharedIn = (config: ClusterConfig): SharedValues =>
 /** A shared setting that a file still has. */
 export interface IgnoredSetting {
   readonly name: string;
-  /** Both as `valueText` writes them. */
+  /** The value in the file, and the value in effect, both formatted by `valueText`. */
   readonly inFile: string;
   readonly inForce: string;
 }
 
-/** The keys of a file that have no effect. `joined.json` lists every default, so only its other values count. Pure. */
+/**
+ * Returns the settings in a file that have no effect, because the cluster stores them. `joined.json` lists every default, so only its non-default
+ * values count. Pure.
+ */
 export function ignoredIn(config: ClusterConfig, shared: SharedValues): readonly IgnoredSetting[] {
   const written: unknown = config.origin === 'file' ? parse(config.text ?? '{}') : {};
   const isWritten = (name: string): boolean =>
@@ -136,6 +141,7 @@ export function ignoredIn(config: ClusterConfig, shared: SharedValues): readonly
       valueText(value),
       valueText(node === null ? forAll : publicUrlIn(shared, node)),
     ];
+    // A default value counts only if the file spells it out and the cluster uses a different one.
     return !isDefault(name, value) || (isWritten(name) && inFile !== inForce)
       ? { name, inFile, inForce }
       : [];
@@ -147,14 +153,17 @@ export const ignoredWords = ({ name, inFile, inForce }: IgnoredSetting, where: s
   `${name} in ${where} has no effect, because the cluster stores this setting (${inForce || 'not set'}). ` +
   `Remove it from the file. To apply its value, run npx --no conclave ${settingsArguments([[name, inFile]])}`;
 
-/** The arguments that set these values. A shell would expand the brackets of an IPv6 address. */
+/** Returns the command-line arguments that set these values. IPv6 addresses are quoted, because a shell would expand their brackets. */
 export const settingsArguments = (values: readonly (readonly [name: string, text: string])[]): string =>
   [
     'settings',
     ...values.map(([name, text]) => (text.includes('[') ? `'${name}=${text}'` : `${name}=${text}`)),
   ].join(' ');
 
-/** What a node reports at `/settings` once the log has the shared ones. A node that joins copies none of them into its file. */
+/**
+ * Builds the response of `/settings` once the log holds the shared settings. They are removed from the node's own, so that a joining node does not
+ * copy them into its file.
+ */
 export function reportWithShared(settings: object, written: ClusterConfig, shared: SharedValues): object {
   const own = Object.entries(settings)
     .filter(([group]) => !isShared(group))

@@ -40,13 +40,14 @@ export class Arrival {
     this.grew();
   }
 
-  /** More bytes are on the disk. */
+  /** Wakes the readers, because more bytes are on disk or the state has changed. */
   grew(): void {
     const waiting = this.#waiting;
     this.#waiting = [];
     for (const wake of waiting) wake();
   }
 
+  /** Marks the upload as complete, unless it was aborted. */
   whole(upload: Upload): void {
     if (this.#state === 'arriving') this.#state = upload;
     this.grew();
@@ -85,6 +86,7 @@ export class Arrival {
     try {
       return await open(path, 'r');
     } catch {
+      // The upload may have finished meanwhile, and been renamed to its final path.
       return open(this.#keptAt, 'r');
     }
   }
@@ -110,6 +112,7 @@ export class FileWaiters {
     });
   }
 
+  /** Wakes the callers that wait for this file. */
   came(id: string): void {
     for (const done of this.#waiting.get(id) ?? []) done();
   }

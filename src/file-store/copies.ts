@@ -18,7 +18,7 @@ export interface FileStoreOptions {
   readonly self: NodeId;
   readonly folder: FileFolder;
   readonly peers: FilePeers;
-  /** Null while the cluster's rules do not support files. */
+  /** Returns the files that messages refer to. Null while the cluster's rules do not support files. */
   readonly named: () => NamedFiles | null;
   readonly members: () => readonly FileMember[];
   /** Whether this node has applied everything that the log held when it started. */
@@ -31,15 +31,15 @@ export interface FileStoreOptions {
   readonly lookEveryMs?: number;
 }
 
-/** The files that come to this node. */
+/** Access to the files that this node is receiving. */
 interface Uploads {
-  /** A file that a client is uploading here. */
+  /** Returns the upload with this ID, if a client is sending it to this node now. */
   arrivalOf(id: string): Arrival | undefined;
-  /** Stores what another node has sent. */
+  /** Stores a file that another node is sending. */
   take(id: string, body: Readable, known: () => Upload | null): Promise<void>;
 }
 
-/** Sends files to other nodes and fetches files from them, as `FileKeeper` decides. */
+/** Replicates uploaded files, by sending them to other nodes and fetching them from there. `FileKeeper` decides what to copy, and receives the results. */
 export class Copies {
   readonly #options: FileStoreOptions;
   readonly #keeper: FileKeeper;
@@ -51,6 +51,7 @@ export class Copies {
     this.#uploads = uploads;
   }
 
+  /** Sends a file to another node. An upload in progress is streamed as it arrives. A complete file is skipped if that node has it already. */
   async bring(id: string, to: NodeId): Promise<void> {
     const { peers, folder } = this.#options;
     try {
@@ -62,7 +63,7 @@ export class Copies {
       }
       this.#keeper.copied(id, to);
     } catch {
-      // The keeper retries until its deadline. The peer links already log why a node is unreachable.
+      // `FileKeeper` retries until its deadline. The peer links already log why a node is unreachable.
       this.#keeper.notCopied(id, to, Date.now());
     }
   }
@@ -74,6 +75,7 @@ export class Copies {
       if (await this.#fetchFrom(from, id)) this.#keeper.fetched(id, Date.now());
       else this.#keeper.notFetched(id, 'absent', Date.now());
     } catch (error) {
+      // Only a problem with this node's own disk deserves a warning.
       const isOurs = error instanceof FileFolderError && error.code !== 'damaged' && error.code !== 'taken';
       if (isOurs)
         warn(`${error.message}, so some files are missing here. To see how many: npx --no conclave status`);
@@ -97,7 +99,7 @@ export class Copies {
     }
   }
 
-  /** Fetches an upload from the node that received it, after the client has moved to this one. */
+  /** Fetches an upload that no message refers to yet from whichever node has it. The client uploaded it there before it reconnected to this node. */
   async fetchUnsent(id: string): Promise<void> {
     const { members, self, peers } = this.#options;
     for (const { id: from } of members()) {

@@ -9,9 +9,11 @@ import { SerialQueue } from './serial-queue.ts';
 export const ROOM_FOR_THE_LOG = 512 * 2 ** 20;
 const LOOK_FOR_ROOM_EVERY_BYTES = 16 * 2 ** 20;
 
+/** A complete file on this node's disk. */
 export interface HeldFile {
   readonly id: string;
   readonly bytes: number;
+  /** The file's modification time. */
   readonly sinceMs: number;
 }
 
@@ -51,7 +53,7 @@ export class FileFolder {
       .catch(rethrowAsFolderError);
   }
 
-  /** Lists complete files. It checks one at a time, because thousands of parallel calls would delay the log. */
+  /** Lists complete files. It calls `stat` for one at a time, because thousands of parallel calls would delay the log's disk I/O. */
   async list(): Promise<readonly HeldFile[]> {
     const files: HeldFile[] = [];
     for (const name of await this.#names()) {
@@ -217,7 +219,7 @@ export class IncomingFile {
 
   /**
    * Syncs the file and gives it its final name.
-   * @param meant the checksum in the message, which decides between two uploads with one ID. If it is null, the first upload stays.
+   * @param meant the checksum in the message that refers to the file. It decides between two uploads with one ID. If it is null, the first upload stays.
    * @throws {FileFolderError} `damaged` if the bytes do not match `upload`, `taken` if a different file has this ID.
    */
   async keep(upload: Upload, meant: string | null = null): Promise<void> {
@@ -267,7 +269,7 @@ export class IncomingFile {
 
 const temporaryPath = (path: string): string => `${path}.${randomBytes(4).toString('hex')}${PART_SUFFIX}`;
 
-/** Makes the names in a folder durable. */
+/** Syncs a folder, so that its directory entries are durable. */
 async function syncFolder(path: string): Promise<void> {
   const handle = await open(path, 'r');
   try {

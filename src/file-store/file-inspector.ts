@@ -3,10 +3,11 @@ import type { Worker } from 'node:worker_threads';
 import { UNKNOWN_FILE_INFO, type FileInfo } from './upload.ts';
 import { SerialQueue } from './serial-queue.ts';
 
-/** Phones store a thumbnail and metadata before the picture's dimensions. */
+/** How much of a file is read. It is this large because phones store a thumbnail and metadata before the picture's dimensions. */
 const INSPECTED_BYTES = 512 * 1_024;
 /** An inspection normally takes a few milliseconds. */
 const TIMEOUT_S = 10;
+/** The worker thread is stopped after this long without work. */
 const IDLE_MS = 30_000;
 
 /**
@@ -38,7 +39,7 @@ export class FileInspector {
     });
   }
 
-  /** An inspection in progress reports an unknown type. */
+  /** Stops the worker thread. An inspection in progress reports an unknown type. */
   close(): Promise<void> {
     this.#state = 'closed';
     return this.#end();
@@ -75,7 +76,7 @@ export class FileInspector {
 
   #beginThread(): Worker {
     const worker = this.#begin();
-    // An error ends the thread.
+    // An error also ends the thread, so handling `exit` is enough.
     worker
       .on('error', () => undefined)
       .once('exit', () => {

@@ -12,7 +12,7 @@ export interface Explained {
   readonly phase: Phase;
   readonly what: string;
   readonly why: string;
-  /** `§5.2` of the Raft paper, `D §9.6` of Ongaro's dissertation, or nothing. */
+  /** The source of the rule, such as `§5.2` (Raft paper) or `D §9.6` (Ongaro's dissertation). Empty if there is none. */
   readonly section: string;
 }
 
@@ -24,6 +24,7 @@ export const nameOf = (server: NodeId | null): string => (server === null ? 'nob
 export const roleChangeOf = ({ effects }: Step): RoleChange | undefined =>
   effects.findLast((effect) => effect.kind === 'role-changed');
 
+/** Returns the first message of this kind that the step sent. */
 const sentIn = <Kind extends Message['kind']>({ effects }: Step, kind: Kind): Sent<Kind> | undefined =>
   effects.flatMap((effect) =>
     effect.kind === 'send' && effect.message.kind === kind ? [effect.message as Sent<Kind>] : [],

@@ -6,7 +6,10 @@ import type { Replayed, Step } from './run-again.ts';
 
 export interface Judgement {
   readonly legal: ReadonlySet<Step>;
-  /** At most one per stretch, because later steps are not checked. `step` is null if the stretch's first state is illegal. */
+  /**
+   * The violations. A run of consecutive steps has at most one, because its later steps are not checked. `step` is null if the run's initial state is
+   * illegal.
+   */
   readonly illegal: readonly { readonly node: string; readonly step: Step | null; readonly why: string }[];
 }
 

@@ -77,7 +77,7 @@ h3{font-size:1rem;margin:0}article p{margin:.05rem 0;color:var(--soft);font-size
 svg{position:absolute;inset:0;width:100%;height:100%;pointer-events:none;overflow:visible}svg text{font:600 11.5px system-ui,sans-serif;text-anchor:middle;paint-order:stroke;stroke:var(--page);stroke-width:4px;stroke-linejoin:round}
 `;
 
-/* Draws the lines and arrows beside the rows. */
+/** The page's script, which draws the lines and arrows beside the rows. */
 const SCRIPT = `
 const story = JSON.parse(document.getElementById('story').textContent);
 const svg = document.querySelector('svg');

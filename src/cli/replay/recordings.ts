@@ -9,6 +9,7 @@ import { CliError } from '../output.ts';
 const TIMEOUT_MS = 10_000;
 const MAX_BYTES = 2 ** 28;
 
+/** A recording holds the recent inputs of one node's Raft core. */
 export interface Recordings {
   readonly recordings: readonly Recording[];
   /** For each node without a recording, a sentence with the reason. */
@@ -75,7 +76,7 @@ export async function fetchRecordings(options: ClusterOptions): Promise<Recordin
 
 const IN_PAGE = /<script type="text\/plain" id="recordings">([\w+/=]*)<\/script>/;
 
-/** The element in which a page carries its recordings, so that the page alone reproduces a bug. */
+/** Returns the HTML element that embeds the recordings in a replay page, so that the page alone reproduces a bug. */
 export const recordingsElement = (recordings: readonly Recording[]): string =>
   `<script type="text/plain" id="recordings">${gzipSync(JSON.stringify(recordings)).toString('base64')}</script>`;
 

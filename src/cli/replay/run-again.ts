@@ -38,11 +38,11 @@ export interface Replayed {
   readonly segments: number;
   /** An error message for each segment that was not reproduced. */
   readonly disagreements: readonly string[];
-  /** The error that stopped the node, and the input for which the core throws it again. */
+  /** The error that stopped the node, and the input that made the core throw it again in the replay. Null if the node did not fail. */
   readonly failure: { readonly error: string; readonly input: Input | null } | null;
 }
 
-/** Runs the real core on the recorded inputs. */
+/** Runs the real Raft core on the recorded inputs. A recording consists of segments, each with a start state, a tape of inputs and an end state. */
 export function replayRecording(recording: Recording): Replayed {
   const { server, segments, error } = recording;
   const node = nodeOf(server);
@@ -65,7 +65,7 @@ export function replayRecording(recording: Recording): Replayed {
   return { node, server, stretches, segments: segments.length, disagreements, failure };
 }
 
-/** One core, fed consecutive segments. */
+/** Restores a core from a segment's start state, and plays consecutive segments on it. */
 class Player {
   readonly start: CoreStart;
   fatalInput: Input | null = null;
@@ -75,6 +75,7 @@ class Player {
   #tape: TapeReader | null = null;
 
   constructor(recording: Recording, { start }: Segment) {
+    // The tape also holds the random numbers and measurements that the core requested during each step.
     const answer = (): number => this.#tape?.number() ?? 0;
     this.#recording = recording;
     this.#core = revive(start, {
@@ -101,6 +102,7 @@ class Player {
         steps.push({ node: nodeOf(server), atMs: clockMs + tape.atMs, input, effects, before, after });
         before = after;
       } catch (thrown) {
+        // The only expected error is the one that stopped the node, at the last input of the tape.
         if (!(thrown instanceof RaftInvariantError && thrown.message === error && tape.isAtEnd)) throw thrown;
         this.fatalInput = input;
       } finally {

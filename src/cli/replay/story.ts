@@ -32,7 +32,7 @@ export interface Row extends Explained {
   readonly verdict: 'legal' | 'illegal' | 'not judged';
 }
 
-/** `from` and `to` are lanes; `sent` and `arrived` are rows, or null if that step has none. */
+/** A message in the diagram. `from` and `to` are lane indexes. `sent` and `arrived` are row indexes, or null if that step is not shown. */
 interface Arrow {
   readonly from: number;
   readonly to: number;
@@ -60,6 +60,7 @@ export function storyOf(replays: readonly Replayed[], judgement: Judgement): Sto
     const steps = own.at(-1)?.steps ?? [];
     const last = steps.at(-1);
     const { input, error } = failure;
+    // The input that threw produced no step, so make one up for the last row.
     const fatal =
       input === null || last === undefined ? [] : [{ ...last, input, effects: [], before: last.after }];
     return lastSteps(`${node} stopped: ${error}.`, [...steps, ...fatal], stretches, {
@@ -154,6 +155,7 @@ function lastElection(recorded: readonly Stretch[], judgement: Judgement): Story
   const elected = all.findIndex(({ after }) => after.term === term && after.leader !== null);
   const noop = firstIndexOf(all, term);
 
+  // Find the previous leader.
   const earlier = all.slice(0, campaign);
   const ledLast = earlier
     .filter(({ after }) => after.leader !== null)
@@ -167,9 +169,10 @@ function lastElection(recorded: readonly Stretch[], judgement: Judgement): Story
     (a, b) => msOf(a) - msOf(b),
   );
   const lastContact = lastContacts.at(-1);
+  // The step from which all times are measured.
   const first = isHandOver ? all[campaign] : (lastContact ?? ledLast ?? all[0]);
   if (first === undefined) return null;
-  // The winner may have lost the leader before the others did.
+  // The winner may have lost contact with the leader before the others did.
   const begin = all.indexOf(lastContacts.find(({ node }) => node === winner) ?? first);
 
   let explainedSteps = all.slice(begin).flatMap((step, at): ExplainedStep[] => {
@@ -187,6 +190,7 @@ function lastElection(recorded: readonly Stretch[], judgement: Judgement): Story
     notes.push(`${omitted} steps after the first ${FIRST_ROWS} are not shown.`);
   }
 
+  // Lay out the diagram.
   const ids = nodesIn(stretches, all.slice(campaign, campaign + 1), [winner, ...(old === null ? [] : [old])]);
   const lanes = ids.map((id): Lane => {
     const role = all.slice(begin).find(({ node }) => node === id)?.before.role;
@@ -252,7 +256,7 @@ function clockNote({ offsets }: TimeLine, startMs: number): string {
   return `The first step was at ${time}. ${clocks}`;
 }
 
-/** Returns the recorded nodes, the nodes that vote or take part in these steps, and `more`. */
+/** Returns the IDs of the recorded nodes, of the nodes that vote or take part in `steps`, and of those in `more`. */
 function nodesIn(
   stretches: readonly Stretch[],
   steps: readonly Step[],

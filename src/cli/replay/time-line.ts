@@ -33,7 +33,7 @@ export function timeLineOf(stretches: readonly Stretch[]): TimeLine {
   return { steps: inOrder(stretches, deliveries, offsets), deliveries, offsets };
 }
 
-/** Equal messages, such as the heartbeats of a quiet minute. */
+/** All sends and arrivals of identical messages from one node to another, such as the heartbeats of an idle cluster. */
 interface EqualMessages {
   readonly from: NodeId;
   readonly to: NodeId;
@@ -64,8 +64,8 @@ function messagesOf(stretches: readonly Stretch[]): readonly EqualMessages[] {
 }
 
 /**
- * Pairs equal messages' arrivals with their sends in order, as connections preserve it. An arrival before the next recorded send stays unpaired,
- * because it came from an earlier process or predates the recording.
+ * Pairs the arrivals of identical messages with their sends in order, because connections preserve order. An arrival before the next recorded send
+ * stays unpaired. Its message came from an earlier process, or predates the recording.
  */
 function deliveriesOf(
   { from, to, sent, arrived }: EqualMessages,
@@ -83,7 +83,10 @@ function deliveriesOf(
   });
 }
 
-/** A pair that is this much faster than the median is a mismatch with an equal message from an earlier process. */
+/**
+ * A send and an arrival are ignored if their delay is this far below the median. They are a false pair, caused by an identical message from an
+ * earlier process.
+ */
 const MOST_APART_MS = 1_000;
 
 /**
@@ -94,6 +97,7 @@ function offsetsOf(
   nodes: readonly NodeId[],
   messages: readonly EqualMessages[],
 ): ReadonlyMap<NodeId, Offset> {
+  // The apparent delays, which include the clock offset, by sender and receiver.
   const took = new Map<string, number[]>();
   for (const { from, to, sent, arrived } of messages) {
     const [there, here] = [sent[0], arrived[0]];
@@ -110,7 +114,7 @@ function offsetsOf(
   };
   const [first] = nodes;
   const offsets = new Map<NodeId, Offset>(first === undefined ? [] : [[first, { ms: 0, errorMs: 0 }]]);
-  // Not all pairs of nodes exchange messages, so add the node with the smallest error against any aligned one.
+  // Not all pairs of nodes exchange messages. So align one node at a time, choosing the one with the smallest error against an aligned node.
   while (offsets.size < nodes.length) {
     const candidates = nodes.flatMap((node) =>
       offsets.has(node)
